@@ -39,6 +39,8 @@ interface Group {
   fenceSeenMs: number;
   /** While no broker of it is registered: when another group named it last. */
   knownAtMs: number;
+  /** Brokers have ceased to name it: it has left the cluster, or an operator has said that it is gone. */
+  isDismissed: boolean;
 }
 
 /**
@@ -99,6 +101,7 @@ export class Registry {
     if (!group.members.has(identity.broker)) this.#brokers += 1;
     const entry: Entry = { identity, report, lastSeenMs: this.#now() };
     group.members.set(identity.broker, entry);
+    group.isDismissed = false;
     this.#miss(report);
     this.#refresh(group);
     return entry;
@@ -110,7 +113,10 @@ export class Registry {
     if (found === undefined) return false;
     found.entry.lastSeenMs = this.#now();
     if (report !== undefined) {
-      if (report.brokerGroups !== found.entry.report.brokerGroups) this.#miss(report);
+      if (report.brokerGroups !== found.entry.report.brokerGroups) {
+        this.#miss(report);
+        this.#dismiss(found.entry.report, report);
+      }
       found.entry.report = report;
       this.#refresh(found.group);
     }
@@ -164,7 +170,15 @@ export class Registry {
     let group = this.#groups.get(name);
     if (group === undefined) {
       const state: GroupRoute = { route: undefined, leaderTopics: undefined };
-      group = { name, members: new Map(), state, fence: 0, fenceSeenMs: this.#now(), knownAtMs: -Infinity };
+      group = {
+        name,
+        members: new Map(),
+        state,
+        fence: 0,
+        fenceSeenMs: this.#now(),
+        knownAtMs: -Infinity,
+        isDismissed: false,
+      };
       this.#groups.set(name, group);
     }
     return group;
@@ -177,6 +191,13 @@ export class Registry {
       const group = this.#group(name);
       group.state = { route: silentGroup(name), leaderTopics: undefined };
       group.fenceSeenMs = -Infinity;
+    }
+  }
+
+  #dismiss({ brokerGroups: before = [] }: ReplicaReport, { brokerGroups: now = [] }: ReplicaReport): void {
+    for (const name of before) {
+      const group = this.#groups.get(name);
+      if (group !== undefined && !now.includes(name)) group.isDismissed = true;
     }
   }
 
@@ -209,7 +230,8 @@ export class Registry {
       group.fence = report.term;
       group.fenceSeenMs = now;
     }
-    if (now - group.fenceSeenMs <= this.#memoryMs) return;
+    const hasLeft = group.isDismissed && group.members.size === 0 && this.#isKnown(group.name) === false;
+    if (!hasLeft && now - group.fenceSeenMs <= this.#memoryMs) return;
     group.fence = 0;
     if (group.members.size > 0) return;
     const isKnown = this.#isKnown(group.name);

@@ -143,6 +143,23 @@ test('a group without brokers keeps its topics for a while, then it is forgotten
   t.deepEqual(registry.view.groups, []);
 });
 
+test('a group that has left the cluster goes as soon as all others say so', (t) => {
+  const clock = new Clock();
+  const registry = registryAt(clock);
+  const [both, one] = [{ brokerGroups: ['g0', 'g1'] }, { brokerGroups: ['g0'] }];
+  const others = ['b0', 'b1'].map((name) => registry.join(identity(name), report(1, 'b0', both)));
+  registry.leave(registry.join(identity('c0', 'g1'), report(1, 'c0', { role: 'LEADER', ...both })));
+  for (const other of others) {
+    t.not(group(registry, 'g1'), undefined);
+    registry.seen(other, report(1, 'b0', one));
+    pass(clock, registry, 250);
+  }
+  t.is(group(registry, 'g1'), undefined);
+  registry.leave(registry.join(identity('d0', 'g2'), report(1, 'd0', { role: 'LEADER' })));
+  pass(clock, registry, 250);
+  t.not(group(registry, 'g2'), undefined, 'nobody has heard of it yet, which is something else');
+});
+
 test('a group that others know is named until they say that it is gone', (t) => {
   const clock = new Clock();
   const registry = registryAt(clock);
