@@ -151,7 +151,7 @@ export class SliceSends {
     const slices = route.slicesInOrder(request, placement);
     if (slices !== undefined)
       return this.#tryInOrder({ operation, request, topic }, slices, { route, placement }, limits);
-    const { calls, outages } = this.#deps;
+    const { calls, outages, places } = this.#deps;
     const slice = route.slice(request);
     const group = takerOf(placement, slice, (other) => outages.isAway(other, limits.isFirstAttempt));
     const chosen = route.chosenBy(request, placement.version, placement.groups.length > 1);
@@ -161,7 +161,9 @@ export class SliceSends {
       const outcome = await calls.call(repeat, limits);
       // It has left the message to another one, whichever that was then.
       if (wasLeft(outcome))
-        asked.push(...placement.groups.filter((name) => name !== group && !asked.includes(name)));
+        asked.push(
+          ...places.stillThere(placement.groups).filter((name) => name !== group && !asked.includes(name)),
+        );
       else if (outcome.kind !== 'done' || route.isKnown(outcome.value)) return outcome;
     }
     const own = asked.length === 0 ? chosen : (operation.again?.(chosen, 0) ?? chosen);

@@ -120,7 +120,7 @@ export class TopicPlaces {
   newest(topic: string, groups: readonly string[]): Promise<Outcome<NewestPlace>> {
     const known = this.#asking.get(topic);
     if (known !== undefined) return known;
-    const asking = this.#askNewest(topic, groups).finally(() => this.#asking.delete(topic));
+    const asking = this.#askNewest(topic, this.stillThere(groups)).finally(() => this.#asking.delete(topic));
     this.#asking.set(topic, asking);
     return asking;
   }
@@ -145,7 +145,7 @@ export class TopicPlaces {
         : refused('NO_LEADER', `no leader tells of topic ${topic}`);
     }
     this.learn(newest.group, newest.config);
-    const holders = newest.config.placement?.groups ?? [newest.group];
+    const holders = this.stillThere(newest.config.placement?.groups ?? [newest.group]);
     const isEverywhere = holders.every((holder) =>
       places.some(({ group, config }) => group === holder && versionOf(config) === versionOf(newest.config)),
     );

@@ -2,7 +2,9 @@ import { performance } from 'node:perf_hooks';
 import test from 'ava';
 import type { Outcome } from '../../../src/errors/outcome.ts';
 import type { Router } from '../../../src/gateway/forward/router.ts';
+import { takePlacement } from '../../../src/gateway/operations/placements.ts';
 import { send } from '../../../src/gateway/operations/send.ts';
+import { placed, spread } from '../../../src/proto/admin/placement.ts';
 import type { SendResult } from '../../../src/store/api.ts';
 import { sendGroup, type MessageSpec } from '../../store/support.ts';
 import { names, partsOf, sendAll, shared, specs, TopicGroups } from './topic-groups.ts';
@@ -54,6 +56,24 @@ test('what a leader has left to others is known there when it is replaced', asyn
   pass(groups, 2000);
   t.deepEqual(await sendAll(groups, gateway, specs(20)), taken);
   t.deepEqual(partsOf(await sendAll(groups, gateway, specs(20, 'later'))), new Set([0, 1]));
+});
+
+test('a broker group that has left the cluster is not asked for what a slow one left to others', async (t) => {
+  const all = [...names, 'g2'];
+  const before = { ...placed(all, 7), owners: [1, 120] };
+  await using groups = await TopicGroups.with({ ...shared, placement: before }, all);
+  await using _gone = groups.world('g2');
+  groups.worlds.delete('g2');
+  groups.show();
+  slowDown(groups, 'g1');
+  const offer = { ...sendGroup({ id: 'm0' }), placement: before.version, isOffer: true };
+  const slow = groups.world('g1');
+  t.like(await slow.ask((reply) => slow.session.offers.offer(offer, reply)), { code: 'SEND_ELSEWHERE' });
+  const config = { ...shared, placement: spread(before, ['g0'], 8) };
+  for (const brokerGroup of names)
+    await groups.value(groups.gateway(), takePlacement, { brokerGroup, config, consumers: [] });
+  groups.show();
+  t.deepEqual(partsOf(await sendAll(groups, groups.gateway(), specs(1))), new Set([0]));
 });
 
 test('all closed: the first takes it', async (t) => {
