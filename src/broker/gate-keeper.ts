@@ -1,13 +1,19 @@
-import { done } from '../errors/outcome.ts';
+import { done, type Outcome } from '../errors/outcome.ts';
 import type { ClusterBackend } from '../gateway/backend.ts';
 import { passedGates, queueEnds } from '../gateway/operations/gates.ts';
+import { firstQueueOf, topicQueuesMax } from '../proto/admin/placement.ts';
 import type { Clock, Scheduled } from '../runtime/clock.ts';
+import { highestEnds, type QueueEnd } from '../store/gates.ts';
+import type { MovedQueues, Survivors } from '../store/leader/placements/gates.ts';
 import type { LeaderSession } from '../store/leader/session.ts';
 
 interface GateKeeperDeps {
   readonly clock: Clock;
   readonly backend: Pick<ClusterBackend, 'call'>;
 }
+
+/** For each queue of a question. */
+type Ends = readonly (readonly QueueEnd[])[];
 
 /** Sends wait for the end of a queue, so a late answer is better than another question. */
 const endsMs = 5000;
@@ -77,14 +83,41 @@ export class GateKeeper {
     const questions = gates.arriving(topic);
     await Promise.all(
       questions.map(async (question) => {
-        const answer = gates.isGone(question)
-          ? done(question.queueIds.map(() => []))
-          : await this.#deps.backend.call(queueEnds, question, this.#limits(endsMs));
+        const survivors = gates.survivors(question);
+        const answer = await (survivors === undefined
+          ? this.#ends(question)
+          : this.#endsAt(survivors, question));
         if (answer.kind === 'done')
           await new Promise<void>((resolve) => gates.take(question, answer.value, () => resolve()));
       }),
     );
     return questions.length > 0;
+  }
+
+  #ends(question: MovedQueues): Promise<Outcome<Ends>> {
+    return this.#deps.backend.call(queueEnds, question, this.#limits(endsMs));
+  }
+
+  /**
+   * Where all queues end now that may have message groups of those in the question. A queue may have come from another one when the topic
+   * grew, and nobody is left who knows: so each number of queues counts that the topic may have had.
+   */
+  async #endsAt({ queues, parts }: Survivors, question: MovedQueues): Promise<Outcome<Ends>> {
+    const all = Array.from({ length: queues }, (_, queue) => queue);
+    const answers: Ends[] = [];
+    for (const { name, part } of parts) {
+      const queueIds = all.map((queue) => firstQueueOf(part) + queue);
+      const answer = await this.#ends({ ...question, brokerGroup: name, queueIds });
+      if (answer.kind !== 'done') return answer;
+      answers.push(answer.value);
+    }
+    const sizes = all.map((queue) => queue + 1).filter((size) => queues % size === 0);
+    return done(
+      question.queueIds.map((queueId) => {
+        const origins = new Set(sizes.map((size) => (queueId % topicQueuesMax) % size));
+        return highestEnds([...origins].flatMap((queue) => answers.flatMap((ends) => ends[queue] ?? [])));
+      }),
+    );
   }
 
   async #openGates({ gates }: LeaderSession, topic: string, group: string): Promise<boolean> {

@@ -2,7 +2,7 @@ import type { ClusterBackend } from '../gateway/backend.ts';
 import { hasLeader } from '../gateway/forward/every-group.ts';
 import { takePlacement } from '../gateway/operations/placements.ts';
 import { formatOf } from '../gateway/view/formats.ts';
-import { homeOf, settled } from '../proto/admin/placement.ts';
+import { askFormerMs, homeOf, settled } from '../proto/admin/placement.ts';
 import type { TopicConfig } from '../proto/admin/topics.ts';
 import { dataFormats } from '../proto/data-formats.ts';
 import type { Clock, Scheduled } from '../runtime/clock.ts';
@@ -18,8 +18,6 @@ interface PlacementKeeperDeps {
   readonly backend: Pick<ClusterBackend, 'view' | 'call'>;
 }
 
-/** So long are former owners asked whether they know a message. */
-export const askFormerMs = 60_000;
 /** Topics grow to a new broker group once it has had a leader for so long. */
 export const steadyMs = 60_000;
 const everyMs = 1000;
@@ -105,13 +103,20 @@ export class PlacementKeeper implements Disposable {
 
   /** Sends wait until all know the placement, so it is told at once, also if another home is to go on. */
   async #deal(session: LeaderSession, config: TopicConfig, situation: Situation): Promise<void> {
-    if (session !== this.#session) return;
+    if (session !== this.#session || !(await this.#hasArrived(session, config))) return;
     const topic = await new Promise<PlacedTopic | undefined>((resolve) =>
       session.placements.deal(config, situation, (outcome) =>
         resolve(outcome.kind === 'done' ? outcome.value : undefined),
       ),
     );
     if (topic !== undefined) await this.#follow(session, topic, true);
+  }
+
+  /** A home that is gone may have left a move behind. Who missed that would take its queues without asking where they ended. */
+  async #hasArrived({ placements }: LeaderSession, config: TopicConfig): Promise<boolean> {
+    if ((config.placement?.formerOwners.length ?? 0) === 0) return true;
+    const outcomes = await this.#tell({ config, consumers: [] }, placements.othersOf(config));
+    return outcomes.every((outcome) => outcome === 'done') && placements.hasTaken(config.name);
   }
 
   #situation({ brokerGroups: { known } }: LeaderSession): Situation {

@@ -94,6 +94,13 @@ export class QueueGates {
   }
 }
 
+/** One for each queue. */
+export function highestEnds(ends: readonly QueueEnd[]): readonly QueueEnd[] {
+  const highest = new Map<number, number>();
+  for (const { queueId, end } of ends) highest.set(queueId, Math.max(end, highest.get(queueId) ?? 0));
+  return [...highest].map(([queueId, end]) => ({ queueId, end }));
+}
+
 export function writeQueueEnds(writer: Writer, ends: readonly QueueEnd[]): void {
   writer.varint(ends.length);
   for (const { queueId, end } of ends) writer.varint(queueId).varint(end);

@@ -10,6 +10,9 @@ export const sliceCount = 120;
 /** Queue ids of one broker group: also the most queues that a topic may have in it. */
 export const topicQueuesMax = 1024;
 
+/** So long are former owners asked whether they know a message. Meanwhile the topic rests: no other slices move. */
+export const askFormerMs = 60_000;
+
 /** Which broker group has what of a topic. */
 export interface Placement {
   /** Of two placements of a topic the higher one counts: when it was decided, ms since 1970. */

@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from 'ava';
-import { askFormerMs, steadyMs } from '../../../src/broker/placements.ts';
+import { steadyMs } from '../../../src/broker/placements.ts';
 import { createTopic } from '../../../src/gateway/operations/topics.ts';
-import { homeOf, ownersOf, placed, type Placement } from '../../../src/proto/admin/placement.ts';
+import { askFormerMs, homeOf, ownersOf, placed, type Placement } from '../../../src/proto/admin/placement.ts';
 import { plain } from '../../store/support.ts';
 import { openAcquainted, partsOf, sendAll, setMode, specs, type TopicGroups } from './topic-groups.ts';
 

@@ -2,7 +2,6 @@ import { randomInt } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
 import test from 'ava';
 import { RunRandom } from '../../../chaos/history/random.ts';
-import { askFormerMs } from '../../../src/broker/placements.ts';
 import { refused } from '../../../src/errors/outcome.ts';
 import type { Router } from '../../../src/gateway/forward/router.ts';
 import { queueEnds } from '../../../src/gateway/operations/gates.ts';
@@ -10,7 +9,7 @@ import { growTopic, spreadTopic } from '../../../src/gateway/operations/placemen
 import { ack, receive } from '../../../src/gateway/operations/receive.ts';
 import { send } from '../../../src/gateway/operations/send.ts';
 import { sendApart } from '../../../src/gateway/produce/send-apart.ts';
-import { partOfQueue, placed, slicesIn } from '../../../src/proto/admin/placement.ts';
+import { askFormerMs, partOfQueue, placed, slicesIn } from '../../../src/proto/admin/placement.ts';
 import type { TopicConfig } from '../../../src/proto/admin/topics.ts';
 import { bodyOf, plain, receiveRequest, sendGroup, type MessageSpec } from '../../store/support.ts';
 import { replaceLeader, sendAll, TopicGroups } from './topic-groups.ts';

@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
 import test from 'ava';
 import { RunRandom } from '../../../chaos/history/random.ts';
-import { askFormerMs } from '../../../src/broker/placements.ts';
+import { askFormerMs } from '../../../src/proto/admin/placement.ts';
 import type { Outcome } from '../../../src/errors/outcome.ts';
 import type { Router } from '../../../src/gateway/forward/router.ts';
 import { spreadTopic } from '../../../src/gateway/operations/placements.ts';

@@ -1,5 +1,4 @@
 import test, { type ExecutionContext } from 'ava';
-import { askFormerMs } from '../../../src/broker/placements.ts';
 import { awayAfterMs } from '../../../src/gateway/forward/outages.ts';
 import { changeGroup } from '../../../src/gateway/operations/consumer-groups.ts';
 import { spreadTopic } from '../../../src/gateway/operations/placements.ts';
@@ -7,7 +6,7 @@ import { receive } from '../../../src/gateway/operations/receive.ts';
 import { send } from '../../../src/gateway/operations/send.ts';
 import { deleteTopic, describeTopic, updateTopic } from '../../../src/gateway/operations/topics.ts';
 import { defaultGroupSettings } from '../../../src/proto/admin/groups.ts';
-import { versionOf, type Placement } from '../../../src/proto/admin/placement.ts';
+import { askFormerMs, versionOf, type Placement } from '../../../src/proto/admin/placement.ts';
 import type { TopicConfig } from '../../../src/proto/admin/topics.ts';
 import type { SpreadRequest } from '../../../src/store/leader/placements/placements.ts';
 import { bodyOf, plain, receiveRequest, sendGroup } from '../../store/support.ts';

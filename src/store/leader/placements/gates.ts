@@ -2,7 +2,7 @@ import { done } from '../../../errors/outcome.ts';
 import { groupOfQueue, versionOf } from '../../../proto/admin/placement.ts';
 import type { Reply } from '../../api.ts';
 import { encodeCommand, type TopicCommand } from '../../commands.ts';
-import type { QueueEnd } from '../../gates.ts';
+import { highestEnds, type QueueEnd } from '../../gates.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics.ts';
 import { commandWork } from '../command-work.ts';
@@ -20,6 +20,12 @@ export interface MovedQueues {
   readonly version: number;
   /** At that owner. */
   readonly queueIds: readonly number[];
+}
+
+/** What is left of a topic. */
+export interface Survivors {
+  readonly queues: number;
+  readonly parts: readonly { readonly name: string; readonly part: number }[];
 }
 
 /**
@@ -74,9 +80,16 @@ export class GateDesk {
     });
   }
 
-  /** The former owner can not tell any more where its queues ended, and has nothing that comes first. */
-  isGone({ brokerGroup }: MovedQueues): boolean {
-    return this.#context.state.brokerGroups.isGone(brokerGroup);
+  /**
+   * Whom to ask instead of a former owner that is gone: its gates went with it, so any other broker group of the topic may have
+   * messages that come first. Undefined: it is not gone.
+   */
+  survivors({ brokerGroup, topic }: MovedQueues): Survivors | undefined {
+    const { brokerGroups, topics } = this.#context.state;
+    const config = topics.get(topic)?.config;
+    if (!brokerGroups.isGone(brokerGroup) || config?.placement === undefined) return undefined;
+    const parts = config.placement.groups.map((name, part) => ({ name, part }));
+    return { queues: config.queues, parts: parts.filter(({ name }) => !brokerGroups.isGone(name)) };
   }
 
   /** Tells a new owner where queues ended here and at their earlier owners, in the order of the question. */
@@ -93,10 +106,7 @@ export class GateDesk {
   }
 
   #endsOf(topic: TopicState, queueId: number): readonly QueueEnd[] {
-    const highest = new Map<number, number>();
-    for (const gate of topic.gates.of(queueId))
-      highest.set(gate.queueId, Math.max(gate.end, highest.get(gate.queueId) ?? 0));
-    const ends = [...highest].map(([former, end]) => ({ queueId: former, end }));
+    const ends = highestEnds(topic.gates.of(queueId));
     const own = { queueId, end: topic.maxOffset(queueId) };
     return this.#isGone(topic, own) ? ends : [own, ...ends];
   }

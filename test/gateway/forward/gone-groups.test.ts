@@ -1,0 +1,102 @@
+import test, { type ExecutionContext } from 'ava';
+import { growTopic, spreadTopic, takePlacement } from '../../../src/gateway/operations/placements.ts';
+import { send } from '../../../src/gateway/operations/send.ts';
+import { deleteTopic } from '../../../src/gateway/operations/topics.ts';
+import {
+  askFormerMs,
+  inOrderFor,
+  ownersOf,
+  placed,
+  spread,
+  type Placement,
+} from '../../../src/proto/admin/placement.ts';
+import type { TopicConfig } from '../../../src/proto/admin/topics.ts';
+import type { Gate } from '../../../src/store/gates.ts';
+import { inQueue } from '../../store/fifo-groups.ts';
+import { plain, sendGroup } from '../../store/support.ts';
+import { openAcquainted, type TopicGroups } from './topic-groups.ts';
+
+const names = ['g0', 'g1', 'g2'];
+const { name } = plain;
+
+function fifo(placement: Placement, queues = 1): TopicConfig {
+  return { ...plain, type: 'FIFO', queues, placement };
+}
+
+function lead(t: ExecutionContext, groups: TopicGroups): void {
+  for (const group of groups.worlds.keys()) {
+    const keeper = groups.keeper(group);
+    t.teardown(() => keeper[Symbol.dispose]());
+  }
+}
+
+/** Until all moves are over, and these broker groups get the new messages. */
+async function restAt(groups: TopicGroups, ...owners: readonly string[]): Promise<void> {
+  const isSo = (placement: Placement | undefined): boolean =>
+    placement?.formerOwners.length === 0 && ownersOf(placement).join() === owners.join();
+  while (!owners.every((owner) => isSo(groups.world(owner).store.topics.get(name)?.placement))) {
+    groups.skippedMs += askFormerMs;
+    for (let turn = 0; turn < 50; turn++) await groups.settle();
+    groups.show();
+  }
+}
+
+async function moveTo(groups: TopicGroups, group: string): Promise<void> {
+  const order = { topic: name, candidates: [group], count: 1, goal: [group], dryRun: false };
+  await groups.value(groups.gateway(), spreadTopic, order);
+}
+
+async function lose(t: ExecutionContext, groups: TopicGroups, group: string): Promise<void> {
+  const world = groups.world(group);
+  world.session.resign();
+  t.teardown(() => world[Symbol.asyncDispose]());
+  groups.worlds.delete(group);
+  groups.show();
+  for (const other of groups.worlds.values())
+    await other.value((reply) => other.session.brokerGroups.forget(group, reply));
+}
+
+function gatesOf(groups: TopicGroups, group: string, queue: number): readonly Gate[] | undefined {
+  const topic = groups.world(group).store.state.topics.get(name);
+  return topic?.gates.of(topic.firstQueue + queue);
+}
+
+for (const queues of [1, 2])
+  test(`the queue of a lost broker group waits for its earlier owner, which had 1 queue of now ${queues}`, async (t) => {
+    // Who comes first gets the queues of the lost one.
+    const [heir = '', lost = '', first = ''] = inOrderFor(name, names);
+    const groups = await openAcquainted(t, fifo(placed([first], 7, 1)), ...names);
+    await groups.value(groups.gateway(), send, sendGroup({ id: 'm1', type: 2, messageGroup: inQueue(1) }));
+    lead(t, groups);
+    await moveTo(groups, lost);
+    await restAt(groups, lost);
+    await groups.value(groups.gateway(), growTopic, { name, queues });
+    await groups.until(() => groups.world(lost).store.topics.get(name)?.queues === queues);
+    await restAt(groups, lost);
+    await lose(t, groups, lost);
+    await restAt(groups, heir);
+    t.deepEqual(gatesOf(groups, heir, queues - 1), [{ queueId: 0, end: 1, from: 0 }]);
+  });
+
+test('who follows a lost home first ends the move that this had begun', async (t) => {
+  const [successor = '', taker = '', home = ''] = inOrderFor(name, names);
+  const before = { ...placed([home, successor, taker], 7, 1), owners: [1, 1] };
+  const groups = await openAcquainted(t, fifo(before), ...names);
+  await groups.value(groups.gateway(), send, sendGroup({ id: 'm1', type: 2, messageGroup: 'a' }));
+  const config = fifo(spread(before, [taker], 8, 1));
+  await lose(t, groups, home);
+  // The last words of the home: no view shows them yet.
+  await groups.value(groups.gateway(), takePlacement, { brokerGroup: successor, config, consumers: [] });
+  lead(t, groups);
+  await groups.until(() => (groups.world(taker).store.topics.get(name)?.placement?.version ?? 0) > 8);
+  await restAt(groups, taker);
+  t.deepEqual(gatesOf(groups, taker, 0), [{ queueId: 1024, end: 1, from: 0 }]);
+});
+
+test('a send is told that its topic is deleted, also if one of its broker groups is gone', async (t) => {
+  const placement = { ...placed(names, 7), owners: [0, 60, 1, 60] };
+  const groups = await openAcquainted(t, { ...plain, placement }, ...names);
+  await lose(t, groups, 'g2');
+  await groups.value(groups.gateway(), deleteTopic, name);
+  t.like(await groups.ask(groups.gateway(), send, sendGroup({ id: 'm1' })), { code: 'TOPIC_NOT_FOUND' });
+});
