@@ -68,7 +68,7 @@ export function createAdminService(deps: AdminServiceDeps): {
         const name = topicKey(writtenName(config.name), '');
         const groups = request.brokerGroups.length > 0 ? request.brokerGroups : (like?.groups ?? []);
         const placement = await onceReady(
-          () => wantedPlacement({ ...config, name }, groups, backend.view),
+          (isLast) => wantedPlacement({ ...config, name }, groups, backend.view, isLast),
           limits,
         );
         if (placement.kind !== 'done') return placement;

@@ -29,15 +29,16 @@ const lookEveryMs = 50;
  * use, and elections end.
  */
 export async function onceReady<T>(
-  look: () => Outcome<T>,
+  look: (isLast: boolean) => Outcome<T>,
   { deadlineMs, signal }: CallLimits,
 ): Promise<Outcome<T>> {
   const nowMs = performance.now();
   const untilMs = nowMs + Math.min(patienceMs, (deadlineMs - nowMs) / 2);
   for (;;) {
-    const outcome = look();
+    const isLast = signal.aborted || performance.now() >= untilMs;
+    const outcome = look(isLast);
     const isPending = outcome.kind === 'refused' && outcome.code === 'CHANGE_PENDING';
-    if (!isPending || signal.aborted || performance.now() >= untilMs) return outcome;
+    if (!isPending || isLast) return outcome;
     await setTimeout(lookEveryMs);
   }
 }
@@ -45,11 +46,13 @@ export async function onceReady<T>(
 /**
  * The placement of a new topic. Undefined: one broker group gets it, which the cluster chooses.
  * @param wanted names of broker groups, or one word: `all`, or how many
+ * @param isLast nobody waits any longer for broker groups that start
  */
 export function wantedPlacement(
   topic: Shared,
   wanted: readonly string[],
   view: ClusterView,
+  isLast = true,
 ): Outcome<Placement | undefined> {
   const known = view.groups.map(({ name }) => name);
   // While the cluster starts. The caller tries again.
@@ -60,14 +63,23 @@ export function wantedPlacement(
   const silent = groups.value.find((name) => !running.includes(name));
   if (silent !== undefined) return refused('NO_LEADER', silentText(silent));
   if (wanted.length === 0) return done(undefined);
-  // The wish counts for broker groups that join later. Where programs do not know that yet, the only group simply gets the topic.
-  if (known.length === 1 && formatGap(view, known, dataFormats.moves) !== undefined) return done(undefined);
+  if (known.length === 1 && formatGap(view, known, dataFormats.moves) !== undefined)
+    return withoutGoal(view, isLast);
   // All brokers are gateways: one that does not know placements would send to the wrong group.
   const format = groups.value.length > 1 ? formatToShare(topic.type) : dataFormats.spread;
   const gap = formatGap(view, known, format);
   if (gap !== undefined) return refused('CHANGE_PENDING', gap);
   const placement = placed(groups.value, Date.now(), slicesOf(topic));
   return done({ ...placement, goal: goalOf(wanted, view) });
+}
+
+/**
+ * The only broker group can not remember for which ones a topic is meant, so it simply gets it. But one that has just started looks the
+ * same until its leader tells its data format, and then other groups may come that must not get the topic.
+ */
+function withoutGoal({ groups }: ClusterView, isLast: boolean): Outcome<undefined> {
+  if (isLast && groups.every(hasLeader)) return done(undefined);
+  return refused(isLast ? 'NO_LEADER' : 'CHANGE_PENDING', 'the only broker group has no leader yet');
 }
 
 /**

@@ -1,6 +1,6 @@
-import { sliceCount, type Placement } from './placement.ts';
+import { sliceCount, topicQueuesMax, type Placement } from './placement.ts';
 
-export { topicQueuesMax } from './placement.ts';
+export { topicQueuesMax };
 
 export const topicTypes: readonly TopicType[] = ['NORMAL', 'FIFO', 'DELAY', 'TRANSACTION', 'PRIORITY'];
 export const permissions: readonly Permission[] = ['NONE', 'READ', 'WRITE', 'READ_WRITE'];
@@ -118,7 +118,9 @@ export function growthProblem(
   wanted: number,
 ): string | undefined {
   if (wanted % queues === 0) return undefined;
-  return `topic ${name} is FIFO and shared by broker groups: it can only get a multiple of its ${queues} queues`;
+  const next = Math.ceil(wanted / queues) * queues;
+  const hint = next <= topicQueuesMax ? `such as ${next}` : `and ${topicQueuesMax} at most`;
+  return `topic ${name} is FIFO and shared by broker groups: it can only get a multiple of its ${queues} queues, ${hint}`;
 }
 
 function indexOf(index: TopicIndex | undefined): Pick<TopicConfig, 'index'> {

@@ -78,6 +78,19 @@ test('a topic is created as soon as broker groups that have just started tell th
   t.like(await onceReady(look, within(200)), { code: 'CHANGE_PENDING' }, 'the caller gets an answer in time');
 });
 
+test('a topic for the only broker group that has started so far goes to no other', async (t) => {
+  const format = dataFormats.first;
+  let view = viewOf({ format });
+  const look = (isLast: boolean) => wantedPlacement(topic, ['g0'], view, isLast);
+  const creation = onceReady(look, within(60_000));
+  view = viewOf({}, {});
+  t.like(await creation, { value: { groups: ['g0'] } });
+  view = viewOf({ format });
+  t.deepEqual(await onceReady(look, within(200)), { kind: 'done', value: undefined }, 'an old one gets it');
+  view = viewOf({ format, leader: undefined });
+  t.like(await onceReady(look, within(200)), { code: 'NO_LEADER' });
+});
+
 test('which broker groups are to share a topic that exists', (t) => {
   const all = wantedSpread(topic, ['all'], viewOf({}, {}, {}));
   t.is(all.kind === 'done' && all.value.count, 3);
@@ -125,7 +138,7 @@ test('a FIFO topic that broker groups share gets a multiple of its queues, while
   };
   t.is(refusal(6, { format }, { format }), 'done');
   t.is(refusal(6, { format }, { format }, { format, leader: undefined }), 'done', 'g2 has no part in it');
-  t.regex(refusal(5, { format }, { format }), /INVALID_ARGUMENT .*a multiple of its 2 queues/);
+  t.regex(refusal(5, { format }, { format }), /INVALID_ARGUMENT .*a multiple of its 2 queues, such as 6$/);
   t.regex(refusal(6, { format }, { format, leader: undefined }), /CHANGE_PENDING .*"g1" has no leader/);
   t.regex(
     refusal(6, { format }, { format }, { format: moves }),
