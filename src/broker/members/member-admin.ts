@@ -11,7 +11,7 @@ import { handOverTargets } from '../replica/hand-over.ts';
 import { changeRefusals, transferRefusals } from './member-refusals.ts';
 import { groupMembers, type MemberSources } from './member-status.ts';
 import { recoverAlone, survivorOf, type RecoveryDeps } from './recovery.ts';
-import { removalRisk } from './removal-risk.ts';
+import { removalObstacle } from './removal-risk.ts';
 import type { GroupMembers, MemberMode, RemoveOptions, Survivor } from '../../proto/admin/members.ts';
 import { dataFormats } from '../../proto/data-formats.ts';
 
@@ -101,9 +101,8 @@ export class MemberAdmin implements MemberService {
   async remove(name: string, options: RemoveOptions, limits: CallLimits): Promise<Outcome<GroupMembers>> {
     if (!this.#leads) return this.#notLeader();
     if (this.#member(name) === undefined) return this.#noMember(name);
-    const risk = removalRisk(groupMembers(this.group, this.#deps).members, name);
-    if (risk !== undefined && (risk.fatal || !options.force))
-      return refused('CHANGE_REFUSED', `"${name}" is not removed: ${risk.why}`);
+    const obstacle = removalObstacle(groupMembers(this.group, this.#deps), name, options);
+    if (obstacle !== undefined) return refused('CHANGE_REFUSED', obstacle);
     const members = this.#config.members.filter((member) => member.id !== name);
     return this.#change(`removing "${name}"`, { members }, limits);
   }

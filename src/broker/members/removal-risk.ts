@@ -1,4 +1,4 @@
-import type { GroupMember } from '../../proto/admin/members.ts';
+import type { GroupMember, GroupMembers, RemoveOptions } from '../../proto/admin/members.ts';
 
 interface RemovalRisk {
   /** The group could not even commit the removal: no option helps. */
@@ -11,11 +11,25 @@ function margin(voters: readonly GroupMember[]): number {
   return voters.filter(({ alive }) => alive).length - (Math.floor(voters.length / 2) + 1);
 }
 
-/** Why removing the member now would be dangerous; undefined: it is not. */
-export function removalRisk(members: readonly GroupMember[], name: string): RemovalRisk | undefined {
+/** Why the member is not removed now; undefined: it can be. */
+export function removalObstacle(
+  { members }: GroupMembers,
+  name: string,
+  { force }: RemoveOptions,
+): string | undefined {
+  const risk = removalRisk(members, name);
+  return risk !== undefined && (risk.fatal || !force) ? `"${name}" is not removed: ${risk.why}` : undefined;
+}
+
+function removalRisk(members: readonly GroupMember[], name: string): RemovalRisk | undefined {
   const voters = members.filter(({ role }) => role === 'voter');
   const left = voters.filter((voter) => voter.name !== name);
   if (left.length === voters.length) return undefined;
+  if (left.length === 0)
+    return {
+      fatal: true,
+      why: 'it is the only voter; add and promote another broker first, or decommission the whole broker group',
+    };
   const after = margin(left);
   const alive = left.filter((voter) => voter.alive).length;
   if (after < 0)

@@ -5,11 +5,12 @@ import { confirm } from '../shared/confirm.ts';
 import { note, printObject } from '../shared/format.ts';
 import { count } from '../shared/table.ts';
 import { groupName, openBrokerGroup } from './broker-group.ts';
+import { demandClosable } from './closing.ts';
 import { atHome, sendAway, stillUsed } from './drain.ts';
 import { forgetBrokerGroup } from './forget.ts';
 import { printFindings } from './health.ts';
 import { printSteps, removeMember, type ChangeOptions } from './members.ts';
-import { planMode, planRemove } from './plan.ts';
+import { planMode, planShrink } from './plan.ts';
 import { leftLines, type Look } from './remains.ts';
 import { subjectOf } from './subject.ts';
 
@@ -39,18 +40,17 @@ export async function decommission(name: string, options: DecommissionOptions): 
 /** Removes a broker from its group, once nobody would notice. */
 async function decommissionBroker(name: string, given: DecommissionOptions): Promise<void> {
   const options = await atHome(name, given);
-  if (options.dryRun) {
-    using client = await openBrokerGroup(options);
-    const members = await client.members();
-    return printSteps(options, [...planMode(members, name, 'drained'), ...planRemove(members, name)]);
-  }
+  using client = await openBrokerGroup(options);
+  const members = await client.members();
+  const steps = [...planMode(members, name, 'drained'), ...planShrink(members, name, options)];
+  if (options.dryRun) return printSteps(options, steps);
   if (!options.yes) await confirm('remove it', name);
   const left = await sendAway(name, { ...options, wait: options.wait ?? drainMs, turnAway: false });
   if (left.length > 0) {
     printFindings(options, left);
     throw stillUsed(name);
   }
-  return removeMember(name, { ...options, yes: true });
+  return await removeMember(name, { ...options, yes: true });
 }
 
 async function look(group: string, options: ChangeOptions): Promise<Look> {
@@ -60,8 +60,9 @@ async function look(group: string, options: ChangeOptions): Promise<Look> {
 
 /** Empties a broker group and takes it out of the cluster. The group does that by itself: the command only tells how far it is. */
 async function decommissionGroup(wanted: string, options: DecommissionOptions): Promise<void> {
-  const { groups } = await withAdmin(options, (admin) => admin.clusterStatus());
-  const group = groupName(groups, wanted);
+  const view = await withAdmin(options, (admin) => admin.clusterStatus());
+  const group = groupName(view.groups, wanted);
+  demandClosable(view, group);
   const first = await look(group, options);
   const { mode, stored } = first.remains;
   if (mode !== 'leaving' || options.dryRun)
@@ -94,7 +95,8 @@ async function watch(group: string, first: Look, options: DecommissionOptions): 
     const atMs = performance.now();
     const isLate = atMs >= deadline;
     if (atMs >= tellAt || isLate) {
-      const lines = now === 'silent' ? ['the cluster does not answer now'] : leftLines(now, first);
+      const lines =
+        now === 'silent' ? [`no leader of broker group "${group}" answers now`] : leftLines(now, first);
       for (const line of lines) note(line);
       tellAt = atMs + tellAgainMs;
     }
@@ -110,12 +112,15 @@ async function watch(group: string, first: Look, options: DecommissionOptions): 
 async function lookAgain(group: string, options: DecommissionOptions): Promise<Look | 'silent' | undefined> {
   try {
     const { groups } = await withAdmin(options, (admin) => admin.clusterStatus());
-    if (!groups.some(({ name }) => name === group)) return undefined;
+    const known = groups.find(({ name }) => name === group);
+    // Only the leaders of the others can tell: a NameServer that has just started knows no broker group at all.
+    if (known === undefined && groups.some(({ leader }) => leader !== undefined)) return undefined;
+    if (known?.leader === undefined) return 'silent';
     const now = await look(group, options);
     if (now.remains.mode === 'leaving' || now.remains.mode === 'retired') return now;
   } catch (error) {
-    const isSilent = error instanceof FlotillaError && ['UNREACHABLE', 'NO_LEADER'].includes(error.code);
-    if (isSilent) return 'silent';
+    // INVALID_ARGUMENT: it is not known any more, since a moment.
+    if (FlotillaError.is(error, 'UNREACHABLE', 'NO_LEADER', 'INVALID_ARGUMENT')) return 'silent';
     throw error;
   }
   throw new FlotillaError('CHANGE_REFUSED', `broker group "${group}" was taken back by somebody`);

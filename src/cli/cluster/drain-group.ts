@@ -7,6 +7,7 @@ import { withAdmin } from '../shared/cluster-client.ts';
 import { note, printList, printObject } from '../shared/format.ts';
 import { count } from '../shared/table.ts';
 import { groupName } from './broker-group.ts';
+import { demandClosable } from './closing.ts';
 import { printFindings } from './health.ts';
 import type { ChangeOptions } from './members.ts';
 
@@ -24,6 +25,7 @@ export async function drainGroup(wanted: string, options: ChangeOptions): Promis
   const name = groupName(view.groups, wanted);
   const total = topicsOf(view, name).length;
   if (options.dryRun) {
+    demandClosable(view, name);
     printChange(name, `let other broker groups get the new messages of ${count(total)} topics`, options);
     return;
   }

@@ -11,7 +11,7 @@ import { bytes, count } from '../shared/table.ts';
 import { describe, execute } from './execute.ts';
 import { MissingGroups } from '../shared/missing.ts';
 import { openBrokerGroup, type BrokerGroupOptions } from './broker-group.ts';
-import { planAdd, planFinalize, planPromote, planRemove, planReplace, type Step } from './plan.ts';
+import { planAdd, planFinalize, planPromote, planReplace, planShrink, type Step } from './plan.ts';
 import type { GroupMember, GroupMembers } from '../../proto/admin/members.ts';
 
 const { newest } = dataFormats;
@@ -162,7 +162,7 @@ export async function promoteMember(name: string, options: ChangeOptions): Promi
 
 export async function removeMember(name: string, options: ChangeOptions): Promise<void> {
   await change(options, {
-    steps: (group) => planRemove(group, name),
+    steps: (group) => planShrink(group, name, options),
     nothing: ({ members }) =>
       `"${name}" is not a member${didYouMean(
         name,

@@ -1,6 +1,7 @@
+import { removalObstacle } from '../../broker/members/removal-risk.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { formatObstacle } from '../../gateway/admin/format-obstacle.ts';
-import type { GroupMember, GroupMembers, MemberMode } from '../../proto/admin/members.ts';
+import type { GroupMember, GroupMembers, MemberMode, RemoveOptions } from '../../proto/admin/members.ts';
 
 /** One change of a broker group, or a wait between changes. */
 export type Step =
@@ -64,12 +65,23 @@ export function planPromote(group: GroupMembers, name: string): readonly Step[] 
 }
 
 /** A leader can not remove itself, so it first transfers its leadership (R56). */
-export function planRemove(group: GroupMembers, name: string): readonly Step[] {
+function planRemove(group: GroupMembers, name: string): readonly Step[] {
   const { leads } = required(group, name);
   return [
     ...(leads ? [{ action: 'transfer', member: name } as const] : []),
     { action: 'remove', member: name },
   ];
+}
+
+/** The same where no broker comes in its place. What the leader would refuse is refused before any step is taken. */
+export function planShrink(
+  group: GroupMembers,
+  name: string,
+  { force = false }: Partial<RemoveOptions>,
+): readonly Step[] {
+  const obstacle = removalObstacle(group, name, { force });
+  if (obstacle !== undefined) throw new FlotillaError('CHANGE_REFUSED', obstacle);
+  return planRemove(group, name);
 }
 
 /** The broker has another disk than the one its membership is bound to. */

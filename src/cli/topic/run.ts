@@ -1,5 +1,8 @@
 import { formatBytes } from '../../config/units.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { readyToGrow } from '../../gateway/admin/wanted-groups.ts';
+import type { ClusterView } from '../../proto/admin/cluster.ts';
+import { resting } from '../../store/leader/refusals.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { confirm } from '../shared/confirm.ts';
 import type { ClusterOptions } from '../shared/options.ts';
@@ -7,10 +10,9 @@ import { formatOf, note, print, printList, printObject, type OutputOptions } fro
 import { MissingGroups } from '../shared/missing.ts';
 import { count } from '../shared/table.ts';
 import { spreadTopic } from './spread.ts';
-import { groupOfQueue } from '../../proto/admin/placement.ts';
+import { groupOfQueue, ownersOf } from '../../proto/admin/placement.ts';
 import {
   changedTopic,
-  growthProblem,
   isSharedInOrder,
   type Permission,
   type TopicConfig,
@@ -36,14 +38,17 @@ export async function createTopic(name: string, options: CreateOptions): Promise
   const { type, queues, permission, unconsumed, maxSendRate, maxSendBytes, index, groups } = options;
   const config = { name, type, queues, permission, unconsumed, maxSendRate, maxSendBytes, index };
   const created = await withAdmin(options, (admin) => admin.createTopic(config, groups));
-  const { placement } = created;
-  const holders = placement?.groups.toSorted() ?? [];
-  const where =
-    holders.length === 0 ? '' : ` in ${holders.length === 1 ? '' : 'each of '}${holders.join(', ')}`;
   note(
-    `topic "${created.name}" is ready: ${created.type}, ${created.queues} queues${where}, ${created.permission}`,
+    `topic "${created.name}" is ready: ${created.type}, ${created.queues} queues${placeOf(created)}, ${created.permission}`,
   );
   print(created.name);
+}
+
+function placeOf({ type, placement }: TopicConfig): string {
+  if (placement === undefined) return '';
+  const owners = ownersOf(placement).toSorted();
+  if (owners.length === 1) return ` in ${owners.join()}`;
+  return ` ${type === 'FIFO' ? 'divided among' : 'in each of'} ${owners.join(', ')}`;
 }
 
 interface UpdateOptions extends ClusterOptions, OutputOptions {
@@ -80,7 +85,8 @@ export async function updateTopic(name: string, options: UpdateOptions): Promise
     throw new FlotillaError('USAGE', 'give at least one setting to change, for example --queues 16');
   const { before, after } = await withAdmin(options, async (admin) => {
     const { config } = await admin.describeTopic(name);
-    if (options.dryRun) return { before: config, after: foreseen(config, update) };
+    if (options.dryRun)
+      return { before: config, after: foreseen(config, update, await admin.clusterStatus()) };
     return { before: config, after: await admin.updateTopic(update) };
   });
   const changes = settingsOf(after)
@@ -102,8 +108,8 @@ export async function updateTopic(name: string, options: UpdateOptions): Promise
   });
 }
 
-/** The settings after the update, for `--dry-run`. @throws FlotillaError INVALID_ARGUMENT as the leader does */
-function foreseen(config: TopicConfig, update: TopicUpdate): TopicConfig {
+/** The settings after the update, for `--dry-run`. @throws FlotillaError what the cluster would answer */
+function foreseen(config: TopicConfig, update: TopicUpdate, view: ClusterView): TopicConfig {
   const { type = config.type, queues = config.queues } = update;
   if (type !== config.type)
     throw new FlotillaError(
@@ -115,8 +121,11 @@ function foreseen(config: TopicConfig, update: TopicUpdate): TopicConfig {
       'INVALID_ARGUMENT',
       `topic ${config.name} has ${config.queues} queues, and queues are never taken away`,
     );
-  const problem = isSharedInOrder(config) ? growthProblem(config, queues) : undefined;
-  if (problem !== undefined) throw new FlotillaError('INVALID_ARGUMENT', problem);
+  if (isSharedInOrder(config) && queues > config.queues) {
+    const ready = readyToGrow(config, queues, view);
+    const problem = ready.kind === 'done' ? resting(config, Date.now()) : ready;
+    if (problem?.kind === 'refused') throw new FlotillaError(problem.code, problem.message);
+  }
   return changedTopic(config, update);
 }
 

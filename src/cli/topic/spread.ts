@@ -63,10 +63,11 @@ async function allKnow(admin: AdminClient, config: TopicConfig, deadlineMs: numb
   const { name, placement } = config;
   for (;;) {
     const { groups } = await admin.clusterStatus();
-    const missing = (placement?.groups ?? []).filter((group) => {
-      const known = groups.find((each) => each.name === group)?.topics.get(name);
-      return known === undefined || versionOf(known) < versionOf(config);
-    });
+    // A placement also names broker groups that have left the cluster.
+    const missing = groups
+      .filter((group) => placement?.groups.includes(group.name) === true)
+      .filter(({ topics }) => versionOf(topics.get(name) ?? {}) < versionOf(config))
+      .map((group) => group.name);
     if (missing.length === 0) return;
     if (performance.now() > deadlineMs) {
       const text = `${missing.join(', ')} did not take over in time; the cluster goes on with it`;

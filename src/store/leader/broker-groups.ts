@@ -1,4 +1,4 @@
-import { done, mapDone, refused, type Outcome } from '../../errors/outcome.ts';
+import { done, mapDone, refused } from '../../errors/outcome.ts';
 import { dataFormats } from '../../proto/data-formats.ts';
 import type { BrokerGroupRecord, BrokerGroupTable } from '../agreement/broker-groups.ts';
 import { compareStamps, unstamped } from '../agreement/stamp.ts';
@@ -6,7 +6,7 @@ import type { Reply } from '../api.ts';
 import { encodeCommand } from '../commands.ts';
 import { commandWork } from './command-work.ts';
 import type { SessionContext } from './context.ts';
-import { noFormat, noStamps, notLeader, overloaded } from './refusals.ts';
+import { lastOpen, noFormat, noStamps, notLeader, overloaded } from './refusals.ts';
 
 const recordBytes = 256;
 
@@ -115,9 +115,4 @@ export class BrokerGroupDesk {
     });
     return workQueue.push(work) ? undefined : reply(overloaded);
   }
-}
-
-function lastOpen(name: string): Outcome<never> {
-  const text = `broker group "${name}" is the last one that is open: no other could take its new messages`;
-  return refused('CHANGE_REFUSED', text);
 }

@@ -1,4 +1,9 @@
 import { refused, type Outcome, type Refusal } from '../../errors/outcome.ts';
+import { askFormerMs } from '../../proto/admin/placement.ts';
+import type { TopicConfig } from '../../proto/admin/topics.ts';
+
+/** The home of a topic tells a move, and later its end, each within a second. */
+const settlingMs = 2000;
 
 export const notLeader: Outcome<never> = refused('NOT_LEADER', 'this broker no longer leads its group');
 export const overloaded: Outcome<never> = refused(
@@ -47,4 +52,23 @@ export function noTopic(name: string): Outcome<never> {
 export function tooManyPending(type: 'DELAY' | 'TRANSACTION', most: number): Outcome<never> {
   const what = type === 'DELAY' ? 'delayed messages' : 'open transactions';
   return refused('OVERLOADED', `the broker group holds its maximum of ${most} ${what}`);
+}
+
+export function lastOpen(name: string): Outcome<never> {
+  const next = 'start another one, or open one with flotilla cluster undrain';
+  return refused(
+    'CHANGE_REFUSED',
+    `broker group "${name}" is the last one that is open, so no other could take its new messages: ${next}`,
+  );
+}
+
+/** Why the placement of a topic can not change yet. Undefined: its last change is over. @param nowMs since 1970 */
+export function resting({ name, placement }: TopicConfig, nowMs: number): Outcome<never> | undefined {
+  if (placement === undefined || placement.formerOwners.length === 0) return undefined;
+  const leftMs = Math.min(askFormerMs, placement.version + askFormerMs - nowMs) + settlingMs;
+  const why =
+    leftMs > 0
+      ? `less than a minute ago: try again in ${Math.ceil(leftMs / 1000)} s`
+      : 'and rests until all its broker groups have had a leader for a minute: see flotilla cluster health';
+  return refused('CHANGE_PENDING', `topic ${name} got other broker groups or more queues ${why}`);
 }

@@ -17,8 +17,4 @@ test('a name that is both a broker group and a broker must say which one is mean
   t.regex((await run('drain', 'group:g0', '--turn-away')).stderr, /--turn-away is for brokers/);
   t.regex((await run('drain', 'group:g9')).stderr, /there is no broker group "g9"/);
   t.regex((await run('drain', 'group:g0')).stderr, /does not use data format 4 yet/);
-  backend.brokers = [{ name: 'b0', live: true, address }];
-  backend.addTopic('orders');
-  const { stdout } = await run('drain', 'g0', '--dry-run');
-  t.regex(stdout, /g0 +would let other broker groups get the new messages of 1 topics/);
 });

@@ -58,9 +58,13 @@ test.serial('the members of a group are shown, checked and changed from the comm
   t.is(removed.code, 0, removed.stderr);
   t.false(removed.stdout.split('\n').includes(leader));
   t.notRegex((await run('status')).stdout, new RegExp(`${leader} .* voter .* yes `), 'at once');
-  const refused = await run('remove', name, '--yes');
-  t.is(refused.code, 1);
-  t.regex(refused.stderr, /2 of 2 voters would answer.*--force[\s\S]*code {2}CHANGE_REFUSED/);
+  for (const command of ['remove', 'decommission'])
+    for (const flag of ['--dry-run', '--yes']) {
+      const refused = await run(command, name, flag);
+      t.is(refused.code, 1);
+      t.regex(refused.stderr, /2 of 2 voters would answer.*--force[\s\S]*code {2}CHANGE_REFUSED/);
+    }
+  t.notRegex((await run('members')).stdout, /drained/, 'what is refused changes nothing');
 
   const back = cluster.brokers.find((broker) => broker.name === leader);
   await cluster.kill(leader);

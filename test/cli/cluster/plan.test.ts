@@ -3,8 +3,8 @@ import {
   planAdd,
   planFinalize,
   planPromote,
-  planRemove,
   planReplace,
+  planShrink,
   type Step,
 } from '../../../src/cli/cluster/plan.ts';
 import { group, member } from './members.ts';
@@ -44,9 +44,16 @@ test('a voter is not promoted again, and an unknown broker is refused', (t) => {
 });
 
 test('a leader transfers its leadership before it is removed (R56)', (t) => {
-  t.is(actions(planRemove(group(three), 'b')), 'remove b');
-  t.is(actions(planRemove(group(three), 'a')), 'transfer a,remove a');
-  t.throws(() => planRemove(group(three), 'x'), { code: 'MEMBER_NOT_FOUND' });
+  t.is(actions(planShrink(group(three), 'b', { force: true })), 'remove b');
+  t.is(actions(planShrink(group(three), 'a', { force: true })), 'transfer a,remove a');
+  t.throws(() => planShrink(group(three), 'x', {}), { code: 'MEMBER_NOT_FOUND' });
+});
+
+test('a removal that the leader would refuse has no first step', (t) => {
+  const code = 'CHANGE_REFUSED';
+  t.throws(() => planShrink(group(three), 'a', {}), { code, message: /2 of 2 voters.*--force/ });
+  t.throws(() => planShrink(group([member('a')]), 'a', { force: true }), { code, message: /only voter/ });
+  t.is(actions(planShrink(group([...three, member('d')]), 'd', {})), 'remove d');
 });
 
 test('replacing adds and promotes before it removes, and continues after an interruption', (t) => {

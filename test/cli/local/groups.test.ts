@@ -24,7 +24,7 @@ async function spreadOrders(t: ExecutionContext, namesrv: string): Promise<void>
   const again = await update('--spread', 'g0,g1');
   t.deepEqual([again.code, again.stdout], [0, plan.stdout], 'a repeat shows the result');
   const back = await update('--spread', 'g1');
-  t.regex(back.stderr, /less than a minute ago[^]*CHANGE_PENDING/);
+  t.regex(back.stderr, /less than a minute ago: try again in \d+ s[^]*CHANGE_PENDING/);
   const mixed = await update('--spread', '--queues', '3');
   t.is(mixed.code, 2);
   t.regex(mixed.stderr, /give --spread by itself/);

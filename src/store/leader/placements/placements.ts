@@ -16,7 +16,7 @@ import { dataFormats, formatToShare } from '../../../proto/data-formats.ts';
 import type { Reply } from '../../api.ts';
 import type { SessionContext } from '../context.ts';
 import { BeginWork } from '../waiting-receives/begin-work.ts';
-import { noFormat, noTopic, notLeader, overloaded } from '../refusals.ts';
+import { noFormat, noTopic, notLeader, overloaded, resting } from '../refusals.ts';
 import type { SendDesk } from '../send/sends.ts';
 import { dealt, isEverywhere, type Situation } from './dealing.ts';
 import { PlaceWork } from './place-work.ts';
@@ -77,7 +77,7 @@ export class PlacementDesk {
     const slices = slicesOf(config);
     const next = changed(now, request, { slices, nowMs: clock() });
     if (next === undefined) return reads.read(reply, () => done(config));
-    const problem = this.#problem(config) ?? unfinished(config, next);
+    const problem = this.#problem(config) ?? unfinished(config, next, clock());
     if (problem !== undefined) return reply(problem);
     const wanted = { ...config, placement: next };
     if (request.dryRun) return reads.read(reply, () => done(wanted));
@@ -103,8 +103,7 @@ export class PlacementDesk {
     const { placement: now } = config;
     const placement = spread(now, ownersOf(now), Math.max(clock(), now.version + 1), queues);
     const wanted = { ...config, queues, placement };
-    const problem =
-      topicProblem(wanted) ?? this.#growthRefusal(config, queues) ?? unfinished(config, placement);
+    const problem = topicProblem(wanted) ?? this.#growthRefusal(config, queues) ?? resting(config, clock());
     return problem === undefined ? this.#decide(wanted, now.version, reply) : reply(problem);
   }
 
@@ -278,11 +277,9 @@ function changed(
 }
 
 /** A move must be over before the next change. One that moves nothing need not wait, unless queues would have to arrive once more. */
-function unfinished({ name, type, placement }: TopicConfig, next: Placement): Outcome<never> | undefined {
-  if (placement === undefined || placement.formerOwners.length === 0) return undefined;
-  if (type !== 'FIFO' && placement.owners.join() === next.owners.join()) return undefined;
-  const text = `messages of topic ${name} went to other broker groups less than a minute ago, or one of them has no leader`;
-  return refused('CHANGE_PENDING', text);
+function unfinished(config: TopicConfig, next: Placement, nowMs: number): Outcome<never> | undefined {
+  const isSame = config.type !== 'FIFO' && config.placement?.owners.join() === next.owners.join();
+  return isSame ? undefined : resting(config, nowMs);
 }
 
 function chosen({ groups, owners }: Placement, { candidates, count }: SpreadRequest): readonly string[] {

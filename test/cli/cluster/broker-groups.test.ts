@@ -1,0 +1,102 @@
+import test, { type ExecutionContext } from 'ava';
+import { done, type Outcome } from '../../../src/errors/outcome.ts';
+import type { BrokerGroupInfo, ClusterView } from '../../../src/proto/admin/cluster.ts';
+import { placed, spread } from '../../../src/proto/admin/placement.ts';
+import type { TopicConfig } from '../../../src/proto/admin/topics.ts';
+import { dataFormats } from '../../../src/proto/data-formats.ts';
+import { startGateway } from '../../gateway/harness.ts';
+import { FakeBackend } from '../../support/fake-backend.ts';
+import { nothingLeft } from '../../support/remains.ts';
+import { flotilla, type Run } from '../flotilla.ts';
+
+/** Broker groups that all have the same topics. */
+class SeveralGroups extends FakeBackend {
+  shown: readonly Partial<BrokerGroupInfo>[] = [{ name: 'g0' }, { name: 'g1' }];
+  /** What is shown once somebody has asked what is left. */
+  shownLater = this.shown;
+
+  override get view(): ClusterView {
+    const { clusterName, groups } = super.view;
+    const format = dataFormats.newest;
+    return {
+      clusterName,
+      groups: groups.flatMap((group) => this.shown.map((own) => ({ ...group, format, ...own }))),
+    };
+  }
+
+  override readonly describeRemains = (): Promise<unknown> => {
+    this.shown = this.shownLater;
+    return Promise.resolve(done({ ...nothingLeft, mode: 'leaving' }));
+  };
+
+  override spreadTopic({ topic }: { readonly topic: string }): Promise<Outcome<TopicConfig>> {
+    const placement = spread(placed(['gone', 'g0'], 1), ['g0', 'g1'], 2);
+    return Promise.resolve(done(this.addTopic(topic, { placement })));
+  }
+}
+
+async function start(
+  t: ExecutionContext,
+): Promise<{ backend: SeveralGroups; run: (line: string) => Promise<Run> }> {
+  const backend = new SeveralGroups([]);
+  const gateway = await startGateway({}, undefined, { backend });
+  t.teardown(() => gateway[Symbol.asyncDispose]());
+  const { address } = gateway;
+  backend.brokers = [{ name: 'b0', live: true, address }];
+  return { backend, run: (line) => flotilla(line.split(' '), { FLOTILLA_NAMESRV: address }) };
+}
+
+test.serial('a dry run promises no drain that would be refused', async (t) => {
+  const { backend, run } = await start(t);
+  backend.addTopic('orders');
+  backend.shown = [{ name: 'g0' }, { name: 'g1', topics: new Map() }];
+  const { stdout } = await run('cluster drain g0 --dry-run');
+  t.regex(stdout, /g0 +would let other broker groups get the new messages of 1 topics/);
+  for (const [other, refusal] of [
+    [{ mode: 'draining' }, /"g0" is the last one that is open.*cluster undrain/],
+    [{ format: dataFormats.spread }, /"g1" does not use data format 4 yet/],
+  ] as const) {
+    backend.shown = [{ name: 'g0' }, { name: 'g1', ...other }];
+    for (const command of ['drain', 'decommission']) {
+      const { code, stderr } = await run(`cluster ${command} g0 --dry-run`);
+      t.regex(stderr, refusal);
+      t.not(code, 0);
+    }
+  }
+});
+
+test.serial('a dry run tells how long a FIFO topic rests before it can get more queues', async (t) => {
+  const { backend, run } = await start(t);
+  const created = await run('topic create accounts --type FIFO --queues 4 --groups all');
+  t.regex(created.stderr, /4 queues divided among g0, g1/);
+  const update = 'topic update accounts --queues 8 --dry-run';
+  t.is((await run(update)).code, 0);
+  for (const [agoMs, refusal] of [
+    [0, /try again in \d+ s/],
+    [600_000, /see flotilla cluster health/],
+  ] as const) {
+    const placement = spread(placed(['g0'], 1, 4), ['g0', 'g1'], Date.now() - agoMs, 4);
+    backend.addTopic('accounts', { type: 'FIFO', queues: 4, placement });
+    const { code, stderr } = await run(update);
+    t.regex(stderr, refusal);
+    t.is(code, 3);
+  }
+});
+
+test.serial('nobody is told to delete data directories because a NameServer knows nothing yet', async (t) => {
+  const { backend, run } = await start(t);
+  const both = backend.shown;
+  backend.shownLater = [];
+  const unsure = await run('cluster decommission g1 --yes --wait 2s');
+  t.is(unsure.code, 4, unsure.stderr);
+  t.regex(unsure.stderr, /no leader of broker group "g1" answers now/);
+  [backend.shown, backend.shownLater] = [both, [{ name: 'g0' }]];
+  t.regex((await run('cluster decommission g1 --yes')).stderr, /"g1" has left the cluster/);
+});
+
+test.serial('a topic is shared anew without a wait for a broker group that has left', async (t) => {
+  const { backend, run } = await start(t);
+  backend.addTopic('orders');
+  const { code, stderr } = await run('topic update orders --spread');
+  t.is(code, 0, stderr);
+});
