@@ -6,7 +6,7 @@ import { Registrar } from '../../src/broker/registration/registrar.ts';
 import { HeldPorts } from '../../src/cli/local/ports.ts';
 import { LocalProcess } from '../../src/cli/local/process.ts';
 import { ResourceStack } from '../../src/lifecycle/resource-stack.ts';
-import { placed } from '../../src/proto/admin/placement.ts';
+import { placed, spread } from '../../src/proto/admin/placement.ts';
 import type { TopicConfig } from '../../src/proto/admin/topics.ts';
 import { Writer } from '../../src/proto/bytes.ts';
 import { openClient } from '../../src/proto/channel.ts';
@@ -116,12 +116,15 @@ export class Crowd implements AsyncDisposable {
     });
   }
 
-  /** A topic gets another placement, of which all brokers tell. */
+  /** The slices of one broker group of a topic go to the others, of which all brokers tell. */
   change(topic: number): void {
     const config = this.#topics.get(`topic-${topic}`);
     if (config?.placement === undefined) throw new RangeError(`no topic ${topic}`);
-    const { version } = config.placement;
-    this.#topics.set(config.name, { ...config, placement: { ...config.placement, version: version + 1 } });
+    const { version, groups } = config.placement;
+    this.#topics.set(config.name, {
+      ...config,
+      placement: spread(config.placement, groups.slice(1), version + 1),
+    });
     this.#topicsVersion += 1;
   }
 

@@ -1,12 +1,11 @@
 import { Metadata, type ServerDuplexStream } from '@grpc/grpc-js';
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import { decodeTopicChanges } from '../gateway/view/route-messages.ts';
-import { asKnown } from '../gateway/view/routes.ts';
+import { decodeTopic } from '../gateway/view/topic-messages.ts';
 import { applyTopicChanges, noTopics, sameTopics } from '../gateway/view/topic-table.ts';
 import { modeFrom, type ClusterView } from '../proto/admin/cluster.ts';
 import { dataFormats, tellFormats } from '../proto/data-formats.ts';
 import { isUndecodable, type Undecodable } from '../proto/decoding.ts';
-import type { RegisterRequest, RegisterResponse } from '../proto/namesrv.ts';
+import { placementChangesHeader, type RegisterRequest, type RegisterResponse } from '../proto/namesrv.ts';
 import type { ReplicaReport } from './group-route.ts';
 import type { Registration, Registry } from './registry.ts';
 import { failStream, onGone } from './streams.ts';
@@ -17,16 +16,20 @@ interface Held {
   version: number;
 }
 
-/** What the members of a broker group, and all groups of a topic, have alike is in memory once. */
+/**
+ * What the members of a broker group, and all groups of a topic, have alike is in memory once. Undefined: the request rests on a
+ * placement that is not known here.
+ */
 function reportAfter(
   request: RegisterRequest,
   before: ReplicaReport,
   { group, view }: { readonly group: string; readonly view: ClusterView },
-): ReplicaReport {
-  const { state } = request;
-  const { topics: changed, removedTopics } = decodeTopicChanges(request);
-  const changes = { topics: changed.map((topic) => asKnown(view, topic)), removedTopics };
-  const changedTopics = applyTopicChanges(before.topics, changes);
+): ReplicaReport | undefined {
+  const { state, removedTopics } = request;
+  const tables = [before.topics, ...view.groups.map(({ topics }) => topics)];
+  const changed = request.topics.map((topic) => decodeTopic(topic, tables));
+  if (changed.some(({ placement }) => placement?.groups.length === 0)) return undefined;
+  const changedTopics = applyTopicChanges(before.topics, { topics: changed, removedTopics });
   const known = view.groups.find(({ name }) => name === group)?.topics;
   const topics = known !== undefined && sameTopics(known, changedTopics) ? known : changedTopics;
   if (state === null) return { ...before, topics };
@@ -41,11 +44,6 @@ function reportAfter(
     drained,
     mode: modeFrom(mode),
   };
-}
-
-function isWhole({ topics }: ReplicaReport): boolean {
-  for (const { placement } of topics.values()) if (placement?.groups.length === 0) return false;
-  return true;
 }
 
 const nothing: ReplicaReport = {
@@ -74,6 +72,7 @@ export class RegisterStream {
     this.#registry = registry;
     const headers = new Metadata();
     tellFormats(headers);
+    headers.set(placementChangesHeader, '1');
     call.sendMetadata(headers);
     call.on('data', (request: RegisterRequest | Undecodable) => {
       this.#receive(request);
@@ -111,7 +110,7 @@ export class RegisterStream {
       throw new FlotillaError('INVALID_ARGUMENT', 'a full registration carries an identity and a version');
     const { view } = this.#registry;
     const report = reportAfter(request, nothing, { group: identity.group, view });
-    if (request.baseVersion !== 0 && !isWhole(report)) return false;
+    if (report === undefined) return false;
     const before = this.#held?.registration;
     const registration = this.#registry.join(identity, report);
     // A stream registers one broker: another name replaces the one before.
@@ -126,7 +125,7 @@ export class RegisterStream {
     if (request.version === request.baseVersion) return this.#registry.seen(held.registration);
     const { group } = held.registration.identity;
     const report = reportAfter(request, held.report, { group, view: this.#registry.view });
-    if (!this.#registry.seen(held.registration, report)) return false;
+    if (report === undefined || !this.#registry.seen(held.registration, report)) return false;
     held.report = report;
     held.version = request.version;
     return true;

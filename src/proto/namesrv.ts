@@ -13,11 +13,13 @@ import type { WatchResponse__Output } from './gen/flotilla/v1/WatchResponse.ts';
 import { loadService } from './loader.ts';
 
 /** Messages are values here: nobody changes one, so views and reports may share their parts. */
-type Frozen<T> = T extends readonly (infer Element)[]
-  ? readonly Frozen<Element>[]
-  : T extends object
-    ? { readonly [Key in keyof T]: Frozen<T[Key]> }
-    : T;
+type Frozen<T> = T extends Buffer
+  ? T
+  : T extends readonly (infer Element)[]
+    ? readonly Frozen<Element>[]
+    : T extends object
+      ? { readonly [Key in keyof T]: Frozen<T[Key]> }
+      : T;
 
 export type RouteTopicMessage = Frozen<RouteTopic__Output>;
 export type BrokerIdentityMessage = Frozen<BrokerIdentity__Output>;
@@ -42,6 +44,9 @@ function method<Request, Response>(name: string): MethodDefinition<Request, Resp
 
 export const registerMethod: MethodDefinition<RegisterRequest, RegisterResponse> = method('Register');
 export const watchMethod: MethodDefinition<WatchRequest, WatchResponse> = method('Watch');
+
+/** Among the headers of a NameServer that takes changes of placements in registrations. */
+export const placementChangesHeader = 'flotilla-placement-changes';
 
 /** How often both ends of a stream show that they live, milliseconds. */
 export const heartbeatMs = 500;

@@ -18,7 +18,7 @@ const leading = {
   mode: 'open',
 } as const;
 
-const topic = (name: string) => ({ ...topicOf(name), placement: null });
+const topic = (name: string) => ({ ...topicOf(name), placement: null, change: null });
 
 const group = (server: NameServer): BrokerGroupInfo | undefined => server.registry.view.groups[0];
 

@@ -1,12 +1,13 @@
 import { Client, credentials, type ServerDuplexStream } from '@grpc/grpc-js';
 import test, { type ExecutionContext } from 'ava';
 import { Registrar } from '../../src/broker/registration/registrar.ts';
-import { applyWatchMessage, encodeKnownTopic, watchMessage } from '../../src/gateway/view/route-messages.ts';
+import { applyWatchMessage, watchMessage } from '../../src/gateway/view/route-messages.ts';
+import { encodeKnownTopic } from '../../src/gateway/view/topic-messages.ts';
 import { emptyView } from '../../src/gateway/view/routes.ts';
 import { NameService } from '../../src/namesrv/name-service.ts';
 import { Registry } from '../../src/namesrv/registry.ts';
 import type { ClusterView } from '../../src/proto/admin/cluster.ts';
-import { placed } from '../../src/proto/admin/placement.ts';
+import { placed, spread } from '../../src/proto/admin/placement.ts';
 import type { TopicConfig } from '../../src/proto/admin/topics.ts';
 import { GrpcServer } from '../../src/proto/grpc-server.ts';
 import {
@@ -38,14 +39,25 @@ function tell(registry: Registry, group: string, version: number, leader = `${gr
   registry.join(identity(`${group}-0`, group), report(1, leader, { role: 'LEADER', topics }));
 }
 
-function registrarOf(t: ExecutionContext, address: string, group: string): Registrar {
-  const broker = new FakeBroker();
+function registrarOf(
+  t: ExecutionContext,
+  address: string,
+  group: string,
+  broker = new FakeBroker(),
+): Registrar {
   broker.lead(`${group}-0`, 1);
   for (let at = 0; at < 200; at += 1) broker.topics.set(`topic-${at}`, sharedTopic(`topic-${at}`));
   const options = { addresses: [address], self: identity(`${group}-0`, group), state: broker.state };
   const registrar = new Registrar(options);
   t.teardown(() => registrar[Symbol.asyncDispose]());
   return registrar;
+}
+
+const drained = spread(placed(names, 1), names.slice(1), 2);
+
+function drainFirst(broker: FakeBroker): void {
+  for (const [name, config] of broker.topics) broker.topics.set(name, { ...config, placement: drained });
+  broker.topicsVersion += 1;
 }
 
 test('only the first broker tells who has what of a topic, also after the NameServer lost track of one', async (t) => {
@@ -104,11 +116,30 @@ test('an older NameServer, which knows no short registration, gets a full one', 
   await using server = await GrpcServer.listen('127.0.0.1:0', [
     { definition: nameServerService, implementation },
   ]);
-  const registrar = registrarOf(t, `127.0.0.1:${server.port}`, 'g0');
+  const broker = new FakeBroker();
+  const registrar = registrarOf(t, `127.0.0.1:${server.port}`, 'g0', broker);
   await until('registered', () => registrar.registered === 1);
   t.is(held[0]?.baseVersion, 0);
   t.is(held[0]?.topics.length, 200);
   t.deepEqual(held[0]?.topics[7]?.placement, placed(names, 1));
+  drainFirst(broker);
+  const change = (): RegisterRequest | undefined => held.slice(1).find(({ topics }) => topics.length > 0);
+  await until('the new placements', () => change() !== undefined);
+  t.deepEqual(change()?.topics[7]?.placement, drained, 'nor does it know changes of placements');
+});
+
+test('a broker tells a new placement by what has changed', async (t) => {
+  await using server = await startNameServer();
+  await using proxy = await Proxy.listen(server.address);
+  const broker = new FakeBroker();
+  const registrar = registrarOf(t, proxy.address, 'g0', broker);
+  await until('registered', () => registrar.registered === 1);
+  const before = proxy.sent;
+  drainFirst(broker);
+  const shown = () => server.registry.view.groups[0]?.topics.get('topic-7')?.placement;
+  await until('the new placements', () => shown()?.version === drained.version);
+  t.deepEqual(shown(), drained);
+  t.true(proxy.sent - before < 200 * 100, `${proxy.sent - before} bytes for 200 topics`);
 });
 
 test('watchers learn the same from short and long messages', (t) => {
@@ -142,18 +173,21 @@ test('broker groups that tell a new placement are told together, but each new le
   const client = new Client(`127.0.0.1:${server.port}`, credentials.createInsecure());
   t.teardown(() => client.close());
   const told: WatchResponse[] = [];
+  let seen = emptyView(clusterName);
   const { path, requestSerialize, responseDeserialize } = watchMethod;
   const request = { cluster: clusterName, short: true };
   const call = client.makeServerStreamRequest(path, requestSerialize, responseDeserialize, request);
   call.on('data', (message: WatchResponse) => {
-    if (message.groups.length > 0) told.push(message);
+    seen = applyWatchMessage(seen, message);
+    if (message.groups.length + message.sharedTopics.length > 0) told.push(message);
   });
   call.on('error', () => undefined);
   await until('the whole view', () => told.length === 1);
 
   for (const group of names) tell(registry, group, 2);
-  const groupsTold = (): number => told.slice(1).reduce((sum, { groups }) => sum + groups.length, 0);
-  await until('the placement', () => groupsTold() === names.length);
+  await until('the placement', () =>
+    seen.groups.every(({ topics }) => topics.get('clicks')?.placement?.version === 2),
+  );
   t.is(told.length, 3, 'the first one, then all others');
 
   told.length = 1;

@@ -1,6 +1,6 @@
 import type { Client, ClientDuplexStream, Metadata, ServiceError } from '@grpc/grpc-js';
 
-import { encodeKnownTopic, encodeTopicChanges } from '../../gateway/view/route-messages.ts';
+import { encodeKnownTopic, encodeTopic } from '../../gateway/view/topic-messages.ts';
 import { diffTopics, noTopics, type Topics } from '../../gateway/view/topic-table.ts';
 import { openClient } from '../../proto/channel.ts';
 import { toldFormats } from '../../proto/data-formats.ts';
@@ -9,6 +9,7 @@ import {
   answerTimeoutMs,
   firstAnswerTimeoutMs,
   heartbeatMs,
+  placementChangesHeader,
   registeredTopicMs,
   registerMethod,
   type BrokerIdentityMessage,
@@ -44,21 +45,26 @@ interface Stream {
   unacknowledgedFull: number;
   /** That one, or the next one, is short. */
   isShort: boolean;
+  /** The NameServer takes a placement as a change of the last one. */
+  takesChanges: boolean;
   blocked: boolean;
 }
 
 /** The request that leads from what the NameServer has to the report. */
 function registerRequest(
   identity: BrokerIdentityMessage,
-  sent: BrokerReport | undefined,
+  { sent, takesChanges }: Stream,
   now: BrokerReport,
 ): RegisterRequest {
+  const known = sent?.topics ?? noTopics;
+  const { topics, removedTopics } = diffTopics(known, now.topics);
   return {
     baseVersion: sent?.version ?? 0,
     version: now.version,
     identity: sent === undefined ? identity : null,
     state: sent?.state === now.state ? null : now.state,
-    ...encodeTopicChanges(diffTopics(sent?.topics ?? noTopics, now.topics)),
+    topics: topics.map((topic) => encodeTopic(topic, takesChanges ? [known] : [])),
+    removedTopics,
   };
 }
 
@@ -172,11 +178,13 @@ export class RegistrarLink {
       heardAtMs: now,
       unacknowledgedFull: 0,
       isShort: hasPlacements(this.#latest.topics),
+      takesChanges: false,
       blocked: false,
     };
     this.#stream = stream;
     call.on('metadata', (headers: Metadata) => {
       this.#knownFormat = toldFormats(headers).known;
+      stream.takesChanges = headers.get(placementChangesHeader).length > 0;
     });
     call.on('data', (response: RegisterResponse) => {
       this.#receive(stream, response);
@@ -207,7 +215,7 @@ export class RegistrarLink {
     const request =
       isFirst && stream.isShort
         ? shortRegistration(this.#identity, report)
-        : registerRequest(this.#identity, stream.sent, report);
+        : registerRequest(this.#identity, stream, report);
     stream.blocked = !stream.call.write(request);
     stream.sent = report;
     stream.sentAtMs = performance.now();

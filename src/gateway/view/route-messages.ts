@@ -1,11 +1,7 @@
 import { dataFormats } from '../../proto/data-formats.ts';
-import type {
-  RouteBrokerMessage,
-  RouteGroupMessage,
-  RouteTopicMessage,
-  WatchResponse,
-} from '../../proto/namesrv.ts';
-import { asKnown, isKnown, sameBesidesTopics, settleGroup, settleView } from './routes.ts';
+import type { RouteBrokerMessage, RouteGroupMessage, WatchResponse } from '../../proto/namesrv.ts';
+import { byName, sameBesidesTopics, settleGroup, settleView } from './routes.ts';
+import { decodeTopic, encodeTopic } from './topic-messages.ts';
 import {
   applyTopicChanges,
   diffTopics,
@@ -14,7 +10,7 @@ import {
   type TopicChanges,
   type Topics,
 } from './topic-table.ts';
-import type { Permission, TopicConfig, TopicType } from '../../proto/admin/topics.ts';
+import type { TopicConfig } from '../../proto/admin/topics.ts';
 import {
   modeFrom,
   modeOf,
@@ -22,62 +18,6 @@ import {
   type BrokerInfo,
   type ClusterView,
 } from '../../proto/admin/cluster.ts';
-
-const types: Partial<Record<string, TopicType>> = {
-  NORMAL: 'NORMAL',
-  FIFO: 'FIFO',
-  DELAY: 'DELAY',
-  TRANSACTION: 'TRANSACTION',
-  PRIORITY: 'PRIORITY',
-};
-const permissions: Partial<Record<string, Permission>> = {
-  NONE: 'NONE',
-  READ: 'READ',
-  WRITE: 'WRITE',
-  READ_WRITE: 'READ_WRITE',
-};
-
-/** A newer peer may send enum values that are unknown here: they become the usual one. */
-function decodeTopic(message: RouteTopicMessage): TopicConfig {
-  const { name, type, queues, permission } = message;
-  return {
-    name,
-    type: types[type] ?? 'NORMAL',
-    queues,
-    permission: permissions[permission] ?? 'READ_WRITE',
-    ...(message.placement === null ? {} : { placement: message.placement }),
-  };
-}
-
-/** What a registration or a view says of changed topics. */
-export function encodeTopicChanges({
-  topics,
-  removedTopics,
-}: TopicChanges): Pick<RouteGroupMessage, 'topics' | 'removedTopics'> {
-  return { topics: topics.map(encodeTopic), removedTopics };
-}
-
-function encodeTopic({ name, type, queues, permission, placement }: TopicConfig): RouteTopicMessage {
-  return { name, type, queues, permission, placement: placement ?? null };
-}
-
-/** The same for a receiver that knows the placement of the topic by its version. */
-export function encodeKnownTopic(topic: TopicConfig): RouteTopicMessage {
-  const message = encodeTopic(topic);
-  if (message.placement === null) return message;
-  const { version } = message.placement;
-  return {
-    ...message,
-    placement: { version, groups: [], owners: [], formerOwners: [], home: 0, goal: [] },
-  };
-}
-
-export function decodeTopicChanges(message: {
-  readonly topics: readonly RouteTopicMessage[];
-  readonly removedTopics: readonly string[];
-}): TopicChanges {
-  return { topics: message.topics.map(decodeTopic), removedTopics: message.removedTopics };
-}
 
 function decodeBroker(message: RouteBrokerMessage): BrokerInfo {
   const { name, clientAddress, peerAddress, drained } = message;
@@ -93,14 +33,11 @@ const untold = {
   mode: '',
 } as const;
 
-function groupMessage(after: BrokerGroupInfo, changes: TopicChanges): RouteGroupMessage {
+function besidesTopics(after: BrokerGroupInfo): Pick<RouteGroupMessage, keyof typeof untold> {
   return {
-    topicsOnly: false,
-    name: after.name,
     term: after.term,
     leader: after.leader ?? '',
     brokers: after.brokers.map((broker) => ({ ...broker, drained: broker.drained === true })),
-    ...encodeTopicChanges(changes),
     format: after.format ?? dataFormats.first,
     hasUnknownTopics: after.hasUnknownTopics ?? false,
     mode: modeOf(after),
@@ -130,40 +67,52 @@ export function watchMessage(
   { settled, short }: { readonly settled: boolean; readonly short: boolean },
 ): WatchResponse {
   const known = new Map(before?.groups.map((group) => [group.name, group]));
+  const usable = short && before !== undefined ? before.groups : [];
   const groups: RouteGroupMessage[] = [];
-  const shared = new SharedTopics(short ? before : undefined);
-  for (const group of after.groups) {
+  const shared = new SharedTopics();
+  for (const [at, group] of after.groups.entries()) {
     const previous = known.get(group.name);
     known.delete(group.name);
     if (previous === group) continue;
-    const { topics, removedTopics } = diffTopics(previous?.topics ?? noTopics, group.topics);
-    const own = topics.filter((topic) => !shared.take(topic, groups.length));
-    const changes = { topics: own, removedTopics };
+    const { topics, removedTopics, topicsLike } = fewestChanges(previous, group, usable);
+    const own = topics.filter((topic) => !shared.take(topic, short ? at : groups.length));
+    const changes = { topics: own.map((topic) => encodeTopic(topic)), removedTopics, topicsLike };
     const topicsOnly = short && previous !== undefined && sameBesidesTopics(previous, group);
-    groups.push(
-      topicsOnly
-        ? { ...untold, topicsOnly, name: group.name, ...encodeTopicChanges(changes) }
-        : groupMessage(group, changes),
-    );
+    if (!topicsOnly) groups.push({ name: group.name, topicsOnly, ...besidesTopics(group), ...changes });
+    else if (own.length + removedTopics.length + topicsLike.length > 0)
+      groups.push({ name: group.name, topicsOnly, ...untold, ...changes });
   }
   return {
     full: before === undefined,
     settled,
     groups,
     removedGroups: [...known.keys()],
-    sharedTopics: shared.messages,
+    sharedTopics: shared.messages(
+      usable.map(({ topics }) => topics),
+      short,
+    ),
   };
+}
+
+/** Broker groups that share their topics have nearly the same ones: those of a new group are told by what differs from another one. */
+function fewestChanges(
+  previous: BrokerGroupInfo | undefined,
+  { topics }: BrokerGroupInfo,
+  others: readonly BrokerGroupInfo[],
+): TopicChanges & { readonly topicsLike: string } {
+  const own = previous?.topics ?? noTopics;
+  const like = own.size === 0 && topics.size > 0 ? others.find((other) => other.topics.size > 0) : undefined;
+  if (like !== undefined) {
+    const changes = diffTopics(like.topics, topics);
+    if (changes.topics.length + changes.removedTopics.length < topics.size)
+      return { ...changes, topicsLike: like.name };
+  }
+  return { ...diffTopics(own, topics), topicsLike: '' };
 }
 
 /** Topics that broker groups share, each once for all groups of a message that have it alike. */
 class SharedTopics {
   readonly #topics = new Map<string, { readonly topic: TopicConfig; readonly groups: number[] }>();
-  readonly #known: ClusterView | undefined;
-
-  /** @param known topics that the watcher has already */
-  constructor(known: ClusterView | undefined) {
-    this.#known = known;
-  }
 
   /** False: the topic is not shared, or another group of the message knows another placement of it. */
   take(topic: TopicConfig, group: number): boolean {
@@ -175,49 +124,63 @@ class SharedTopics {
     return true;
   }
 
-  get messages(): WatchResponse['sharedTopics'] {
-    const known = this.#known;
-    return [...this.#topics.values()].map(({ topic, groups }) => ({
-      topic: known !== undefined && isKnown(known, topic) ? encodeKnownTopic(topic) : encodeTopic(topic),
-      groups,
+  /** @param known what the watcher has already */
+  messages(known: readonly Topics[], short: boolean): WatchResponse['sharedTopics'] {
+    return Array.from(this.#topics.values(), ({ topic, groups }) => ({
+      topic: encodeTopic(topic, known),
+      groups: short ? [] : groups,
+      holders: bitsOf(short ? groups : []),
     }));
   }
 }
 
-/** The watcher's side of `watchMessage`; the same view when the message changes nothing. */
-export function applyWatchMessage(before: ClusterView, message: WatchResponse): ClusterView {
-  const groups = new Map(before.groups.map((group) => [group.name, group]));
-  const shared = sharedTopicsOf(message, before);
-  if (message.full) groups.clear();
-  for (const name of message.removedGroups) groups.delete(name);
-  for (const [at, change] of message.groups.entries()) {
-    const base = message.full ? undefined : groups.get(change.name);
-    const { topics, removedTopics } = decodeTopicChanges(change);
-    const changes = { topics: [...topics, ...(shared[at] ?? [])], removedTopics };
-    const after = applyTopicChanges(base?.topics ?? noTopics, changes);
-    const next =
-      change.topicsOnly && base !== undefined ? { ...base, topics: after } : decodeGroup(change, after);
-    groups.set(
-      change.name,
-      settleGroup(
-        before.groups.find((group) => group.name === change.name),
-        next,
-      ),
-    );
-  }
-  return settleView(before, groups.values());
+/** @param numbers ascending */
+function bitsOf(numbers: readonly number[]): Buffer {
+  const bits = Buffer.alloc(((numbers.at(-1) ?? -1) >> 3) + 1);
+  for (const at of numbers) bits[at >> 3] = (bits[at >> 3] ?? 0) | (1 << (at & 7));
+  return bits;
 }
 
-/** For each group of the message the topics that it has in common with others. */
-function sharedTopicsOf(
-  { groups, sharedTopics }: WatchResponse,
-  before: ClusterView,
-): readonly (readonly TopicConfig[])[] {
-  const topicsOf = groups.map((): TopicConfig[] => []);
-  for (const { topic, groups: holders } of sharedTopics) {
-    if (topic === null) continue;
-    const config = asKnown(before, decodeTopic(topic));
-    for (const holder of holders) topicsOf[holder]?.push(config);
+function hasBit(bits: Buffer, at: number): boolean {
+  return ((bits[at >> 3] ?? 0) & (1 << (at & 7))) !== 0;
+}
+
+/** The watcher's side of `watchMessage`; the same view when the message changes nothing. */
+export function applyWatchMessage(before: ClusterView, message: WatchResponse): ClusterView {
+  const previous = new Map(before.groups.map((group) => [group.name, group]));
+  const known = before.groups.map(({ topics }) => topics);
+  const groups = new Map(message.full ? [] : previous);
+  for (const name of message.removedGroups) groups.delete(name);
+  for (const change of message.groups) {
+    const base = groups.get(change.name);
+    const topics = applyTopicChanges((previous.get(change.topicsLike) ?? base)?.topics ?? noTopics, {
+      topics: change.topics.map((topic) => decodeTopic(topic, known)),
+      removedTopics: change.removedTopics,
+    });
+    groups.set(
+      change.name,
+      change.topicsOnly && base !== undefined ? { ...base, topics } : decodeGroup(change, topics),
+    );
   }
-  return topicsOf;
+  const after = withSharedTopics([...groups.values()].sort(byName), message, known);
+  return settleView(
+    before,
+    after.map((group) => settleGroup(previous.get(group.name), group)),
+  );
+}
+
+function withSharedTopics(
+  all: readonly BrokerGroupInfo[],
+  message: WatchResponse,
+  known: readonly Topics[],
+): readonly BrokerGroupInfo[] {
+  const shared = message.sharedTopics.flatMap(({ topic, groups, holders }) =>
+    topic === null ? [] : [{ config: decodeTopic(topic, known), groups, holders }],
+  );
+  return all.map((group, at) => {
+    const listed = message.groups.findIndex(({ name }) => name === group.name);
+    const own = shared.filter(({ groups, holders }) => hasBit(holders, at) || groups.includes(listed));
+    const changes = { topics: own.map(({ config }) => config), removedTopics: [] };
+    return own.length === 0 ? group : { ...group, topics: applyTopicChanges(group.topics, changes) };
+  });
 }

@@ -1,7 +1,6 @@
 import { dataFormats } from '../../proto/data-formats.ts';
 import { formatOf } from './formats.ts';
-import { noTopics, sameTopic, sameTopics } from './topic-table.ts';
-import type { TopicConfig } from '../../proto/admin/topics.ts';
+import { noTopics, sameTopics } from './topic-table.ts';
 import {
   modeOf,
   type BrokerGroupInfo,
@@ -17,25 +16,6 @@ export function emptyView(clusterName: string): ClusterView {
 export function byName(a: { readonly name: string }, b: { readonly name: string }): number {
   if (a.name === b.name) return 0;
   return a.name < b.name ? -1 : 1;
-}
-
-/** The object that already stands for this topic in the view, so that broker groups that share it have it in memory once. */
-export function asKnown({ groups }: ClusterView, topic: TopicConfig): TopicConfig {
-  if (topic.placement === undefined) return topic;
-  return knownTopic(groups, topic) ?? topic;
-}
-
-/** Whether the view has the topic in any broker group. */
-export function isKnown({ groups }: ClusterView, topic: TopicConfig): boolean {
-  return knownTopic(groups, topic) !== undefined;
-}
-
-function knownTopic(groups: readonly BrokerGroupInfo[], topic: TopicConfig): TopicConfig | undefined {
-  for (const { topics } of groups) {
-    const known = topics.get(topic.name);
-    if (known !== undefined && sameTopic(known, topic)) return known;
-  }
-  return undefined;
 }
 
 function sameBroker(a: BrokerInfo, b: BrokerInfo | undefined): boolean {

@@ -129,8 +129,7 @@ export function spread(
   );
   const kept = before.map((owner) => (take(owner) ? owner : undefined));
   const after = kept.map((owner) => owner ?? parts.find(take) ?? 0);
-  const idle = placement.groups.flatMap((_group, part) => (owned(part) === 0 ? [part, 0] : []));
-  const formerOwners = [...runsOf(before), ...idle];
+  const formerOwners = asFormerOwners(before, placement.groups);
   return { ...placement, version, groups, owners: runsOf(after), formerOwners };
 
   function take(part: number): boolean {
@@ -145,7 +144,13 @@ export function movesNothing({ owners, formerOwners }: Placement): boolean {
   return owners.every((value, at) => formerOwners[at] === value);
 }
 
-function runsOf(owners: readonly number[]): readonly number[] {
+/** @param owners by slice */
+export function asFormerOwners(owners: readonly number[], groups: readonly string[]): readonly number[] {
+  return [...runsOf(owners), ...groups.flatMap((_group, part) => (owners.includes(part) ? [] : [part, 0]))];
+}
+
+/** Flat pairs of an owner and how many slices it has in a row. */
+export function runsOf(owners: readonly number[]): readonly number[] {
   const runs: number[] = [];
   for (const owner of owners)
     if (runs.at(-2) === owner) runs.push((runs.pop() ?? 0) + 1);

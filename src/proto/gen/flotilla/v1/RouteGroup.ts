@@ -36,6 +36,10 @@ export interface RouteGroup {
    * Besides the name and the changed topics, all is as it was told before.
    */
   'topicsOnly'?: (boolean);
+  /**
+   * The changes rest on the topics that this other group had before the answer. Empty: on its own ones.
+   */
+  'topicsLike'?: (string);
 }
 
 export interface RouteGroup__Output {
@@ -70,4 +74,8 @@ export interface RouteGroup__Output {
    * Besides the name and the changed topics, all is as it was told before.
    */
   'topicsOnly': (boolean);
+  /**
+   * The changes rest on the topics that this other group had before the answer. Empty: on its own ones.
+   */
+  'topicsLike': (string);
 }

@@ -1,6 +1,7 @@
 // Original file: proto/flotilla/v1/namesrv.proto
 
 import type { TopicPlacement as _flotilla_v1_TopicPlacement, TopicPlacement__Output as _flotilla_v1_TopicPlacement__Output } from '../../flotilla/v1/TopicPlacement.ts';
+import type { PlacementChange as _flotilla_v1_PlacementChange, PlacementChange__Output as _flotilla_v1_PlacementChange__Output } from '../../flotilla/v1/PlacementChange.ts';
 
 // Original file: proto/flotilla/v1/namesrv.proto
 
@@ -65,9 +66,14 @@ export interface RouteTopic {
   'queues'?: (number);
   'permission'?: (_flotilla_v1_RouteTopic_Permission);
   /**
-   * Absent: one broker group has all of its messages. Only a version: the receiver knows the placement from another broker group.
+   * Absent: one broker group has all of its messages. Only a version: the receiver knows the placement from another broker group,
+   * or it follows from the change.
    */
   'placement'?: (_flotilla_v1_TopicPlacement | null);
+  /**
+   * For watchers that ask for short answers, and NameServers whose answer has the header flotilla-placement-changes.
+   */
+  'change'?: (_flotilla_v1_PlacementChange | null);
 }
 
 /**
@@ -82,7 +88,12 @@ export interface RouteTopic__Output {
   'queues': (number);
   'permission': (_flotilla_v1_RouteTopic_Permission__Output);
   /**
-   * Absent: one broker group has all of its messages. Only a version: the receiver knows the placement from another broker group.
+   * Absent: one broker group has all of its messages. Only a version: the receiver knows the placement from another broker group,
+   * or it follows from the change.
    */
   'placement': (_flotilla_v1_TopicPlacement__Output | null);
+  /**
+   * For watchers that ask for short answers, and NameServers whose answer has the header flotilla-placement-changes.
+   */
+  'change': (_flotilla_v1_PlacementChange__Output | null);
 }

@@ -11,6 +11,11 @@ export interface SharedTopic {
    * Those of the groups of the answer that have it, by their positions.
    */
   'groups'?: (number)[];
+  /**
+   * In their place in short answers: a bit for each group of the whole view afterwards, sorted by name, from the lowest bit of the first
+   * byte on. The answer lists no group of which nothing else has changed.
+   */
+  'holders'?: (Buffer | Uint8Array | string);
 }
 
 /**
@@ -22,4 +27,9 @@ export interface SharedTopic__Output {
    * Those of the groups of the answer that have it, by their positions.
    */
   'groups': (number)[];
+  /**
+   * In their place in short answers: a bit for each group of the whole view afterwards, sorted by name, from the lowest bit of the first
+   * byte on. The answer lists no group of which nothing else has changed.
+   */
+  'holders': (Buffer);
 }

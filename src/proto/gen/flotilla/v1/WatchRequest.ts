@@ -4,7 +4,7 @@
 export interface WatchRequest {
   'cluster'?: (string);
   /**
-   * Answers may leave out what the watcher knows: see RouteGroup.topics_only and RouteTopic.placement.
+   * Answers may leave out what the watcher knows: see RouteTopic, RouteGroup.topics_only and topics_like, and SharedTopic.holders.
    */
   'short'?: (boolean);
 }
@@ -12,7 +12,7 @@ export interface WatchRequest {
 export interface WatchRequest__Output {
   'cluster': (string);
   /**
-   * Answers may leave out what the watcher knows: see RouteGroup.topics_only and RouteTopic.placement.
+   * Answers may leave out what the watcher knows: see RouteTopic, RouteGroup.topics_only and topics_like, and SharedTopic.holders.
    */
   'short': (boolean);
 }

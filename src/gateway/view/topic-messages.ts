@@ -1,0 +1,69 @@
+import { afterChange, changeBetween } from '../../proto/admin/placement-change.ts';
+import type { Placement } from '../../proto/admin/placement.ts';
+import type { Permission, TopicConfig, TopicType } from '../../proto/admin/topics.ts';
+import type { RouteTopicMessage } from '../../proto/namesrv.ts';
+import { sameTopic, type Topics } from './topic-table.ts';
+
+const types: Partial<Record<string, TopicType>> = {
+  NORMAL: 'NORMAL',
+  FIFO: 'FIFO',
+  DELAY: 'DELAY',
+  TRANSACTION: 'TRANSACTION',
+  PRIORITY: 'PRIORITY',
+};
+const permissions: Partial<Record<string, Permission>> = {
+  NONE: 'NONE',
+  READ: 'READ',
+  WRITE: 'WRITE',
+  READ_WRITE: 'READ_WRITE',
+};
+
+/** What a registration or a view says of a topic. @param known what the receiver has, if it understands what leaves that out */
+export function encodeTopic(topic: TopicConfig, known: readonly Topics[] = []): RouteTopicMessage {
+  const { name, type, queues, permission, placement } = topic;
+  const whole = { name, type, queues, permission, placement: placement ?? null, change: null };
+  if (placement === undefined) return whole;
+  if (sameIn(known, topic) !== undefined) return encodeKnownTopic(topic);
+  const [base] = placementsIn(known, name);
+  const change = base && changeBetween(base, placement);
+  return change === undefined ? whole : { ...encodeKnownTopic(topic), change };
+}
+
+/** The same for a receiver that knows the placement of the topic by its version. */
+export function encodeKnownTopic(topic: TopicConfig): RouteTopicMessage {
+  const message = encodeTopic(topic);
+  if (message.placement === null) return message;
+  const { version } = message.placement;
+  return {
+    ...message,
+    placement: { version, groups: [], owners: [], formerOwners: [], home: 0, goal: [] },
+  };
+}
+
+/**
+ * A topic that broker groups share is the object that is known already, so that it is in memory once. Its placement has no groups if the
+ * message leaves out what is not known. A newer peer may send enum values that are unknown here: they become the usual one.
+ */
+export function decodeTopic(message: RouteTopicMessage, known: readonly Topics[]): TopicConfig {
+  const { name, type, queues, permission, placement, change } = message;
+  const plain = {
+    name,
+    type: types[type] ?? 'NORMAL',
+    queues,
+    permission: permissions[permission] ?? 'READ_WRITE',
+  };
+  if (placement === null) return plain;
+  const told = { ...plain, placement };
+  const same = sameIn(known, told);
+  if (same !== undefined || change === null) return same ?? told;
+  const base = placementsIn(known, name).find(({ version }) => version === change.baseVersion);
+  return base === undefined ? told : { ...plain, placement: afterChange(base, change, placement.version) };
+}
+
+function sameIn(known: readonly Topics[], topic: TopicConfig): TopicConfig | undefined {
+  return known.find((topics) => sameTopic(topic, topics.get(topic.name)))?.get(topic.name);
+}
+
+function placementsIn(known: readonly Topics[], name: string): readonly Placement[] {
+  return known.flatMap((topics) => topics.get(name)?.placement ?? []);
+}
