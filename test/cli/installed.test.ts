@@ -138,6 +138,11 @@ test.serial('import loads the SDK and grpc-js, but no schemas and nothing of the
   );
 });
 
+test.serial('import needs no locale data, which would cost every program megabytes', (t) => {
+  const code = `delete globalThis.Intl; console.log(typeof (await import('flotilla')).connect);`;
+  t.is(run(folder, process.execPath, ['--input-type=module', '-e', code]), 'function\n');
+});
+
 test.serial('require gives the same as import', (t) => {
   const code = `const { connect } = require('flotilla');
 import('flotilla').then((imported) => console.log(typeof connect, imported.connect === connect));`;

@@ -1,7 +1,9 @@
-const grouped = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });
+/** Made at its first use: the locale data costs a process 5 MiB. */
+let grouped: Intl.NumberFormat | undefined;
 
 /** `12345` as `12,345`. */
 export function count(value: number): string {
+  grouped ??= new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });
   return grouped.format(value);
 }
 
