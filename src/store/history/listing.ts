@@ -14,7 +14,7 @@ import {
   viewOfText,
   waitingHash,
 } from './hashes.ts';
-import { listKeys, type RecordList } from './message-keys.ts';
+import { listKeys, listPackedKeys, messageStart, type Listing, type RecordList } from './message-keys.ts';
 
 const lastNumber = 0xffffffff;
 
@@ -29,39 +29,73 @@ export function listEntry(entry: BatchInfo, unlisted: Unlisted, list: RecordList
   const { kind, data, recordCount, offset, bytes } = entry;
   if (kind !== 'data') return;
   const view = viewOf(data);
-  const passedOver = new Set<string>();
+  const listing = { data, view, offset, list };
+  const topics = new ListedTopics(listing, unlisted);
   let at: number = batchHeader.bytes;
   for (let left = recordCount; left > 0; left -= 1) {
-    const command = data[at + recordPrefix.kind] === recordKind.command ? decodeCommand(data, at) : undefined;
-    const topic = unlisted.size === 0 ? '' : topicOf(command, data, at);
-    if (unlisted.has(topic)) passedOver.add('').add(topic);
-    else if (command === undefined) {
-      for (const hash of hashesOfMessage(data, view, at)) list.add(hash, offset + at);
-      listKeys(data, view, at, { position: offset + at, list });
-    } else for (const hash of hashesOfCommand(command)) list.add(hash, offset + at);
-    at += data.readUInt32LE(at + recordPrefix.bytes);
+    if (data[at + recordPrefix.kind] === recordKind.command) listCommand(listing, at, topics);
+    else if (topics.hasThatOf(at)) listMessage(listing, at);
+    at += view.getUint32(at + recordPrefix.bytes, true);
   }
-  for (const topic of passedOver) list.add(passedOverHash(topic), offset + bytes - 1);
+  for (const topic of topics.passedOver) list.add(passedOverHash(topic), offset + bytes - 1);
 }
 
-/** '' = none. */
-function topicOf(command: Command | undefined, data: Buffer, at: number): string {
-  if (command === undefined) return messageView.topic(data, at);
-  return 'queueId' in command ? command.topic : '';
+/** Tells which records of an entry are to be listed, and notes the topics of the others. */
+class ListedTopics {
+  /** With '' for any. */
+  readonly passedOver = new Set<string>();
+  readonly #listing: Listing;
+  readonly #unlisted: Unlisted;
+  /** The last message that was asked for: its neighbours mostly have the same topic, and then none is decoded. */
+  #last: { readonly at: number; readonly isListed: boolean } | undefined;
+
+  constructor(listing: Listing, unlisted: Unlisted) {
+    this.#listing = listing;
+    this.#unlisted = unlisted;
+  }
+
+  has(topic: string): boolean {
+    if (!this.#unlisted.has(topic)) return true;
+    this.passedOver.add('').add(topic);
+    return false;
+  }
+
+  /** The topic of the message or pack at `at`. */
+  hasThatOf(at: number): boolean {
+    if (this.#unlisted.size === 0) return true;
+    const { data, view } = this.#listing;
+    if (this.#last === undefined || !haveSameTopic(view, this.#last.at, at))
+      this.#last = { at, isListed: this.has(messageView.topic(data, at)) };
+    return this.#last.isListed;
+  }
 }
 
-/** But for its keys. @param view of `data`, where the record begins at `at` */
-function hashesOfMessage(data: Buffer, view: DataView, at: number): readonly number[] {
+function haveSameTopic(view: DataView, one: number, other: number): boolean {
+  const end = messageStart(view, one) - one;
+  if (messageStart(view, other) - other !== end) return false;
+  for (let at: number = messageRecord.fixedBytes; at < end; at += 1)
+    if (view.getUint8(one + at) !== view.getUint8(other + at)) return false;
+  return true;
+}
+
+function listCommand({ data, offset, list }: Listing, at: number, topics: ListedTopics): void {
+  const command = decodeCommand(data, at);
+  if ('queueId' in command && !topics.has(command.topic)) return;
+  for (const hash of hashesOfCommand(command)) list.add(hash, offset + at);
+}
+
+function listMessage(listing: Listing, at: number): void {
+  const { data, view, offset, list } = listing;
   const kind = data[at + recordPrefix.kind];
-  if (kind === recordKind.pack) return hashesOfPackedIds(data, view, at);
-  const id =
-    at +
-    messageRecord.fixedBytes +
-    messageView.topicBytes(data, at) +
-    data.readUInt32LE(at + messageRecord.messageIdStart);
-  const hash = idHash(view, id, id + data.readUInt16LE(at + messageRecord.messageIdBytes));
-  const waits = kind === recordKind.delayed || kind === recordKind.half;
-  return waits ? [hash, waitingHash(view, at + messageRecord.idHash)] : [hash];
+  if (kind === recordKind.pack) {
+    for (const hash of hashesOfPackedIds(data, view, at)) list.add(hash, offset + at);
+    return listPackedKeys(listing, at);
+  }
+  const id = messageStart(view, at) + view.getUint32(at + messageRecord.messageIdStart, true);
+  list.add(idHash(view, id, id + view.getUint16(at + messageRecord.messageIdBytes, true)), offset + at);
+  if (kind === recordKind.delayed || kind === recordKind.half)
+    list.add(waitingHash(view, at + messageRecord.idHash), offset + at);
+  return listKeys(listing, at);
 }
 
 /** The ids of a pack are a run of numbers; 0 follows the last one. */

@@ -1,7 +1,6 @@
-import { recordKind, recordPrefix } from '../../commitlog/format/layout.ts';
-import { messageRecord, messageView } from '../../proto/message-record.ts';
+import { messageRecord } from '../../proto/message-record.ts';
 import { packColumn, packParts, packRecord } from '../../proto/pack/layout.ts';
-import { fieldAt, systemPropertiesStart } from '../message.ts';
+import { fieldAt } from '../message.ts';
 import { keyHash, topicHash } from './hashes.ts';
 
 /** Takes the CommitLog positions of records, each under a hash. */
@@ -13,37 +12,37 @@ export interface RecordList {
 const systemTag = 0x1a;
 const keyTag = 0x12;
 
-/** Where the keys of a record are to be listed. */
-interface Target {
+/** An entry of the log, and where its records are to be listed. */
+export interface Listing {
   readonly data: Buffer;
-  /** Hash of the topic. */
-  readonly topic: number;
-  readonly position: number;
+  /** Of `data`. */
+  readonly view: DataView;
+  /** CommitLog position of the entry. */
+  readonly offset: number;
   readonly list: RecordList;
 }
 
 /**
- * Lists the message record or pack at `at` under its topic and each of its keys. All that is stored comes along here, so a
- * message of a pack costs no object and no call of a closure. The gateway has checked the messages.
- *
- * @param view of `data`
+ * Lists the message record at `at` under its topic and each of its keys. All that is stored comes along here or below, so a message
+ * costs no object and no call of a closure. The gateway has checked the messages.
  */
-export function listKeys(
-  data: Buffer,
-  view: DataView,
-  at: number,
-  { position, list }: Pick<Target, 'position' | 'list'>,
-): void {
-  const name = at + messageRecord.fixedBytes;
-  const topic = topicHash(view, name, name + messageView.topicBytes(data, at));
-  const target = { data, topic, position, list };
-  if (data[at + recordPrefix.kind] === recordKind.pack) return listPackedKeys(view, at, target);
-  const from = systemPropertiesStart(data, at);
-  return listKeysIn(view, from, from + data.readUInt32LE(at + messageRecord.systemPropertiesBytes), target);
+export function listKeys({ data, view, offset, list }: Listing, at: number): void {
+  let field = messageStart(view, at) + view.getUint32(at + messageRecord.systemPropertiesStart, true);
+  const end = field + view.getUint32(at + messageRecord.systemPropertiesBytes, true);
+  while (field < end) {
+    const shape = shortField(view, field) ?? longField(data, field);
+    const payload = field + (shape & headMask);
+    const next = payload + (shape >> headBits);
+    if (view.getUint8(field) === keyTag)
+      list.add(keyHash(topicHashAt(view, at), view, payload, next), offset + at);
+    field = next;
+  }
 }
 
-/** One loop over all fields: it costs a third less than one for the messages and one for their system properties. */
-function listPackedKeys(view: DataView, at: number, { data, topic, position, list }: Target): void {
+/** The same for a pack. One loop over all fields: it costs a third less than one for the messages and one for their system properties. */
+export function listPackedKeys({ data, view, offset, list }: Listing, at: number): void {
+  const topic = topicHashAt(view, at);
+  const position = offset + at;
   const { messages, ends } = packParts(data, at);
   const columnEnd = ends + data.readUInt32LE(at + packRecord.count) * packColumn.end;
   let end = messages;
@@ -66,26 +65,24 @@ function listPackedKeys(view: DataView, at: number, { data, topic, position, lis
   }
 }
 
-/** @param from where the system properties of a message begin */
-function listKeysIn(view: DataView, from: number, to: number, { data, topic, position, list }: Target): void {
-  for (let field = from; field < to;) {
-    const shape = shortField(view, field) ?? longField(data, field);
-    const payload = field + (shape & headMask);
-    const next = payload + (shape >> headBits);
-    if (view.getUint8(field) === keyTag) list.add(keyHash(topic, view, payload, next), position);
-    field = next;
-  }
+/** Where the topic of the record at `at` ends. */
+export function messageStart(view: DataView, at: number): number {
+  return at + messageRecord.fixedBytes + view.getUint16(at + messageRecord.topicBytes, true);
+}
+
+function topicHashAt(view: DataView, at: number): number {
+  return topicHash(view, at + messageRecord.fixedBytes, messageStart(view, at));
 }
 
 /** The shape of a protobuf field: the bytes of its tag and length, at most 10, and above these bits those of its payload. */
 const headBits = 4;
 const headMask = 15;
 
-/** Of most fields: a tag of one byte, and a length below 2^14. Undefined: it is another one. */
+/** Of most fields: a tag of one byte, and a length below 2^14 or a number below 2^7. Undefined: it is another one. */
 function shortField(view: DataView, at: number): number | undefined {
   const first = view.getUint8(at + 1);
-  const hasLength = (view.getUint8(at) & 0x87) === 2;
-  if (!hasLength) return undefined;
+  const wireType = view.getUint8(at) & 0x87;
+  if (wireType !== 2) return wireType === 0 && first < 0x80 ? (1 << headBits) | 1 : undefined;
   if (first < 0x80) return (first << headBits) | 2;
   const second = view.getUint8(at + 2);
   return second < 0x80 ? (((second << 7) | (first & 0x7f)) << headBits) | 3 : undefined;

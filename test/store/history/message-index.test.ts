@@ -9,7 +9,7 @@ import { writtenBlocks } from '../../../src/commitlog/message-index/written-bloc
 import { verifyLog } from '../../../src/commitlog/offline/verify.ts';
 import { toIndex } from '../../../src/raft/core/types.ts';
 import { systemClock } from '../../../src/runtime/clock.ts';
-import { idHash, keyHash, topicHash, viewOfText } from '../../../src/store/history/hashes.ts';
+import { idHash, keyHash, passedOverHash, topicHash, viewOfText } from '../../../src/store/history/hashes.ts';
 import { IndexCheck, type IndexReport } from '../../../src/store/history/index-check.ts';
 import { listEntry } from '../../../src/store/history/listing.ts';
 import { LogFinder } from '../../../src/store/history/log-finder.ts';
@@ -264,4 +264,28 @@ test('topics that are not listed are found by reading the log, also when they ar
   const then = read.length;
   await finder.visit({ topic: 'other', hashes: [0] }, { from: 0 }, () => read.push(0) > 0);
   t.is(read.length, then, 'other topics are listed');
+});
+
+test('in an entry of several topics, each message is listed as its own topic says', async (t) => {
+  await using opened = await open(tempDir(t));
+  const topics = ['ab', 'ab', 'ac', 'ac', 'acd', 'ac', 'ab'];
+  const parts = topics.map((name, at) =>
+    message({ id: `m${at}`, topic: name, priority: at * 60, keys: ['k'] }),
+  );
+  opened.log.own({
+    parts,
+    recordCount: parts.length,
+    bytes: Buffer.concat(parts).length,
+    storeTimestampMs: 1,
+  });
+  await opened.log.durable();
+  const hashes: number[] = [];
+  for (const entry of await opened.log.readAll())
+    listEntry(entry, new Set(['ac']), { add: (hash) => void hashes.push(hash) });
+  const listed = topics.flatMap((name, at) =>
+    name === 'ac'
+      ? []
+      : [idHash(viewOfText(`m${at}`)), keyHash(topicHash(viewOfText(name)), viewOfText('k'))],
+  );
+  t.deepEqual(hashes, [...listed, passedOverHash(''), passedOverHash('ac')]);
 });
