@@ -2,13 +2,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { BenchCase } from '../support/case.ts';
 import { FrameSender } from '../support/frames.ts';
 import { median } from '../support/median.ts';
+import { meanRatio } from '../support/mean-ratio.ts';
 import { PackSender } from '../support/packs.ts';
 import { target, type CaseResult, type Numbers } from '../support/result.ts';
 import type { Rig } from '../support/rig.ts';
 import { measureSends } from '../support/send-load.ts';
 import { Watchers } from '../support/watchers.ts';
 
-const rounds = 5;
 const bodyBytes = 128;
 /** More of the CPU per message than without. */
 const shareMax = 0.05;
@@ -19,6 +19,8 @@ const firstLookMs = 5_000;
 interface Load {
   readonly name: string;
   readonly inFlight: number;
+  /** Even, so that each half comes first as often as the other. Single rounds differ by far more than what is measured. */
+  readonly rounds: number;
   readonly connect: (rig: Rig, topic: string) => Promise<AsyncDisposable & { send: () => Promise<number> }>;
 }
 
@@ -26,6 +28,7 @@ const loads: readonly Load[] = [
   {
     name: 'stream',
     inFlight: 16,
+    rounds: 40,
     connect: async (rig, topic) => {
       const sender = new FrameSender(await rig.leaderAddress(), rig.ids, { topic, bodyBytes });
       return withSend(sender, () => sender.sendFrame());
@@ -34,6 +37,7 @@ const loads: readonly Load[] = [
   ...[false, true].map((keyed): Load => ({
     name: keyed ? 'packs-keyed' : 'packs',
     inFlight: 4,
+    rounds: 10,
     connect: async (rig, topic) => {
       const sender = await PackSender.connect(await rig.leaderAddress(), { topic, bodyBytes, keyed });
       return withSend(sender, () => sender.sendPack());
@@ -44,7 +48,7 @@ const loads: readonly Load[] = [
 /** What watching a cluster costs its producers: the message index, metrics that are collected, and an open dashboard. */
 export const overhead: BenchCase = {
   name: 'overhead',
-  title: `sends of ${bodyBytes} B with and without index, collected metrics and a dashboard, ${rounds} rounds in turns`,
+  title: `sends of ${bodyBytes} B with and without index, collected metrics and a dashboard, in turns`,
   onDemand: true,
   async run(rig, { log }) {
     await firstLook(rig);
@@ -61,6 +65,7 @@ async function firstLook(rig: Rig): Promise<void> {
 }
 
 async function compare(rig: Rig, load: Load, log: (line: string) => void): Promise<CaseResult> {
+  const { rounds } = load;
   const pairs: { readonly without: Numbers; readonly with: Numbers }[] = [];
   for (let round = 1; round <= rounds; round += 1) {
     // Who comes second finds a larger log.
@@ -74,17 +79,19 @@ async function compare(rig: Rig, load: Load, log: (line: string) => void): Promi
     const [cpu, rate] = ['servers us/msg', 'msg/s'].map((name) => ratioOf(pair, name).toFixed(3));
     log(`  ${load.name} ${round}/${rounds}: CPU x ${cpu}, msg/s x ${rate}`);
   }
-  const of = (name: string): number => median(pairs.map((pair) => ratioOf(pair, name)));
-  const [cpu, rate] = [of('servers us/msg'), of('msg/s')];
+  const cpu = meanRatio(pairs.map((pair) => ratioOf(pair, 'servers us/msg')));
+  const rate = meanRatio(pairs.map((pair) => ratioOf(pair, 'msg/s')));
   return {
     name: `overhead-${load.name}`,
     title: `sends with the view of an operator, by those without: ${load.name}`,
     numbers: {
-      'x msg/s': rate,
-      'x servers us/msg': cpu,
+      'more msg/s %': 100 * (rate.mean - 1),
+      'msg/s +- %': 100 * rate.error,
+      'more CPU %': 100 * (cpu.mean - 1),
+      'CPU +- %': 100 * cpu.error,
       'servers us/msg without': median(pairs.map((pair) => pair.without['servers us/msg'] ?? Number.NaN)),
     },
-    targets: [target('T11', `CPU at most x ${1 + shareMax}`, cpu <= 1 + shareMax)],
+    targets: [target('T11', `CPU at most x ${1 + shareMax}`, cpu.mean <= 1 + shareMax)],
   };
 }
 

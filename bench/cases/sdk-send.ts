@@ -1,8 +1,10 @@
 import { randomBytes } from 'node:crypto';
+import { join } from 'node:path';
+import { startRocketmqClient } from '../../src/cli/local/demo/rocketmq-client.ts';
 import { connect, type Flotilla } from '../../src/client/index.ts';
 import type { BenchCase } from '../support/case.ts';
 import { closedLoad, during } from '../support/load.ts';
-import type { CaseResult } from '../support/result.ts';
+import { target, type CaseResult } from '../support/result.ts';
 import type { Rig } from '../support/rig.ts';
 
 const callers = 128;
@@ -10,15 +12,16 @@ const callers = 128;
 /** The same load as `packs`, and that of many callers who await each send, as users of the TypeScript SDK have it. */
 export const sdkSend: BenchCase = {
   name: 'sdk-send',
-  title: `TypeScript SDK: sendAll, and ${callers} callers who await each send`,
+  title: `TypeScript SDK: sendAll, and ${callers} callers who await each send, beside the official Node.js client`,
   async run(rig) {
     const addresses = rig.addresses.map(({ address }) => address);
     await using flotilla = await connect({ addresses });
-    return [
-      await measureAll(rig, flotilla, 1024),
-      await measureAll(rig, flotilla, 128),
-      await measureCallers(rig, flotilla, 1024),
-    ];
+    const all = [await measureAll(rig, flotilla, 1024), await measureAll(rig, flotilla, 128)];
+    const topic = await rig.topic('sdk-callers');
+    const own = await measureCallers(rig, 'sdk', (body) => flotilla.send(topic, body));
+    const official = await measureOfficial(rig);
+    const ratio = (own.numbers['msg/s'] ?? 0) / (official.numbers['msg/s'] ?? Number.NaN);
+    return [...all, { ...own, targets: [target('SDK', '>= 4 x the official client', ratio >= 4)] }, official];
   },
 };
 
@@ -39,10 +42,28 @@ async function measureAll(rig: Rig, flotilla: Flotilla, bodyBytes: number): Prom
   return { name: `sdk-all-${bodyBytes}`, title: `sendAll, ${bodyBytes} B`, numbers, targets: [] };
 }
 
-async function measureCallers(rig: Rig, flotilla: Flotilla, bodyBytes: number): Promise<CaseResult> {
-  const topic = await rig.topic(`sdk-callers-${bodyBytes}`);
+async function measureOfficial(rig: Rig): Promise<CaseResult> {
+  const { namesrvAddresses, dataDir } = rig.cluster;
+  const topic = await rig.topic('official-callers');
+  const logFile = join(dataDir, 'official-client.log');
+  await using client = await startRocketmqClient({
+    namesrvAddresses,
+    topic,
+    group: '',
+    consumers: 0,
+    logFile,
+  });
+  return await measureCallers(rig, 'official', (body) => client.send({ tag: 'a', body }));
+}
+
+async function measureCallers(
+  rig: Rig,
+  client: string,
+  send: (body: Buffer) => Promise<unknown>,
+): Promise<CaseResult> {
+  const bodyBytes = 1024;
   const body = randomBytes(bodyBytes);
-  const issue = (): Promise<number> => flotilla.send(topic, body).then(() => 1);
+  const issue = (): Promise<number> => send(body).then(() => 1);
   await closedLoad(callers, rig.measureMs / 4, issue);
   let load: Awaited<ReturnType<typeof closedLoad>> | undefined;
   const costs = await rig.costs(async () => {
@@ -56,7 +77,7 @@ async function measureCallers(rig: Rig, flotilla: Flotilla, bodyBytes: number): 
     ...costs,
   };
   return {
-    name: `sdk-callers-${bodyBytes}`,
+    name: `${client}-callers-${bodyBytes}`,
     title: `send by ${callers} callers, ${bodyBytes} B`,
     numbers,
     targets: [],
