@@ -68,8 +68,11 @@ export interface GroupTraffic {
   readonly outRate: number | undefined;
 }
 
+/** What every process knows of a topic. Only its leaders know the other settings. */
+export type RoutedTopic = Pick<TopicConfig, 'name' | 'type' | 'queues' | 'permission' | 'placement'>;
+
 export interface TopicPicture {
-  readonly config: TopicConfig;
+  readonly config: RoutedTopic;
   /** Those that share its messages. */
   readonly brokerGroups: readonly string[];
   /** Of these, the ones whose leader does not tell: their part is not in the traffic. */
@@ -96,6 +99,8 @@ export interface QueuePicture {
 
 /** A topic with all that is known of it: the part of silent broker groups is missing. */
 export interface TopicDetails extends TopicPicture {
+  /** As a leader tells them. */
+  readonly settings: TopicConfig | undefined;
   readonly queues: readonly QueuePicture[] | undefined;
   readonly pending: number | undefined;
 }

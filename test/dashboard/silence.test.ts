@@ -5,16 +5,9 @@ import { connect } from '../../src/client/index.ts';
 import type { ClusterView } from '../../src/proto/admin/cluster.ts';
 import { FakeBackend } from '../support/fake-backend.ts';
 import { PartialBackend } from '../support/partial-backend.ts';
-import { startDashboard } from './support.ts';
+import { startDashboard, wordsOf } from './support.ts';
 
 const noLeader = refused('NO_LEADER', 'no leader');
-const wordsOf = (text: string): string => {
-  const [, main = ''] = /<main[^>]*>([^]*)<\/main>/.exec(text) ?? [];
-  return main
-    .replaceAll(/<[^>]*>|\s+/g, ' ')
-    .replaceAll(/ +/g, ' ')
-    .trim();
-};
 
 test('while nobody answers, pages keep what they know and their forms, and say so in plain words', async (t) => {
   const gateway = await startGateway();

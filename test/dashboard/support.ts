@@ -70,3 +70,12 @@ export async function startDashboard(
     [Symbol.asyncDispose]: () => stack[Symbol.asyncDispose](),
   };
 }
+
+/** What a reader sees of a page, without its menu and footer. */
+export function wordsOf(text: string): string {
+  const [, main = ''] = /<main[^>]*>([^]*)<\/main>/.exec(text) ?? [];
+  return main
+    .replaceAll(/<[^>]*>|\s+/g, ' ')
+    .replaceAll(/ +/g, ' ')
+    .trim();
+}

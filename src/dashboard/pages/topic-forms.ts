@@ -13,6 +13,9 @@ import { command } from './shell.ts';
 import { table } from './table.ts';
 import { known, missingPart, several } from './words.ts';
 
+/** No setting has this value, so it changes nothing. */
+const unchanged = 'as it is';
+
 function choice(name: string, values: readonly string[], chosen: string): Markup {
   const options = values.map(
     (value) => markup`<option${value === chosen && markup` selected`}>${value}</option>`,
@@ -49,41 +52,48 @@ function hidden(fields: Readonly<Record<string, string | number>>): Content {
   );
 }
 
-/** Leads to pages that show the effect. */
-export function changeForm({
-  name,
-  queues,
-  permission,
-  unconsumed,
-  maxSendRate,
-  maxSendBytes,
-  index = 'on',
-}: TopicConfig): Markup {
+/** The settings as the form has them. */
+function fieldsOf(config: TopicConfig): Required<Omit<TopicConfig, 'name' | 'type' | 'placement'>> {
+  const { queues, permission, unconsumed = 'keep', maxSendRate = 0, maxSendBytes = 0, index = 'on' } = config;
+  return { queues, permission, unconsumed, maxSendRate, maxSendBytes, index };
+}
+
+/** Leads to pages that show the effect. Settings that nobody tells stay as they are. */
+export function changeForm({ config, settings }: TopicDetails): Markup {
+  const { name, queues, permission } = settings ?? config;
+  const {
+    unconsumed = unchanged,
+    maxSendRate,
+    maxSendBytes,
+    index = unchanged,
+  } = settings === undefined ? {} : fieldsOf(settings);
   const path = `/topics/${encodeURIComponent(name)}`;
   return markup`<section><details><summary>Change or delete this topic</summary><form action="${path}/change" class="line">
 <label>Queues <input name="queues" type="number" min="${queues}" max="${topicQueuesMax}" value="${queues}"></label>
 <label>Permission ${choice('permission', permissions, permission)}</label>
-<label>Old messages that nobody consumed ${choice('unconsumed', ['keep', 'drop'], unconsumed ?? 'keep')}</label>
-<label>Messages per second at most, 0: any <input name="maxSendRate" type="number" min="0" value="${maxSendRate ?? 0}"></label>
-<label>Bytes per second at most, 0: any <input name="maxSendBytes" type="number" min="0" value="${maxSendBytes ?? 0}"></label>
-<label>Message index ${choice('index', topicIndexes, index)}</label>
+<label>Old messages that nobody consumed ${choice('unconsumed', [unchanged, 'keep', 'drop'], unconsumed)}</label>
+<label>Messages per second at most, 0: any <input name="maxSendRate" type="number" min="0" value="${maxSendRate}" placeholder="${unchanged}"></label>
+<label>Bytes per second at most, 0: any <input name="maxSendBytes" type="number" min="0" value="${maxSendBytes}" placeholder="${unchanged}"></label>
+<label>Message index ${choice('index', [unchanged, ...topicIndexes], index)}</label>
 <button>Show the effect</button> <a href="${path}/delete">Delete this topic</a></form></details></section>`;
 }
 
 /** The settings before and after, with the button that makes the change. */
 export function changePage({ before, after }: TopicPlan): Page {
   const { name } = before;
-  const { queues, permission, unconsumed = 'keep', maxSendRate = 0, maxSendBytes = 0, index = 'on' } = after;
-  const fields = { queues, permission, unconsumed, maxSendRate, maxSendBytes, index };
+  const wanted = fieldsOf(after);
+  const { queues, permission, unconsumed, maxSendRate, maxSendBytes, index } = wanted;
   const rows = [
-    ['Queues', before.queues, queues],
-    ['Permission', before.permission, permission],
-    ['Old messages that nobody consumed', before.unconsumed ?? 'keep', unconsumed],
-    ['Messages per second at most', limit(before.maxSendRate), limit(maxSendRate)],
-    ['Bytes per second at most', limit(before.maxSendBytes), limit(maxSendBytes)],
-    ['Message index', before.index ?? 'on', index],
+    ['Queues', before.queues, queues, 'queues'],
+    ['Permission', before.permission, permission, 'permission'],
+    ['Old messages that nobody consumed', before.unconsumed ?? 'keep', unconsumed, 'unconsumed'],
+    ['Messages per second at most', limit(before.maxSendRate), limit(maxSendRate), 'maxSendRate'],
+    ['Bytes per second at most', limit(before.maxSendBytes), limit(maxSendBytes), 'maxSendBytes'],
+    ['Message index', before.index ?? 'on', index, 'index'],
   ] as const;
   const changed = rows.filter(([, old, now]) => old !== now);
+  // Only what is shown is sent: somebody else may change the rest meanwhile.
+  const fields = Object.fromEntries(changed.map(([, , , field]) => [field, wanted[field]]));
   return {
     title: `Change ${name}`,
     commands: [

@@ -107,8 +107,8 @@ export function topicsFile({ topics }: TopicList, query: ListQuery): Download {
 }
 
 export function topicPage(topic: TopicDetails, mayChange: boolean): Page {
-  const { config, brokerGroups, silent, traffic, queues, pending } = topic;
-  const { name, type, permission, unconsumed, maxSendRate = 0, maxSendBytes = 0, index } = config;
+  const { config, settings, brokerGroups, silent, traffic, queues, pending } = topic;
+  const { name, type, permission } = settings ?? config;
   const facts: readonly (readonly [string, Content])[] = [
     ['Type', type],
     ['Permission', permission],
@@ -119,9 +119,18 @@ export function topicPage(topic: TopicDetails, mayChange: boolean): Page {
       'Wait for their time or transaction',
       known(pending, (waiting) => atLeast(count(waiting), isLeast(topic))),
     ],
-    ['Unconsumed messages', unconsumed === 'drop' ? 'deleted when old' : 'kept'],
-    ['Send quota', quota(maxSendRate, maxSendBytes)],
-    ['Message index', index === 'off' ? 'off: searches read the log' : 'on'],
+    [
+      'Unconsumed messages',
+      known(settings, ({ unconsumed }) => (unconsumed === 'drop' ? 'deleted when old' : 'kept')),
+    ],
+    [
+      'Send quota',
+      known(settings, ({ maxSendRate = 0, maxSendBytes = 0 }) => quota(maxSendRate, maxSendBytes)),
+    ],
+    [
+      'Message index',
+      known(settings, ({ index }) => (index === 'off' ? 'off: searches read the log' : 'on')),
+    ],
   ];
   return {
     title: name,
@@ -169,7 +178,7 @@ ${missingPart(silent, 'what it has of this topic is missing')}
           },
         ],
       }),
-    )}</section>${mayChange && changeForm(config)}`,
+    )}</section>${mayChange && changeForm(topic)}`,
   };
 }
 

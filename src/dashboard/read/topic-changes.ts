@@ -10,7 +10,6 @@ import {
 } from '../../proto/admin/topics.ts';
 import type { NewTopic, TopicPlan } from '../model.ts';
 import type { ClusterLink } from './cluster-link.ts';
-import { findTopic } from './topics.ts';
 
 const timeoutMs = 5000;
 const queuesByDefault = 8;
@@ -21,8 +20,8 @@ export async function planTopic(
   name: string,
   fields: URLSearchParams,
 ): Promise<TopicPlan> {
-  const { groups } = await link.cluster.clusterStatus();
-  const before = findTopic(groups, name);
+  // Each broker group of the topic has its settings, so some may be silent.
+  const { config: before } = await link.cluster.describeTopic(name, () => undefined);
   const change = changeFrom(name, fields);
   if ((change.queues ?? before.queues) < before.queues)
     throw invalid(`the topic has ${before.queues} queues, and queues are never taken away`);

@@ -1,8 +1,7 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { BrokerGroupInfo } from '../../proto/admin/cluster.ts';
 import { groupOfQueue, versionOf } from '../../proto/admin/placement.ts';
-import type { TopicConfig } from '../../proto/admin/topics.ts';
-import type { QueuePicture, TopicDetails, TopicList, TopicPicture } from '../model.ts';
+import type { QueuePicture, RoutedTopic, TopicDetails, TopicList, TopicPicture } from '../model.ts';
 import type { ClusterLink } from './cluster-link.ts';
 import type { SharedTraffic } from './traffic.ts';
 
@@ -13,7 +12,7 @@ const queuesRead = 16;
 export async function readTopics(link: ClusterLink): Promise<TopicList> {
   const { groups } = await link.status();
   demandBrokers(groups);
-  const configs = new Map<string, TopicConfig>();
+  const configs = new Map<string, RoutedTopic>();
   for (const { topics } of groups)
     for (const [name, config] of topics) configs.set(name, newer(config, configs.get(name)));
   const traffic = await link.traffic.ofAll(groups.map(({ name }) => name));
@@ -29,12 +28,12 @@ export function demandBrokers(groups: readonly BrokerGroupInfo[]): void {
 }
 
 /** While a topic gets other broker groups, some still know the placement before. */
-function newer(config: TopicConfig, other: TopicConfig | undefined): TopicConfig {
+function newer(config: RoutedTopic, other: RoutedTopic | undefined): RoutedTopic {
   return other === undefined || versionOf(config) > versionOf(other) ? config : other;
 }
 
 function pictureOf(
-  config: TopicConfig,
+  config: RoutedTopic,
   groups: readonly BrokerGroupInfo[],
   { topics, silent }: SharedTraffic,
 ): TopicPicture {
@@ -71,14 +70,15 @@ export async function readTopic(link: ClusterLink, name: string): Promise<TopicD
   });
   return {
     ...picture,
+    settings: status?.config,
     silent: [...new Set([...picture.silent, ...missing])],
     queues: queues && (await Promise.all(queues)),
     pending: status?.pending,
   };
 }
 
-/** The settings of a topic. @throws FlotillaError TOPIC_NOT_FOUND, or NO_LEADER: perhaps there is one */
-export function findTopic(groups: readonly BrokerGroupInfo[], name: string): TopicConfig {
+/** @throws FlotillaError TOPIC_NOT_FOUND, or NO_LEADER: perhaps there is one */
+export function findTopic(groups: readonly BrokerGroupInfo[], name: string): RoutedTopic {
   const config = configIn(groups, name);
   demandBrokers(groups);
   const silent = groups.filter((group) => group.hasUnknownTopics === true).map((group) => group.name);
@@ -92,10 +92,10 @@ export function findTopic(groups: readonly BrokerGroupInfo[], name: string): Top
   return config;
 }
 
-function configIn(groups: readonly BrokerGroupInfo[], name: string): TopicConfig | undefined {
+function configIn(groups: readonly BrokerGroupInfo[], name: string): RoutedTopic | undefined {
   return groups
     .flatMap(({ topics }) => topics.get(name) ?? [])
-    .reduce<TopicConfig | undefined>((known, config) => newer(config, known), undefined);
+    .reduce<RoutedTopic | undefined>((known, config) => newer(config, known), undefined);
 }
 
 interface QueuePlace {

@@ -1,0 +1,35 @@
+import test from 'ava';
+import { done, refused } from '../../src/errors/outcome.ts';
+import { startGateway } from '../gateway/harness.ts';
+import { startDashboard, wordsOf } from './support.ts';
+
+test('settings that routes leave out are shown as the leader tells them, and a change leaves them alone', async (t) => {
+  await using gateway = await startGateway();
+  const { backend } = gateway;
+  const config = {
+    ...backend.addTopic('orders'),
+    unconsumed: 'drop',
+    maxSendRate: 5000,
+    index: 'off',
+  } as const;
+  backend.describeTopic = () => Promise.resolve(done({ config, pending: 0, expired: 0, queues: [] }));
+  await using pages = await startDashboard(gateway);
+  const text = await (await pages.get('/topics/orders')).text();
+  t.regex(wordsOf(text), /deleted when old Send quota 5,000 messages per second Message index off/);
+  t.regex(text, /selected>drop<[^]*value="5000"[^]*selected>off</);
+  const plan = await (
+    await pages.get('/topics/orders/change?maxSendRate=0&index=off&unconsumed=as+it+is')
+  ).text();
+  t.regex(wordsOf(plan), /1 setting would change\. .* at most 5,000 any /);
+  t.deepEqual(plan.match(/(?<=type="hidden" )[^>]*/g), ['name="maxSendRate" value="0"']);
+});
+
+test('settings that no leader tells are unknown, and the form proposes none', async (t) => {
+  await using gateway = await startGateway();
+  gateway.backend.addTopic('orders');
+  gateway.backend.describeTopic = () => Promise.resolve(refused('NO_LEADER', 'no leader'));
+  await using pages = await startDashboard(gateway);
+  const text = await (await pages.get('/topics/orders')).text();
+  t.regex(wordsOf(text), /Unconsumed messages unknown Send quota unknown Message index unknown/);
+  t.notRegex(text, /selected>(keep|on)<|value="0"/);
+});
