@@ -6,6 +6,7 @@ import type { Flotilla } from '../../client/flotilla.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { ClusterView } from '../../proto/admin/cluster.ts';
 import type { Dialer } from '../../proto/dialer.ts';
+import { OldestTimes } from './oldest-times.ts';
 import { FactsReader } from './recent-facts.ts';
 import { Traffic } from './traffic.ts';
 
@@ -22,6 +23,7 @@ export class ClusterLink implements AsyncDisposable {
   readonly cluster: AdminClient;
   readonly traffic: Traffic;
   readonly facts: FactsReader;
+  readonly oldestTimes = new OldestTimes();
   readonly #brokers = new Map<string, AdminClient>();
   #status: ClusterView | undefined;
 

@@ -5,9 +5,6 @@ import type { QueuePicture, RoutedTopic, TopicDetails, TopicList, TopicPicture }
 import type { ClusterLink } from './cluster-link.ts';
 import type { SharedTraffic } from './traffic.ts';
 
-/** More would take long for a page that is read every 2 seconds. */
-const queuesRead = 16;
-
 /** All topics that the visitor may know. Where a leader does not answer, their numbers are unknown. */
 export async function readTopics(link: ClusterLink): Promise<TopicList> {
   const { groups } = await link.status();
@@ -59,20 +56,19 @@ export async function readTopic(link: ClusterLink, name: string): Promise<TopicD
     link.cluster.describeTopic(name, (names) => void missing.push(...names)).catch(() => undefined),
   ]);
   const picture = pictureOf(config, groups, traffic);
-  const queues = status?.queues.map(async (queue, at): Promise<QueuePicture> => {
-    const isRead = at < queuesRead && queue.minOffset < queue.maxOffset;
-    const place = { topic: name, queueId: queue.queueId, offset: queue.minOffset };
-    return {
-      ...queue,
-      brokerGroup: holderOf(groups, place)?.name,
-      oldestAtMs: isRead ? await storedAt(link, groups, place) : undefined,
-    };
-  });
+  const times = await link.oldestTimes.of(name, status?.queues ?? [], ({ queueId, minOffset }) =>
+    storedAt(link, groups, { topic: name, queueId, offset: minOffset }),
+  );
+  const queues = status?.queues.map((queue, at): QueuePicture => ({
+    ...queue,
+    brokerGroup: holderOf(groups, { topic: name, queueId: queue.queueId })?.name,
+    oldestAtMs: times[at],
+  }));
   return {
     ...picture,
     settings: status?.config,
     silent: [...new Set([...picture.silent, ...missing])],
-    queues: queues && (await Promise.all(queues)),
+    queues,
     pending: status?.pending,
   };
 }

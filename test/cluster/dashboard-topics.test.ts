@@ -1,0 +1,52 @@
+import test from 'ava';
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts';
+import { connect, type Flotilla } from '../../src/client/index.ts';
+import { ResourceStack } from '../../src/lifecycle/resource-stack.ts';
+import { wordsOf } from '../dashboard/support.ts';
+import { within } from '../support/wait.ts';
+
+const opened = new ResourceStack();
+let cluster: LocalCluster;
+let flotilla: Flotilla;
+
+test.before(async () => {
+  cluster = opened.use(await LocalCluster.start({ brokers: 1, groups: 2, segmentBytes: 16 << 20 }));
+  await cluster.groupsMet();
+  flotilla = opened.use(
+    await connect({ addresses: cluster.brokers.map(({ clientAddress }) => clientAddress) }),
+  );
+});
+test.after.always(() => opened[Symbol.asyncDispose]());
+
+/** The page as each process serves it, once it has these words. */
+function pagesWith(path: string, words: RegExp): Promise<readonly string[]> {
+  return Promise.all(
+    [...cluster.namesrvs, ...cluster.brokers].map(async ({ adminAddress }) => {
+      let text = '';
+      const hasWords = async (): Promise<boolean> => {
+        text = wordsOf(await (await fetch(`http://${adminAddress}${path}`)).text());
+        return words.test(text);
+      };
+      await within(30_000, hasWords, () => `${words.source} in ${text}`);
+      return text;
+    }),
+  );
+}
+
+test.serial('every process shows all settings of a topic', async (t) => {
+  await flotilla.admin.createTopic({ name: 'logs', unconsumed: 'drop', maxSendRate: 5000, index: 'off' });
+  for (const text of await pagesWith('/topics/logs', /Oldest message/))
+    t.regex(text, /deleted when old Send quota 5,000 messages per second Message index off/);
+});
+
+test.serial('each of 40 queues tells the time of its oldest message', async (t) => {
+  await flotilla.admin.createTopic({ name: 'clicks', queues: 20, brokerGroups: 'all' });
+  const fill = async (): Promise<boolean> => {
+    await Promise.all(Array.from({ length: 40 }, () => flotilla.send('clicks', 'click')));
+    const { queues } = await flotilla.admin.topic('clicks');
+    return queues.every(({ maxOffset }) => maxOffset > 0);
+  };
+  await within(30_000, fill, 'a message in each queue');
+  for (const text of await pagesWith('/topics/clicks', /Oldest message(?!.*unknown)/))
+    t.is(text.match(/ UTC/g)?.length, 40);
+});
