@@ -48,9 +48,14 @@ export function table<T>(rows: readonly T[], { columns, id, query }: TableOption
 
 function cellOf<T>({ value, cell, isLeast, isPlain }: Column<T>, row: T): Content {
   return known(value(row), (present) => {
-    const text = typeof present === 'number' && isPlain !== true ? count(present) : present;
+    const text = typeof present === 'number' ? (isPlain === true ? plain : count)(present) : present;
     return atLeast(cell === undefined ? text : cell(row), isLeast?.(row));
   });
+}
+
+/** It looks like a command, so that nobody misses the commas. */
+function plain(number: number): Markup {
+  return markup`<code>${number}</code>`;
 }
 
 function order<T>({ sort }: Column<T>, query: ListQuery | undefined): Content {

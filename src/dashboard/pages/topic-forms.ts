@@ -84,7 +84,7 @@ export function changePage({ before, after }: TopicPlan): Page {
   const wanted = fieldsOf(after);
   const { queues, permission, unconsumed, maxSendRate, maxSendBytes, index } = wanted;
   const rows = [
-    ['Queues', before.queues, queues, 'queues'],
+    ['Queues', count(before.queues), count(queues), 'queues'],
     ['Permission', before.permission, permission, 'permission'],
     ['Old messages that nobody consumed', before.unconsumed ?? 'keep', unconsumed, 'unconsumed'],
     ['Messages per second at most', limit(before.maxSendRate), limit(maxSendRate), 'maxSendRate'],
@@ -108,8 +108,8 @@ ${
     id: ([setting]) => setting,
     columns: [
       { header: 'Setting', value: ([setting]) => setting },
-      { header: 'Now', value: ([, old]) => String(old) },
-      { header: 'Then', value: ([, , now]) => String(now) },
+      { header: 'Now', value: ([, old]) => old },
+      { header: 'Then', value: ([, , now]) => now },
     ],
   })}${queues > before.queues && markup`<p class="next">Queues are never taken away again.</p>`}
 <form method="post" class="line">${hidden(fields)}<button>Change ${name}</button> <a href="/topics/${encodeURIComponent(name)}">Change nothing</a></form>`
