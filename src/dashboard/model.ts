@@ -7,6 +7,7 @@ import type { BrokerGroupMode } from '../proto/admin/cluster.ts';
 import type { GroupSettings, GroupStatus } from '../proto/admin/groups.ts';
 import type { GroupMember } from '../proto/admin/members.ts';
 import type { MessageTrace } from '../proto/admin/message-trace.ts';
+import type { Placement } from '../proto/admin/placement.ts';
 import type { TopicConfig } from '../proto/admin/topics.ts';
 
 /*
@@ -97,10 +98,41 @@ export interface QueuePicture {
   readonly oldestAtMs: number | undefined;
 }
 
+/** What one broker group has of a shared topic. */
+export interface PartPicture {
+  readonly brokerGroup: string;
+  readonly mode: BrokerGroupMode | undefined;
+  readonly slices: number;
+  /** Before the move; the same if none is under way. */
+  readonly slicesBefore: number;
+}
+
+/** How broker groups share the new messages of a topic. */
+export interface PlacementPicture extends Pick<Placement, 'goal'> {
+  readonly home: string;
+  readonly slices: number;
+  /** Slices that change their owner now. */
+  readonly moving: number;
+  readonly parts: readonly PartPicture[];
+}
+
+/** A topic whose slices change their owners now. */
+export interface MovePicture extends PlacementPicture {
+  readonly topic: string;
+}
+
+export interface MoveList {
+  /** The first ones by name. */
+  readonly first: readonly MovePicture[];
+  readonly total: number;
+}
+
 /** A topic with all that is known of it: the part of silent broker groups is missing. */
 export interface TopicDetails extends TopicPicture {
   /** As a leader tells them. */
   readonly settings: TopicConfig | undefined;
+  /** Undefined: one broker group has the topic. */
+  readonly placement: PlacementPicture | undefined;
   readonly queues: readonly QueuePicture[] | undefined;
   readonly pending: number | undefined;
 }
@@ -227,6 +259,7 @@ export interface ClusterPicture {
   readonly groups: readonly BrokerGroupPicture[];
   /** Critical ones first. */
   readonly findings: readonly Finding[];
+  readonly moves: MoveList;
   /** Newest first. */
   readonly events: readonly ClusterEvent[];
   /** Messages per second in the whole cluster, lately. Without samples: a leader does not tell. */

@@ -50,3 +50,11 @@ test.serial('each of 40 queues tells the time of its oldest message', async (t) 
   for (const text of await pagesWith('/topics/clicks', /Oldest message(?!.*unknown)/))
     t.is(text.match(/ UTC/g)?.length, 40);
 });
+
+test.serial('every process shows what a drain moves', async (t) => {
+  await flotilla.admin.createTopic({ name: 'views', brokerGroups: 'all' });
+  await flotilla.admin.brokerGroups.drain('g1');
+  for (const text of await pagesWith('/topics/views', /g1 50 % 60 slices 0 % 0 slices drained/))
+    t.regex(text, /Home g0 Goal all broker groups.* g0 50 % 60 slices 100 % 120 slices open/);
+  for (const text of await pagesWith('/cluster', /Moving .* views /)) t.regex(text, /views .*g1 50 % → 0 %/);
+});

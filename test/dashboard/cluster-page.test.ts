@@ -27,7 +27,15 @@ const finding = (level: Finding['level'], what: string): Finding => ({
   what,
   next: 'wait',
 });
-const nothing = { clusterName: 'c', findings: [], events: [], sent: [], consumed: [], isWhole: true };
+const nothing = {
+  clusterName: 'c',
+  findings: [],
+  moves: { first: [], total: 0 },
+  events: [],
+  sent: [],
+  consumed: [],
+  isWhole: true,
+};
 
 test('one sentence tells the health of the cluster', (t) => {
   const groups = [group];

@@ -1,10 +1,13 @@
 import type { BrokerStatus } from '../../proto/admin/brokers.ts';
 import { count, span } from '../../proto/admin/figures.ts';
 import type { GroupMember } from '../../proto/admin/members.ts';
-import type { BrokerGroupPicture, BrokerPicture, ClusterEvent, ClusterPicture } from '../model.ts';
+import type { BrokerGroupPicture, BrokerPicture, ClusterEvent, ClusterPicture, MoveList } from '../model.ts';
 import { lineChart, sparkline } from './chart.ts';
 import type { Page } from './layout.ts';
 import { markup, type Content, type Markup } from './markup.ts';
+import { changesOf } from './placement.ts';
+import { table } from './table.ts';
+import { topicLink } from './topics-page.ts';
 import { known, moment, prose, several } from './words.ts';
 
 const eventsShown = 12;
@@ -20,9 +23,31 @@ export function clusterPage(picture: ClusterPicture): Page {
     isLive: true,
     main: markup`<h1 class="visually-hidden">Cluster</h1>
 ${healthOf(picture)}
+${picture.moves.total > 0 && movesSection(picture.moves)}
 ${groups.map((group) => groupSection(group, isWhole))}
 ${groups.length > 0 && lately(picture)}`,
   };
+}
+
+function movesSection({ first, total }: MoveList): Markup {
+  return markup`<section id="moves"><h2>Moving <small>slices of ${several(total, 'topic')} get other owners</small></h2>
+${table(first, {
+  id: ({ topic }) => `move-${topic}`,
+  columns: [
+    { header: 'Topic', value: ({ topic }) => topic, cell: ({ topic }) => topicLink(topic), wraps: true },
+    {
+      header: 'Share of new messages',
+      value: (move) => changesOf(move).join(', '),
+      cell: (move) => changesOf(move).map((change) => markup`<span class="change">${change}</span> `),
+      wraps: true,
+    },
+    {
+      header: 'Slices that move',
+      value: ({ moving }) => moving,
+      cell: ({ moving, slices }) => `${count(moving)} of ${count(slices)}`,
+    },
+  ],
+})}${total > first.length && markup`<p class="move">And ${count(total - first.length)} more: the <a href="/topics">list of topics</a> marks them.</p>`}</section>`;
 }
 
 /** Messages per second, beside what happened meanwhile. */

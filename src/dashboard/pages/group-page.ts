@@ -9,7 +9,7 @@ import { resetForm } from './reset-page.ts';
 import { command } from './shell.ts';
 import { table, type Column } from './table.ts';
 import { topicLink } from './topics-page.ts';
-import { atLeast, known, missing, missingPart, several } from './words.ts';
+import { atLeast, factList, known, missing, missingPart, several } from './words.ts';
 
 type Queue = Omit<GroupQueuePicture, 'waitsSinceMs'>;
 
@@ -131,8 +131,4 @@ function settingsOf({ maxAttempts, retry, consumeFrom }: GroupSettings): Markup 
     ['Delays between them', retries],
     ['Begins on a new topic at', `the ${consumeFrom} message`],
   ]);
-}
-
-function factList(facts: readonly (readonly [string, Content])[]): Markup {
-  return markup`<dl class="facts">${facts.map(([term, fact]) => markup`<div><dt>${term}</dt><dd>${fact}</dd></div>`)}</dl>`;
 }

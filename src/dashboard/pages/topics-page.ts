@@ -1,14 +1,16 @@
 import { count } from '../../proto/admin/figures.ts';
 import type { QueuePicture, TopicDetails, TopicList, TopicPicture } from '../model.ts';
 import { paged, sorted, type ListQuery, type SortKeys } from '../read/listing.ts';
+import { isMoving } from '../read/placements.ts';
 import { sumOf } from '../read/traffic.ts';
 import type { Download } from './download.ts';
 import type { Page } from './layout.ts';
 import { markup, type Content, type Markup } from './markup.ts';
+import { placementSection } from './placement.ts';
 import { command } from './shell.ts';
 import { changeForm, createForm } from './topic-forms.ts';
 import { exported, listTable, table, type Column } from './table.ts';
-import { atLeast, known, missingPart, moment, rate } from './words.ts';
+import { atLeast, factList, known, missingPart, moment, rate } from './words.ts';
 
 const nameOf = ({ config }: TopicPicture): string => config.name;
 const isLeast = ({ silent }: TopicPicture): boolean => silent.length > 0;
@@ -41,7 +43,8 @@ const columns: readonly Column<TopicPicture>[] = [
     header: 'Topic',
     sort: 'name',
     value: nameOf,
-    cell: ({ config }) => topicLink(config.name),
+    cell: ({ config }) =>
+      markup`${topicLink(config.name)}${isMoving(config.placement) && markup` <span class="badge">moving</span>`}`,
     wraps: true,
   },
   { header: 'Type', sort: 'type', value: ({ config }) => config.type },
@@ -107,7 +110,7 @@ export function topicsFile({ topics }: TopicList, query: ListQuery): Download {
 }
 
 export function topicPage(topic: TopicDetails, mayChange: boolean): Page {
-  const { config, settings, brokerGroups, silent, traffic, queues, pending } = topic;
+  const { config, settings, placement, brokerGroups, silent, traffic, queues, pending } = topic;
   const { name, type, permission } = settings ?? config;
   const facts: readonly (readonly [string, Content])[] = [
     ['Type', type],
@@ -138,7 +141,8 @@ export function topicPage(topic: TopicDetails, mayChange: boolean): Page {
     isLive: true,
     main: markup`<p class="path"><a href="/topics">Topics</a></p><h1>${name}</h1>
 ${missingPart(silent, 'what it has of this topic is missing')}
-<dl class="facts">${facts.map(([term, fact]) => markup`<div><dt>${term}</dt><dd>${fact}</dd></div>`)}</dl>
+${factList(facts)}
+${placement && placementSection(placement, type)}
 <section><h2>Consumer groups</h2>${known(traffic, ({ groups }) =>
       groups.length === 0
         ? markup`<p class="empty">No consumer group has consumed from this topic.</p>`

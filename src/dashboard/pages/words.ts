@@ -43,3 +43,7 @@ export function missing(silent: readonly string[], what: string): Markup {
     silent.length === 0 ? 'No answer came in time' : `The leader of ${silent.join(', ')} has not answered`;
   return markup`<p class="fault">${why}, so ${what}. <span class="next">Next: <code>flotilla cluster health</code> says why.</span></p>`;
 }
+
+export function factList(facts: readonly (readonly [string, Content])[]): Markup {
+  return markup`<dl class="facts">${facts.map(([term, fact]) => markup`<div><dt>${term}</dt><dd>${fact}</dd></div>`)}</dl>`;
+}

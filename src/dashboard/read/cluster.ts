@@ -4,8 +4,9 @@ import { span } from '../../proto/admin/figures.ts';
 import type { BrokerGroupPicture, ClusterPicture } from '../model.ts';
 import type { ClusterLink } from './cluster-link.ts';
 import type { ClusterEvents } from './events.ts';
+import { movesIn } from './placements.ts';
 import type { RecentFacts } from './recent-facts.ts';
-import { sumOf } from './traffic.ts';
+import { sumOf, type SharedTraffic } from './traffic.ts';
 import type { Trends } from './trends.ts';
 
 interface ClusterSources {
@@ -21,18 +22,21 @@ interface ClusterSources {
 /** Brokers that do not answer leave gaps. */
 export async function readCluster(sources: ClusterSources): Promise<ClusterPicture> {
   const { view, link, events, trends, user, isAdministrator } = sources;
-  const [facts, rates] = await Promise.all([
+  const [facts, traffic] = await Promise.all([
     isAdministrator
       ? Promise.all(view.groups.map((group) => link.facts.of(group)))
       : view.groups.map(outerFacts),
-    ratesOf(link, view),
+    link.traffic.ofAll(view.groups.map(({ name }) => name)),
   ]);
+  const rates = ratesOf(traffic, view);
   const findings = isAdministrator ? facts.flatMap(innerFindings) : view.groups.flatMap(outerFindings);
   const nowMs = Date.now();
   return {
     clusterName: view.clusterName,
     groups: facts.map((known) => pictureOf(known, trends)),
     findings: findings.toSorted((a, b) => Number(a.level === 'warning') - Number(b.level === 'warning')),
+    // The view has all topics, the traffic only those that are open to the visitor.
+    moves: movesIn(view.groups, (topic) => isAdministrator || traffic.topics.has(topic)),
     events: events.newest,
     // Each visitor sees the sum of the topics that are open to them.
     sent: trends.note(`sent ${user}`, rates.sent, nowMs),
@@ -72,8 +76,7 @@ interface Rates {
   readonly consumed: number | undefined;
 }
 
-async function ratesOf(link: ClusterLink, { groups }: ClusterView): Promise<Rates> {
-  const { topics, silent } = await link.traffic.ofAll(groups.map(({ name }) => name));
+function ratesOf({ topics, silent }: SharedTraffic, { groups }: ClusterView): Rates {
   if (groups.length === 0 || silent.length > 0) return { sent: undefined, consumed: undefined };
   const all = [...topics.values()];
   return {

@@ -1,20 +1,18 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { BrokerGroupInfo } from '../../proto/admin/cluster.ts';
-import { groupOfQueue, versionOf } from '../../proto/admin/placement.ts';
+import { groupOfQueue } from '../../proto/admin/placement.ts';
 import type { QueuePicture, RoutedTopic, TopicDetails, TopicList, TopicPicture } from '../model.ts';
 import type { ClusterLink } from './cluster-link.ts';
+import { configIn, newestTopics, placementPicture } from './placements.ts';
 import type { SharedTraffic } from './traffic.ts';
 
 /** All topics that the visitor may know. Where a leader does not answer, their numbers are unknown. */
 export async function readTopics(link: ClusterLink): Promise<TopicList> {
   const { groups } = await link.status();
   demandBrokers(groups);
-  const configs = new Map<string, RoutedTopic>();
-  for (const { topics } of groups)
-    for (const [name, config] of topics) configs.set(name, newer(config, configs.get(name)));
   const traffic = await link.traffic.ofAll(groups.map(({ name }) => name));
   return {
-    topics: Array.from(configs.values(), (config) => pictureOf(config, groups, traffic)),
+    topics: newestTopics(groups).map((config) => pictureOf(config, groups, traffic)),
     silent: groups.filter((group) => group.hasUnknownTopics === true).map(({ name }) => name),
   };
 }
@@ -22,11 +20,6 @@ export async function readTopics(link: ClusterLink): Promise<TopicList> {
 /** Without any broker an empty list would be a lie. @throws FlotillaError NO_LEADER */
 export function demandBrokers(groups: readonly BrokerGroupInfo[]): void {
   if (groups.length === 0) throw new FlotillaError('NO_LEADER', 'no broker is known here yet');
-}
-
-/** While a topic gets other broker groups, some still know the placement before. */
-function newer(config: RoutedTopic, other: RoutedTopic | undefined): RoutedTopic {
-  return other === undefined || versionOf(config) > versionOf(other) ? config : other;
 }
 
 function pictureOf(
@@ -68,6 +61,7 @@ export async function readTopic(link: ClusterLink, name: string): Promise<TopicD
     ...picture,
     settings: status?.config,
     silent: [...new Set([...picture.silent, ...missing])],
+    placement: config.placement && placementPicture(config.placement, groups),
     queues,
     pending: status?.pending,
   };
@@ -86,12 +80,6 @@ export function findTopic(groups: readonly BrokerGroupInfo[], name: string): Rou
   if (config === undefined)
     throw new FlotillaError('TOPIC_NOT_FOUND', `there is no topic "${name}", or you may not see it`);
   return config;
-}
-
-function configIn(groups: readonly BrokerGroupInfo[], name: string): RoutedTopic | undefined {
-  return groups
-    .flatMap(({ topics }) => topics.get(name) ?? [])
-    .reduce<RoutedTopic | undefined>((known, config) => newer(config, known), undefined);
 }
 
 interface QueuePlace {

@@ -1,0 +1,51 @@
+import { count } from '../../proto/admin/figures.ts';
+import type { TopicType } from '../../proto/admin/topics.ts';
+import type { PartPicture, PlacementPicture } from '../model.ts';
+import { markup, type Markup } from './markup.ts';
+import { table, type Column } from './table.ts';
+import { factList, several } from './words.ts';
+
+const modes = { open: 'open', draining: 'drained', leaving: 'leaves', retired: 'has left' } as const;
+
+/** Which broker group gets how many of the new messages of a topic. */
+export function placementSection(placement: PlacementPicture, type: TopicType): Markup {
+  const { home, goal, slices, moving, parts } = placement;
+  const share = (header: string, value: (part: PartPicture) => number): Column<PartPicture> => ({
+    header,
+    value,
+    cell: (part) => markup`${percent(value(part), slices)} <small>${several(value(part), 'slice')}</small>`,
+  });
+  const columns: readonly Column<PartPicture>[] = [
+    { header: 'Broker group', value: ({ brokerGroup }) => brokerGroup },
+    ...(moving > 0 ? [share('Before', (part) => part.slicesBefore)] : []),
+    share(moving > 0 ? 'After' : 'Share', (part) => part.slices),
+    { header: 'Mode', value: ({ mode }) => mode && modes[mode] },
+  ];
+  return markup`<section id="placement"><h2>Placement <small>who gets new messages</small></h2>
+${factList([
+  ['Home', home],
+  ['Goal', goalOf(goal)],
+  ['Slices', `${count(slices)}, ${type === 'FIFO' ? 'one for each queue' : 'each an equal share'}`],
+])}${table(parts, { id: ({ brokerGroup }) => `part-${brokerGroup}`, columns })}
+${moving > 0 && markup`<p class="move"><span class="badge">moving</span> ${several(moving, 'slice gets', 'slices get')} another owner. Stored messages stay where they are.</p>`}</section>`;
+}
+
+/** `g0 50 % → 100 %`, for each broker group whose share changes. */
+export function changesOf({ parts, slices }: PlacementPicture): readonly string[] {
+  return parts
+    .filter((part) => part.slices !== part.slicesBefore)
+    .map(
+      (part) => `${part.brokerGroup} ${percent(part.slicesBefore, slices)} → ${percent(part.slices, slices)}`,
+    );
+}
+
+function percent(part: number, whole: number): string {
+  return `${Math.round((100 * part) / whole)} %`;
+}
+
+function goalOf(goal: readonly string[]): string {
+  const [word] = goal;
+  if (word === undefined) return 'those that have slices now';
+  if (word === 'all') return 'all broker groups, also those that join later';
+  return /^\d+$/.test(word) ? `any ${several(Number(word), 'broker group')}` : goal.join(', ');
+}

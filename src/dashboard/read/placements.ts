@@ -1,0 +1,74 @@
+import { modeOf, type BrokerGroupInfo, type BrokerGroupMode } from '../../proto/admin/cluster.ts';
+import {
+  formerOwnerOf,
+  homeOf,
+  movesNothing,
+  shareOf,
+  slicesIn,
+  versionOf,
+  type Placement,
+} from '../../proto/admin/placement.ts';
+import type { MoveList, PlacementPicture, RoutedTopic } from '../model.ts';
+
+/** A drain may move thousands of topics at once. */
+const movesShown = 10;
+
+/** While a topic gets other broker groups, some still know the placement before. */
+function newer(config: RoutedTopic, other: RoutedTopic | undefined): RoutedTopic {
+  return other === undefined || versionOf(config) > versionOf(other) ? config : other;
+}
+
+export function configIn(groups: readonly BrokerGroupInfo[], name: string): RoutedTopic | undefined {
+  return groups
+    .flatMap(({ topics }) => topics.get(name) ?? [])
+    .reduce<RoutedTopic | undefined>((known, config) => newer(config, known), undefined);
+}
+
+/** Each topic once. */
+export function newestTopics(groups: readonly BrokerGroupInfo[]): readonly RoutedTopic[] {
+  const configs = new Map<string, RoutedTopic>();
+  for (const { topics } of groups)
+    for (const [name, config] of topics) configs.set(name, newer(config, configs.get(name)));
+  return [...configs.values()];
+}
+
+export function isMoving(placement: Placement | undefined): boolean {
+  return placement !== undefined && placement.formerOwners.length > 0 && !movesNothing(placement);
+}
+
+export function placementPicture(placement: Placement, groups: readonly BrokerGroupInfo[]): PlacementPicture {
+  const slices = slicesIn(placement.owners);
+  const before = isMoving(placement) ? { ...placement, owners: placement.formerOwners } : placement;
+  const formerOwners = Array.from({ length: slices }, (_, slice) => formerOwnerOf(placement, slice));
+  return {
+    home: homeOf(placement),
+    goal: placement.goal,
+    slices,
+    moving: formerOwners.filter((owner) => owner !== undefined).length,
+    parts: placement.groups.map((brokerGroup, part) => ({
+      brokerGroup,
+      mode: toldMode(groups.find(({ name }) => name === brokerGroup)),
+      slices: Math.round(shareOf(placement, part) * slices),
+      slicesBefore: Math.round(shareOf(before, part) * slices),
+    })),
+  };
+}
+
+/** A broker group looks open as long as no leader has told anything. */
+function toldMode(group: BrokerGroupInfo | undefined): BrokerGroupMode | undefined {
+  const mode = group && modeOf(group);
+  return mode === 'open' && group?.hasUnknownTopics === true ? undefined : mode;
+}
+
+/** @param mayKnow whether the visitor may know the topic */
+export function movesIn(groups: readonly BrokerGroupInfo[], mayKnow: (topic: string) => boolean): MoveList {
+  const moving = newestTopics(groups)
+    .filter(({ name, placement }) => isMoving(placement) && mayKnow(name))
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  const first = moving
+    .slice(0, movesShown)
+    .flatMap(({ name, placement }) =>
+      placement === undefined ? [] : { topic: name, ...placementPicture(placement, groups) },
+    );
+  return { first, total: moving.length };
+}
