@@ -3,6 +3,7 @@ import { done, refused } from '../../src/errors/outcome.ts';
 import { startGateway } from '../gateway/harness.ts';
 import { connect } from '../../src/client/index.ts';
 import type { ClusterView } from '../../src/proto/admin/cluster.ts';
+import { placed } from '../../src/proto/admin/placement.ts';
 import { FakeBackend } from '../support/fake-backend.ts';
 import { PartialBackend } from '../support/partial-backend.ts';
 import { startDashboard, wordsOf } from './support.ts';
@@ -209,4 +210,13 @@ test('a message that somebody reads stays on the page when its leader falls sile
     /data-live[^]*Whether there is such a message is unknown now[^]*no leader[^]*Next: /,
     'it comes by itself when there is an answer',
   );
+});
+
+test('a topic may have consumer groups where its leader is silent', async (t) => {
+  const backend = new PartialBackend([]);
+  backend.addTopic('orders', { placement: placed(['g0', 'g1'], 1) });
+  backend.topicTotals = () => Promise.resolve(done([{ name: 'orders', sent: 0, stored: 0, groups: [] }]));
+  await using gateway = await startGateway({}, undefined, { backend });
+  await using pages = await startDashboard(gateway);
+  t.regex(wordsOf(await (await pages.get('/topics/orders')).text()), /Consumer groups unknown Queues/);
 });

@@ -143,26 +143,28 @@ export function topicPage(topic: TopicDetails, mayChange: boolean): Page {
 ${missingPart(silent, 'what it has of this topic is missing')}
 ${factList(facts)}
 ${placement && placementSection(placement, type)}
-<section><h2>Consumer groups</h2>${known(traffic, ({ groups }) =>
-      groups.length === 0
-        ? markup`<p class="empty">No consumer group has consumed from this topic.</p>`
-        : table(groups, {
-            id: ({ group }) => group,
-            columns: [
-              {
-                header: 'Consumer group',
-                value: ({ group }) => group,
-                cell: ({ group }) => groupLink(group),
-              },
-              { header: 'Lag', value: ({ lag }) => lag, isLeast: () => isLeast(topic) },
-              {
-                header: 'Consumed per second',
-                value: ({ outRate }) => outRate,
-                cell: ({ outRate }) => rate(outRate ?? 0),
-                isLeast: () => isLeast(topic),
-              },
-            ],
-          }),
+<section><h2>Consumer groups</h2>${known(
+      largestLagOf(topic) === undefined ? undefined : traffic,
+      ({ groups }) =>
+        groups.length === 0
+          ? markup`<p class="empty">No consumer group has consumed from this topic.</p>`
+          : table(groups, {
+              id: ({ group }) => group,
+              columns: [
+                {
+                  header: 'Consumer group',
+                  value: ({ group }) => group,
+                  cell: ({ group }) => groupLink(group),
+                },
+                { header: 'Lag', value: ({ lag }) => lag, isLeast: () => isLeast(topic) },
+                {
+                  header: 'Consumed per second',
+                  value: ({ outRate }) => outRate,
+                  cell: ({ outRate }) => rate(outRate ?? 0),
+                  isLeast: () => isLeast(topic),
+                },
+              ],
+            }),
     )}</section>
 <section><h2>Queues</h2>${known(queues, (all) =>
       table(all, {
