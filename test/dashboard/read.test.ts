@@ -158,3 +158,14 @@ test('a leader that answers late keeps its last numbers, until it has missed thr
   isBusy = true;
   t.is(await stored(), 7, 'it counts anew');
 });
+
+test('a topic that is new in a broker group has a rate from its second answer on', async (t) => {
+  let nowMs = 0;
+  const traffic = new Traffic(
+    () => Promise.resolve(nowMs === 0 ? [] : [{ name: 'orders', sent: nowMs, stored: 0, groups: [] }]),
+    () => nowMs,
+  );
+  const rates = [];
+  for (nowMs of [0, 2000, 4000]) rates.push((await traffic.of('g0'))?.get('orders')?.inRate);
+  t.deepEqual(rates, [undefined, undefined, 1000]);
+});

@@ -88,13 +88,13 @@ export class Traffic {
     const totals = new Map(list.map((total) => [total.name, total]));
     const recent = state.snapshots.filter((snapshot) => atMs - snapshot.atMs < windowMs);
     state.snapshots = [...recent, { atMs, totals }];
-    const [before] = recent;
-    state.told = new Map(list.map((total) => [total.name, trafficOf(total, before, atMs)]));
+    state.told = new Map(list.map((total) => [total.name, trafficOf(total, recent, atMs)]));
     return state.told;
   }
 }
 
-function trafficOf(total: TopicTotal, before: Snapshot | undefined, atMs: number): TopicTraffic {
+function trafficOf(total: TopicTotal, recent: readonly Snapshot[], atMs: number): TopicTraffic {
+  const before = recent.find(({ totals }) => totals.has(total.name));
   const old = before?.totals.get(total.name);
   const seconds = before === undefined ? 0 : (atMs - before.atMs) / 1000;
   const rate = (messages: number): number | undefined =>
