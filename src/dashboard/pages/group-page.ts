@@ -111,7 +111,7 @@ ${queues.length > 0 && table(queues, { id: (queue) => `earlier ${idOf(queue)}`, 
 
 function resetSection(group: string, topics: readonly string[]): Markup {
   const choice = markup`<select name="topic">${topics.map((topic) => markup`<option>${topic}</option>`)}</select>`;
-  return markup`<section><h2>Set its progress back or ahead</h2>${resetForm(group, choice)}</section>`;
+  return markup`<section id="reset"><h2>Set its progress back or ahead</h2>${resetForm(group, choice)}</section>`;
 }
 
 /** Nothing, where nothing was given up. */

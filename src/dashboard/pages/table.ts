@@ -92,7 +92,7 @@ export function listTable<T>(listing: Listing<T>, options: ListOptions<T>): Mark
     to >= 1 && to <= pages
       ? markup`<a href="${hrefOf(query, { page: String(to) })}">${text}</a>`
       : markup`<span>${text}</span>`;
-  return markup`<form class="search" role="search"><label>Name contains <input name="find" type="search" value="${query.find}" spellcheck="false"></label>
+  return markup`<form id="search" class="search" role="search"><label>Name contains <input name="find" type="search" value="${query.find}" spellcheck="false"></label>
 <input type="hidden" name="sort" value="${query.isDescending ? '-' : ''}${query.sort}"><button class="outlined">Search</button>
 <a class="export" href="${hrefOf(query, { as: 'csv' })}" download>Export CSV</a></form>
 ${rows.length === 0 ? markup`<p class="empty">No ${noun}s${query.find !== '' && markup` with “${query.find}” in the name`}${isPartial && ' are known now'}.</p>` : table(rows, options)}

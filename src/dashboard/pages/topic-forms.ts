@@ -25,7 +25,7 @@ function choice(name: string, values: readonly string[], chosen: string): Markup
 
 /** Leads to the page below. */
 export function createForm(): Markup {
-  return markup`<details><summary>Create a topic</summary><form action="/topics" class="line">
+  return markup`<details id="create"><summary>Create a topic</summary><form action="/topics" class="line">
 <label>Name <input name="create" required maxlength="255" pattern="[%\\|a-zA-Z0-9_\\-]+" title="letters, digits, % | - _" spellcheck="false"></label>
 <label>Type ${choice('type', topicTypes, 'NORMAL')}</label>
 <label>Queues <input name="queues" type="number" min="1" max="${topicQueuesMax}" value="8"></label>
@@ -68,7 +68,7 @@ export function changeForm({ config, settings }: TopicDetails): Markup {
     index = unchanged,
   } = settings === undefined ? {} : fieldsOf(settings);
   const path = `/topics/${encodeURIComponent(name)}`;
-  return markup`<section><details><summary>Change or delete this topic</summary><form action="${path}/change" class="line">
+  return markup`<section id="change"><details><summary>Change or delete this topic</summary><form action="${path}/change" class="line">
 <label>Queues <input name="queues" type="number" min="${queues}" max="${topicQueuesMax}" value="${queues}"></label>
 <label>Permission ${choice('permission', permissions, permission)}</label>
 <label>Old messages that nobody consumed ${choice('unconsumed', [unchanged, 'keep', 'drop'], unconsumed)}</label>
