@@ -1,6 +1,6 @@
 import test from 'ava';
 import { done } from '../../src/errors/outcome.ts';
-import { placed } from '../../src/proto/admin/placement.ts';
+import { placed, spread } from '../../src/proto/admin/placement.ts';
 import { startDashboard } from '../dashboard/support.ts';
 import { startGateway } from '../gateway/harness.ts';
 import { findBrowser, openBrowser, openPage } from '../support/browser.ts';
@@ -39,3 +39,14 @@ for (const [place, field] of [
       t.is(await input.inputValue(), '77');
     },
   );
+
+browserTest(`a phone shows the whole table of a move${without}`, async (t) => {
+  await using gateway = await startGateway();
+  gateway.backend.addTopic('orders', { placement: spread(placed(['g1'], 1), ['g0'], 2) });
+  await using pages = await startDashboard(gateway);
+  await using browser = await openBrowser(path);
+  const { page } = await openPage(browser, { width: 390 });
+  await page.goto(`http://${pages.http.address}/topics/orders`);
+  const box = await page.locator('#placement table').boundingBox();
+  t.true(box !== null && box.x + box.width <= 390);
+});

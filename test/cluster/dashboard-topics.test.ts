@@ -54,7 +54,7 @@ test.serial('each of 40 queues tells the time of its oldest message', async (t) 
 test.serial('every process shows what a drain moves', async (t) => {
   await flotilla.admin.createTopic({ name: 'views', brokerGroups: 'all' });
   await flotilla.admin.brokerGroups.drain('g1');
-  for (const text of await pagesWith('/topics/views', /g1 50 % 60 slices 0 % 0 slices drained/))
-    t.regex(text, /Home g0 Goal all broker groups.* g0 50 % 60 slices 100 % 120 slices open/);
+  for (const text of await pagesWith('/topics/views', /g1 drained 50 % 60 slices 0 % 0 slices/))
+    t.regex(text, /Home g0 Goal all broker groups.* g0 open 50 % 60 slices 100 % 120 slices/);
   for (const text of await pagesWith('/cluster', /Moving .* views /)) t.regex(text, /views .*g1 50 % → 0 %/);
 });

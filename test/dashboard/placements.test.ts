@@ -25,11 +25,11 @@ async function read(path: string, ...topics: readonly Partial<TopicConfig>[]): P
 test('a shared topic shows its home, its goal, and the share and mode of each broker group', async (t) => {
   const text = await read('/topics/t0', { placement: { ...shared, home: 1, goal: ['2'] } });
   t.regex(text, /Home g1 Goal any 2 broker groups Slices 120, /);
-  t.regex(text, /Share Mode g0 50 % 60 slices open g1 50 % 60 slices unknown Consumer groups/);
+  t.regex(text, /Mode Share g0 open 50 % 60 slices g1 unknown 50 % 60 slices Consumer groups/);
   const placement = { ...placed(['g0', 'g1'], 1, 3), goal: ['g0', 'g1'] };
   t.regex(
     await read('/topics/t0', { type: 'FIFO', queues: 3, placement }),
-    /Goal g0, g1 Slices 3, one for each queue .* g0 33 % 1 slice open g1 67 % 2 slices /,
+    /Goal g0, g1 Slices 3, one for each queue .* g0 open 33 % 1 slice g1 unknown 67 % 2 slices /,
   );
   t.notRegex(await read('/topics/t0', {}), /Placement/);
 });
@@ -37,7 +37,7 @@ test('a shared topic shows its home, its goal, and the share and mode of each br
 test('a move shows the shares before and after', async (t) => {
   t.regex(
     await read('/topics/t0', { placement: moving }),
-    /Before After Mode g0 100 % 120 slices 50 % 60 slices open g1 0 % 0 slices 50 % .* 60 slices get another owner/,
+    /Before After g0 open 100 % 120 slices 50 % 60 slices g1 unknown 0 % 0 slices 50 % .* 60 slices get another owner/,
   );
 });
 

@@ -17,9 +17,9 @@ export function placementSection(placement: PlacementPicture, type: TopicType): 
   });
   const columns: readonly Column<PartPicture>[] = [
     { header: 'Broker group', value: ({ brokerGroup }) => brokerGroup },
+    { header: 'Mode', value: ({ mode }) => mode && modes[mode] },
     ...(moving > 0 ? [share('Before', (part) => part.slicesBefore)] : []),
     share(moving > 0 ? 'After' : 'Share', (part) => part.slices),
-    { header: 'Mode', value: ({ mode }) => mode && modes[mode] },
   ];
   return markup`<section id="placement"><h2>Placement <small>who gets new messages</small></h2>
 ${factList([
