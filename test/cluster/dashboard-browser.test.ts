@@ -1,9 +1,11 @@
 import test from 'ava';
 import { done } from '../../src/errors/outcome.ts';
+import type { ClusterView } from '../../src/proto/admin/cluster.ts';
 import { placed, spread } from '../../src/proto/admin/placement.ts';
 import { startDashboard } from '../dashboard/support.ts';
 import { startGateway } from '../gateway/harness.ts';
 import { findBrowser, openBrowser, openPage } from '../support/browser.ts';
+import { FakeBackend } from '../support/fake-backend.ts';
 import { PartialBackend } from '../support/partial-backend.ts';
 
 const path = findBrowser() ?? '';
@@ -49,4 +51,20 @@ browserTest(`a phone shows the whole table of a move${without}`, async (t) => {
   await page.goto(`http://${pages.http.address}/topics/orders`);
   const box = await page.locator('#placement table').boundingBox();
   t.true(box !== null && box.x + box.width <= 390);
+});
+
+class LeavingBackend extends FakeBackend {
+  override get view(): ClusterView {
+    const { clusterName, groups } = super.view;
+    return { clusterName, groups: groups.map((group) => ({ ...group, mode: 'leaving' })) };
+  }
+}
+
+browserTest(`a phone shows the mode of a broker group in one piece${without}`, async (t) => {
+  await using gateway = await startGateway({}, undefined, { backend: new LeavingBackend([]) });
+  await using pages = await startDashboard(gateway);
+  await using browser = await openBrowser(path);
+  const { page } = await openPage(browser, { width: 390 });
+  await page.goto(`http://${pages.http.address}/cluster`);
+  t.is(await page.evaluate("document.querySelector('h2 .badge').getClientRects().length"), 1);
 });
