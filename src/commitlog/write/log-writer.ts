@@ -154,7 +154,8 @@ class LogWriter implements LogWriterPort {
       if (op.kind !== opKind.data && rest > free) return false;
       const part = Math.min(rest, free, staging.length - at);
       if ((rest > 0 && part === 0) || this.#slotsFree() === 0) return false;
-      op.data.copy(staging, at, this.#partDone, this.#partDone + part);
+      // Not `copy`: into shared memory it goes byte by byte, which takes seven times as long.
+      staging.fill(op.data.subarray(this.#partDone, this.#partDone + part), at, at + part);
       this.#writeSlot(op, at, part);
       this.#partDone += part;
       this.#waitingBytes -= part;
