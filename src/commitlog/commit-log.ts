@@ -250,7 +250,7 @@ export class CommitLog implements RaftLog, AsyncDisposable {
   ): BatchInfo {
     const { last } = this.#opened.facts;
     const offset = this.#place(draft.bytes + batchHeader.bytes);
-    const batch = frameBatch(draft, { ...at, offset, previousChain: last.chain });
+    const batch = frameBatch(draft, { offset, previousChain: last.chain, ...at });
     this.#add(seq, batch, true);
     return batch;
   }

@@ -144,7 +144,8 @@ export function decodeProduceResponse(frame: Buffer): ProduceAnswer {
     else skipField(reader, tag);
   }
   const places = {
-    ...result,
+    queueIds: result.queueIds,
+    queueOffsets: result.queueOffsets,
     ...(recallHandles.length > 0 && { recallHandles }),
     ...(texts.leader !== '' && { leader: texts.leader }),
   };

@@ -209,7 +209,7 @@ export function decodeCommand(data: Buffer, at: number): Command {
   switch (kind) {
     case 'lease':
     case 'leaseFifo':
-      return { kind, ...readLease(reader) };
+      return readLease(kind, reader);
     case 'ack':
     case 'doubtLeases':
       return { kind, ...readRef(reader), entries: readNumbers(reader) };
@@ -383,9 +383,13 @@ function writeLease(writer: Writer, command: LeaseCommand | FifoLeaseCommand): v
   writeNumbers(writer, command.again);
 }
 
-function readLease(reader: Reader): Omit<LeaseCommand, 'kind'> {
+function readLease(kind: 'lease' | 'leaseFifo', reader: Reader): LeaseCommand | FifoLeaseCommand {
+  const { group, topic, queueId } = readRef(reader);
   return {
-    ...readRef(reader),
+    kind,
+    group,
+    topic,
+    queueId,
     fromNext: reader.varint(),
     next: reader.varint(),
     deadlineMs: reader.varint(),

@@ -125,7 +125,7 @@ export class PackSeries {
     const bytes = Math.min(packLimits.fullBytes * 1.25, (last?.size ?? 0) * 1.25 + 1024);
     this.#firstNumber = (this.#firstNumber + (last?.count ?? 0)) >>> 0;
     const head = { topic: this.#topic, producer: this.#producer, firstNumber: this.#firstNumber };
-    const writer = new PackWriter({ ...head, bornMs: Date.now() }, bytes);
+    const writer = new PackWriter({ bornMs: Date.now(), ...head }, bytes);
     this.#last = new PackContent(this.#topic, writer, this.#chooseSlice);
     return this.#last;
   }

@@ -194,7 +194,7 @@ export class ConsumeSession {
       const runs = part.map((delivery) => runOf(delivery, this.#groupSettings));
       for (const run of runs) credit += creditBytes(run);
       const batch = end === deliveries.length ? number : 0;
-      this.#outbox.send({ ...nothing, deliveries: runs, batch }, () => giveBack(part));
+      this.#outbox.send({ deliveries: runs, settled: [], batch }, () => giveBack(part));
     }
     return credit;
   }

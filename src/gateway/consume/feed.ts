@@ -168,8 +168,8 @@ export class Feed {
   #request({ messages, bytes }: Credit, number: number): ReceiveRequest {
     const { leaseMs, resume: _resume, ...subscription } = this.#subscription;
     return {
-      ...subscription,
       batchSize: messages,
+      ...subscription,
       runBytes: bytes,
       invisibleMs: leaseMs === 0 ? limits.clientAliveMs : leaseMs,
       autoRenew: leaseMs === 0,

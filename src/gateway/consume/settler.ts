@@ -54,7 +54,7 @@ export class Settler {
       messageId: '',
       count,
     }));
-    const outcome = await this.#backend.call(ack, { ...this.#consumed, entries }, callLimits);
+    const outcome = await this.#backend.call(ack, { entries, ...this.#consumed }, callLimits);
     let at = 0;
     return acks.map(({ sequence, first, count }) => {
       if (outcome.kind !== 'done') return { sequence, outcome };

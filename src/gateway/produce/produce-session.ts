@@ -151,7 +151,7 @@ export class ProduceSession {
       if (error instanceof Rejected) return refused('INVALID_ARGUMENT', error.message);
       throw error;
     }
-    const stored = await this.#store({ ...checked, records: pack, types: 1 << messageType.NORMAL }, limits);
+    const stored = await this.#store({ records: pack, types: 1 << messageType.NORMAL, ...checked }, limits);
     if (stored.kind !== 'done') return stored;
     // Stored as single messages it has as many places, one after the other.
     const { queueIds, queueOffsets, leader } = stored.value;
@@ -168,9 +168,9 @@ export class ProduceSession {
     const isDelayed = prepared.types === 1 << messageType.DELAY;
     // The records belong to the backend once sent.
     const recallHandles = isDelayed ? messageHandles(prepared.records) : undefined;
-    return mapDone(await this.#store({ ...prepared, isApart }, limits), (places) => ({
-      ...places,
+    return mapDone(await this.#store({ isApart, ...prepared }, limits), (places) => ({
       recallHandles,
+      ...places,
     }));
   }
 
@@ -189,7 +189,7 @@ export class ProduceSession {
     return mapDone(stored, (places) => {
       // Of a topic that several broker groups share, the one that has the first message: so clients learn who takes what.
       const leader = storeHostOf(backend.view, topic, places.queueIds[0]);
-      return leader === '' ? places : { ...places, leader };
+      return leader === '' ? places : { leader, ...places };
     });
   }
 

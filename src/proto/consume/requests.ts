@@ -164,5 +164,5 @@ function readSettlement(reader: Reader): Settlement {
   }
   const action = actions[number - 1];
   if (action === undefined) throw new DecodeError(`settlement ${numbers.sequence} has no known action`);
-  return { ...numbers, action, handle };
+  return { action, handle, ...numbers };
 }

@@ -182,7 +182,7 @@ export function readRun(reader: Reader): DeliveredRun {
     else if (tag === deliveryTag.pack) pack = reader.bytes();
     else skipField(reader, tag);
   }
-  return { ...run, handle, singles: singlesOf(messages, times, md5s), pack };
+  return { handle, singles: singlesOf(messages, times, md5s), pack, ...run };
 }
 
 function singlesOf(

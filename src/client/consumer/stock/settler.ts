@@ -60,8 +60,8 @@ export class Settler {
     }
     const place = message.place;
     const order = {
-      ...place,
       action: 'acknowledge',
+      ...place,
       durationMs: 0,
       untilMs: message.untilMs,
       onOutcome: (outcome: Outcome<SettledRun>): void =>

@@ -143,7 +143,7 @@ export class ProduceStream implements AsyncDisposable {
 
   /** The same for a pack; only if `takesPacks`. A repeat must be the same bytes: then it is not stored twice. */
   sendPack(pack: Buffer, onOutcome: OnFrameOutcome, options?: FrameOptions): boolean {
-    return this.#file((header) => encodeProduceRequest({ ...header, pack }, []), onOutcome, options);
+    return this.#file((header) => encodeProduceRequest({ pack, ...header }, []), onOutcome, options);
   }
 
   #file(

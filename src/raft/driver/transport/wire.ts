@@ -151,7 +151,7 @@ export function decodeRaftMessage(payload: Buffer, link: LinkIdentity): { messag
   }
   const flags = payload[1] ?? 0;
   const field = (i: number): number => readU64(payload, 16 + 8 * i);
-  const envelope = { ...link, term: toTerm(readU64(payload, 8)) };
+  const envelope = { term: toTerm(readU64(payload, 8)), ...link };
   const rest = payload.subarray(fixedBytes);
   const message = decode(kind, { envelope, flags, field, rest });
   return { message, frame: kind === 'heartbeat' ? rest.subarray(rest.length) : rest };
@@ -178,21 +178,21 @@ function decode(kind: Message['kind'], parts: Parts): Message {
     case 'preVoteReq':
     case 'voteReq':
       return {
-        ...envelope,
         kind,
+        ...envelope,
         lastIndex: toIndex(field(0)),
         lastTerm: toTerm(field(1)),
         transfer: (flags & flag.transfer) !== 0,
       };
     case 'preVoteResp':
     case 'voteResp':
-      return { ...envelope, kind, granted: (flags & flag.ok) !== 0 };
+      return { kind, ...envelope, granted: (flags & flag.ok) !== 0 };
     case 'append':
       return decodeAppend(parts);
     case 'appendResp':
       return {
-        ...envelope,
         kind,
+        ...envelope,
         busy: (flags & flag.busy) !== 0,
         floorIndex: toIndex(field(0)),
         readId: field(1),
@@ -209,8 +209,8 @@ function decode(kind: Message['kind'], parts: Parts): Message {
       };
     case 'heartbeat':
       return {
-        ...envelope,
         kind,
+        ...envelope,
         commit: toIndex(field(0)),
         readId: field(1),
         sentAt: toMillis(field(2)),
@@ -218,15 +218,15 @@ function decode(kind: Message['kind'], parts: Parts): Message {
       };
     case 'heartbeatResp':
       return {
-        ...envelope,
         kind,
+        ...envelope,
         readId: field(0),
         sentAt: toMillis(field(1)),
         busy: (flags & flag.busy) !== 0,
         unverified: (flags & flag.unverified) !== 0,
       };
     case 'timeoutNow':
-      return { ...envelope, kind, minLast: toIndex(field(0)) };
+      return { kind, ...envelope, minLast: toIndex(field(0)) };
     default:
       return unreachable(kind);
   }
@@ -236,22 +236,22 @@ function decodeRare(kind: RareKind, { envelope, flags, field }: Parts): RareMess
   switch (kind) {
     case 'installFloor':
       return {
-        ...envelope,
         kind,
+        ...envelope,
         floor: { index: toIndex(field(0)), term: toTerm(field(1)), config: { version: 0, members: [] } },
         seedId: field(2),
         leaderCommit: toIndex(field(3)),
       };
     case 'installFloorResp':
       return {
-        ...envelope,
         kind,
+        ...envelope,
         seedId: field(0),
         match: toIndex(field(1)),
         ok: (flags & flag.ok) !== 0,
       };
     case 'removed':
-      return { ...envelope, kind, configIndex: toIndex(field(0)) };
+      return { kind, ...envelope, configIndex: toIndex(field(0)) };
     default:
       return unreachable(kind);
   }
@@ -259,8 +259,8 @@ function decodeRare(kind: RareKind, { envelope, flags, field }: Parts): RareMess
 
 function decodeAppend({ envelope, field }: Pick<Parts, 'envelope' | 'field'>): Append {
   return {
-    ...envelope,
     kind: 'append',
+    ...envelope,
     prevIndex: toIndex(field(0)),
     prevTerm: toTerm(field(1)),
     leaderCommit: toIndex(field(2)),
@@ -281,7 +281,7 @@ export function withFloor(message: InstallFloor, floor: Floor, payload: Buffer):
 }
 
 /** Completes a received Append with what its batches say. */
-export function withBatches(message: Append, batches: readonly BatchInfo[]): Append {
+export function withBatches(message: Omit<Append, 'payload'>, batches: readonly BatchInfo[]): Append {
   const runs: { firstIndex: BatchInfo['index']; count: number; term: Term; bytes: number }[] = [];
   const configs: { index: BatchInfo['index']; config: NonNullable<BatchInfo['config']> }[] = [];
   for (const batch of batches) {
@@ -294,5 +294,5 @@ export function withBatches(message: Append, batches: readonly BatchInfo[]): App
     }
     if (batch.config !== undefined) configs.push({ index: batch.index, config: batch.config });
   }
-  return { ...message, runs, configs, payload: new ReceivedBatches(batches) };
+  return { payload: new ReceivedBatches(batches), ...message, runs, configs };
 }

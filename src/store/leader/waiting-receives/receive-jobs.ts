@@ -96,7 +96,7 @@ export class ReceiveJobs {
   #lease(job: Job, found: readonly Picked[], ends: Pick<LeaseEnd, 'failed' | 'stale'>): LeaseWork {
     const { topic, ahead } = job.queue;
     const wanted = { request: job.poll.request, topic, found, ahead };
-    const work = new LeaseWork(this.#context, wanted, { ...ends, applied: () => this.#applied(job) });
+    const work = new LeaseWork(this.#context, wanted, { applied: () => this.#applied(job), ...ends });
     setOut(job, found);
     return work;
   }
