@@ -1,4 +1,3 @@
-import { setTimeout } from 'node:timers/promises';
 import { status, type Client, type MethodDefinition, type ServiceError } from '@grpc/grpc-js';
 import { errorCodes, type ErrorCode } from '../../errors/codes.ts';
 import { assert, FlotillaError } from '../../errors/flotilla-error.ts';
@@ -8,6 +7,7 @@ import { connectionFault } from '../../proto/connected.ts';
 import { plainDialer, type Dialer } from '../../proto/dialer.ts';
 import { errorCodeOf } from '../../proto/error-trailer.ts';
 import type { CallOptions } from '../options.ts';
+import { offAbort, onAbort, sleep } from '../wire/aborts.ts';
 
 export interface AdminClientOptions {
   /** Client ports of brokers or NameServers, tried in turn. */
@@ -147,7 +147,7 @@ export class AdminCalls implements Disposable {
   async #pause(round: number, { refusal }: Progress): Promise<void> {
     const { persistent = false, onSilence, signal } = this.#options;
     if (round === 1 && persistent) onSilence?.(refusal.message);
-    await setTimeout(roundPauseMs, undefined, { signal }).catch(() => undefined);
+    await sleep(roundPauseMs, signal);
   }
 
   #failure({ refusal: { code, message }, maybeDone }: Progress): unknown {
@@ -182,13 +182,13 @@ export class AdminCalls implements Disposable {
         this.#dialer.metadata(),
         { deadline: untilMs },
         (error, value) => {
-          signal?.removeEventListener('abort', cancel);
+          offAbort(signal, cancel);
           if (error !== null) resolve(failureOf(error, address));
           else if (value !== undefined) resolve(done(value));
         },
       );
       const cancel = (): void => sent.cancel();
-      signal?.addEventListener('abort', cancel, { once: true });
+      onAbort(signal, cancel);
     });
   }
 }

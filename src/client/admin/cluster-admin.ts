@@ -1,4 +1,3 @@
-import { setTimeout } from 'node:timers/promises';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { didYouMean } from '../../errors/nearest.ts';
 import type { UserInfo } from '../../proto/admin/access.ts';
@@ -34,6 +33,7 @@ import type { AdminClient } from './admin-client.ts';
 import * as rules from './arguments.ts';
 import { Source } from '../reader/source.ts';
 import { startOffsets } from '../reader/start.ts';
+import { sleep } from '../wire/aborts.ts';
 import { balancer } from './balance.ts';
 import { BrokerGroupClient } from './broker-group.ts';
 import { healthOf } from './cluster-findings.ts';
@@ -160,7 +160,7 @@ export class ClusterAdmin implements Admin, Disposable {
       admin: { redrive: (request) => this.#ask({ timeoutMs }, (client) => client.redrive(request)) },
       signal,
       nowMs: () => performance.now(),
-      pause: (ms) => setTimeout(ms, undefined, { signal }).catch(() => undefined),
+      pause: (ms) => sleep(ms, signal),
       onProgress: () => undefined,
       patienceMs: timeoutMs,
     });

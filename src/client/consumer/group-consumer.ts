@@ -20,6 +20,7 @@ import { Runner } from './runner.ts';
 import { renewedLeaseMs } from './stock/leases.ts';
 import { Stock, type StockOptions, type StockUser } from './stock/stock.ts';
 import { within } from '../wire/within.ts';
+import { offAbort, onAbort } from '../wire/aborts.ts';
 
 const defaultConcurrency = 16;
 /** After the last handler: for the cluster to learn what became of the messages. */
@@ -63,7 +64,7 @@ export class GroupConsumer<Out> implements Consumer<Out> {
     this.#port = new Port({ addresses, identity: identity.ofConsumer(), hooks });
     this.#introduction = new Introduction(this.#port, this.#opening());
     if (options.signal?.aborted === true) void this.close();
-    else options.signal?.addEventListener('abort', this.#onAbort, { once: true });
+    else onAbort(options.signal, this.#onAbort);
   }
 
   async run(handler: (message: Delivery<Out>) => unknown): Promise<void> {
@@ -191,7 +192,7 @@ export class GroupConsumer<Out> implements Consumer<Out> {
   }
 
   async #close(drainMs: number): Promise<void> {
-    this.#options.signal?.removeEventListener('abort', this.#onAbort);
+    offAbort(this.#options.signal, this.#onAbort);
     this.#receiving.abort(new FlotillaError('CLOSED', 'the consumer is closed'));
     await Promise.all([...this.#uses].map((use) => this.#end(use, drainMs)));
     if (this.#port.hasConnected) await this.#sayGoodbye();

@@ -1,4 +1,3 @@
-import { setMaxListeners } from 'node:events';
 import { asFlotillaError, assert, FlotillaError } from '../../errors/flotilla-error.ts';
 import { done, type Outcome } from '../../errors/outcome.ts';
 import type { Places } from '../../proto/produce-wire.ts';
@@ -32,7 +31,6 @@ export class Outbox implements Disposable {
     this.#session = session;
     this.#port = new ProducePort(session);
     this.room = new Room(bufferBytes);
-    setMaxListeners(0, this.#stopped.signal);
   }
 
   put(message: OutgoingMessage, recipient: Recipient, timeoutMs: number): Frame {

@@ -2,6 +2,7 @@ import { asFlotillaError, FlotillaError } from '../../errors/flotilla-error.ts';
 import { notInQueue, type Places } from '../../proto/produce-wire.ts';
 import type { Position, Receipt } from '../messages/message.ts';
 import type { Hooks } from '../options.ts';
+import { offAbort, onAbort } from '../wire/aborts.ts';
 import type { Frame, Recipient } from './frame.ts';
 
 /** One message that somebody awaits. */
@@ -31,7 +32,7 @@ export class Abortable implements Recipient {
   constructor(inner: Recipient, signal: AbortSignal) {
     this.#inner = inner;
     this.#signal = signal;
-    signal.addEventListener('abort', this.#abort, { once: true });
+    onAbort(signal, this.#abort);
   }
 
   /** Until it is over, its messages are wanted. */
@@ -65,7 +66,7 @@ export class Abortable implements Recipient {
 
   #end(): void {
     this.#isOver = true;
-    this.#signal.removeEventListener('abort', this.#abort);
+    offAbort(this.#signal, this.#abort);
   }
 }
 

@@ -1,4 +1,5 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { offAbort, onAbort } from '../wire/aborts.ts';
 
 interface Waiter {
   readonly untilMs: number;
@@ -54,10 +55,10 @@ export class Room {
       const settled =
         <T>(settle: (value: T) => void) =>
         (value: T): void => {
-          signal?.removeEventListener('abort', abort);
+          offAbort(signal, abort);
           settle(value);
         };
-      signal?.addEventListener('abort', abort, { once: true });
+      onAbort(signal, abort);
       this.wait({ untilMs: Date.now() + timeoutMs, enter: settled(resolve), fail: settled(fail) });
     });
   }

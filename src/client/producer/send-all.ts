@@ -1,4 +1,5 @@
 import { asFlotillaError, FlotillaError } from '../../errors/flotilla-error.ts';
+import { offAbort, onAbort } from '../wire/aborts.ts';
 import type { Recipient } from './frame.ts';
 import type { Room } from './room.ts';
 
@@ -29,9 +30,9 @@ export function sendEach<In>(values: Values<In>, sending: Sending<In>): Promise<
         tally.given === 0 ? cause : new FlotillaError('OUTCOME_UNKNOWN', tally.told('aborted'), { cause }),
       );
     };
-    signal?.addEventListener('abort', abort, { once: true });
+    onAbort(signal, abort);
     pump(values, sending, tally)
-      .finally(() => signal?.removeEventListener('abort', abort))
+      .finally(() => offAbort(signal, abort))
       .then(resolve, reject);
   });
 }

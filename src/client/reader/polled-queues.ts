@@ -1,4 +1,3 @@
-import { setTimeout } from 'node:timers/promises';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { done, refused, type Outcome } from '../../errors/outcome.ts';
 import type { BrokerGroupInfo, BrokerInfo, ClusterView } from '../../proto/admin/cluster.ts';
@@ -11,6 +10,7 @@ import type { AttemptLimits } from '../wire/port.ts';
 import { MessageRun } from '../wire/message-run.ts';
 import type { ReadPage } from '../wire/consume/read-messages.ts';
 import { defaultTimeoutMs } from '../wire/repeat.ts';
+import { sleep } from '../wire/aborts.ts';
 
 /** What finds the brokers of a topic. */
 export interface TopicAdmin {
@@ -49,7 +49,8 @@ export class PolledQueues implements Disposable {
           ({ queueOffset }, at) => queueOffset !== request.positions[at]?.queueOffset,
         );
         if (hasMoved || Date.now() >= waitUntilMs) return done(response);
-        await setTimeout(idleMs, undefined, { signal });
+        await sleep(idleMs, signal);
+        signal?.throwIfAborted();
       }
     } catch (error) {
       this.#lookAgain();

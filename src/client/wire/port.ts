@@ -9,6 +9,7 @@ import { connectionFault } from '../../proto/connected.ts';
 import type { Dialer } from '../../proto/dialer.ts';
 import { errorCodeOf } from '../../proto/error-trailer.ts';
 import type { Hooks } from '../options.ts';
+import { offAbort, onAbort } from './aborts.ts';
 import { ConnectTime } from './connect-time.ts';
 
 export interface PortOptions {
@@ -77,14 +78,14 @@ export class Port implements Disposable {
         this.#options.identity.metadata(),
         { deadline: limits.untilMs },
         (error, answer) => {
-          limits.signal?.removeEventListener('abort', cancel);
+          offAbort(limits.signal, cancel);
           if (error === null) resolve(done(answer ?? Buffer.alloc(0)));
           else resolve(this.failure(connection, error, limits.signal));
         },
       );
       const cancel = (): void => call.cancel();
       if (limits.signal?.aborted === true) cancel();
-      else limits.signal?.addEventListener('abort', cancel, { once: true });
+      else onAbort(limits.signal, cancel);
     });
   }
 
@@ -108,14 +109,14 @@ export class Port implements Disposable {
       );
       const cancel = (): void => stream.cancel();
       const end = (outcome: Outcome<readonly Buffer[]>): void => {
-        limits.signal?.removeEventListener('abort', cancel);
+        offAbort(limits.signal, cancel);
         resolve(outcome);
       };
       const answers: Buffer[] = [];
       stream.on('data', (answer: Buffer) => answers.push(answer));
       stream.on('error', (error: ServiceError) => end(this.failure(connection, error, limits.signal)));
       stream.on('end', () => end(done(answers)));
-      limits.signal?.addEventListener('abort', cancel, { once: true });
+      onAbort(limits.signal, cancel);
     });
   }
 

@@ -1,8 +1,8 @@
-import { setTimeout } from 'node:timers/promises';
 import { errorCodes, type ErrorCode } from '../../errors/codes.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Outcome } from '../../errors/outcome.ts';
 import type { CallOptions, Hooks } from '../options.ts';
+import { sleep } from './aborts.ts';
 import type { AttemptLimits, Port } from './port.ts';
 
 export const defaultTimeoutMs = 10_000;
@@ -64,11 +64,6 @@ function leastMs(code: ErrorCode): number {
 
 function codeOf(failed: Exclude<Outcome<never>, { kind: 'done' }>): ErrorCode {
   return failed.kind === 'refused' ? failed.code : 'OUTCOME_UNKNOWN';
-}
-
-/** An abort ends it early. */
-function sleep(ms: number, signal: AbortSignal | undefined): Promise<void> {
-  return setTimeout(ms, undefined, signal === undefined ? {} : { signal }).catch(() => undefined);
 }
 
 /** Whether another attempt may succeed. New credentials get one chance. */

@@ -3,6 +3,7 @@ import type { Outcome } from '../../../errors/outcome.ts';
 import type { SettledRun } from '../../../proto/consume/responses.ts';
 import type { CallOptions } from '../../options.ts';
 import { defaultTimeoutMs } from '../../wire/repeat.ts';
+import { offAbort, onAbort } from '../../wire/aborts.ts';
 import type { Change, Desk, HeldMessage } from './held-message.ts';
 import { errorOf, type Order, type Settler } from './settler.ts';
 
@@ -40,10 +41,10 @@ export class CallerDesk implements Desk {
         );
       };
       const onOutcome = (outcome: Outcome<SettledRun>): void => {
-        signal?.removeEventListener('abort', abort);
+        offAbort(signal, abort);
         resolve(this.#conclude(message, change, outcome));
       };
-      signal?.addEventListener('abort', abort, { once: true });
+      onAbort(signal, abort);
       message.whenNamed(() => {
         if (signal?.aborted === true) return;
         order = { ...message.place, ...change, untilMs, onOutcome };

@@ -1,5 +1,4 @@
 import { randomUUID } from 'node:crypto';
-import { setMaxListeners } from 'node:events';
 import { done, unknown, type Failure, type Outcome } from '../../../errors/outcome.ts';
 import type { ConsumeOpen, ConsumeRequest, Settlement } from '../../../proto/consume/requests.ts';
 import type { DeliveredRun, Settled, SettledRun } from '../../../proto/consume/responses.ts';
@@ -84,8 +83,6 @@ export class ConsumeCalls implements ConsumeLine {
     this.#introduction = new Introduction(port, open);
     this.#user = user;
     this.#attempt = attempt;
-    // Each call listens; Node.js would take many of them for a leak.
-    setMaxListeners(0, this.#closed.signal);
     const close = (): void => {
       this.#stopped.abort();
       this.#introduction[Symbol.dispose]();

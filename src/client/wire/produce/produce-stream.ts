@@ -16,6 +16,7 @@ import {
   type Places,
   type ProduceHeader,
 } from '../../../proto/produce-wire.ts';
+import { offAbort, onAbort } from '../aborts.ts';
 
 export interface ProduceStreamOptions {
   /** Frames that may wait for their answer. @default 128 */
@@ -248,10 +249,10 @@ function opened(
     const timer = setTimeout(() => reject(new Error(noAnswer)), connectTimeoutMs);
     const stop = (): void => reject(new Error('closed'));
     if (signal?.aborted === true) stop();
-    signal?.addEventListener('abort', stop, { once: true });
+    onAbort(signal, stop);
     const settle = (act: () => void): void => {
       clearTimeout(timer);
-      signal?.removeEventListener('abort', stop);
+      offAbort(signal, stop);
       act();
     };
     stream.once('metadata', (headers) => settle(() => resolve(headers)));

@@ -1,0 +1,43 @@
+/**
+ * Any number of calls may share a signal. They share one listener at it: Node.js warns of more than ten, and looks through all
+ * of them to add one.
+ */
+const waiting = new WeakMap<AbortSignal, Set<() => void>>();
+
+function tellAll(this: AbortSignal): void {
+  for (const listener of waiting.get(this) ?? []) listener();
+  waiting.delete(this);
+}
+
+/** Calls the listener when the signal is aborted later. */
+export function onAbort(signal: AbortSignal | undefined, listener: () => void): void {
+  if (signal === undefined || signal.aborted) return;
+  let listeners = waiting.get(signal);
+  if (listeners === undefined) {
+    listeners = new Set();
+    waiting.set(signal, listeners);
+  }
+  if (listeners.size === 0) signal.addEventListener('abort', tellAll, { once: true });
+  listeners.add(listener);
+}
+
+export function offAbort(signal: AbortSignal | undefined, listener: () => void): void {
+  if (signal === undefined) return;
+  const listeners = waiting.get(signal);
+  if (listeners?.delete(listener) === true && listeners.size === 0)
+    signal.removeEventListener('abort', tellAll);
+}
+
+/** An abort ends it early. */
+export function sleep(ms: number, signal: AbortSignal | undefined): Promise<void> {
+  if (signal?.aborted === true) return Promise.resolve();
+  return new Promise((resolve) => {
+    const end = (): void => {
+      clearTimeout(timer);
+      offAbort(signal, end);
+      resolve();
+    };
+    const timer = setTimeout(end, ms);
+    onAbort(signal, end);
+  });
+}
