@@ -5,6 +5,7 @@ import type { StoredMessage } from '../../proto/admin/stored-message.ts';
 import type { TopicStatus } from '../../proto/admin/topics.ts';
 import type { QueuePosition, ReadRequest } from '../../proto/read-wire.ts';
 import type { AdminClient } from '../admin/admin-client.ts';
+import type { PartialOptions } from '../admin/admin.ts';
 import type { CallOptions } from '../options.ts';
 import type { AttemptLimits } from '../wire/port.ts';
 import { MessageRun } from '../wire/message-run.ts';
@@ -16,7 +17,7 @@ import { sleep } from '../wire/aborts.ts';
 export interface TopicAdmin {
   /** Aborted when the client is closed. */
   readonly signal: AbortSignal;
-  topic(name: string, options: CallOptions): Promise<TopicStatus>;
+  topic(name: string, options: PartialOptions): Promise<TopicStatus>;
   cluster(options: CallOptions): Promise<ClusterView>;
   open(addresses: readonly string[]): Promise<AdminClient>;
   release(client: AdminClient): void;

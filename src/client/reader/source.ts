@@ -1,6 +1,7 @@
 import type { Outcome } from '../../errors/outcome.ts';
 import type { TopicStatus } from '../../proto/admin/topics.ts';
 import type { ReadRequest } from '../../proto/read-wire.ts';
+import type { PartialOptions } from '../admin/admin.ts';
 import type { CallOptions } from '../options.ts';
 import type { Session } from '../connect/session.ts';
 import type { AttemptLimits } from '../wire/port.ts';
@@ -41,7 +42,7 @@ export class Source implements Disposable {
   }
 
   /** What the leader has stored. */
-  async queues(options: CallOptions): Promise<readonly QueueRange[]> {
+  async queues(options: PartialOptions): Promise<readonly QueueRange[]> {
     return (await this.#admin.topic(this.topic, options)).queues;
   }
 

@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { topicQueuesMax } from '../../proto/admin/placement.ts';
+import { partOfQueue, topicQueuesMax } from '../../proto/admin/placement.ts';
 import type { QueuePosition } from '../../proto/read-wire.ts';
 import { position, pullOptions } from '../arguments/rules.ts';
 import type { Filter } from '../consumer/consumer.ts';
@@ -32,8 +32,10 @@ const page = { maxMessages: 8192, maxBytes: 1024 * 1024 } as const;
 const pullMessages = 256;
 /** For new messages, in one call. */
 const waitMs = 5000;
-/** How often a reader that follows looks whether more broker groups have got a part of the topic. */
-const lookEveryMs = 10_000;
+/** The same if one call can not name all queues: the others wait meanwhile. */
+const shortWaitMs = 250;
+/** How often a reader that follows looks which broker groups have a part of the topic, and a leader. */
+const lookEveryMs = 5000;
 /** Before another look for messages that a leader has told of. */
 const pauseMs = 100;
 /** How long a reader that does not follow waits for a cluster that does not answer. */
@@ -49,6 +51,10 @@ export class TopicReader<Out> implements Reader<Out> {
   readonly #ended: AbortSignal;
   /** By queue id; empty before the first loop. */
   readonly #queues = new Map<number, Queue>();
+  /** The queues that the last look has found. The others keep their positions: their broker group may come back. */
+  #found: readonly Queue[] = [];
+  /** So many of them each broker group has at least. */
+  #queuesEach = 0;
   #turn = 0;
   #lookedMs = 0;
   #isInLoop = false;
@@ -153,6 +159,7 @@ export class TopicReader<Out> implements Reader<Out> {
         const offset = offsets[at] ?? minOffset;
         this.#queues.set(queueId, { queueId, offset, fetchOffset: offset, untilOffset: untilOf(range) });
       }
+      this.#noteQueues(ranges);
     });
   }
 
@@ -171,28 +178,35 @@ export class TopicReader<Out> implements Reader<Out> {
 
   /** Undefined: all queues are at their ends. */
   async #nextPage(signal: AbortSignal): Promise<ReadPage | undefined> {
-    const filter = expressionOf(this.#options.filter);
-    const isFollowing = this.#options.follow === true;
-    for (;;) {
-      if (isFollowing) this.#lookForParts(signal);
-      const positions = this.#wanted();
-      if (positions.length === 0) return undefined;
-      const wanted = { ...filter, ...page, positions, waitMs: isFollowing ? waitMs : 0 };
-      const response = await this.#patiently(signal, (options) => this.#source.read(wanted, options));
-      const hasMoved = this.#note(response);
-      if (hasMoved) return response;
-      if (!isFollowing) await setTimeout(pauseMs, undefined, { signal });
+    for (let empty = 0; ; empty += 1) {
+      const response = await this.#patiently(signal, (options) => this.#fetch(empty, options));
+      if (response === undefined || this.#note(response)) return response;
+      if (this.#options.follow !== true) await setTimeout(pauseMs, undefined, { signal });
     }
   }
 
-  /** The queues that are not at their ends, each in front in its turn. */
-  #wanted(): readonly QueuePosition[] {
-    const open = [...this.#queues.values()].filter(
-      ({ fetchOffset, untilOffset }) => fetchOffset < untilOffset,
-    );
+  /** @param empty how many calls in a row have brought nothing */
+  async #fetch(empty: number, options: CallOptions): Promise<ReadPage | undefined> {
+    const { follow = false, filter } = this.#options;
+    if (follow && Date.now() - this.#lookedMs >= lookEveryMs) await this.#look(options);
+    const open = this.#found.filter(({ fetchOffset, untilOffset }) => fetchOffset < untilOffset);
+    if (open.length === 0) return undefined;
+    // A call names no more queues than one broker group may have.
+    const calls = Math.ceil(open.length / topicQueuesMax);
+    const mostMs = calls === 1 ? waitMs : shortWaitMs;
+    const wanted = {
+      positions: this.#inTurn(open, calls),
+      waitMs: follow && empty >= calls - 1 ? mostMs : 0,
+    };
+    return this.#source.read({ ...expressionOf(filter), ...page, ...wanted }, options);
+  }
+
+  /** The queues for the next one of so many calls, each in front in its turn. */
+  #inTurn(open: readonly Queue[], calls: number): readonly QueuePosition[] {
     this.#turn += 1;
-    const first = this.#turn % Math.max(1, open.length);
-    return [...open.slice(first), ...open.slice(0, first)].map(({ queueId, fetchOffset }) => ({
+    const own = open.filter((_queue, at) => at % calls === this.#turn % calls);
+    const first = Math.floor(this.#turn / calls) % own.length;
+    return [...own.slice(first), ...own.slice(0, first)].map(({ queueId, fetchOffset }) => ({
       queueId,
       queueOffset: fetchOffset,
     }));
@@ -207,31 +221,28 @@ export class TopicReader<Out> implements Reader<Out> {
       queue.fetchOffset = queueOffset;
       hasMoved = true;
     }
-    if (this.#options.follow === true) this.#addQueues(queues);
+    // Broker groups get new queues one after the other: only a look tells which ones have them.
+    if (queues > this.#queuesEach) this.#lookedMs = 0;
     return hasMoved;
   }
 
-  /** @param queues how many each broker group of the topic has */
-  #addQueues(queues: number): void {
-    const first = [...this.#queues.keys()].filter((queueId) => queueId % topicQueuesMax === 0);
-    for (const from of first)
-      for (let queueId = from; queueId < from + queues; queueId += 1)
-        if (!this.#queues.has(queueId))
-          this.#queues.set(queueId, { queueId, offset: 0, fetchOffset: 0, untilOffset: Infinity });
+  /** If it fails, the reader goes on with the queues that it knows. */
+  async #look(options: CallOptions): Promise<void> {
+    const ranges = await this.#source.queues({ ...options, onMissing: () => undefined }).catch(() => []);
+    this.#lookedMs = Date.now();
+    if (ranges.length > 0) this.#noteQueues(ranges);
   }
 
-  /** Nobody waits for the answer: without it, the next look finds them. */
-  #lookForParts(signal: AbortSignal): void {
-    if (Date.now() - this.#lookedMs < lookEveryMs) return;
-    this.#lookedMs = Date.now();
-    this.#source.queues({ signal, timeoutMs: lookEveryMs }).then(
-      (ranges) => {
-        for (const { queueId, minOffset: offset } of ranges)
-          if (!this.#queues.has(queueId))
-            this.#queues.set(queueId, { queueId, offset, fetchOffset: offset, untilOffset: Infinity });
-      },
-      () => undefined,
-    );
+  #noteQueues(ranges: readonly QueueRange[]): void {
+    const counts = new Map<number, number>();
+    for (const { queueId, minOffset: offset } of ranges) {
+      const part = partOfQueue(queueId);
+      counts.set(part, (counts.get(part) ?? 0) + 1);
+      if (!this.#queues.has(queueId))
+        this.#queues.set(queueId, { queueId, offset, fetchOffset: offset, untilOffset: Infinity });
+    }
+    this.#found = ranges.flatMap(({ queueId }) => this.#queues.get(queueId) ?? []);
+    this.#queuesEach = Math.min(...counts.values());
   }
 
   /** Repeats what fails because the cluster does not answer. */
