@@ -17,6 +17,8 @@ export type {
   Admin,
   BalancedTopic,
   BalanceOptions,
+  BrokerGroups,
+  DryRunOptions,
   GroupUpdate,
   HealthOptions,
   InTopic,

@@ -34,10 +34,12 @@ export interface SpreadTopic {
   readonly dryRun?: boolean | undefined;
 }
 
-export interface BalanceOptions extends CallOptions {
+export interface DryRunOptions extends CallOptions {
   /** Only tells what would change. @default false */
   readonly dryRun?: boolean | undefined;
 }
+
+export interface BalanceOptions extends DryRunOptions {}
 
 /** A topic that is shared anew. */
 export interface BalancedTopic {
@@ -167,21 +169,21 @@ export interface Admin {
   readonly users: Users;
 }
 
-/** Broker groups as a whole. */
+/** Broker groups as a whole. A dry run answers what the group has now; it does not ask whether another one is open. */
 export interface BrokerGroups {
   /**
    * Lets the others get the new messages and topics of this broker group. It goes on delivering what it has. Answers why new messages
    * still come to it; nothing: none comes. Call it again to see how far the cluster is. CHANGE_REFUSED: no other one is open.
    */
-  drain(name: string, options?: CallOptions): Promise<readonly Finding[]>;
+  drain(name: string, options?: DryRunOptions): Promise<readonly Finding[]>;
   /**
    * Empties this broker group, and takes it out of the cluster: the others get its topics and all that waits, and consumers finish what
    * is there. Answers what is left. Call it again to see how far the cluster is; when the group has left, `cluster()` does not show it
    * any more, and its brokers can be stopped. CHANGE_REFUSED: no other one is open.
    */
-  decommission(name: string, options?: CallOptions): Promise<BrokerGroupRemains>;
+  decommission(name: string, options?: DryRunOptions): Promise<BrokerGroupRemains>;
   /** Takes it back: the broker group gets its part of new messages again. */
-  undrain(name: string, options?: CallOptions): Promise<void>;
+  undrain(name: string, options?: DryRunOptions): Promise<void>;
 }
 
 export interface MemberOptions extends CallOptions {

@@ -27,7 +27,7 @@ import { consumeStarts, type GroupSettingsChange, type RetryPolicy } from '../..
 import { searchLimits } from '../../proto/admin/message-search.ts';
 import { permissions, topicIndexes, topicTypes, type TopicUpdate } from '../../proto/admin/topics.ts';
 import type {
-  BalanceOptions,
+  DryRunOptions,
   HealthOptions,
   InTopic,
   MemberOptions,
@@ -68,7 +68,7 @@ export const topicSpread = shape<SpreadTopic>({
   brokerGroups,
   dryRun: optional(flag),
 });
-export const balanceOptions = shape<BalanceOptions>({ ...callRules, dryRun: optional(flag) });
+export const dryRunOptions = shape<DryRunOptions>({ ...callRules, dryRun: optional(flag) });
 export const newTopic = shape<NewTopic>({ ...topicRules, brokerGroups: optional(brokerGroups) });
 
 type Kind<K extends RetryPolicy['kind']> = Extract<RetryPolicy, { readonly kind: K }>;

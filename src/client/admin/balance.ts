@@ -8,7 +8,7 @@ import { expect } from '../arguments/expect.ts';
 import type { CallOptions } from '../options.ts';
 import type { BalancedTopic, BalanceOptions } from './admin.ts';
 import type { AdminClient } from './admin-client.ts';
-import { balanceOptions } from './arguments.ts';
+import { dryRunOptions } from './arguments.ts';
 
 type Step = Omit<BalancedTopic, 'refusal'>;
 /** How the cluster is told which broker groups get a topic. */
@@ -76,7 +76,7 @@ export async function balance(
 /** The same through the client of a user. */
 export function balancer(ask: Ask): (given?: BalanceOptions) => Promise<readonly BalancedTopic[]> {
   return async (given = {}) => {
-    expect('options', given, balanceOptions);
+    expect('options', given, dryRunOptions);
     const { dryRun, ...limits } = given;
     return ask(limits, (client) => balance(client, { dryRun }));
   };
