@@ -3,8 +3,12 @@ import { once } from 'node:events';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import test from 'ava';
+import test, { type ExecutionContext } from 'ava';
+import { LocalCluster as Processes } from '../../src/cli/local/local-cluster.ts';
+import { connect, type NewTopic } from '../../src/client/index.ts';
 import { startLocalCluster, type LocalCluster } from '../../src/testing/index.ts';
+import { Proxy } from '../support/proxy.ts';
+import { within } from '../support/wait.ts';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 /** Below the package itself, so that `flotilla` is its build. */
@@ -32,14 +36,26 @@ function isEndless({ code }: Example): boolean {
   return code.includes('.run((') && !code.includes('.close()');
 }
 
+/** The same program, which says when it is connected, and goes on when its input ends. */
+function halting(example: Example): Example {
+  const halt = "console.log('halted'); await new Promise((go) => process.stdin.on('end', go).resume());";
+  const code = example.code.replace(/await connect\(.*\n/, `$&${halt}\n`);
+  return { ...example, name: `${example.name}-halting`, code };
+}
+
 /** Runs a program to its end. An endless one gets SIGTERM when it has printed what it should. */
-async function run(example: Example, addresses: string): Promise<string> {
+async function run(
+  example: Example,
+  addresses: string,
+  onHalt?: (goOn: () => void) => void,
+): Promise<string> {
   const { name, prints } = example;
   const env = { PATH: process.env['PATH'], FLOTILLA_NAMESRV: addresses };
-  const child = spawn(process.execPath, [join(folder, `${name}.js`)], { cwd: folder, env, timeout: 60_000 });
+  const child = spawn(process.execPath, [join(folder, `${name}.js`)], { cwd: folder, env, timeout: 120_000 });
   let output = '';
   const hear = (text: string): void => {
     output += text;
+    if (text.includes('halted\n')) onHalt?.(() => child.stdin.end());
     const isComplete = prints.every((line) => output.includes(`${line}\n`));
     // Once: the second signal would find no handler.
     if (isComplete && isEndless(example) && !child.killed) child.kill('SIGTERM');
@@ -51,40 +67,93 @@ async function run(example: Example, addresses: string): Promise<string> {
 }
 
 const examples = ['README.md', 'docs/sdk.md'].flatMap(examplesOf);
+/** Without those that have a cluster of their own. */
+const haltingExamples = examples.filter(({ code }) => !code.includes('flotilla/testing')).map(halting);
+const topics: readonly (string | NewTopic)[] = [
+  'orders',
+  'invoices',
+  'imports',
+  'shipments',
+  { name: 'accounts', type: 'FIFO' },
+  { name: 'reminders', type: 'DELAY' },
+  { name: 'payments', type: 'TRANSACTION' },
+];
 let cluster: LocalCluster | undefined;
 
 test.before(async (t) => {
   t.timeout(300_000);
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true });
-  for (const { name, code } of examples)
+  for (const { name, code } of [...examples, ...haltingExamples])
     writeFileSync(join(folder, `${name}.ts`), code.replace("'127.0.0.1:9876'", ''));
   const compilerOptions = { target: 'es2022', module: 'nodenext', strict: true, types: ['node'] };
   writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions }));
   execFileSync(join(root, 'node_modules/.bin/tsc'), ['-p', folder], { stdio: 'inherit' });
-  cluster = await startLocalCluster({
-    topics: [
-      'orders',
-      'invoices',
-      'imports',
-      'shipments',
-      { name: 'accounts', type: 'FIFO' },
-      { name: 'reminders', type: 'DELAY' },
-      { name: 'payments', type: 'TRANSACTION' },
-    ],
-  });
+  cluster = await startLocalCluster({ topics });
 });
 test.after.always(async () => {
   await cluster?.stop();
   rmSync(folder, { recursive: true, force: true });
 });
 
+function check(t: ExecutionContext, example: Example, output: string): void {
+  const told = `${example.name}: ${output}`;
+  for (const line of example.prints) t.true(output.split('\n').includes(line), told);
+  const isKilled = isEndless(example) && !example.code.includes('SIGTERM');
+  t.true(output.endsWith(isKilled ? 'ended by SIGTERM' : 'ended by 0'), told);
+}
+
 for (const example of examples)
   test.serial(`${example.name} prints what it says`, async (t) => {
     t.timeout(300_000);
     t.true(example.prints.length > 0);
-    const output = await run(example, cluster?.addresses.join() ?? '');
-    for (const line of example.prints) t.true(output.split('\n').includes(line), output);
-    const isKilled = isEndless(example) && !example.code.includes('SIGTERM');
-    t.true(output.endsWith(isKilled ? 'ended by SIGTERM' : 'ended by 0'), output);
+    check(t, example, await run(example, cluster?.addresses.join() ?? ''));
+  });
+
+interface Scene {
+  readonly processes: Processes;
+  readonly leader: string;
+  readonly toLeader: Proxy;
+}
+
+const faults: Record<string, (scene: Scene) => Promise<void>> = {
+  'the leader is killed': ({ processes, leader }) => processes.kill(leader),
+  'the leader is paused': ({ processes, leader }) => processes.kill(leader, 'SIGSTOP'),
+  'the connection to the leader is silent': ({ toLeader }) => Promise.resolve(toLeader.freeze()),
+  async 'all brokers are restarted'({ processes }) {
+    await Promise.all(processes.brokers.map(({ name }) => processes.kill(name)));
+    for (const { name } of processes.brokers) processes.restart(name);
+    await processes.waitReady();
+  },
+};
+
+async function prepare(addresses: readonly string[]): Promise<void> {
+  await using flotilla = await connect({ addresses });
+  for (const topic of topics)
+    await flotilla.admin.createTopic(typeof topic === 'string' ? { name: topic } : topic);
+  // The examples run side by side, and some read what the first one sends.
+  await flotilla.send('orders', 'hello');
+}
+
+for (const [fault, strike] of Object.entries(faults))
+  test.serial(`all examples print what they say when ${fault} after they have connected`, async (t) => {
+    t.timeout(300_000);
+    await using processes = await Processes.start({ brokers: 3, segmentBytes: 16 << 20 });
+    const leader = await processes.leader();
+    const [first = '', ...others] = processes.brokers
+      .toSorted((a, b) => Number(b.name === leader) - Number(a.name === leader))
+      .map(({ clientAddress }) => clientAddress);
+    await prepare(others);
+    await using toLeader = await Proxy.listen(first);
+    const addresses = [toLeader.address, ...others].join();
+    const halted: (() => void)[] = [];
+    const outputs: Promise<string>[] = [];
+    for (const example of haltingExamples) {
+      outputs.push(run(example, addresses, (goOn) => halted.push(goOn)));
+      await within(60_000, () => halted.length === outputs.length, `${example.name} is connected`);
+    }
+    await strike({ processes, leader, toLeader });
+    for (const goOn of halted) goOn();
+    const printed = await Promise.all(outputs);
+    for (const [at, example] of haltingExamples.entries()) check(t, example, printed[at] ?? '');
   });
