@@ -1,9 +1,23 @@
 import test from 'ava';
 import { connect } from '../../../src/client/index.ts';
+import type { Outcome } from '../../../src/errors/outcome.ts';
+import type { CallLimits } from '../../../src/gateway/backend.ts';
+import type { Delivery, ReceiveRequest } from '../../../src/store/api.ts';
 import { call, startGateway, type TestGateway } from '../../gateway/harness.ts';
 import { eventually } from '../../gateway/wait.ts';
 import { FakeBackend } from '../../support/fake-backend.ts';
 import { message } from '../../support/messages.ts';
+
+/** Answers a repeated attempt as the first one, as leaders do: on a slow machine, the move to the leader loses an answer. */
+class RepeatingBackend extends FakeBackend {
+  readonly #answers = new Map<string | undefined, Outcome<readonly Delivery[]>>();
+
+  override async receive(request: ReceiveRequest, limits: CallLimits): Promise<Outcome<readonly Delivery[]>> {
+    const answer = this.#answers.get(request.attemptId) ?? (await super.receive(request, limits));
+    if (answer.kind === 'done' && answer.value.length > 0) this.#answers.set(request.attemptId, answer);
+    return answer;
+  }
+}
 
 /** A consumer at a server that is not the leader, which knows all messages by their number. */
 async function consumeAt(server: TestGateway, servers: readonly TestGateway[] = [server]) {
@@ -37,10 +51,10 @@ async function consumeAt(server: TestGateway, servers: readonly TestGateway[] = 
 }
 
 test('a consumer goes on at the leader, misses nothing, and comes back when that is gone', async (t) => {
-  const backend = new FakeBackend([]);
+  const backend = new RepeatingBackend([]);
   backend.addTopic('orders', { queues: 1 });
   await using other = await startGateway({}, undefined, { backend, selfName: 'broker-1' });
-  const leader = await startGateway({}, undefined, { backend });
+  await using leader = await startGateway({}, undefined, { backend });
   await using consumer = await consumeAt(other);
   while (!consumer.connected.includes(leader.address)) await consumer.send(false);
   for (let more = 0; more < 20; more += 1) await consumer.send();
