@@ -34,7 +34,7 @@ const takeMs = 50;
 /**
  * Receives from topics that lie in several broker groups: looks where there is something, then takes it there. A look leases
  * nothing, so a broker group that does not answer holds up nobody. A group that gets the topic while a receive waits is asked
- * by the next one.
+ * by the next one: leaders end the wait then.
  */
 export class Looks {
   readonly #clock: Clock;

@@ -1,8 +1,10 @@
 import test, { type ExecutionContext } from 'ava';
 import { steadyMs } from '../../../src/broker/placements.ts';
+import { spreadTopic } from '../../../src/gateway/operations/placements.ts';
+import { receive } from '../../../src/gateway/operations/receive.ts';
 import { createTopic } from '../../../src/gateway/operations/topics.ts';
 import { askFormerMs, homeOf, ownersOf, placed, type Placement } from '../../../src/proto/admin/placement.ts';
-import { plain } from '../../store/support.ts';
+import { plain, receiveRequest } from '../../store/support.ts';
 import { openAcquainted, partsOf, sendAll, setMode, specs, type TopicGroups } from './topic-groups.ts';
 
 function lead(t: ExecutionContext, groups: TopicGroups, ...names: readonly string[]): void {
@@ -92,3 +94,35 @@ test('a broker group that joins gets its part of a topic for all after a minute'
   await groups.until(() => ownersOf(placementIn(groups, 'g2')).length === 3);
   t.deepEqual(partsOf(await sendAll(groups, groups.gateway(), specs(60))), new Set([0, 1, 2]));
 });
+
+for (const [kind, topic] of [
+  ['one broker group', plain],
+  ['several', { ...plain, placement: placed(['g0', 'g1'], 7) }],
+] as const)
+  test(`a receive that waits at ${kind} ends when another one gets the topic, so that the next one asks there`, async (t) => {
+    const groups = await openAcquainted(t, topic, 'g0', 'g1', 'g2');
+    const world = groups.world('g0');
+    const parkedAfter = (ms: number): number => {
+      world.nowMs += ms;
+      world.session.tick();
+      return world.session.receives.parked;
+    };
+    const gateway = groups.gateway();
+    const wait = (): Promise<unknown> => groups.value(gateway, receive, receiveRequest({ pollMs: 20_000 }));
+    const park = (): Promise<void> => groups.until(() => world.session.receives.parked === 1);
+    await groups.value(gateway, receive, receiveRequest({ pollMs: 0 }));
+    const first = wait();
+    await park();
+    t.is(parkedAfter(5000), 1);
+    const order = { topic: plain.name, candidates: ['g2'], count: 1, goal: [], dryRun: false };
+    await groups.value(gateway, spreadTopic, order);
+    t.is(parkedAfter(0), 0);
+    const second = wait();
+    await park();
+    t.is(parkedAfter(3000), 0, 'its gateway may not have heard of it yet');
+    const third = wait();
+    await park();
+    t.is(parkedAfter(5000), 1, 'later ones wait as long as they want');
+    t.is(parkedAfter(20_000), 0);
+    t.deepEqual(await Promise.all([first, second, third]), [[], [], []]);
+  });

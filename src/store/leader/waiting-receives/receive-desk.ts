@@ -316,9 +316,9 @@ export class ReceiveDesk {
     if (queue.beginning) return;
     const nowMs = this.#context.clock();
     for (const poll of queue.polls)
-      if (!poll.active && poll.deadlineMs <= nowMs) this.#table.finish(queue, poll, done([]));
+      if (!poll.active && queue.hasWaitedEnough(poll, nowMs)) this.#table.finish(queue, poll, done([]));
     for (const look of queue.looks)
-      if (look.deadlineMs <= nowMs) this.#table.endLook(queue, look, done(nothing));
+      if (queue.hasWaitedEnough(look, nowMs)) this.#table.endLook(queue, look, done(nothing));
   }
 
   /** But for the polls that are spared. */

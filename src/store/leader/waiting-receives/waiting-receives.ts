@@ -7,6 +7,10 @@ import { leasesMax, LeasesAhead } from './leases-ahead.ts';
 import { CalledReceivers, type Look } from './looks.ts';
 import { Subscriptions } from './subscriptions.ts';
 
+/** Within so long gateways learn that another broker group has a topic. Receives that come meanwhile wait only for a moment. */
+const learningMs = 2000;
+const momentMs = 250;
+
 /** One receive that is not answered yet. */
 export class Poll {
   readonly request: ReceiveRequest;
@@ -65,10 +69,22 @@ export class PollQueue {
   /** Queue to look at first, so that no queue starves another. */
   rotation = 0;
   lastUsedMs = 0;
+  /** How many broker groups have the topic, and since when. */
+  #parts: number;
+  #grownAtMs = -Infinity;
 
   constructor(topic: TopicState, group: string) {
     this.topic = topic;
     this.group = group;
+    this.#parts = partsOf(topic);
+  }
+
+  /** A gateway asks the broker groups that it knew when the receive came. If there are more now, messages may lie there unseen. */
+  hasWaitedEnough({ deadlineMs, request }: Poll | Look, nowMs: number): boolean {
+    const parts = partsOf(this.topic);
+    if (parts !== this.#parts) [this.#parts, this.#grownAtMs] = [parts, nowMs];
+    const cameMs = deadlineMs - request.pollMs;
+    return deadlineMs <= nowMs || (cameMs < this.#grownAtMs + learningMs && cameMs + momentMs <= nowMs);
   }
 
   /** Somebody waits for messages. */
@@ -95,6 +111,10 @@ export class PollQueue {
   get atRest(): boolean {
     return this.busy.size + this.reserved.size === 0 && this.ahead.isEmpty && !this.beginning;
   }
+}
+
+function partsOf({ config }: TopicState): number {
+  return config.placement?.groups.length ?? 1;
 }
 
 /** All poll queues of a session, by topic and group. */
