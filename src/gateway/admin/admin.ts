@@ -19,6 +19,7 @@ import { logMethods } from './admin-log.ts';
 import { memberMethods } from './admin-members.ts';
 import { messageMethods } from './admin-messages.ts';
 import { adminMethod } from './admin-method.ts';
+import { changeMode } from './mode-changes.ts';
 import { askParts } from './parts.ts';
 import { changeTopic } from './topic-changes.ts';
 import { openGate, type Gate } from '../access/gate.ts';
@@ -26,13 +27,13 @@ import type { SecretBox } from '../access/secret-box.ts';
 import { administratorDenial, denial, type Rights } from '../access/rights.ts';
 import type { ClusterBackend } from '../backend.ts';
 import { formatOf } from '../view/formats.ts';
-import { forgetBrokerGroup, setBrokerGroupMode } from '../operations/agreement.ts';
+import { forgetBrokerGroup } from '../operations/agreement.ts';
 import { createTopic, deleteTopic, describeTopic, listTopics, topicTotals } from '../operations/topics.ts';
 import { spreadTopic } from '../operations/placements.ts';
 import { describeRemains } from '../operations/remains.ts';
 import type { BrokerGroupRemainsResponse } from '../../proto/gen/flotilla/v1/BrokerGroupRemainsResponse.ts';
 import type { MemberService } from './members.ts';
-import { knownGroup, onceReady, wantedMode, wantedPlacement, wantedSpread } from './wanted-groups.ts';
+import { knownGroup, onceReady, wantedPlacement, wantedSpread } from './wanted-groups.ts';
 import { topicKey, writtenName } from '../names.ts';
 import { actions } from '../../proto/admin/access.ts';
 import { modeOf, type ClusterView } from '../../proto/admin/cluster.ts';
@@ -146,11 +147,9 @@ export function createAdminService(deps: AdminServiceDeps): {
         return refused('CHANGE_REFUSED', `broker group "${name}" runs: stop its brokers first`);
       return mapDone(await backend.call(forgetBrokerGroup, name, limits), () => ({}));
     }),
-    SetBrokerGroupMode: adminMethod(clusterWide, async (request: { name: string; mode: string }, limits) => {
-      const wanted = wantedMode(request, backend.view);
-      if (wanted.kind !== 'done') return wanted;
-      return mapDone(await backend.call(setBrokerGroupMode, wanted.value, limits), () => ({}));
-    }),
+    SetBrokerGroupMode: adminMethod(clusterWide, async (request: { name: string; mode: string }, limits) =>
+      mapDone(await changeMode(backend, request, limits), () => ({})),
+    ),
     BrokerGroupRemains: adminMethod(
       clusterWide,
       async ({ name }: { name: string }, limits): Promise<Outcome<BrokerGroupRemainsResponse>> => {

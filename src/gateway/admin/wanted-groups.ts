@@ -29,14 +29,14 @@ const lookEveryMs = 50;
  * use, and elections end.
  */
 export async function onceReady<T>(
-  look: (isLast: boolean) => Outcome<T>,
+  look: (isLast: boolean) => Outcome<T> | Promise<Outcome<T>>,
   { deadlineMs, signal }: CallLimits,
 ): Promise<Outcome<T>> {
   const nowMs = performance.now();
   const untilMs = nowMs + Math.min(patienceMs, (deadlineMs - nowMs) / 2);
   for (;;) {
     const isLast = signal.aborted || performance.now() >= untilMs;
-    const outcome = look(isLast);
+    const outcome = await look(isLast);
     const isPending = outcome.kind === 'refused' && outcome.code === 'CHANGE_PENDING';
     if (!isPending || isLast) return outcome;
     await setTimeout(lookEveryMs);

@@ -49,6 +49,11 @@ export function isOpen(group: Pick<BrokerGroupInfo, 'mode'>): boolean {
   return modeOf(group) === 'open';
 }
 
+/** Whether new messages have a place without this broker group. */
+export function hasOtherOpen({ groups }: ClusterView, without: string): boolean {
+  return groups.some((group) => group.name !== without && isOpen(group));
+}
+
 /** A mode as it arrives in a message. What only newer programs know, and nothing, is the usual one. */
 export function modeFrom(text: string): BrokerGroupMode {
   return brokerGroupModes.find((mode) => mode === text) ?? 'open';

@@ -1,5 +1,4 @@
 import test from 'ava';
-import { outcomeOf } from '../../../src/client/index.ts';
 import { startTwoBrokerGroups } from '../../cluster/two-broker-groups.ts';
 import { within } from '../../support/wait.ts';
 
@@ -13,8 +12,7 @@ test('a dry run tells what a broker group has, and changes nothing', async (t) =
     (await brokerGroups.drain('g1', dry)).some(({ what }) => what.includes('orders'));
   await within(60_000, namesTopic, 'the topic would move');
   t.like(await brokerGroups.decommission('g1', dry), { mode: 'open', stored: 1 });
-  const isDrained = async (): Promise<boolean> => (await outcomeOf(brokerGroups.drain('g1'))).kind === 'done';
-  await within(60_000, isDrained, 'the log of the broker group knows the other one');
+  await brokerGroups.drain('g1');
   await brokerGroups.undrain('g1', dry);
   t.like(await brokerGroups.decommission('g1', dry), { mode: 'draining' });
   for (const call of ['drain', 'undrain', 'decommission'] as const)

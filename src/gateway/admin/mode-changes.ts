@@ -1,0 +1,23 @@
+import { refused, type Outcome } from '../../errors/outcome.ts';
+import { hasOtherOpen } from '../../proto/admin/cluster.ts';
+import type { CallLimits, ClusterBackend } from '../backend.ts';
+import { setBrokerGroupMode } from '../operations/agreement.ts';
+import { onceReady, wantedMode } from './wanted-groups.ts';
+
+/**
+ * Gives a broker group a mode. A new group is in the view up to a second before the leaders have it in their logs: meanwhile they may
+ * take another one for the last that is open.
+ */
+export function changeMode(
+  backend: Pick<ClusterBackend, 'view' | 'call'>,
+  request: { readonly name: string; readonly mode: string },
+  limits: CallLimits,
+): Promise<Outcome<unknown>> {
+  return onceReady(async (isLast) => {
+    const wanted = wantedMode(request, backend.view);
+    if (wanted.kind !== 'done') return wanted;
+    const outcome = await backend.call(setBrokerGroupMode, wanted.value, limits);
+    if (isLast || outcome.kind !== 'refused' || outcome.code !== 'CHANGE_REFUSED') return outcome;
+    return hasOtherOpen(backend.view, request.name) ? refused('CHANGE_PENDING', outcome.message) : outcome;
+  }, limits);
+}

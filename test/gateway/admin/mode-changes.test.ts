@@ -1,0 +1,25 @@
+import test from 'ava';
+import { changeMode } from '../../../src/gateway/admin/mode-changes.ts';
+import { unstamped } from '../../../src/store/agreement/stamp.ts';
+import { within } from '../forward/harness.ts';
+import { TopicGroups } from '../forward/topic-groups.ts';
+
+test('a broker group can be drained right after another one has joined', async (t) => {
+  await using groups = await TopicGroups.open();
+  const gateway = groups.gateway();
+  const first = groups.world('g0');
+  const joined = { name: 'g1', deleted: false, mode: 'open', stamp: unstamped } as const;
+  const answers: string[] = [];
+  const call: typeof gateway.call = async (operation, request) => {
+    const outcome = await groups.ask(gateway, operation, request);
+    answers.push(outcome.kind);
+    await first.value((reply) => first.session.brokerGroups.adopt(joined, reply));
+    return outcome;
+  };
+  const drain = (name: string) =>
+    changeMode({ view: gateway.view, call }, { name, mode: 'draining' }, within(60_000));
+  t.like(await drain('g0'), { kind: 'done' });
+  groups.show();
+  t.like(await drain('g1'), { code: 'CHANGE_REFUSED' });
+  t.deepEqual(answers, ['refused', 'done', 'refused']);
+});
