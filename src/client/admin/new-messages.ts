@@ -31,6 +31,13 @@ function usersOf({ placement }: TopicConfig, holder: string): readonly string[] 
 export function leftToDrain(view: ClusterView, brokerGroup: string): readonly Finding[] {
   const waiting = new Map<string, string[]>();
   const { groups } = view;
+  // As a NameServer sees it that has just started.
+  if (!groups.some(({ name, hasUnknownTopics }) => name === brokerGroup && hasUnknownTopics !== true)) {
+    const what = 'no leader of it has told its topics';
+    return [
+      { group: brokerGroup, level: 'warning', what, next: `flotilla cluster health --group ${brokerGroup}` },
+    ];
+  }
   for (const config of topicsOf(view, brokerGroup)) {
     const reason = obstacleOf(config, brokerGroup, groups);
     waiting.set(reason, [...(waiting.get(reason) ?? []), config.name]);

@@ -100,3 +100,11 @@ test.serial('a topic is shared anew without a wait for a broker group that has l
   const { code, stderr } = await run('topic update orders --spread');
   t.is(code, 0, stderr);
 });
+
+test.serial('a broker group does not count as drained while its topics are unknown', async (t) => {
+  const { backend, run } = await start(t);
+  backend.shown = [{ name: 'g0' }, { name: 'g1', mode: 'draining', hasUnknownTopics: true }];
+  const { code, stdout } = await run('cluster drain g1 --wait 1s');
+  t.is(code, 4);
+  t.regex(stdout, /no leader of it has told its topics/);
+});
