@@ -1,3 +1,4 @@
+import type { CallOptions } from '../options.ts';
 import { callRules, start } from '../arguments/rules.ts';
 import {
   callback,
@@ -44,9 +45,16 @@ import type { FindMessages } from './messages.ts';
 
 const amount = optional(whole(0));
 
+/** Other unknown properties are passed over. This one would let a change happen that the caller does not want. */
+const withoutDryRun = {
+  dryRun: (value: unknown) =>
+    value === undefined || value === false ? undefined : ': there is no dry run here',
+};
+export const adminOptions = shape<CallOptions>({ ...callRules, ...withoutDryRun });
 export const partialOptions = shape<PartialOptions>({ ...callRules, onMissing: optional(callback) });
 
 const topicRules = {
+  ...withoutDryRun,
   name: named('a topic'),
   type: optional(oneOf(...topicTypes)),
   queues: amount,
@@ -84,6 +92,7 @@ const retryPolicy: Rule = (value) =>
   (isObject(value) && value['kind'] === 'exponential' ? exponential : list)(value);
 
 const settings = {
+  ...withoutDryRun,
   maxAttempts: amount,
   retry: optional(retryPolicy),
   consumeFrom: optional(oneOf(...consumeStarts)),
@@ -130,6 +139,7 @@ export const redriveOrder = shape<Redrive>({
 export const memberOptions = shape<
   MemberOptions & { readonly force: boolean; readonly to: string; readonly turnAway: boolean }
 >({
+  ...withoutDryRun,
   ...callRules,
   brokerGroup: optional(named('a broker group')),
   force: optional(flag),

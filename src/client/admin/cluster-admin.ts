@@ -318,7 +318,7 @@ export class ClusterAdmin implements Admin, Disposable {
   }
 
   async #ask<T>(options: CallOptions = {}, use: (client: AdminClient) => Promise<T>): Promise<T> {
-    expect('options', options, callOptions);
+    expect('options', options, rules.adminOptions);
     const client = (await (this.#client ??= this.open(this.#session.addresses))).within(
       this.#limits(options),
     );

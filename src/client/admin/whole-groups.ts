@@ -9,26 +9,31 @@ import { leftToDrain } from './new-messages.ts';
 type Ask = <T>(options: CallOptions | undefined, use: (client: AdminClient) => Promise<T>) => Promise<T>;
 
 export function brokerGroupsOf(ask: Ask): BrokerGroups {
+  /** Answers the limits for further calls. */
   const setMode = async (
     name: string,
     mode: Exclude<BrokerGroupMode, 'retired'>,
     options: DryRunOptions = {},
-  ): Promise<void> => {
+  ): Promise<CallOptions> => {
     expect('name', name, named('a broker group'));
     expect('options', options, dryRunOptions);
+    const { dryRun = false, ...limits } = options;
     // A dry run fails too if there is no such group, or it has no leader.
-    if (options.dryRun === true) await ask(options, (client) => client.brokerGroupRemains(name));
-    else await ask(options, (client) => client.setBrokerGroupMode(name, mode));
+    if (dryRun) await ask(limits, (client) => client.brokerGroupRemains(name));
+    else await ask(limits, (client) => client.setBrokerGroupMode(name, mode));
+    return limits;
   };
   return {
     drain: async (name, options) => {
-      await setMode(name, 'draining', options);
-      return leftToDrain(await ask(options, (client) => client.clusterStatus()), name);
+      const limits = await setMode(name, 'draining', options);
+      return leftToDrain(await ask(limits, (client) => client.clusterStatus()), name);
     },
     decommission: async (name, options) => {
-      await setMode(name, 'leaving', options);
-      return ask(options, (client) => client.brokerGroupRemains(name));
+      const limits = await setMode(name, 'leaving', options);
+      return ask(limits, (client) => client.brokerGroupRemains(name));
     },
-    undrain: (name, options) => setMode(name, 'open', options),
+    undrain: async (name, options) => {
+      await setMode(name, 'open', options);
+    },
   };
 }
