@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import type { handleUnaryCall } from '@grpc/grpc-js';
 import { done, refused, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import { passUndecodable } from '../../proto/decoding.ts';
@@ -36,6 +37,8 @@ export function createReadService({
   readonly gate?: Gate;
 }): GatewayService {
   const closing = new AbortController();
+  // One for each read under way.
+  setMaxListeners(0, closing.signal);
   const read = async (request: ReadRequest, { deadlineMs, signal }: CallLimits): Promise<Outcome<Buffer>> => {
     const fault = closing.signal.aborted ? stopping : faultOf(request, backend);
     if (fault !== undefined) return fault;
