@@ -63,8 +63,8 @@ export const placementMutants: readonly Mutant[] = [
     name: 'gates not handed on',
     rule: 'guarantees.md',
     file: 'src/store/leader/placements/gates.ts',
-    old: 'for (const gate of topic.gates.of(queueId))',
-    new: 'for (const gate of topic.gates.of(-1))',
+    old: 'highestEnds(topic.gates.of(queueId))',
+    new: 'highestEnds(topic.gates.of(-1))',
   },
   {
     bug: '-',
