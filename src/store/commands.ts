@@ -384,12 +384,9 @@ function writeLease(writer: Writer, command: LeaseCommand | FifoLeaseCommand): v
 }
 
 function readLease(kind: 'lease' | 'leaseFifo', reader: Reader): LeaseCommand | FifoLeaseCommand {
-  const { group, topic, queueId } = readRef(reader);
   return {
     kind,
-    group,
-    topic,
-    queueId,
+    ...readRef(reader),
     fromNext: reader.varint(),
     next: reader.varint(),
     deadlineMs: reader.varint(),
