@@ -31,6 +31,8 @@ test('a shared topic shows its home, its goal, and the share and mode of each br
     await read('/topics/t0', { type: 'FIFO', queues: 3, placement }),
     /Goal g0, g1 Slices 3, one for each queue .* g0 open 33 % 1 slice g1 unknown 67 % 2 slices /,
   );
+  const left = { ...placed(['g0', 'g7'], 1), owners: [0, 120] };
+  t.regex(await read('/topics/t0', { placement: left }), /g7 has left 0 % /);
   t.notRegex(await read('/topics/t0', {}), /Placement/);
 });
 

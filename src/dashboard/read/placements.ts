@@ -54,10 +54,11 @@ export function placementPicture(placement: Placement, groups: readonly BrokerGr
   };
 }
 
-/** A broker group looks open as long as no leader has told anything. */
+/** A broker group looks open as long as no leader has told anything. One that only does not run is still named by the others. */
 function toldMode(group: BrokerGroupInfo | undefined): BrokerGroupMode | undefined {
-  const mode = group && modeOf(group);
-  return mode === 'open' && group?.hasUnknownTopics === true ? undefined : mode;
+  if (group === undefined) return 'retired';
+  const mode = modeOf(group);
+  return mode === 'open' && group.hasUnknownTopics === true ? undefined : mode;
 }
 
 /** @param mayKnow whether the visitor may know the topic */
