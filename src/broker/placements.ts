@@ -68,6 +68,7 @@ export class PlacementKeeper implements Disposable {
 
   async #round(session: LeaderSession): Promise<void> {
     await forEach(session.placements.moving(), (topic) => this.#follow(session, topic));
+    session.gates.openGone();
     await this.#fetch(session);
     await this.#remind(session);
     const situation = this.#situation(session);
@@ -94,7 +95,7 @@ export class PlacementKeeper implements Disposable {
       }
   }
 
-  /** Who had no leader when a move ended gets that placement now. */
+  /** Who had no leader when a move ended gets that placement now, and so does a new broker group with the name of a lost one. */
   async #remind(session: LeaderSession): Promise<void> {
     const shown = new Map(this.#deps.backend.view.groups.map(({ name, topics }) => [name, topics]));
     for (const { brokerGroup, topic } of session.placements.missed(shown))

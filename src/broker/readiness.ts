@@ -14,7 +14,7 @@ export const notMember = {
   none: 'not a member of its broker group; waiting for `flotilla cluster add` or `flotilla cluster replace`',
   removed: 'removed from its broker group; it stays idle and can be stopped',
   retired:
-    'its broker group has left the cluster, and nothing is left in it; it stays idle and can be stopped',
+    'its broker group has left the cluster, and nothing is left in it; it stays idle and can be stopped; a new broker group needs another name',
 } satisfies Partial<Record<Membership, string>>;
 
 /**

@@ -39,8 +39,6 @@ interface Group {
   fenceSeenMs: number;
   /** While no broker of it is registered: when another group named it last. */
   knownAtMs: number;
-  /** Brokers have ceased to name it: it has left the cluster, or an operator has said that it is gone. */
-  isDismissed: boolean;
 }
 
 /**
@@ -49,6 +47,8 @@ interface Group {
  */
 export class Registry {
   readonly #groups = new Map<string, Group>();
+  /** Broker groups that brokers have ceased to name: they have left the cluster, or an operator has said that they are gone. */
+  readonly #dismissed = new Set<string>();
   readonly #view$: BehaviorSubject<ClusterView>;
   readonly #now: () => number;
   readonly #clusterName: string;
@@ -101,7 +101,6 @@ export class Registry {
     if (!group.members.has(identity.broker)) this.#brokers += 1;
     const entry: Entry = { identity, report, lastSeenMs: this.#now() };
     group.members.set(identity.broker, entry);
-    group.isDismissed = false;
     this.#miss(report);
     this.#refresh(group);
     return entry;
@@ -177,7 +176,6 @@ export class Registry {
         fence: 0,
         fenceSeenMs: this.#now(),
         knownAtMs: -Infinity,
-        isDismissed: false,
       };
       this.#groups.set(name, group);
     }
@@ -195,10 +193,8 @@ export class Registry {
   }
 
   #dismiss({ brokerGroups: before = [] }: ReplicaReport, { brokerGroups: now = [] }: ReplicaReport): void {
-    for (const name of before) {
-      const group = this.#groups.get(name);
-      if (group !== undefined && !now.includes(name)) group.isDismissed = true;
-    }
+    for (const name of before)
+      if (!now.includes(name) && this.#dismissed.size < this.#maxBrokers) this.#dismissed.add(name);
   }
 
   #find(registration: Registration): { group: Group; entry: Entry } | undefined {
@@ -230,7 +226,8 @@ export class Registry {
       group.fence = report.term;
       group.fenceSeenMs = now;
     }
-    const hasLeft = group.isDismissed && group.members.size === 0 && this.#isKnown(group.name) === false;
+    const hasLeft =
+      this.#dismissed.has(group.name) && group.members.size === 0 && this.#isKnown(group.name) === false;
     if (!hasLeft && now - group.fenceSeenMs <= this.#memoryMs) return;
     group.fence = 0;
     if (group.members.size > 0) return;

@@ -155,6 +155,8 @@ test('a group that has left the cluster goes as soon as all others say so', (t) 
     pass(clock, registry, 250);
   }
   t.is(group(registry, 'g1'), undefined);
+  registry.leave(registry.join(identity('c1', 'g1'), report(1, 'c1', { role: 'LEADER' })));
+  t.is(group(registry, 'g1'), undefined, 'also a new one of its name, which has learned that');
   registry.leave(registry.join(identity('d0', 'g2'), report(1, 'd0', { role: 'LEADER' })));
   pass(clock, registry, 250);
   t.not(group(registry, 'g2'), undefined, 'nobody has heard of it yet, which is something else');

@@ -1,7 +1,8 @@
 import test, { type ExecutionContext } from 'ava';
+import { passedGates } from '../../../src/gateway/operations/gates.ts';
 import { growTopic, spreadTopic, takePlacement } from '../../../src/gateway/operations/placements.ts';
 import { send } from '../../../src/gateway/operations/send.ts';
-import { deleteTopic } from '../../../src/gateway/operations/topics.ts';
+import { deleteTopic, describeTopic } from '../../../src/gateway/operations/topics.ts';
 import {
   askFormerMs,
   inOrderFor,
@@ -13,7 +14,8 @@ import {
 import type { TopicConfig } from '../../../src/proto/admin/topics.ts';
 import type { Gate } from '../../../src/store/gates.ts';
 import { inQueue } from '../../store/fifo-groups.ts';
-import { plain, sendGroup } from '../../store/support.ts';
+import { plain, sendGroup, World } from '../../store/support.ts';
+import { within } from '../../support/wait.ts';
 import { openAcquainted, type TopicGroups } from './topic-groups.ts';
 
 const names = ['g0', 'g1', 'g2'];
@@ -99,4 +101,37 @@ test('a send is told that its topic is deleted, also if one of its broker groups
   await lose(t, groups, 'g2');
   await groups.value(groups.gateway(), deleteTopic, name);
   t.like(await groups.ask(groups.gateway(), send, sendGroup({ id: 'm1' })), { code: 'TOPIC_NOT_FOUND' });
+});
+
+test('a new broker group with the name of a lost one holds back no queue, and knows the topic', async (t) => {
+  const groups = await openAcquainted(t, fifo({ ...placed(['g0', 'g1'], 7, 1), owners: [1, 1] }), 'g0', 'g1');
+  await groups.value(groups.gateway(), send, sendGroup({ id: 'm1', type: 2, messageGroup: 'a' }));
+  lead(t, groups);
+  await moveTo(groups, 'g0');
+  await restAt(groups, 'g0');
+  const ends = gatesOf(groups, 'g0', 0) ?? [];
+  t.is(ends.length, 1);
+  await lose(t, groups, 'g1');
+  const soon = (isSo: () => boolean, what: string): Promise<void> =>
+    within(60_000, () => groups.settle().then(isSo), what);
+  await soon(() => gatesOf(groups, 'g0', 0)?.length === 0, 'the gate is gone');
+
+  const [home, fresh] = [groups.world('g0'), await World.open({ groupName: 'g1' })];
+  groups.worlds.set('g1', fresh);
+  const record = {
+    name: 'g1',
+    deleted: false,
+    mode: 'open',
+    stamp: { ms: Date.now(), brokerGroup: 'g1' },
+  } as const;
+  await home.value((reply) => home.session.brokerGroups.adopt(record, reply));
+  groups.show();
+  await soon(() => fresh.store.topics.has(name), 'it has its part');
+  t.like(await groups.ask(groups.gateway(), describeTopic, name), { kind: 'done' });
+  const question = { brokerGroup: 'g1', topic: name, group: 'workers', ends };
+  t.deepEqual(
+    await groups.value(groups.gateway(), passedGates, question),
+    ['gone'],
+    'for whoever was away meanwhile',
+  );
 });

@@ -139,12 +139,25 @@ export class GateDesk {
       const isBehind = growthAhead(topic, group) !== undefined;
       return done(
         ends.map((end) => {
-          if (this.#isGone(topic, end)) return 'gone';
+          // An end that was never reached here is that of a lost broker group of the same name.
+          if (this.#isGone(topic, end) || end.end > topic.maxOffset(end.queueId)) return 'gone';
           const committed = topic.progress(group, end.queueId)?.committed ?? topic.baseOffset(end.queueId);
           return !isBehind && committed >= end.end ? 'passed' : 'waits';
         }),
       );
     });
+  }
+
+  /** Removes the gates of broker groups that are gone: a new one may get such a name, and count its offsets anew. */
+  openGone(): void {
+    const { topics, brokerGroups } = this.#context.state;
+    for (const { gates, queueIds, config } of topics.all()) {
+      const { name, placement } = config;
+      if (gates.isEmpty || placement === undefined) continue;
+      const all = highestEnds(queueIds.flatMap((queueId) => gates.of(queueId)));
+      const ends = all.filter(({ queueId }) => brokerGroups.isGone(groupOfQueue(placement, queueId)));
+      if (ends.length > 0) this.#log({ kind: 'openGates', name, ends }, () => undefined);
+    }
   }
 
   /** What to ask for a consumer group that wants messages. */

@@ -190,8 +190,8 @@ export class PlacementDesk {
     // Another life of the topic has another version.
     const buried = topics.buried(name);
     return (
-      placement?.formerOwners.length === 0 ||
-      (buried !== undefined && versionOf(buried) === placement?.version)
+      buried !== undefined &&
+      (placement?.formerOwners.length === 0 || versionOf(buried) === placement?.version)
     );
   }
 
@@ -227,7 +227,7 @@ export class PlacementDesk {
   }
 
   /**
-   * Topics at home here whose last move is over, and the broker groups that still show an older placement of them.
+   * Topics at home here whose last move is over, and the broker groups that still show an older placement of them, or none.
    * @param shown topics by broker group
    */
   *missed(
@@ -238,8 +238,7 @@ export class PlacementDesk {
       if (placement === undefined || placement.formerOwners.length > 0) continue;
       if (homeOf(placement) !== this.#context.groupName) continue;
       for (const brokerGroup of this.othersOf(config)) {
-        const known = shown.get(brokerGroup)?.get(config.name)?.placement;
-        if (known !== undefined && known.version < placement.version)
+        if (hasMissed(brokerGroup, shown.get(brokerGroup)?.get(config.name), placement))
           yield { brokerGroup, topic: this.#asPlaced(config) };
       }
     }
@@ -259,6 +258,12 @@ export class PlacementDesk {
     const work = new PlaceWork(this.#sends, { config, ...when }, reply);
     if (!this.#context.workQueue.push(work)) reply(overloaded);
   }
+}
+
+/** An owner that lacks the topic is being given it, or deletes it. Another broker group has taken the name of one that was lost. */
+function hasMissed(brokerGroup: string, shown: TopicConfig | undefined, placement: Placement): boolean {
+  if (shown === undefined) return !ownersOf(placement).includes(brokerGroup);
+  return shown.placement !== undefined && shown.placement.version < placement.version;
 }
 
 /** The placement that a request asks for. Undefined: it is so already. */
