@@ -1,9 +1,9 @@
+import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { confirm } from '../shared/confirm.ts';
 import { note, printObject, type OutputOptions } from '../shared/format.ts';
 import type { ClusterOptions } from '../shared/options.ts';
 import { count } from '../shared/table.ts';
-import type { TopicConfig } from '../../proto/admin/topics.ts';
 import { groupName } from './broker-group.ts';
 
 const namesMax = 10;
@@ -30,10 +30,15 @@ export async function forgetBrokerGroup(
 ): Promise<void> {
   const { groups } = await withAdmin(options, (admin) => admin.clusterStatus());
   const group = groupName(groups, wanted);
-  const { topics } = groups.find(({ name }) => name === group) ?? { topics: new Map<string, TopicConfig>() };
-  const lost = [...topics.values()].filter(({ placement }) => (placement?.groups.length ?? 1) === 1);
-  for (const line of lossLines(group, { topics: topics.size, lost: lost.map(({ name }) => name) }))
-    note(line);
+  const [own, others] = [
+    groups.find(({ name }) => name === group),
+    groups.filter(({ name }) => name !== group),
+  ];
+  if ((own?.brokers.length ?? 0) > 0)
+    throw new FlotillaError('CHANGE_REFUSED', `broker group "${group}" runs: stop its brokers first`);
+  const names = [...(own?.topics.keys() ?? [])];
+  const lost = names.filter((name) => !others.some(({ topics }) => topics.has(name)));
+  for (const line of lossLines(group, { topics: names.length, lost })) note(line);
   if (options.dryRun === true) return note(`would forget broker group "${group}"`);
   if (!options.yes) await confirm('forget it, with all that it had', group);
   await withAdmin(options, (admin) => admin.forgetBrokerGroup(group));

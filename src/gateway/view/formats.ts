@@ -19,6 +19,8 @@ export function formatGap(
   for (const name of names) {
     const group = groups.find((each) => each.name === name);
     if (group === undefined) return `broker group "${name}" is not known here: check that its brokers run`;
+    if (formatOf(group) < format && group.hasUnknownTopics === true && group.brokers.length === 0)
+      return `broker group "${name}" has not told its data format: check that its brokers run`;
     if (formatOf(group) < format)
       return (
         `broker group "${name}" does not use data format ${format} yet: upgrade its brokers and all NameServers, ` +

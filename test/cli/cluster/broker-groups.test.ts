@@ -108,3 +108,17 @@ test.serial('a broker group does not count as drained while its topics are unkno
   t.is(code, 4);
   t.regex(stdout, /no leader of it has told its topics/);
 });
+
+test.serial('what goes with a lost broker group is what no other one has', async (t) => {
+  const { backend, run } = await start(t);
+  const letters = backend.addTopic('%DLQ%billing');
+  backend.addTopic('orders', { placement: placed(['gone', 'g1'], 1) });
+  const lose = 'cluster decommission g1 --lost --dry-run';
+  t.regex((await run(lose)).stderr, /"g1" runs: stop its brokers first/);
+  backend.shown = [
+    { name: 'g0', topics: new Map([[letters.name, letters]]) },
+    { name: 'g1', brokers: [], leader: undefined },
+  ];
+  t.regex((await run(lose)).stderr, /1 topics that only it had: orders\n/);
+  t.regex((await run('cluster decommission gone')).stderr, /broker group "gone" has left the cluster/);
+});

@@ -66,6 +66,9 @@ test('a mode is for a broker group that is known, once all know modes', (t) => {
     t.like(wanted('g1', word, { format }, { format }), { code: 'INVALID_ARGUMENT' }, word);
   t.like(wanted('g2', 'open', { format }, { format }), { code: 'INVALID_ARGUMENT' });
   t.like(wanted('g1', 'open', {}, { format }), { code: 'CHANGE_PENDING' });
+  t.like(wanted('g1', 'open', { brokers: [], hasUnknownTopics: true }, { format }), {
+    message: 'broker group "g0" has not told its data format: check that its brokers run',
+  });
 });
 
 test('a topic is created as soon as broker groups that have just started tell their data format', async (t) => {
