@@ -26,9 +26,11 @@ const responseTag = {
   queueOffsets: 0x32,
   recallHandle: 0x3a,
   leader: 0x42,
+  owners: 0x4a,
   /** The same one by one: encoders choose whether they pack numbers. */
   queueId: 0x28,
   queueOffset: 0x30,
+  owner: 0x48,
 } as const;
 
 /** Where each message of a frame went, in its order. */
@@ -91,10 +93,15 @@ export function encodeProduceRequest(header: ProduceHeader, messages: readonly U
   return writer.finish();
 }
 
-export function encodeProduceResponse(sequence: number, outcome: Outcome<Places>): Buffer {
+export function encodeProduceResponse(
+  sequence: number,
+  outcome: Outcome<Places>,
+  owners?: readonly number[],
+): Buffer {
   const writer = new Writer({ capacity: 256 });
   writer.varint(responseTag.sequence).varint(sequence);
   writer.varint(responseTag.outcome).varint(outcomeNumber[outcome.kind]);
+  if (owners !== undefined) writePacked(writer, responseTag.owners, owners);
   if (outcome.kind === 'done') {
     writePacked(writer, responseTag.queueIds, outcome.value.queueIds);
     writePacked(writer, responseTag.queueOffsets, outcome.value.queueOffsets);
@@ -113,9 +120,11 @@ function writePacked(writer: Writer, tag: number, values: readonly number[]): vo
   writer.varint(tag).bytes(packed.finish());
 }
 
-interface ProduceAnswer {
+export interface ProduceAnswer {
   readonly sequence: number;
   readonly outcome: Outcome<Places>;
+  /** Of the queues of a FIFO topic that broker groups share, as in a placement. */
+  readonly owners?: readonly number[] | undefined;
 }
 
 const textOf: Readonly<Partial<Record<number, 'code' | 'message' | 'leader'>>> = {
@@ -124,22 +133,28 @@ const textOf: Readonly<Partial<Record<number, 'code' | 'message' | 'leader'>>> =
   [responseTag.leader]: 'leader',
 };
 
+const listOf: Readonly<Partial<Record<number, 'queueIds' | 'queueOffsets' | 'owners'>>> = {
+  [responseTag.queueId]: 'queueIds',
+  [responseTag.queueIds]: 'queueIds',
+  [responseTag.queueOffset]: 'queueOffsets',
+  [responseTag.queueOffsets]: 'queueOffsets',
+  [responseTag.owner]: 'owners',
+  [responseTag.owners]: 'owners',
+};
+
 /** Throws `DecodeError`. */
 export function decodeProduceResponse(frame: Buffer): ProduceAnswer {
   const reader = new Reader(frame);
   const numbers = { sequence: 0, outcome: 0 };
   const texts = { code: '', message: '', leader: '' };
-  const result = { queueIds: [] as number[], queueOffsets: [] as number[] };
+  const result = { queueIds: [] as number[], queueOffsets: [] as number[], owners: [] as number[] };
   const recallHandles: string[] = [];
   while (reader.remaining > 0) {
     const tag = reader.varint();
     if (tag === responseTag.sequence) numbers.sequence = reader.varint();
     else if (tag === responseTag.outcome) numbers.outcome = reader.varint();
     else if (textOf[tag] !== undefined) texts[textOf[tag]] = reader.string();
-    else if (tag === responseTag.queueId) result.queueIds.push(reader.varint());
-    else if (tag === responseTag.queueIds) readPacked(reader, result.queueIds);
-    else if (tag === responseTag.queueOffset) result.queueOffsets.push(reader.varint());
-    else if (tag === responseTag.queueOffsets) readPacked(reader, result.queueOffsets);
+    else if (listOf[tag] !== undefined) readNumbers(reader, tag, result[listOf[tag]]);
     else if (tag === responseTag.recallHandle) recallHandles.push(reader.string());
     else skipField(reader, tag);
   }
@@ -149,11 +164,19 @@ export function decodeProduceResponse(frame: Buffer): ProduceAnswer {
     ...(recallHandles.length > 0 && { recallHandles }),
     ...(texts.leader !== '' && { leader: texts.leader }),
   };
-  return { sequence: numbers.sequence, outcome: outcomeOf(numbers.outcome, texts, places) };
+  return {
+    sequence: numbers.sequence,
+    outcome: outcomeOf(numbers.outcome, texts, places),
+    ...(result.owners.length > 0 && { owners: result.owners }),
+  };
 }
 
 /** Appends the numbers: a packed field may come in parts. */
-function readPacked(reader: Reader, into: number[]): void {
+function readNumbers(reader: Reader, tag: number, into: number[]): void {
+  if ((tag & 7) === 0) {
+    into.push(reader.varint());
+    return;
+  }
   const packed = reader.sub(reader.varint());
   while (packed.remaining > 0) into.push(packed.varint());
 }

@@ -1,3 +1,4 @@
+import { fnv1a } from '../proto/admin/placement.ts';
 import { recordKind } from '../commitlog/format/layout.ts';
 import { messageRecord as at, messageView } from '../proto/message-record.ts';
 
@@ -150,12 +151,6 @@ function wideVarint(data: Buffer, from: number): number {
 export function systemPropertiesStart(data: Buffer, start: number): number {
   const fixed = at.fixedBytes + data.readUInt16LE(start + at.topicBytes);
   return start + fixed + data.readUInt32LE(start + at.systemPropertiesStart);
-}
-
-function fnv1a(data: Buffer, from: number, to: number): number {
-  let hash = 0x811c9dc5;
-  for (let i = from; i < to; i++) hash = Math.imul(hash ^ (data[i] ?? 0), 0x01000193);
-  return hash >>> 0;
 }
 
 /** Protobuf varint of at most 32 significant bits; higher bits are skipped. */

@@ -61,7 +61,7 @@ export class GroupConsumer<Out> implements Consumer<Out> {
     this.#options = options;
     this.#session = session;
     const { addresses, identity, hooks } = session;
-    this.#port = new Port({ addresses, identity: identity.ofConsumer(), hooks });
+    this.#port = new Port({ addresses, identity: identity.ofConsumer(), hooks }, session.port.brokers);
     this.#introduction = new Introduction(this.#port, this.#opening());
     if (options.signal?.aborted === true) void this.close();
     else onAbort(options.signal, this.#onAbort);

@@ -1,6 +1,7 @@
 import type { Places } from '../../proto/produce-wire.ts';
 import type { OutgoingMessage } from '../wire/produce/encode-message.ts';
 import type { Content } from './content.ts';
+import type { Track } from './track.ts';
 
 /** Whoever gave a message hears once what became of it. */
 export interface Recipient {
@@ -14,7 +15,7 @@ export interface Recipient {
 
 /**
  * A frame takes messages for a tenth of their time limit at most, or so long: they have their deadline in common. When answers are
- * slow, much has to fit in, as few frames are under way; of a FIFO topic only one.
+ * slow, much has to fit in, as few frames are under way; of a FIFO topic only one for each broker group.
  */
 const gatherMs = 100;
 
@@ -24,16 +25,25 @@ export class Frame {
   readonly timeoutMs: number;
   /** Its messages have one recipient, and are stored together or not at all. */
   readonly isWhole: boolean;
+  readonly track: Track | undefined;
   /** Whether some attempt was made to store it. */
   hasLeft = false;
   untilMs = 0;
   readonly #openedMs = Date.now();
   readonly #recipients: Recipient[] = [];
 
-  constructor(content: Content, { timeoutMs, isWhole = false }: { timeoutMs: number; isWhole?: boolean }) {
+  constructor(
+    content: Content,
+    {
+      timeoutMs,
+      isWhole = false,
+      track,
+    }: { timeoutMs: number; isWhole?: boolean; track?: Track | undefined },
+  ) {
     this.content = content;
     this.timeoutMs = timeoutMs;
     this.isWhole = isWhole;
+    this.track = track;
   }
 
   get count(): number {
@@ -98,7 +108,10 @@ export class Frame {
   }
 
   #cut(from: number, to: number): Frame {
-    const part = new Frame(this.content.cut(from, to - from), { timeoutMs: this.timeoutMs });
+    const part = new Frame(this.content.cut(from, to - from), {
+      timeoutMs: this.timeoutMs,
+      track: this.track,
+    });
     part.untilMs = this.untilMs;
     for (const recipient of this.#recipients.slice(from, to)) {
       part.#recipients.push(recipient);

@@ -4,15 +4,18 @@ import type { Places } from '../../proto/produce-wire.ts';
 import type { Content } from './content.ts';
 import { Frame, type Recipient } from './frame.ts';
 import type { Room } from './room.ts';
+import { isSameTrack, mayCross, trackOf, type Track } from './track.ts';
 
 interface LaneOptions {
-  /** Messages of message groups keep their order: one frame is under way at a time. */
+  /** Messages of message groups keep their order: one frame of a track is under way at a time. */
   readonly isOrdered: boolean;
   readonly room: Room;
   /** @param isWhole its messages are stored together or not at all */
   readonly open: (isWhole: boolean) => Content;
   /** How many leaders share the frames: each may have as many under way as a single one. */
   readonly leaders: () => number;
+  /** Of the queues, if broker groups share a FIFO topic. */
+  readonly owners: () => readonly number[] | undefined;
   /** Repeats the frame until it is stored. @throws FlotillaError the refusal, or OUTCOME_UNKNOWN */
   readonly send: (frame: Frame) => Promise<Places>;
   /** Asks for `flush` at the end of this turn of the event loop. */
@@ -27,12 +30,14 @@ interface LaneOptions {
  */
 const underWayMax = { open: 2, full: 4, rare: 8 } as const;
 const rareMs = 1;
+/** A frame passes so many of other tracks at most. */
+const passedMax = 1024;
 
 /** The frames of one topic with messages of one kind, in the order in which they leave. */
 export class Lane {
   readonly #options: LaneOptions;
   readonly #queue: Frame[] = [];
-  #underWay = 0;
+  readonly #underWay = new Set<Frame>();
   /** When the last frame left. */
   #leftMs = 0;
 
@@ -45,13 +50,14 @@ export class Lane {
     return this.#queue[0]?.timeoutMs ?? Number.POSITIVE_INFINITY;
   }
 
-  /** The message joins the last frame, if it has room. */
+  /** The message joins the last frame of its track, if it has room. */
   put(message: OutgoingMessage, recipient: Recipient, timeoutMs: number): Frame {
-    const last = this.#queue.at(-1);
+    const track = this.#trackOf(message);
+    const last = track === undefined ? this.#queue.at(-1) : this.#lastBefore(track);
     const frame =
-      last?.takes(timeoutMs, message.bornMs) === true
+      last?.takes(timeoutMs, message.bornMs) === true && isSameTrack(last.track, track)
         ? last
-        : new Frame(this.#options.open(false), { timeoutMs });
+        : new Frame(this.#options.open(false), { timeoutMs, track });
     const before = frame === last ? frame.content.size : 0;
     frame.add(message, recipient);
     if (frame !== last) this.#queue.push(frame);
@@ -62,7 +68,9 @@ export class Lane {
 
   /** The messages get a frame of their own. */
   putWhole(messages: readonly OutgoingMessage[], recipient: Recipient, timeoutMs: number): Frame {
-    const frame = new Frame(this.#options.open(true), { timeoutMs, isWhole: true });
+    const [first, ...others] = messages.map((message) => this.#trackOf(message));
+    const track = others.every((other) => isSameTrack(first, other)) ? first : undefined;
+    const frame = new Frame(this.#options.open(true), { timeoutMs, isWhole: true, track });
     for (const message of messages) frame.add(message, recipient);
     this.#queue.push(frame);
     this.#options.room.take(frame.content.size);
@@ -72,8 +80,7 @@ export class Lane {
 
   /** Lets frames leave. */
   flush(): void {
-    for (let frame = this.#queue[0]; frame !== undefined && this.#mayLeave(frame); frame = this.#queue[0]) {
-      this.#queue.shift();
+    for (let frame = this.#takeNext(); frame !== undefined; frame = this.#takeNext()) {
       const remains = frame.remains();
       if (remains[0] === frame) void this.#deliver(frame);
       else this.#replace(frame, remains);
@@ -90,16 +97,38 @@ export class Lane {
     for (const frame of this.#queue.splice(0)) this.#end(frame, () => frame.failed(errorsOf(frame, reason)));
   }
 
+  #trackOf({ messageGroup }: OutgoingMessage): Track | undefined {
+    return this.#options.isOrdered ? trackOf(messageGroup, this.#options.owners()) : undefined;
+  }
+
+  /** The last frame that a message of the track must not pass. */
+  #lastBefore(track: Track): Frame | undefined {
+    return this.#queue.findLast((frame) => mayCross(frame.track, track));
+  }
+
+  /** Takes a frame from the queue that may leave now. */
+  #takeNext(): Frame | undefined {
+    const [first] = this.#queue;
+    if (first === undefined) return undefined;
+    if (!this.#options.isOrdered) return this.#mayLeave(first) ? this.#queue.shift() : undefined;
+    const ahead = Array.from(this.#underWay, ({ track }) => track);
+    for (const [at, { track }] of this.#queue.entries()) {
+      if (!ahead.some((other) => mayCross(other, track))) return this.#queue.splice(at, 1)[0];
+      if (track === undefined || at === passedMax) break;
+      if (!ahead.some((other) => isSameTrack(other, track))) ahead.push(track);
+    }
+    return undefined;
+  }
+
   #mayLeave({ content, isWhole }: Frame): boolean {
-    if (this.#options.isOrdered) return this.#underWay === 0;
-    const underWay = this.#underWay / this.#options.leaders();
+    const underWay = this.#underWay.size / this.#options.leaders();
     if (content.isFull || isWhole) return underWay < underWayMax.full;
     if (underWay < underWayMax.open) return true;
     return underWay < underWayMax.rare && this.#options.nowMs() - this.#leftMs >= rareMs;
   }
 
   async #deliver(frame: Frame): Promise<void> {
-    this.#underWay += 1;
+    this.#underWay.add(frame);
     this.#leftMs = this.#options.nowMs();
     frame.hasLeft = true;
     try {
@@ -110,7 +139,7 @@ export class Lane {
         this.#replace(frame, frame.halves());
       else this.#fail(frame, error);
     }
-    this.#underWay -= 1;
+    this.#underWay.delete(frame);
     this.#options.wake();
   }
 

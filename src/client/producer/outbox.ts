@@ -90,6 +90,7 @@ export class Outbox implements Disposable {
           ? packs.next()
           : new SingleContent(topic, { isDelayed: type === 'DELAY', isApart: type === 'FIFO' && !isWhole }),
       leaders,
+      owners: () => this.#port.ownersOf(topic),
       send: (frame) => this.#send(frame, type),
       wake: () => this.#wake(),
       nowMs: () => performance.now(),

@@ -4,6 +4,7 @@ import { errorCodes } from '../../errors/codes.ts';
 import { assert } from '../../errors/flotilla-error.ts';
 import { done, refused, unknown, type Failure, type Outcome } from '../../errors/outcome.ts';
 import { addressFault } from '../../net/address.ts';
+import { toldBrokers } from '../../proto/broker-addresses.ts';
 import { openClient } from '../../proto/channel.ts';
 import { connectionFault } from '../../proto/connected.ts';
 import type { Dialer } from '../../proto/dialer.ts';
@@ -11,6 +12,7 @@ import { errorCodeOf } from '../../proto/error-trailer.ts';
 import type { Hooks } from '../options.ts';
 import { offAbort, onAbort } from './aborts.ts';
 import { ConnectTime } from './connect-time.ts';
+import { SpareBrokers, type NamedBrokers } from './spare-brokers.ts';
 
 export interface PortOptions {
   /** Client ports of brokers or NameServers: each of them serves everything. */
@@ -44,7 +46,9 @@ const keepalive = { 'grpc.keepalive_time_ms': 1000, 'grpc.keepalive_timeout_ms':
 
 /** The way into the cluster: one connection, to the address that worked last. After a failure the next one takes its turn. */
 export class Port implements Disposable {
+  readonly brokers: NamedBrokers;
   readonly #options: PortOptions;
+  readonly #spare: SpareBrokers;
   readonly #connectTime = new ConnectTime();
   #connection: Connection | undefined;
   #at = 0;
@@ -55,9 +59,12 @@ export class Port implements Disposable {
   /** An address has answered. */
   hasConnected = false;
 
-  constructor(options: PortOptions) {
+  /** @param brokers those of another port of the same client */
+  constructor(options: PortOptions, brokers: NamedBrokers = { addresses: [] }) {
     assert(options.addresses.length > 0, 'a port needs an address');
     this.#options = options;
+    this.brokers = brokers;
+    this.#spare = new SpareBrokers(options.addresses, brokers);
   }
 
   /** One attempt, at one address. Refused with UNREACHABLE: it was not sent. */
@@ -137,6 +144,7 @@ export class Port implements Disposable {
       responseDeserialize,
       metadata,
     );
+    stream.once('metadata', (headers) => this.#spare.learn(toldBrokers(headers)));
     return done({ connection, stream });
   }
 
@@ -149,17 +157,21 @@ export class Port implements Disposable {
     if (this.#isClosed) return refused('CLOSED', 'the client is closed');
     const { hooks } = this.#options;
     const isNew = this.#connection === undefined;
-    const connection = (this.#connection ??= this.#dial(this.#turnOf));
+    const connection = (this.#connection ??= this.#dial(this.#spare.next() ?? this.#turnOf));
     const startMs = Date.now();
     const deadlineMs = Math.min(untilMs, startMs + this.#connectTime.ms);
     const fault = await connectionFault(connection.client, deadlineMs);
     if (signal?.aborted === true) return refused('UNREACHABLE', 'the call was aborted');
     if (fault !== undefined) {
-      if (this.#connection === connection) this.#connectTime.failed(Date.now() - startMs);
+      if (this.#connection === connection) {
+        this.#connectTime.failed(Date.now() - startMs);
+        this.#spare.failed();
+      }
       this.leave(connection, fault);
       return refused('UNREACHABLE', `${connection.address}: ${fault}`);
     }
     this.#connectTime.succeeded();
+    this.#spare.succeeded();
     this.hasConnected = true;
     if (isNew) hooks.connected?.({ address: connection.address });
     return done(connection);

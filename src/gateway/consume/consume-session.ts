@@ -1,5 +1,6 @@
 import { Metadata, type ServerDuplexStream } from '@grpc/grpc-js';
 import { refused, type Refusal } from '../../errors/outcome.ts';
+import { tellBrokers } from '../../proto/broker-addresses.ts';
 import { DecodeError } from '../../proto/bytes.ts';
 import {
   decodeConsumeRequest,
@@ -88,6 +89,7 @@ export class ConsumeSession {
     // The headers tell the client that requests reach this process.
     const headers = new Metadata();
     tellFormats(headers);
+    tellBrokers(headers, this.#deps.backend.view);
     call.sendMetadata(headers);
   }
 

@@ -3,6 +3,8 @@ import { performance } from 'node:perf_hooks';
 import { Metadata, status, type ServerDuplexStream } from '@grpc/grpc-js';
 
 import { done, mapDone, refused, type Outcome } from '../../errors/outcome.ts';
+import { isSharedInOrder } from '../../proto/admin/topics.ts';
+import { tellBrokers } from '../../proto/broker-addresses.ts';
 import { DecodeError } from '../../proto/bytes.ts';
 import { tellFormats } from '../../proto/data-formats.ts';
 import type { SendRequest } from '../../store/api.ts';
@@ -16,13 +18,14 @@ import { send } from '../operations/send.ts';
 import { messageHandles } from '../send/message-handle.ts';
 import { prepareRequest } from '../send/prepare.ts';
 import { Rejected } from '../status.ts';
-import { storeHostOf } from '../view/topics.ts';
+import { storeHostOf, topicInView } from '../view/topics.ts';
 import { sendApart } from './send-apart.ts';
 import { checkPack, type CheckedPack } from './check-pack.ts';
 import {
   encodeProduceResponse,
   readProduceHeader,
   type Places,
+  type ProduceAnswer,
   type ProduceHeader,
 } from '../../proto/produce-wire.ts';
 
@@ -56,6 +59,8 @@ interface SessionDeps {
 
 /** Messages that keep the rules, and which types they have, as bits. */
 type Sendable = SendRequest & { readonly types: number; readonly isApart?: boolean };
+
+type Answer = Omit<ProduceAnswer, 'sequence'>;
 
 const defaultTimeoutMs = 10_000;
 const timeoutMaxMs = 60_000;
@@ -99,6 +104,7 @@ export class ProduceSession {
     // The headers tell the client that frames reach this process; before them it sends nothing.
     const headers = new Metadata();
     tellFormats(headers);
+    tellBrokers(headers, this.#deps.backend.view);
     call.sendMetadata(headers);
   }
 
@@ -124,13 +130,14 @@ export class ProduceSession {
 
   async #serve(frame: Buffer, header: ProduceHeader): Promise<void> {
     const limits = this.#limitsOf(header);
-    const outcome = await (header.pack === undefined
-      ? this.#storeMessages(frame, header.isApart === true, limits)
-      : this.#storePack(header.pack, limits));
+    const { outcome, owners }: Answer =
+      header.pack === undefined
+        ? await this.#storeMessages(frame, header.isApart === true, limits)
+        : { outcome: await this.#storePack(header.pack, limits) };
     this.#frames -= 1;
     this.#bytes -= frame.length;
     if (this.#closed.signal.aborted) return;
-    this.#blocked = !this.#call.write(encodeProduceResponse(header.sequence, outcome));
+    this.#blocked = !this.#call.write(encodeProduceResponse(header.sequence, outcome, owners));
     this.#regulate();
     this.#endWhenIdle();
   }
@@ -158,20 +165,28 @@ export class ProduceSession {
     return done({ queueIds: queueIds.slice(0, 1), queueOffsets: queueOffsets.slice(0, 1), leader });
   }
 
-  async #storeMessages(frame: Buffer, isApart: boolean, limits: CallLimits): Promise<Outcome<Places>> {
+  async #storeMessages(frame: Buffer, isApart: boolean, limits: CallLimits): Promise<Answer> {
     const prepared = prepareRequest(frame, {
       namespace: this.#namespace,
       nowMs: Date.now(),
       delayMsMax: this.#deps.delayMsMax,
     });
-    if (!prepared.ok) return refused('INVALID_ARGUMENT', prepared.message);
+    if (!prepared.ok) return { outcome: refused('INVALID_ARGUMENT', prepared.message) };
     const isDelayed = prepared.types === 1 << messageType.DELAY;
     // The records belong to the backend once sent.
     const recallHandles = isDelayed ? messageHandles(prepared.records) : undefined;
-    return mapDone(await this.#store({ isApart, ...prepared }, limits), (places) => ({
+    const outcome = mapDone(await this.#store({ isApart, ...prepared }, limits), (places) => ({
       recallHandles,
       ...places,
     }));
+    const topic =
+      prepared.types === 1 << messageType.FIFO
+        ? topicInView(this.#deps.backend.view, prepared.topic)
+        : undefined;
+    return {
+      outcome,
+      owners: topic !== undefined && isSharedInOrder(topic) ? topic.placement?.owners : undefined,
+    };
   }
 
   async #store(prepared: Sendable, limits: CallLimits): Promise<Outcome<Places>> {

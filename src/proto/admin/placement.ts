@@ -84,6 +84,13 @@ export function sliceOfId(topic: string, messageId: string): number {
   return sliceOf(createHash('md5').update(`${topic}\0${messageId}`).digest(), 0);
 }
 
+/** Of the name of a message group: modulo the queues of a FIFO topic it gives its queue, which is its slice. */
+export function fnv1a(data: Buffer, from: number, to: number): number {
+  let hash = 0x811c9dc5;
+  for (let i = from; i < to; i++) hash = Math.imul(hash ^ (data[i] ?? 0), 0x01000193);
+  return hash >>> 0;
+}
+
 /** The part that owns a slice. */
 export function ownerOf({ owners }: Pick<Placement, 'owners'>, slice: number): number {
   let end = 0;

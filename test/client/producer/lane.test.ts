@@ -16,6 +16,7 @@ test('while two frames wait for their answers, the next one gathers, unless the 
     room: new Room(1 << 20),
     open: () => packs.next(),
     leaders: () => leaders,
+    owners: () => undefined,
     send: ({ count }) => {
       left.push(count);
       return new Promise((resolve) => answers.push(resolve));

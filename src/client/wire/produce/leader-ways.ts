@@ -15,8 +15,7 @@ export interface Placeable {
   /** Topic key: `name` or `namespace%name`. */
   readonly topic: string;
   /**
-   * Decides if several broker groups share the topic: each stores the frames of its slices. Of FIFO topics only the cluster knows it,
-   * so 0.
+   * Decides if several broker groups share the topic: each stores the frames of its slices. 0 for FIFO topics.
    */
   slice(): number;
 }
@@ -32,7 +31,7 @@ interface TopicLeaders {
 const connectTimeoutMs = 2000;
 const retryMs = 30_000;
 /** More topics are served, but not remembered. */
-const topicsMax = 10_000;
+export const topicsMax = 10_000;
 
 /**
  * Streams to the leaders of broker groups, as servers tell them with their answers: frames that go there take no detour. If several

@@ -4,8 +4,9 @@ import { done, mapDone, refused, type Outcome } from '../../../errors/outcome.ts
 import type { Dialer } from '../../../proto/dialer.ts';
 import type { Places } from '../../../proto/produce-wire.ts';
 import { ConnectTime } from '../connect-time.ts';
-import { LeaderWays, type Placeable, type Way } from './leader-ways.ts';
+import { LeaderWays, topicsMax, type Placeable, type Way } from './leader-ways.ts';
 import type { AttemptLimits, Port } from '../port.ts';
+import { SpareBrokers } from '../spare-brokers.ts';
 import { ProduceStream } from './produce-stream.ts';
 import { sendMessages } from './send-message.ts';
 
@@ -47,6 +48,9 @@ export class ProducePort implements Disposable {
   /** An attempt to store them has an unknown outcome. */
   readonly #doubtful = new WeakSet<FrameBytes>();
   readonly #connectTime = new ConnectTime();
+  readonly #spare: SpareBrokers;
+  /** By topic key. */
+  readonly #owners = new Map<string, readonly number[]>();
   #way: Way | undefined;
   #opening: Promise<Outcome<Way>> | undefined;
   #at = 0;
@@ -56,6 +60,7 @@ export class ProducePort implements Disposable {
   constructor(options: ProducePortOptions) {
     this.#options = options;
     this.#leaders = new LeaderWays(options.identity);
+    this.#spare = new SpareBrokers(options.addresses, options.port.brokers);
   }
 
   /** Whether a frame can leave at once. */
@@ -71,6 +76,11 @@ export class ProducePort implements Disposable {
   /** Frames that wait for an answer of the leader that takes this slice of the topic; 0 as long as it is not known. */
   waitingAt(topic: string, slice: number): number {
     return this.#leaders.waitingAt(topic, slice);
+  }
+
+  /** Of the queues of a FIFO topic that broker groups share: the same array until a server tells other ones. */
+  ownersOf(topic: string): readonly number[] | undefined {
+    return this.#owners.get(topic);
   }
 
   /** One attempt to connect, to one address; those who ask meanwhile share it. */
@@ -113,7 +123,7 @@ export class ProducePort implements Disposable {
 
   async #connect(connectTimeoutMs: number): Promise<Outcome<Way>> {
     const { addresses, identity: dialer } = this.#options;
-    const address = addresses[this.#at % addresses.length] ?? '';
+    const address = this.#spare.next() ?? addresses[this.#at % addresses.length] ?? '';
     const { signal } = this.#closed;
     const startMs = Date.now();
     try {
@@ -125,10 +135,13 @@ export class ProducePort implements Disposable {
       });
       this.#way = { address, stream };
       this.#connectTime.succeeded();
+      this.#spare.succeeded();
+      this.#spare.learn(stream.brokers);
     } catch (error) {
       const code = FlotillaError.is(error) ? error.code : 'UNREACHABLE';
       if (code !== 'UNSUPPORTED') {
         this.#connectTime.failed(Date.now() - startMs);
+        this.#spare.failed();
         this.#at += 1;
         return refused(code, toError(error).message);
       }
@@ -177,8 +190,22 @@ export class ProducePort implements Disposable {
     const options = { timeoutMs, isFirstAttempt, isApart: frame.isApart };
     return new Promise((resolve) => {
       if (Buffer.isBuffer(parts)) stream.sendPack(parts, resolve, options);
-      else stream.send(parts, resolve, options);
+      else
+        stream.send(
+          parts,
+          (outcome, owners) => {
+            if (owners !== undefined) this.#learnOwners(frame.topic, owners);
+            resolve(outcome);
+          },
+          options,
+        );
     });
+  }
+
+  #learnOwners(topic: string, owners: readonly number[]): void {
+    const known = this.#owners.get(topic);
+    if (known === undefined ? this.#owners.size < topicsMax : known.join() !== owners.join())
+      this.#owners.set(topic, owners);
   }
 
   async #call(messages: readonly Uint8Array[], limits: AttemptLimits): Promise<Outcome<Places>> {

@@ -4,6 +4,7 @@ import { type Client, Metadata, status, type ClientDuplexStream } from '@grpc/gr
 
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import { refused, unknown, type Outcome } from '../../../errors/outcome.ts';
+import { toldBrokers } from '../../../proto/broker-addresses.ts';
 import { DecodeError } from '../../../proto/bytes.ts';
 import { openClient } from '../../../proto/channel.ts';
 import { dataFormats, toldFormats } from '../../../proto/data-formats.ts';
@@ -14,6 +15,7 @@ import {
   encodeProduceRequest,
   produceMethod,
   type Places,
+  type ProduceAnswer,
   type ProduceHeader,
 } from '../../../proto/produce-wire.ts';
 import { offAbort, onAbort } from '../aborts.ts';
@@ -42,7 +44,7 @@ interface FrameOptions {
   readonly isApart?: boolean;
 }
 
-type OnFrameOutcome = (outcome: Outcome<Places>) => void;
+type OnFrameOutcome = (outcome: Outcome<Places>, owners?: ProduceAnswer['owners']) => void;
 
 interface Waiting {
   readonly onOutcome: OnFrameOutcome;
@@ -72,6 +74,8 @@ export class ProduceStream implements AsyncDisposable {
   #blocked = false;
   #takesPacks = false;
   #wake: (() => void)[] = [];
+  /** Client addresses that the server has named. */
+  brokers: readonly string[] = [];
 
   /** Throws UNREACHABLE when the server does not answer in time. */
   static async connect(address: string, options: ProduceStreamOptions = {}): Promise<ProduceStream> {
@@ -88,6 +92,7 @@ export class ProduceStream implements AsyncDisposable {
     try {
       const headers = await opened(call, options);
       stream.#takesPacks = toldFormats(headers).known >= dataFormats.packs;
+      stream.brokers = toldBrokers(headers);
     } catch (error) {
       stream.#finish('not connected');
       throw refusalOf(address, error);
@@ -197,12 +202,12 @@ export class ProduceStream implements AsyncDisposable {
 
   #onFrame(frame: Buffer): void {
     try {
-      const { sequence, outcome } = decodeProduceResponse(frame);
+      const { sequence, outcome, owners } = decodeProduceResponse(frame);
       this.#heardMs = performance.now();
       const waiting = this.#waiting.get(sequence);
       if (waiting === undefined) return; // its time was over
       this.#waiting.delete(sequence);
-      waiting.onOutcome(outcome);
+      waiting.onOutcome(outcome, owners);
       this.#wakeAll();
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;

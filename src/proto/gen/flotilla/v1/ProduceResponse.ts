@@ -24,6 +24,11 @@ export interface ProduceResponse {
    * Client address of the broker that leads the broker group which has the first message: frames like this one need no detour if they go there.
    */
   'leader'?: (string);
+  /**
+   * Of a FIFO topic that broker groups share, with any outcome: who has which queue, as in TopicPlacement.owners. The queue of a message
+   * group is its FNV-1a hash (32 bits) modulo the queues. A frame for one broker group does not wait for another.
+   */
+  'owners'?: (number)[];
 }
 
 export interface ProduceResponse__Output {
@@ -47,4 +52,9 @@ export interface ProduceResponse__Output {
    * Client address of the broker that leads the broker group which has the first message: frames like this one need no detour if they go there.
    */
   'leader': (string);
+  /**
+   * Of a FIFO topic that broker groups share, with any outcome: who has which queue, as in TopicPlacement.owners. The queue of a message
+   * group is its FNV-1a hash (32 bits) modulo the queues. A frame for one broker group does not wait for another.
+   */
+  'owners': (number)[];
 }

@@ -1,0 +1,67 @@
+import { randomInt } from 'node:crypto';
+import test from 'ava';
+import { RunRandom } from '../../../chaos/history/random.ts';
+import { SingleContent } from '../../../src/client/producer/content.ts';
+import type { Frame } from '../../../src/client/producer/frame.ts';
+import { Lane } from '../../../src/client/producer/lane.ts';
+import { Room } from '../../../src/client/producer/room.ts';
+import { FlotillaError } from '../../../src/errors/flotilla-error.ts';
+
+const placements = [
+  [0, 2, 1, 2],
+  [0, 1, 1, 1, 2, 2],
+  [1, 3, 0, 5],
+];
+const messageGroups = ['a', 'b', 'c', 'd', 'e', 'f'];
+
+test('message groups keep their order, whichever frame is answered first and whatever servers tell of owners', async (t) => {
+  const seed = randomInt(2 ** 31);
+  t.log(`seed ${seed}`);
+  const random = new RunRandom(seed);
+  const [sent, stored]: [string[], string[]] = [[], []];
+  const underWay: { frame: Frame; store: () => void; refuse: (error: Error) => void }[] = [];
+  let owners: readonly number[] | undefined;
+  let mostUnderWay = 0;
+  const lane = new Lane({
+    isOrdered: true,
+    room: new Room(1 << 30),
+    open: (isWhole) => new SingleContent('t', { isDelayed: false, isApart: !isWhole }),
+    leaders: () => 1,
+    owners: () => owners,
+    send: (frame) =>
+      new Promise((resolve, reject) => {
+        underWay.push({ frame, store: () => resolve({ queueIds: [], queueOffsets: [] }), refuse: reject });
+        mostUnderWay = Math.max(mostUnderWay, underWay.length);
+      }),
+    wake: () => lane.flush(),
+    nowMs: () => 0,
+  });
+  const recipient = {
+    stored: ({ content }: Frame, index: number) => void stored.push(content.messageId(index)),
+    failed: () => t.fail(),
+  };
+  const message = (messageGroup = random.pick(messageGroups)) => {
+    const id = `${messageGroup}${sent.length}`;
+    sent.push(id);
+    return { topic: 't', id, messageGroup, body: 'x', bornMs: Date.now() };
+  };
+  const answer = async (): Promise<void> => {
+    for (const { frame, store, refuse } of underWay.splice(random.below(underWay.length || 1), 1))
+      if (frame.count > 1 && !frame.isWhole && random.chance(20))
+        refuse(new FlotillaError('LIMIT_EXCEEDED', 'halve it'));
+      else store();
+    await new Promise(setImmediate);
+  };
+  for (let step = 0; step < 3000; step++) {
+    const dice = random.below(100);
+    if (dice < 3) owners = random.pick(placements);
+    else if (dice < 8) lane.putWhole([message(), message()], recipient, 600_000);
+    else if (dice < 65) lane.put(message(), recipient, 600_000);
+    else await answer();
+  }
+  while (underWay.length > 0) await answer();
+  const byGroup = (ids: readonly string[]): string[] =>
+    messageGroups.map((name) => ids.filter((id) => id.startsWith(name)).join());
+  t.deepEqual(byGroup(stored), byGroup(sent));
+  t.is(mostUnderWay, 3, 'one for each broker group');
+});
