@@ -187,12 +187,12 @@ export class PlacementDesk {
   #isDeletedHere({ name, placement }: TopicConfig): boolean {
     const { topics } = this.#context.state;
     if (topics.get(name) !== undefined) return this.#sends.topic(name) === undefined;
-    // Another life of the topic has another version.
     const buried = topics.buried(name);
-    return (
-      buried !== undefined &&
-      (placement?.formerOwners.length === 0 || versionOf(buried) === placement?.version)
-    );
+    // All had it when its move ended, but for a broker group that has taken the name of a lost one since.
+    if (placement?.formerOwners.length === 0)
+      return buried !== undefined || ownersOf(placement).includes(this.#context.groupName);
+    // Another life of the topic has another version.
+    return buried !== undefined && versionOf(buried) === placement?.version;
   }
 
   /** Lets consumer groups begin that have not yet. */
