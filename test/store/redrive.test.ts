@@ -130,6 +130,20 @@ test('a step is one entry, and the next leader goes on where it ended', async (t
   t.deepEqual(bodies(await take(world)), ['a', 'b', 'c']);
 });
 
+test('a step is answered, at whichever moment its leader resigns', async (t) => {
+  await using world = await open();
+  await send(world, { id: 'a' });
+  await fail(world);
+  for (let moments = 0; moments < 40; moments++) {
+    const { outcomes } = world.issue((reply) => world.session.redrives.redrive(whole, reply));
+    for (let moment = 0; moment < moments; moment++) await Promise.resolve();
+    world.session.resign();
+    world.elect();
+    await world.settle();
+    t.like(outcomes, [{ code: 'NOT_LEADER' }], `after ${moments}`);
+  }
+});
+
 test('letters that can not go stay, do not hold others up, and may go later', async (t) => {
   await using world = await open();
   await world.value((reply) => world.session.topics.create({ ...one, name: 'gone' }, reply));

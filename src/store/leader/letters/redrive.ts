@@ -105,7 +105,13 @@ export class RedriveDesk {
       step,
       (outcome) => reply(outcome.kind === 'done' ? done(resultOf(step)) : outcome),
     );
-    if (!this.#context.workQueue.push(work)) reply(overloaded);
+    return this.#log(work, reply);
+  }
+
+  /** Leadership may have ended while letters were brought away: then nobody would take the work. */
+  #log(work: RedriveWork, reply: Reply<never>): void {
+    if (this.#context.closed) reply(notLeader);
+    else if (!this.#context.workQueue.push(work)) reply(overloaded);
   }
 
   /** Beside newer messages of their message groups they would be here. */
