@@ -118,8 +118,8 @@ export class Facts {
   heldUpMs = 0;
   /** Values that were stored a second time while another broker group stood in for theirs. */
   readonly lateRepeats: number;
-  /** Whether a broker group was away for so long that others may have stood in for it. */
-  readonly hadStandIns: boolean;
+  /** When a broker group was away for so long that others may have stood in for it, ns. */
+  readonly outages: readonly { readonly from: number; readonly to: number }[];
 
   readonly #open = new Map<string, HistoryEvent>();
   readonly #retired = new Set<string>();
@@ -131,7 +131,9 @@ export class Facts {
   constructor(recorded: readonly HistoryEvent[]) {
     const { events, lateRepeats } = tellLateRepeatsApart(recorded);
     this.lateRepeats = lateRepeats;
-    this.hadStandIns = recorded.some(({ f }) => f === 'outage');
+    this.outages = recorded
+      .filter(({ f }) => f === 'outage')
+      .map(({ t, r }) => ({ from: t - (r?.ms ?? 0) * 1e6, to: t }));
     for (const event of events) {
       if (event.ph === 'inv') this.#begin(event);
       else this.#end(event);

@@ -50,6 +50,10 @@ const deleted = (awayMs: number): HistoryBuilder =>
     .drain(['m1', 'm2'], 1024, [], 1);
 const repeated = (history: HistoryBuilder): HistoryBuilder => history.unknown('p1', 2);
 
+/** A broker group has had no leader for the last 6 s. */
+const away = (history: HistoryBuilder): HistoryBuilder =>
+  history.add({ p: 'outage-watch', ph: 'info', f: 'outage', bg: 'g1', r: { ms: 6_000 } });
+
 /** `b` is stored in a broker group that does not own its slice. */
 const strayed = (begin: HistoryBuilder): HistoryBuilder =>
   begin
@@ -152,9 +156,19 @@ const cases: readonly Case[] = [
     id: 'C28',
     name: 'a broker group takes a value of a slice that another one owns',
     bad: strayed(start()),
-    nearMiss: strayed(
-      start().add({ p: 'outage-watch', ph: 'info', f: 'outage', bg: 'g1', r: { ms: 6_000 } }),
-    ),
+    nearMiss: strayed(away(start())),
+  },
+  {
+    id: 'C28',
+    name: 'such a value is sent long after a broker group was away',
+    bad: strayed(away(start().phase('heal')).wait(11_000)),
+    nearMiss: strayed(away(start().phase('heal')).wait(9_000)),
+  },
+  {
+    id: 'C28',
+    name: 'such a value is acknowledged before a broker group is away',
+    bad: away(strayed(start()).wait(7_000)),
+    nearMiss: away(strayed(start()).wait(5_000)),
   },
   {
     id: 'C24',

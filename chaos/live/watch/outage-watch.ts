@@ -3,8 +3,8 @@ import type { HistoryWriter } from '../../history/recorder.ts';
 import { statuses, type Replicas } from './leadership.ts';
 
 const everyMs = 200;
-/** Elections take less; longer ones matter to topics that several broker groups share. */
-const noteworthyMs = 5_000;
+/** Gateways let other broker groups stand in after 5 s at the earliest, and may see a new leader later than the harness. */
+const noteworthyMs = 3_000;
 
 /** Writes into the history for how long a broker group had no leader. */
 export class OutageWatch implements AsyncDisposable {
