@@ -40,7 +40,7 @@ export class PlacementKeeper implements Disposable {
   readonly #gates: GateKeeper;
   #session: LeaderSession | undefined;
   #timer: Scheduled | undefined;
-  /** By topic: the newest placement that all broker groups have, and since when. */
+  /** By topic: the newest placement that all broker groups have, and since when. The log does not say when, so a new leader counts anew. */
   readonly #told = new Map<string, { readonly version: number; readonly sinceMs: number }>();
   /** Since when broker groups have had a leader. */
   readonly #ledSinceMs = new Map<string, number>();

@@ -3,6 +3,7 @@ import type { AdminClient } from '../../../src/client/admin/admin-client.ts';
 import { topicsOf } from '../../../src/client/admin/new-messages.ts';
 import { FlotillaError } from '../../../src/errors/flotilla-error.ts';
 import { modeOf, type BrokerGroupMode, type ClusterView } from '../../../src/proto/admin/cluster.ts';
+import { askFormerMs } from '../../../src/proto/admin/placement.ts';
 import { allEnded, waitFor } from '../../host/wait.ts';
 import { seconds } from '../../report/format.ts';
 import { adminOf, beginFault, mendMs, settleMs, type Round, type Scene } from '../round.ts';
@@ -11,11 +12,14 @@ import { killOneLeader } from './kill-leader.ts';
 import { becomeWhole } from './strike.ts';
 
 /** A topic that has moved stays where it is for a minute. */
-export const moveMs = 60_000 + mendMs;
+export const moveMs = askFormerMs + mendMs;
 /** The group stays drained for so long, under more load than usual. */
 const drainedMs = 1_000;
 /** Between two leaders that die meanwhile. */
 const calmMs = 5_000;
+/** After so many of them, a move gets the time to end: each new leader of its home begins the minute anew. */
+const killsInARow = 3;
+const restMs = askFormerMs + 2 * calmMs;
 
 /** A broker group is drained until it takes no new messages, and then taken back. */
 export const drainGroup: Round = {
@@ -45,9 +49,11 @@ export async function underKills(scene: Scene, change: Promise<unknown>): Promis
   const { signal } = over;
   const changed = change.finally(() => over.abort());
   const kill = async (): Promise<void> => {
+    let kills = 0;
     do {
       await killOneLeader.run(scene);
-      await sleep(calmMs, undefined, { signal }).catch(() => undefined);
+      kills += 1;
+      await sleep(kills % killsInARow === 0 ? restMs : calmMs, undefined, { signal }).catch(() => undefined);
     } while (!signal.aborted);
   };
   await allEnded<unknown>([changed, kill()]);
