@@ -90,11 +90,11 @@ const scalars: Readonly<Record<string, fc.Arbitrary<unknown>>> = {
 const entriesMax = 10_000;
 const listBytes = 4 * 1024 * 1024;
 
-/** About how much of a message a value takes. */
+/** About how much of a message a value takes. The keys of a map may be huge too. */
 function sizeOf(value: unknown): number {
   if (typeof value === 'string' || value instanceof Uint8Array) return value.length + 8;
   if (typeof value !== 'object' || value === null) return 8;
-  return Object.values(value).reduce((sum: number, each) => sum + sizeOf(each), 8);
+  return Object.entries(value).reduce((sum, [key, each]) => sum + key.length + sizeOf(each), 8);
 }
 
 function manyOf(each: unknown): unknown[] {
