@@ -4,6 +4,7 @@ import { familyNamed, type Family } from '../history/families.ts';
 import { HistoryError, type EventResult, type HistoryEvent } from '../history/events.ts';
 import { Consumption, type Receipt } from './consumption.ts';
 import { tellLateRepeatsApart } from './late-repeats.ts';
+import { outagesOf, type Outage } from './outages.ts';
 import { ReplicaLog, type Position } from './replica-log.ts';
 import { sendOf, type SendOp } from './send-op.ts';
 
@@ -118,8 +119,8 @@ export class Facts {
   heldUpMs = 0;
   /** Values that were stored a second time while another broker group stood in for theirs. */
   readonly lateRepeats: number;
-  /** When a broker group was away for so long that others may have stood in for it, ns. */
-  readonly outages: readonly { readonly from: number; readonly to: number }[];
+  /** When a broker group was away for so long that others may have stood in for it. */
+  readonly outages: readonly Outage[];
 
   readonly #open = new Map<string, HistoryEvent>();
   readonly #retired = new Set<string>();
@@ -131,9 +132,7 @@ export class Facts {
   constructor(recorded: readonly HistoryEvent[]) {
     const { events, lateRepeats } = tellLateRepeatsApart(recorded);
     this.lateRepeats = lateRepeats;
-    this.outages = recorded
-      .filter(({ f }) => f === 'outage')
-      .map(({ t, r }) => ({ from: t - (r?.ms ?? 0) * 1e6, to: t }));
+    this.outages = outagesOf(recorded);
     for (const event of events) {
       if (event.ph === 'inv') this.#begin(event);
       else this.#end(event);

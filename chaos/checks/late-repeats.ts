@@ -1,5 +1,6 @@
 import { getOrInsert } from '../history/get-or-insert.ts';
 import type { HistoryEvent } from '../history/events.ts';
+import { outagesOf } from './outages.ts';
 
 /**
  * Other broker groups take the messages of a topic that they share with one that has had no leader for so long: docs/topics.md,
@@ -32,10 +33,9 @@ interface ToldApart {
  * both. Any other second copy stays what it is: a violation.
  */
 export function tellLateRepeatsApart(events: readonly HistoryEvent[]): ToldApart {
-  const outages = events.flatMap(({ f, t, r }) => {
-    const from = t - (r?.ms ?? 0) * 1e6 + awayNs;
-    return f === 'outage' && from < t + slackNs ? [{ from: from - slackNs, to: t + slackNs }] : [];
-  });
+  const outages = outagesOf(events)
+    .filter(({ from, to }) => from + awayNs < to + slackNs)
+    .map(({ from, to }) => ({ from: from + awayNs - slackNs, to: to + slackNs }));
   if (outages.length === 0) return { events, lateRepeats: 0 };
   const sends = sendsOf(events);
   const late = new Map<string, Copy>();
