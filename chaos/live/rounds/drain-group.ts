@@ -17,9 +17,6 @@ export const moveMs = askFormerMs + mendMs;
 const drainedMs = 1_000;
 /** Between two leaders that die meanwhile. */
 const calmMs = 5_000;
-/** After so many of them, a move gets the time to end: each new leader of its home begins the minute anew. */
-const killsInARow = 3;
-const restMs = askFormerMs + 2 * calmMs;
 
 /** A broker group is drained until it takes no new messages, and then taken back. */
 export const drainGroup: Round = {
@@ -49,11 +46,9 @@ export async function underKills(scene: Scene, change: Promise<unknown>): Promis
   const { signal } = over;
   const changed = change.finally(() => over.abort());
   const kill = async (): Promise<void> => {
-    let kills = 0;
     do {
       await killOneLeader.run(scene);
-      kills += 1;
-      await sleep(kills % killsInARow === 0 ? restMs : calmMs, undefined, { signal }).catch(() => undefined);
+      await sleep(calmMs, undefined, { signal }).catch(() => undefined);
     } while (!signal.aborted);
   };
   await allEnded<unknown>([changed, kill()]);
