@@ -2,7 +2,7 @@ import type { ClusterBackend } from '../gateway/backend.ts';
 import { hasLeader } from '../gateway/forward/every-group.ts';
 import { takePlacement } from '../gateway/operations/placements.ts';
 import { formatOf } from '../gateway/view/formats.ts';
-import { askFormerMs, homeOf, settled } from '../proto/admin/placement.ts';
+import { askFormerMs, homeOf, settled, versionOf } from '../proto/admin/placement.ts';
 import type { TopicConfig } from '../proto/admin/topics.ts';
 import { dataFormats } from '../proto/data-formats.ts';
 import type { Clock, Scheduled } from '../runtime/clock.ts';
@@ -40,8 +40,10 @@ export class PlacementKeeper implements Disposable {
   readonly #gates: GateKeeper;
   #session: LeaderSession | undefined;
   #timer: Scheduled | undefined;
-  /** By topic: the newest placement that all broker groups have, and since when. The log does not say when, so a new leader counts anew. */
-  readonly #told = new Map<string, { readonly version: number; readonly sinceMs: number }>();
+  /** By topic: the newest placement version that this leader has delivered to the other broker groups. */
+  readonly #told = new Map<string, number>();
+  /** By topic: the placement version whose cooldown is running, and when it began by this broker's monotonic clock. */
+  readonly #cooldowns = new Map<string, { readonly version: number; readonly sinceMs: number }>();
   /** Since when broker groups have had a leader. */
   readonly #ledSinceMs = new Map<string, number>();
 
@@ -55,6 +57,7 @@ export class PlacementKeeper implements Disposable {
     this.#timer?.[Symbol.dispose]();
     this.#session = session;
     this.#told.clear();
+    this.#cooldowns.clear();
     this.#gates.lead(session);
     this.#ledSinceMs.clear();
     if (session === undefined) return;
@@ -142,8 +145,6 @@ export class PlacementKeeper implements Disposable {
   /** @param isNew it was decided here just now */
   async #follow(session: LeaderSession, topic: PlacedTopic, isNew = false): Promise<void> {
     const { name, placement } = topic.config;
-    const told = this.#told.get(name);
-    const nowMs = this.#deps.clock.monotonicMs();
     if (session !== this.#session || placement === undefined) return;
     const home = homeOf(placement);
     const isHome = home === this.#deps.group;
@@ -151,18 +152,41 @@ export class PlacementKeeper implements Disposable {
     const others = session.placements
       .othersOf(topic.config)
       .filter((other) => isHome || isNew || other === home);
-    if (told?.version !== placement.version) {
+    if (this.#told.get(name) !== placement.version) {
       const outcomes = await this.#tell(topic, others);
+      if (session !== this.#session) return;
       if (outcomes.every((outcome) => outcome === 'done') && session.placements.hasTaken(name))
-        this.#told.set(name, { version: placement.version, sinceMs: this.#deps.clock.monotonicMs() });
-    } else if (isHome && nowMs - told.sinceMs >= askFormerMs) {
-      // Once more as it is: consumer groups that have come since then begin in the new parts, too. Nobody waits for who is away.
-      const end = { ...topic, config: { ...topic.config, placement: settled(placement) } };
-      const outcomes = [...(await this.#tell(topic, others)), ...(await this.#tell(end, others))];
-      if (outcomes.includes('failed') || session !== this.#session) return;
-      await new Promise<void>((resolve) => session.placements.settle(topic, () => resolve()));
-      this.#told.delete(name);
+        this.#told.set(name, placement.version);
     }
+    if (!isHome || this.#countCooldown(session, topic.config) < askFormerMs) return;
+    // Once more as it is: consumer groups that have come since then begin in the new parts, too. Nobody waits for who is away.
+    const end = { ...topic, config: { ...topic.config, placement: settled(placement) } };
+    const outcomes = [...(await this.#tell(topic, others)), ...(await this.#tell(end, others))];
+    if (outcomes.includes('failed') || session !== this.#session) return;
+    await new Promise<void>((resolve) => session.placements.settle(topic, () => resolve()));
+    this.#told.delete(name);
+    this.#cooldowns.delete(name);
+  }
+
+  /**
+   * Returns how much of the cooldown has passed, and records it in the log. The cooldown begins when all broker groups of the topic have
+   * the placement. Each leader adds what its own monotonic clock measures to what it found in the log, so no period counts twice and no
+   * wall clock is involved: the cooldown can end late, but never early.
+   */
+  #countCooldown({ placements }: LeaderSession, config: TopicConfig): number {
+    const { name } = config;
+    const version = versionOf(config);
+    const nowMs = this.#deps.clock.monotonicMs();
+    const cooldown = this.#cooldowns.get(name);
+    if (cooldown?.version === version) {
+      const elapsedMs = nowMs - cooldown.sinceMs;
+      if (placements.cooldownElapsedMs(config) < askFormerMs) placements.advanceCooldown(config, elapsedMs);
+      return elapsedMs;
+    }
+    const recordedMs = placements.cooldownElapsedMs(config);
+    if (recordedMs > 0 || this.#told.get(name) === version)
+      this.#cooldowns.set(name, { version, sinceMs: nowMs - recordedMs });
+    return recordedMs;
   }
 
   #tell(topic: PlacedTopic, groups: readonly string[]): Promise<readonly Told[]> {

@@ -4,17 +4,8 @@ import { decodeBrokerGroup, encodeBrokerGroup, type BrokerGroupRecord } from './
 import { readAccessChange, writeAccessChange, type AccessChange } from './access-codec.ts';
 import type { CheckedEntry } from './api.ts';
 import { Reader, Writer } from '../proto/bytes.ts';
-import {
-  readQueueEnds,
-  readTakenQueues,
-  writeQueueEnds,
-  writeTakenQueues,
-  type QueueEnd,
-  type TakenQueue,
-} from './gates.ts';
 import { readGroupChange, writeGroupChange, type GroupChange } from './group-settings.ts';
-import { readLastTopic, readTopicChange, writeLastTopic, writeTopicChange } from './topic-codec.ts';
-import type { TopicChange, TopicConfig } from '../proto/admin/topics.ts';
+import { readTopicCommand, writeTopicCommand, type TopicCommand } from './topic-commands.ts';
 
 /** Which progress a command changes. */
 export interface QueueRef {
@@ -115,21 +106,6 @@ export type AgreementCommand =
   | { readonly kind: 'changeGroup'; readonly change: GroupChange }
   /** A broker group of the cluster exists, has another mode, or is gone. */
   | { readonly kind: 'noteBrokerGroup'; readonly record: BrokerGroupRecord };
-export type TopicCommand =
-  | { readonly kind: 'createTopic'; readonly config: TopicConfig }
-  /** Creates a topic that several broker groups share, or gives it a newer placement. `part`: what this group has of it. */
-  | { readonly kind: 'placeTopic'; readonly config: TopicConfig; readonly part: number }
-  | { readonly kind: 'deleteTopic'; readonly name: string }
-  /** Queues of a FIFO topic that this version of its placement has brought take messages from now on. */
-  | {
-      readonly kind: 'takeQueues';
-      readonly name: string;
-      readonly version: number;
-      readonly queues: readonly TakenQueue[];
-    }
-  /** Other broker groups have nothing left of what gates of a FIFO topic wait for. */
-  | { readonly kind: 'openGates'; readonly name: string; readonly ends: readonly QueueEnd[] }
-  | { readonly kind: 'updateTopic'; readonly change: TopicChange };
 export type Command =
   | TopicCommand
   | LeaseCommand
@@ -165,6 +141,7 @@ const kinds = [
   'openGates',
   'carry',
   'carried',
+  'advanceCooldown',
 ] as const;
 
 /** Encodes a whole command record (docs/file-formats.md, "Commands"). */
@@ -263,51 +240,6 @@ function readAgreement(kind: AgreementCommand['kind'], reader: Reader): Agreemen
   if (kind === 'changeAccess') return { kind, change: readAccessChange(reader) };
   if (kind === 'changeGroup') return { kind, change: readGroupChange(reader) };
   return { kind, record: decodeBrokerGroup(reader.bytes()) };
-}
-
-function writeTopicCommand(writer: Writer, command: TopicCommand): void {
-  switch (command.kind) {
-    case 'createTopic':
-      writeLastTopic(writer, command.config);
-      break;
-    case 'placeTopic':
-      writer.varint(command.part);
-      writeLastTopic(writer, command.config);
-      break;
-    case 'deleteTopic':
-      writer.string(command.name);
-      break;
-    case 'updateTopic':
-      writeTopicChange(writer, command.change);
-      break;
-    case 'takeQueues':
-      writeTakenQueues(writer.string(command.name).varint(command.version), command.queues);
-      break;
-    case 'openGates':
-      writeQueueEnds(writer.string(command.name), command.ends);
-      break;
-    default:
-      unreachable(command);
-  }
-}
-
-function readTopicCommand(kind: TopicCommand['kind'], reader: Reader): TopicCommand {
-  switch (kind) {
-    case 'createTopic':
-      return { kind, config: readLastTopic(reader) };
-    case 'placeTopic':
-      return { kind, part: reader.varint(), config: readLastTopic(reader) };
-    case 'deleteTopic':
-      return { kind, name: reader.string() };
-    case 'updateTopic':
-      return { kind, change: readTopicChange(reader) };
-    case 'takeQueues':
-      return { kind, name: reader.string(), version: reader.varint(), queues: readTakenQueues(reader) };
-    case 'openGates':
-      return { kind, name: reader.string(), ends: readQueueEnds(reader) };
-    default:
-      return unreachable(kind);
-  }
 }
 
 function writePending(writer: Writer, command: PendingCommand): void {

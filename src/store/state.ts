@@ -24,7 +24,6 @@ import {
   type PendingCommand,
   type RollbackCommand,
   type DoubtLeasesCommand,
-  type TopicCommand,
 } from './commands.ts';
 import type { GroupChange } from './group-settings.ts';
 import { encodeGroup, GroupTable } from './groups.ts';
@@ -35,7 +34,9 @@ import { PendingMessages } from './delays-and-transactions/pending-messages.ts';
 import type { QueueProgress } from './progress.ts';
 import type { QueueIndex } from './sources.ts';
 import { rememberDeletion } from './topic-lives.ts';
-import { type TopicState, TopicTable } from './topics.ts';
+import type { TopicCommand } from './topic-commands.ts';
+import { TopicTable } from './topic-table.ts';
+import type { TopicState } from './topics.ts';
 import { messageRecord, messageView } from '../proto/message-record.ts';
 
 /**
@@ -290,6 +291,8 @@ export class ReplicatedState {
         return this.topics.takeQueues(command.name, command.version, command.queues);
       case 'openGates':
         return this.topics.openGates(command.name, command.ends);
+      case 'advanceCooldown':
+        return this.topics.advanceCooldown(command.name, command.version, command.elapsedMs);
       default:
         return unreachable(command);
     }

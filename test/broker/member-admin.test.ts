@@ -149,7 +149,7 @@ test('a newer data format is used once all members know it, learners too', async
   const { newest } = dataFormats;
   const members = [voter('a'), voter('b'), learner('c')];
   const cases: [readonly string[], readonly string[], RegExp][] = [
-    [[], ['c'], /^CHANGE_REFUSED .*"c" runs a release that does not know data format 5/],
+    [[], ['c'], /^CHANGE_REFUSED .*"c" runs a release that does not know data format 6/],
     [['b'], [], /^CHANGE_REFUSED .*"b" does not answer/],
     [[], [], /^done$/],
   ];

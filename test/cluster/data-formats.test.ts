@@ -176,3 +176,31 @@ test('data of format 4 opens whole; a shared FIFO topic gets more queues once th
       'in order, also over the change',
     );
 });
+
+/** A shared FIFO topic in its cooldown: it grew from 4 to 8 queues after the third of five messages of each account. The first is consumed. */
+test('data of format 5 opens whole, also in the middle of a cooldown', async (t) => {
+  const { flotilla, read, formats } = await start(t, dataFormats.growth, 2);
+  const { admin } = flotilla;
+  const isLed = async (): Promise<boolean> =>
+    (await admin.cluster()).groups.filter(({ leader }) => leader !== undefined).length === 2;
+  await within(60_000, isLed, 'both groups have a leader');
+  t.deepEqual((await read('orders')).toSorted(), numbered('order', 5));
+  t.like((await admin.topic('accounts')).config, { queues: 8, placement: { groups: ['g0', 'g1'] } });
+
+  t.deepEqual(formats(), [dataFormats.growth, dataFormats.growth]);
+  for (const brokerGroup of ['g0', 'g1'])
+    await admin.members.finalizeUpgrade(dataFormats.newest, { brokerGroup });
+  t.deepEqual(formats(), [dataFormats.newest, dataFormats.newest]);
+
+  const got: string[] = [];
+  const consumer = flotilla.consumer('accounts', { group: 'billing' });
+  const running = consumer.run(({ value }) => void got.push(value.toString()));
+  await within(60_000, () => got.length >= 16, 'the backlog is consumed');
+  await consumer.close();
+  await running;
+  for (const account of ['a', 'b', 'c', 'd'])
+    t.deepEqual(
+      got.filter((text) => text.startsWith(account)),
+      numbered(account, 5).slice(1),
+    );
+});

@@ -99,9 +99,9 @@ function contentsOf(dataDir: string): ReadonlyMap<string, string> {
     await upgrade(second);
     await upgrade(last);
     await packs.send(second.clientAddress, 20);
-    t.regex(await must('members'), /uses data format 1, and all members know format 5/);
+    t.regex(await must('members'), /uses data format 1, and all members know format 6/);
     t.like(JSON.parse(await must('finalize-upgrade', '--dry-run', '--json')), [
-      { action: 'finalize', format: 5 },
+      { action: 'finalize', format: 6 },
     ]);
     const unconfirmed = await run('finalize-upgrade');
     t.is(unconfirmed.code, 2);
@@ -111,7 +111,7 @@ function contentsOf(dataDir: string): ReadonlyMap<string, string> {
     await packs.send(second.clientAddress, 20);
     for (const broker of cluster.brokers) await upgrade(broker);
     await packs.send(first.clientAddress, 20);
-    t.regex(await must('finalize-upgrade', '--yes'), /already uses data format 5/);
+    t.regex(await must('finalize-upgrade', '--yes'), /already uses data format 6/);
 
     await load.stop();
     // The NameServer still runs the first release, and its gateway does not know packs.
@@ -134,7 +134,7 @@ function contentsOf(dataDir: string): ReadonlyMap<string, string> {
       t.is((await admin.traceMessage(oldest, topic)).steps[0]?.step, 'stored');
     }
     t.deepEqual(await findDamage(cluster, cluster.brokers, { topic, acked }), []);
-    t.deepEqual(formatsOf(cluster.brokers), [5, 5, 5]);
+    t.deepEqual(formatsOf(cluster.brokers), [6, 6, 6]);
     t.deepEqual(cluster.brokers.map(storedPacks), [40, 40, 40], 'those from before are single messages');
     for (const { name, dataDir } of cluster.brokers) t.deepEqual(readDiskIndex(dataDir).problems, [], name);
 

@@ -1,16 +1,15 @@
 import { done } from '../../../errors/outcome.ts';
 import { groupOfQueue, versionOf } from '../../../proto/admin/placement.ts';
 import type { Reply } from '../../api.ts';
-import { encodeCommand, type TopicCommand } from '../../commands.ts';
 import { highestEnds, type QueueEnd } from '../../gates.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics.ts';
-import { commandWork } from '../command-work.ts';
+import { logTopicCommand } from './log-topic-command.ts';
 import type { SessionContext } from '../context.ts';
 import { growthAhead } from '../waiting-receives/growth-ahead.ts';
 import type { GateAnswer, GateQuestion } from '../waiting-receives/passed-gates.ts';
 import type { ReceiveDesk } from '../waiting-receives/receive-desk.ts';
-import { notLeader, noTopic, overloaded, sliceMoved } from '../refusals.ts';
+import { noTopic, sliceMoved } from '../refusals.ts';
 
 /** Asks the former owner of queues where they ended. */
 export interface MovedQueues {
@@ -128,7 +127,7 @@ export class GateDesk {
       const told = ends[queueIds.indexOf(former)];
       return told === undefined ? [] : [{ queueId, ends: told }];
     });
-    return this.#log({ kind: 'takeQueues', name, version, queues }, reply);
+    return logTopicCommand(this.#context, { kind: 'takeQueues', name, version, queues }, reply);
   }
 
   /** Tells how far a consumer group has come with what was stored here before queues moved away. */
@@ -156,7 +155,7 @@ export class GateDesk {
       if (gates.isEmpty || placement === undefined) continue;
       const all = highestEnds(queueIds.flatMap((queueId) => gates.of(queueId)));
       const ends = all.filter(({ queueId }) => brokerGroups.isGone(groupOfQueue(placement, queueId)));
-      if (ends.length > 0) this.#log({ kind: 'openGates', name, ends }, () => undefined);
+      if (ends.length > 0) logTopicCommand(this.#context, { kind: 'openGates', name, ends }, () => undefined);
     }
   }
 
@@ -173,19 +172,8 @@ export class GateDesk {
     gates.answered(question, answers);
     const ends = question.ends.filter((_end, at) => answers[at] === 'gone');
     // If it is not logged, the next answer says so again.
-    if (ends.length > 0) this.#log({ kind: 'openGates', name: question.topic, ends }, () => undefined);
+    if (ends.length > 0)
+      logTopicCommand(this.#context, { kind: 'openGates', name: question.topic, ends }, () => undefined);
     this.#receives.wake(topic);
-  }
-
-  #log(command: TopicCommand, reply: Reply<null>): void {
-    const record = encodeCommand(command);
-    const work = commandWork({
-      bytes: record.length,
-      encode: () => record,
-      applied: () => reply(done(null)),
-      failed: reply,
-    });
-    if (this.#context.closed) reply(notLeader);
-    else if (!this.#context.workQueue.push(work)) reply(overloaded);
   }
 }

@@ -19,6 +19,7 @@ import { BeginWork } from '../waiting-receives/begin-work.ts';
 import { noFormat, noTopic, notLeader, overloaded, resting } from '../refusals.ts';
 import type { SendDesk } from '../send/sends.ts';
 import { dealt, isEverywhere, type Situation } from './dealing.ts';
+import { logTopicCommand } from './log-topic-command.ts';
 import { PlaceWork } from './place-work.ts';
 import { topicProblem, type TopicDesk } from '../topics.ts';
 
@@ -246,6 +247,19 @@ export class PlacementDesk {
 
   #asPlaced(config: TopicConfig): PlacedTopic {
     return { config, consumers: [...(this.#context.state.topics.get(config.name)?.groups.keys() ?? [])] };
+  }
+
+  /** How much of this placement's cooldown the log has recorded. */
+  cooldownElapsedMs(config: TopicConfig): number {
+    const topic = this.#context.state.topics.get(config.name);
+    return topic !== undefined && versionOf(topic.config) === versionOf(config) ? topic.cooldownElapsedMs : 0;
+  }
+
+  /** Records the progress of a cooldown for the next leader. A failure needs no retry, because the next call covers the same time. */
+  advanceCooldown(config: TopicConfig, elapsedMs: number): void {
+    if (this.#context.format() < dataFormats.cooldown) return;
+    const progress = { name: config.name, version: versionOf(config), elapsedMs: Math.floor(elapsedMs) };
+    logTopicCommand(this.#context, { kind: 'advanceCooldown', ...progress }, () => undefined);
   }
 
   /** Former owners need not be asked any more; all others have that already. */

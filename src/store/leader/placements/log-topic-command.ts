@@ -1,0 +1,20 @@
+import { done } from '../../../errors/outcome.ts';
+import type { Reply } from '../../api.ts';
+import { encodeCommand } from '../../commands.ts';
+import type { TopicCommand } from '../../topic-commands.ts';
+import { commandWork } from '../command-work.ts';
+import type { SessionContext } from '../context.ts';
+import { notLeader, overloaded } from '../refusals.ts';
+
+/** Appends a command to the log, and replies when it is applied. */
+export function logTopicCommand(context: SessionContext, command: TopicCommand, reply: Reply<null>): void {
+  const record = encodeCommand(command);
+  const work = commandWork({
+    bytes: record.length,
+    encode: () => record,
+    applied: () => reply(done(null)),
+    failed: reply,
+  });
+  if (context.closed) reply(notLeader);
+  else if (!context.workQueue.push(work)) reply(overloaded);
+}

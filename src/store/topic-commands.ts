@@ -1,0 +1,86 @@
+import { unreachable } from '../errors/flotilla-error.ts';
+import type { Reader, Writer } from '../proto/bytes.ts';
+import {
+  readQueueEnds,
+  readTakenQueues,
+  writeQueueEnds,
+  writeTakenQueues,
+  type QueueEnd,
+  type TakenQueue,
+} from './gates.ts';
+import { readLastTopic, readTopicChange, writeLastTopic, writeTopicChange } from './topic-codec.ts';
+import type { TopicChange, TopicConfig } from '../proto/admin/topics.ts';
+
+/** Commands that create, change or delete a topic. */
+export type TopicCommand =
+  | { readonly kind: 'createTopic'; readonly config: TopicConfig }
+  /** Creates a topic that several broker groups share, or gives it a newer placement. `part`: what this group has of it. */
+  | { readonly kind: 'placeTopic'; readonly config: TopicConfig; readonly part: number }
+  | { readonly kind: 'deleteTopic'; readonly name: string }
+  /** Queues of a FIFO topic that this version of its placement has brought take messages from now on. */
+  | {
+      readonly kind: 'takeQueues';
+      readonly name: string;
+      readonly version: number;
+      readonly queues: readonly TakenQueue[];
+    }
+  /** Other broker groups have nothing left of what gates of a FIFO topic wait for. */
+  | { readonly kind: 'openGates'; readonly name: string; readonly ends: readonly QueueEnd[] }
+  /** At least `elapsedMs` have passed since every broker group of the topic stored this version of its placement. */
+  | {
+      readonly kind: 'advanceCooldown';
+      readonly name: string;
+      readonly version: number;
+      readonly elapsedMs: number;
+    }
+  | { readonly kind: 'updateTopic'; readonly change: TopicChange };
+
+export function writeTopicCommand(writer: Writer, command: TopicCommand): void {
+  switch (command.kind) {
+    case 'createTopic':
+      writeLastTopic(writer, command.config);
+      break;
+    case 'placeTopic':
+      writer.varint(command.part);
+      writeLastTopic(writer, command.config);
+      break;
+    case 'deleteTopic':
+      writer.string(command.name);
+      break;
+    case 'updateTopic':
+      writeTopicChange(writer, command.change);
+      break;
+    case 'takeQueues':
+      writeTakenQueues(writer.string(command.name).varint(command.version), command.queues);
+      break;
+    case 'openGates':
+      writeQueueEnds(writer.string(command.name), command.ends);
+      break;
+    case 'advanceCooldown':
+      writer.string(command.name).varint(command.version).varint(command.elapsedMs);
+      break;
+    default:
+      unreachable(command);
+  }
+}
+
+export function readTopicCommand(kind: TopicCommand['kind'], reader: Reader): TopicCommand {
+  switch (kind) {
+    case 'createTopic':
+      return { kind, config: readLastTopic(reader) };
+    case 'placeTopic':
+      return { kind, part: reader.varint(), config: readLastTopic(reader) };
+    case 'deleteTopic':
+      return { kind, name: reader.string() };
+    case 'updateTopic':
+      return { kind, change: readTopicChange(reader) };
+    case 'takeQueues':
+      return { kind, name: reader.string(), version: reader.varint(), queues: readTakenQueues(reader) };
+    case 'openGates':
+      return { kind, name: reader.string(), ends: readQueueEnds(reader) };
+    case 'advanceCooldown':
+      return { kind, name: reader.string(), version: reader.varint(), elapsedMs: reader.varint() };
+    default:
+      return unreachable(kind);
+  }
+}
