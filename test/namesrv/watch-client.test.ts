@@ -19,7 +19,7 @@ test('a watcher gets the full view, then every change', async (t) => {
   const { registry } = server;
   const leader = registry.join(b0, report(1, 'b0', { role: 'LEADER', topics: topics('x', 'y') }));
   await using client = watch(server);
-  t.deepEqual(client.state, { view: { clusterName, groups: [] }, reachable: false });
+  t.deepEqual(client.state, { view: { clusterName, groups: [] }, reachable: false, isConnecting: true });
   await until('the first view', () => client.state.reachable);
   t.deepEqual(client.state.view, registry.view);
 
@@ -29,6 +29,18 @@ test('a watcher gets the full view, then every change', async (t) => {
   t.deepEqual(client.state.view, registry.view);
   t.deepEqual([...(client.state.view.groups[0]?.topics.keys() ?? [])], ['y', 'z']);
 });
+
+for (const isRunning of [true, false])
+  test(`the view of a new process is provisional until its NameServer ${isRunning ? 'responds' : 'fails'}`, async (t) => {
+    await using server = await startNameServer();
+    if (!isRunning) await server.close();
+    await using client = watch(server);
+    using directory = new ClusterDirectory({ clusterName });
+    directory.follow(client.state$);
+    t.true(directory.view.isProvisional);
+    await until('discovery ends', () => directory.view.isProvisional !== true);
+    t.is(client.state.reachable, isRunning);
+  });
 
 test('a change leaves the other groups the same objects, silence changes nothing', async (t) => {
   await using server = await startNameServer();

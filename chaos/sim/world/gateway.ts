@@ -50,7 +50,8 @@ function watchOthers(
   { id, group }: Omit<GatewayNames, 'members'>,
   { replica, life, clock, loop, nameServer }: GatewayProcess,
 ): Observable<WatchState> {
-  const state$ = new BehaviorSubject<WatchState>({ view: emptyView('sim'), reachable: false });
+  const isConnecting = nameServer !== undefined;
+  const state$ = new BehaviorSubject<WatchState>({ view: emptyView('sim'), reachable: false, isConnecting });
   if (nameServer === undefined) return state$;
   const identity = {
     cluster: 'sim',

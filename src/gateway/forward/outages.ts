@@ -1,4 +1,5 @@
-import type { BrokerGroupInfo, ClusterView } from '../../proto/admin/cluster.ts';
+import { isComplete, type BrokerGroupInfo, type ClusterView } from '../../proto/admin/cluster.ts';
+import { ownersOf, type Placement } from '../../proto/admin/placement.ts';
 import { mark } from '../../marks/marks.ts';
 import type { Clock } from '../../runtime/clock.ts';
 
@@ -36,6 +37,8 @@ export class Outages implements Disposable {
   /** When the leader of a group that others may have stood in for was back. */
   readonly #returned = new Map<string, number>();
   readonly #left = new Map<string, Left>();
+  /** Every broker group that the view has ever listed. */
+  readonly #listed = new Set<string>();
   readonly #unsubscribe: () => void;
   readonly #startedMs: number;
 
@@ -65,9 +68,20 @@ export class Outages implements Disposable {
   isAway(group: string, isFirstAttempt = false): boolean {
     const since = this.#sinceOf(group);
     const afterMs = isFirstAttempt ? electionMaxMs : awayAfterMs;
-    if (since === undefined || (this.#nowMs() - since < afterMs && !this.#isGone(group))) return false;
+    if (since === undefined) return false;
+    // A group that is gone is not waited for, because it holds no message that a retry could duplicate.
+    if (this.#nowMs() - since < afterMs && !this.isGone(group)) return false;
     mark('groupStoodInFor');
     return true;
+  }
+
+  /**
+   * Whether the broker group has left the cluster permanently. Its absence from the view is not enough, because the view also lacks a group
+   * that has just joined. Either the view listed the group earlier, or the placement gives it no slices, which is never true of a new group.
+   */
+  isGone(group: string, placement?: Placement): boolean {
+    if (this.#infoOf(group) !== undefined || !isComplete(this.#deps.view())) return false;
+    return this.#listed.has(group) || (placement !== undefined && !ownersOf(placement).includes(group));
   }
 
   /** The leader of the group leaves a message to others. */
@@ -115,14 +129,11 @@ export class Outages implements Disposable {
     this.#unsubscribe();
   }
 
-  /** It is gone for ever, as the other broker groups know: no repeat can find anything there. */
-  #isGone(group: string): boolean {
-    const { groups } = this.#deps.view();
-    return groups.length > 0 && groups.every(({ name }) => name !== group);
-  }
-
   #note(): void {
-    for (const { name } of this.#deps.view().groups) this.#sinceOf(name);
+    for (const { name } of this.#deps.view().groups) {
+      this.#listed.add(name);
+      this.#sinceOf(name);
+    }
     for (const name of this.#since.keys()) this.#sinceOf(name);
   }
 

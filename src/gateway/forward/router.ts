@@ -21,7 +21,7 @@ import { EveryGroup, type Change } from './every-group.ts';
 import { PartCalls } from './parts.ts';
 import { SharedTopics } from './shared-topics.ts';
 import { SliceSends } from './slice-sends.ts';
-import { TopicPlaces, type TopicPlace } from './topic-places.ts';
+import { groupsUnknown, placementOf, TopicPlaces, type TopicPlace } from './topic-places.ts';
 import { homeFirst, versionOf } from '../../proto/admin/placement.ts';
 import type { TopicConfig } from '../../proto/admin/topics.ts';
 import type { ClusterView } from '../../proto/admin/cluster.ts';
@@ -33,7 +33,6 @@ const giveBackBudgetMs = 2000;
 /** Long enough for an outage. */
 const cutOffBudgetMs = 60_000;
 const never: Cancellation = new AbortController().signal;
-const noGroup = refused('NO_LEADER', 'no broker group is known');
 
 /**
  * The cluster as one: finds the broker groups that a request concerns and carries it to their leaders, here or elsewhere.
@@ -177,7 +176,7 @@ export class Router implements ClusterBackend, AsyncDisposable {
     const outcome = await this.#onPlace(what, place, limits, shared);
     const isDenied = outcome.kind === 'refused' && outcome.code === shared.denial;
     if (!isDenied || place === undefined) return outcome;
-    const newest = await this.#places.newest(what.topic, place.config.placement?.groups ?? [place.group]);
+    const newest = await this.#places.newest(what.topic, placementOf(place));
     const placement = newest.kind === 'done' ? newest.value.config.placement : undefined;
     if (placement === undefined || placement.groups.length === 1) return outcome;
     return this.#shared.call(what, { route: shared, placement }, limits);
@@ -240,9 +239,10 @@ export class Router implements ClusterBackend, AsyncDisposable {
   ): readonly string[] {
     if (found === undefined && route.created === undefined) return [];
     if (found !== undefined) {
-      const { group, config } = found;
-      const holders = config.placement === undefined ? [group] : homeFirst(config.placement);
-      const groups = this.#places.stillThere(holders);
+      const { group } = found;
+      const placement = placementOf(found);
+      const there = this.#places.stillThere(placement);
+      const groups = homeFirst(placement).filter((holder) => there.includes(holder));
       // A home that gets its part just now would begin a topic of its own.
       return route.created === undefined ? groups : [group, ...groups.filter((other) => other !== group)];
     }
@@ -287,9 +287,10 @@ export class Router implements ClusterBackend, AsyncDisposable {
     request: Req,
     limits: CallLimits,
   ): Promise<Outcome<Res>> {
-    await this.#places.groups(limits);
+    // Every broker group gives the same response, so a provisional view is good enough.
+    if (this.#everyGroup.source === undefined) await this.#places.groups(limits);
     const group = this.#everyGroup.source;
-    return group === undefined ? noGroup : this.#calls.call({ operation, request, group }, limits);
+    return group === undefined ? groupsUnknown : this.#calls.call({ operation, request, group }, limits);
   }
 
   async #onAll<Req, Res>(
@@ -298,7 +299,7 @@ export class Router implements ClusterBackend, AsyncDisposable {
     limits: CallLimits,
   ): Promise<Outcome<Res>> {
     const groups = await this.#places.groups(limits);
-    if (groups.length === 0) return noGroup;
+    if (groups.length === 0) return groupsUnknown;
     const ask: Pick<PartCalls, 'call'> = limits.onMissing === undefined ? this.#calls : this.#parts;
     const answers = await Promise.all(groups.map((group) => ask.call({ ...what, group }, limits)));
     const parts = answers.filter((answer) => answer !== 'missing');
@@ -316,7 +317,7 @@ export class Router implements ClusterBackend, AsyncDisposable {
 
   async #onEvery<Req, Res>(change: Change<Req, Res>, limits: CallLimits): Promise<Outcome<Res>> {
     const groups = await this.#places.groups(limits);
-    return groups.length === 0 ? noGroup : this.#everyGroup.change(change, limits);
+    return groups.length === 0 ? groupsUnknown : this.#everyGroup.change(change, limits);
   }
 }
 

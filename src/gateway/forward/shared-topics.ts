@@ -105,7 +105,7 @@ export class SharedTopics {
     const isDenied = (told: Outcome<Res>): boolean =>
       (told.kind === 'refused' && told.code === route.denial) || isYetToCome(placement, told);
     if (!isDenied(outcome)) return outcome;
-    const others = this.#places.stillThere(placement.groups).filter((group) => group !== first);
+    const others = this.#places.stillThere(placement).filter((group) => group !== first);
     const answers = await Promise.all(others.map((group) => this.#calls.call({ ...what, group }, limits)));
     return (
       answers.find(({ kind }) => kind === 'done') ??
@@ -121,7 +121,7 @@ export class SharedTopics {
     limits: CallLimits,
   ): Promise<Outcome<Res>> {
     const { operation, request } = what;
-    const there = new Set(this.#needed(this.#places.stillThere(placement.groups), limits));
+    const there = new Set(this.#needed(this.#places.stillThere(placement), limits));
     const calls = placement.groups.flatMap((group, part) => {
       const own = route.part === undefined ? request : route.part(request, part, placement.groups.length);
       return own === undefined || !there.has(group) ? [] : [{ ...what, request: own, group }];

@@ -3,6 +3,7 @@ import { refused, type Outcome } from '../../errors/outcome.ts';
 import {
   formerOwnerOf,
   ownerOf,
+  placed,
   takerOf,
   takersOf,
   versionOf,
@@ -30,12 +31,6 @@ interface SliceSendsDeps {
 interface Choice<Req, Res> {
   readonly route: SharedTakerRoute<Req, Res>;
   readonly placement: Placement;
-}
-
-/** What a gateway knew when its choice did not help. */
-interface Known {
-  readonly groups: readonly string[];
-  readonly version: number;
 }
 
 /** A broker group learns of a new placement within so long, mostly. */
@@ -82,13 +77,13 @@ export class SliceSends {
   ): Promise<Outcome<Res>> {
     const route = operation.route.to === 'topic' ? operation.route.shared : undefined;
     assert(route?.to === 'taker', `${operation.name} is no send`);
-    return this.#follow({ operation, request, topic }, route, { groups: [group], version: 0 }, limits);
+    return this.#follow({ operation, request, topic }, route, placed([group], 0), limits);
   }
 
   async #follow<Req, Res>(
     what: TopicRequest<Req, Res>,
     route: SharedTakerRoute<Req, Res>,
-    known: Known,
+    placement: Placement,
     limits: CallLimits,
   ): Promise<Outcome<Res>> {
     const bytes = heldBytes(what.operation, what.request);
@@ -98,7 +93,7 @@ export class SliceSends {
     }
     this.#followingBytes += bytes;
     try {
-      return await this.#untilTaken(what, { ...known, route }, limits);
+      return await this.#untilTaken(what, { route, placement }, limits);
     } finally {
       this.#followingBytes -= bytes;
     }
@@ -106,14 +101,15 @@ export class SliceSends {
 
   async #untilTaken<Req, Res>(
     what: TopicRequest<Req, Res>,
-    { route, ...known }: Known & { readonly route: SharedTakerRoute<Req, Res> },
+    { route, placement }: Choice<Req, Res>,
     limits: CallLimits,
   ): Promise<Outcome<Res>> {
     const { clock, places } = this.#deps;
-    let { groups, version } = known;
+    let known = placement;
+    let { version } = placement;
     const isOver = (): boolean => limits.signal.aborted || clock.monotonicMs() >= limits.deadlineMs;
     while (!isOver()) {
-      const found = await places.newest(what.topic, groups);
+      const found = await places.newest(what.topic, known);
       if (isMissing(found)) return refused('TOPIC_NOT_FOUND', `no topic ${what.topic}`);
       const newest = found.kind === 'done' ? versionOf(found.value.config) : version;
       // The broker group that refused may be the one that has yet to learn.
@@ -121,7 +117,7 @@ export class SliceSends {
       if (found.kind !== 'done' || isOver()) continue;
       const outcome = await this.#tryAgain(what, { route, place: found.value }, limits);
       if (!isElsewhere(outcome)) return outcome;
-      groups = found.value.config.placement?.groups ?? groups;
+      known = found.value.config.placement ?? known;
       version = Math.max(version, newest);
     }
     return refused(
@@ -161,9 +157,7 @@ export class SliceSends {
       const outcome = await calls.call(repeat, limits);
       // It has left the message to another one, whichever that was then.
       if (wasLeft(outcome))
-        asked.push(
-          ...places.stillThere(placement.groups).filter((name) => name !== group && !asked.includes(name)),
-        );
+        asked.push(...places.stillThere(placement).filter((name) => name !== group && !asked.includes(name)));
       else if (outcome.kind !== 'done' || route.isKnown(outcome.value)) return outcome;
     }
     const own = asked.length === 0 ? chosen : (operation.again?.(chosen, 0) ?? chosen);
@@ -238,7 +232,9 @@ export class SliceSends {
     const isAway = (group: string): boolean => group === taker || outages.isAway(group, true);
     const standIn = hasStandIn ? takerOf(placement, slice, isAway) : undefined;
     const asked = [former, standIn].filter((group) => group !== undefined);
-    return [...new Set(asked)].filter((group) => group !== taker && !outages.isAway(group));
+    return [...new Set(asked)].filter(
+      (group) => group !== taker && !outages.isGone(group, placement) && !outages.isAway(group),
+    );
   }
 
   #pause(): Promise<void> {

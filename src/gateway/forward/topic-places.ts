@@ -4,8 +4,8 @@ import type { LeaderCalls, RouterDeps } from './leader-calls.ts';
 import type { Outages } from './outages.ts';
 import type { PartCalls } from './parts.ts';
 import { describeTopic } from '../operations/topics.ts';
-import { isOpen } from '../../proto/admin/cluster.ts';
-import { versionOf } from '../../proto/admin/placement.ts';
+import { isComplete, isOpen } from '../../proto/admin/cluster.ts';
+import { placed, versionOf, type Placement } from '../../proto/admin/placement.ts';
 import type { TopicConfig, TopicStatus } from '../../proto/admin/topics.ts';
 
 interface Asking {
@@ -30,6 +30,10 @@ const learnedMax = 4096;
 const answerMs = 1000;
 const agreeMs = 2000;
 const agreePauseMs = 20;
+export const groupsUnknown = refused(
+  'NO_LEADER',
+  'this server has not discovered the broker groups yet; retry, and check that the brokers can reach a NameServer',
+);
 const never = new AbortController().signal;
 
 /** Finds the broker group of a topic: in the view, else by asking the leaders. */
@@ -71,16 +75,15 @@ export class TopicPlaces {
    */
   severalOf(topic: string): readonly string[] {
     const placement = this.known(topic)?.config.placement;
-    if (placement !== undefined) return this.stillThere(placement.groups);
+    if (placement !== undefined) return this.stillThere(placement);
     const holders = this.#deps.view().groups.filter(({ topics }) => topics.has(topic));
     return holders.length > 1 ? holders.map(({ name }) => name) : [];
   }
 
-  /** Those of the broker groups of a topic that are not gone for ever. */
-  stillThere(groups: readonly string[]): readonly string[] {
-    const known = new Set(this.#deps.view().groups.map(({ name }) => name));
-    const there = groups.filter((name) => known.has(name));
-    return there.length > 0 ? there : groups;
+  /** The broker groups of a placement that have not left the cluster, or all of them if none remains. */
+  stillThere(placement: Placement): readonly string[] {
+    const there = placement.groups.filter((name) => !this.#ask.outages.isGone(name, placement));
+    return there.length > 0 ? there : placement.groups;
   }
 
   /**
@@ -91,7 +94,7 @@ export class TopicPlaces {
     const known = this.known(topic);
     if (known !== undefined) return done(known);
     const groups = await this.groups(limits);
-    if (groups.length === 0) return refused('NO_LEADER', 'no broker group is known');
+    if (groups.length === 0) return groupsUnknown;
     const { calls, parts, outages } = this.#ask;
     const hasAnyLeader = groups.some((group) => outages.endOfPatience(group) === undefined);
     const ask: Pick<PartCalls, 'call'> = isNew && hasAnyLeader ? parts : calls;
@@ -117,10 +120,12 @@ export class TopicPlaces {
    * Asks those of the broker groups that have a leader for the newest placement of the topic. All who ask at the same time share one
    * answer. TOPIC_NOT_FOUND: none of them has it.
    */
-  newest(topic: string, groups: readonly string[]): Promise<Outcome<NewestPlace>> {
+  newest(topic: string, placement: Placement): Promise<Outcome<NewestPlace>> {
     const known = this.#asking.get(topic);
     if (known !== undefined) return known;
-    const asking = this.#askNewest(topic, this.stillThere(groups)).finally(() => this.#asking.delete(topic));
+    const asking = this.#askNewest(topic, this.stillThere(placement)).finally(() =>
+      this.#asking.delete(topic),
+    );
     this.#asking.set(topic, asking);
     return asking;
   }
@@ -139,13 +144,13 @@ export class TopicPlaces {
     );
     const [newest] = places.toSorted((a, b) => versionOf(b.config) - versionOf(a.config));
     if (newest === undefined) {
-      const isGone = answers.every(({ outcome }) => isMissing(outcome)) && led.length === groups.length;
-      return isGone
+      const isDeleted = answers.every(({ outcome }) => isMissing(outcome)) && led.length === groups.length;
+      return isDeleted
         ? refused('TOPIC_NOT_FOUND', `no topic ${topic}`)
         : refused('NO_LEADER', `no leader tells of topic ${topic}`);
     }
     this.learn(newest.group, newest.config);
-    const holders = this.stillThere(newest.config.placement?.groups ?? [newest.group]);
+    const holders = this.stillThere(placementOf(newest));
     const isEverywhere = holders.every((holder) =>
       places.some(({ group, config }) => group === holder && versionOf(config) === versionOf(newest.config)),
     );
@@ -160,7 +165,7 @@ export class TopicPlaces {
     const untilMs = this.#nowMs() + agreeMs;
     let place: TopicPlace = { group, config };
     for (;;) {
-      const found = await this.newest(config.name, place.config.placement?.groups ?? [place.group]);
+      const found = await this.newest(config.name, placementOf(place));
       if (found.kind !== 'done') return place;
       place = found.value;
       const isMoving = (place.config.placement?.formerOwners.length ?? 0) > 0;
@@ -185,13 +190,14 @@ export class TopicPlaces {
     );
   }
 
-  /** Names of all broker groups. Waits until the deadline while the view has none: nobody has reported yet. */
+  /** Returns the names of all broker groups once the view is complete, or none if it is still incomplete at the deadline. */
   async groups(limits: CallLimits): Promise<readonly string[]> {
-    if (this.#deps.view().groups.length === 0) await this.#firstGroup(limits);
-    return this.#deps.view().groups.map(({ name }) => name);
+    if (!isComplete(this.#deps.view())) await this.#completeView(limits);
+    const view = this.#deps.view();
+    return isComplete(view) ? view.groups.map(({ name }) => name) : [];
   }
 
-  #firstGroup({ deadlineMs, signal }: CallLimits): Promise<void> {
+  #completeView({ deadlineMs, signal }: CallLimits): Promise<void> {
     if (signal.aborted) return Promise.resolve();
     return new Promise((resolve) => {
       const finish = (): void => {
@@ -202,7 +208,7 @@ export class TopicPlaces {
       };
       const timer = this.#deps.leaves.clock.after(Math.max(0, deadlineMs - this.#nowMs()), finish);
       const unsubscribe = this.#deps.onViewChange(() => {
-        if (this.#deps.view().groups.length > 0) finish();
+        if (isComplete(this.#deps.view())) finish();
       });
       signal.addEventListener('abort', finish);
     });
@@ -240,6 +246,11 @@ export class TopicPlaces {
   #nowMs(): number {
     return this.#deps.leaves.clock.monotonicMs();
   }
+}
+
+/** The placement of a topic. A topic that was never spread has version 0 and one broker group. */
+export function placementOf({ group, config }: TopicPlace): Placement {
+  return config.placement ?? placed([group], 0);
 }
 
 function isNewer(a: TopicPlace, b: TopicPlace): boolean {

@@ -140,9 +140,11 @@ export class ClusterDirectory implements Disposable {
       this.#view,
       [...groups.values()].map((group) => settleGroup(known.get(group.name), group)),
     );
-    if (next === this.#view) return;
-    this.#view = next;
-    this.#view$.next(next);
+    const isProvisional = this.#remote.isConnecting === true;
+    if (next === this.#view && isProvisional === (next.isProvisional === true)) return;
+    const { clusterName, groups: sorted } = next;
+    this.#view = { clusterName, groups: sorted, ...(isProvisional ? { isProvisional } : {}) };
+    this.#view$.next(this.#view);
   }
 
   #ownGroup(local: BrokerGroupInfo, remote: BrokerGroupInfo | undefined): BrokerGroupInfo {

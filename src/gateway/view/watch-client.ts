@@ -35,6 +35,8 @@ export interface WatchState {
   readonly view: ClusterView;
   /** False until a NameServer answered, and after all of them failed in a row. */
   readonly reachable: boolean;
+  /** True from the start until a NameServer responds, or until each of them has failed once. */
+  readonly isConnecting?: boolean;
 }
 
 interface Watch {
@@ -86,9 +88,14 @@ export class WatchClient implements AsyncDisposable {
   constructor(options: WatchClientOptions) {
     const { addresses, clusterName } = options;
     this.#options = options;
-    this.#state$ = new BehaviorSubject<WatchState>({ view: emptyView(clusterName), reachable: false });
+    const isConnecting = addresses.length > 0;
+    this.#state$ = new BehaviorSubject<WatchState>({
+      view: emptyView(clusterName),
+      reachable: false,
+      isConnecting,
+    });
     this.#next = Math.floor((options.random ?? Math.random)() * addresses.length);
-    if (addresses.length === 0) return;
+    if (!isConnecting) return;
     this.#timer = systemClock.every(tickMs, () => this.#tick());
     this.#tick();
   }
@@ -202,6 +209,7 @@ export class WatchClient implements AsyncDisposable {
   }
 
   #emit(state: WatchState): void {
-    if (state.view !== this.state.view || state.reachable !== this.state.reachable) this.#state$.next(state);
+    const { view, reachable, isConnecting = false } = this.state;
+    if (isConnecting || state.view !== view || state.reachable !== reachable) this.#state$.next(state);
   }
 }

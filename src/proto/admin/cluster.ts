@@ -38,6 +38,13 @@ export interface BrokerGroupInfo {
 export interface ClusterView {
   readonly clusterName: string;
   readonly groups: readonly BrokerGroupInfo[];
+  /** The process has just started and is waiting for its first response from a NameServer, so broker groups may be missing. */
+  readonly isProvisional?: boolean;
+}
+
+/** Whether discovery has finished. Until then, the absence of a broker group or a topic from the view proves nothing. */
+export function isComplete({ groups, isProvisional = false }: ClusterView): boolean {
+  return groups.length > 0 && !isProvisional;
 }
 
 export function modeOf({ mode = 'open' }: Pick<BrokerGroupInfo, 'mode'>): BrokerGroupMode {

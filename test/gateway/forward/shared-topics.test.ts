@@ -129,11 +129,12 @@ test('a topic is changed and deleted without a broker group that is gone for eve
   for (const gone of names) {
     await using groups = await TopicGroups.open();
     await using _lost = groups.world(gone);
+    const gateway = groups.gateway();
     groups.worlds.delete(gone);
     groups.show();
     const { name } = plain;
-    t.is((await groups.value(groups.gateway(), updateTopic, { name, queues: 3 })).queues, 3);
-    t.is(await groups.value(groups.gateway(), deleteTopic, name), null);
+    t.is((await groups.value(gateway, updateTopic, { name, queues: 3 })).queues, 3);
+    t.is(await groups.value(gateway, deleteTopic, name), null);
     for (const { store } of groups.worlds.values()) t.is(store.topics.size, 0);
   }
 });
@@ -142,9 +143,9 @@ test('without a broker group that is gone for ever, the others serve the topic a
   for (const gone of names) {
     await using groups = await TopicGroups.open();
     await using _lost = groups.world(gone);
+    const gateway = groups.gateway();
     groups.worlds.delete(gone);
     groups.show();
-    const gateway = groups.gateway();
     t.deepEqual(partsOf(await sendAll(groups, gateway, specs(20))), new Set([gone === 'g0' ? 1 : 0]));
     const { queues } = await groups.value(gateway, describeTopic, plain.name);
     t.is(
