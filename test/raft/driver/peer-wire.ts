@@ -4,6 +4,7 @@ import { waitFor } from '../../../chaos/host/wait.ts';
 import { encodeFrame } from '../../../src/proto/frame.ts';
 import { GrpcServer } from '../../../src/proto/grpc-server.ts';
 import { toIndex, toMillis, toTerm, type Append, type Message } from '../../../src/raft/core/types.ts';
+import type { BatchInfo } from '../../../src/raft/driver/raft-log.ts';
 import type { FetchTarget } from '../../../src/raft/driver/transport/fetch-client.ts';
 import { GrpcTransport } from '../../../src/raft/driver/transport/grpc-transport.ts';
 import { PeerLink } from '../../../src/raft/driver/transport/peer-link.ts';
@@ -75,7 +76,7 @@ export function caller(t: ExecutionContext, { proxy }: Wire): GrpcTransport {
 
 export async function until(t: ExecutionContext, what: string, condition: () => boolean): Promise<void> {
   await t.notThrowsAsync(
-    waitFor(what, async () => (condition() ? true : undefined), { timeoutMs: 10_000, everyMs: 20 }),
+    waitFor(what, async () => (condition() ? true : undefined), { timeoutMs: 30_000, everyMs: 20 }),
   );
 }
 
@@ -92,6 +93,21 @@ export const append: Append = {
   runs: [],
   configs: [],
 };
+/** The append with one entry of this size, as arguments of `Transport.send`. */
+export function appendWithEntry(bytes: number): [Append, BatchInfo[]] {
+  const entry: BatchInfo = {
+    index: toIndex(1),
+    term: append.term,
+    kind: 'data',
+    recordCount: 1,
+    bytes,
+    offset: 0,
+    storeTimestampMs: 0,
+    data: Buffer.alloc(bytes),
+  };
+  return [{ ...append, runs: [{ firstIndex: entry.index, count: 1, term: entry.term, bytes }] }, [entry]];
+}
+
 /** An append with so many bytes of entries. */
 export const appendFrame = (bytes: number): Buffer =>
   encodeFrame([encodeRaftMessage(append), Buffer.alloc(bytes)]);

@@ -1,11 +1,10 @@
 import test from 'ava';
 import { waitFor } from '../../../chaos/host/wait.ts';
 import { encodeFrame } from '../../../src/proto/frame.ts';
-import { toIndex, toTerm } from '../../../src/raft/core/types.ts';
+import { toTerm } from '../../../src/raft/core/types.ts';
 import { FetchClient } from '../../../src/raft/driver/transport/fetch-client.ts';
-import type { BatchInfo } from '../../../src/raft/driver/raft-log.ts';
 import { encodeRaftMessage } from '../../../src/raft/driver/transport/wire.ts';
-import { append, appendFrame, caller, linkTo, peerAt, until, wire } from './peer-wire.ts';
+import { append, appendFrame, appendWithEntry, caller, linkTo, peerAt, until, wire } from './peer-wire.ts';
 
 // One after the other: each is about time, and they would take it from each other.
 
@@ -44,18 +43,8 @@ test.serial('R38 an append is not repeated while it is on its way', async (t) =>
   const a = caller(t, way);
   await until(t, 'the link stands', () => a.reachable('b'));
   way.proxy.bytesPerMs = 1000;
-  const entry: BatchInfo = {
-    index: toIndex(1),
-    term: append.term,
-    kind: 'data',
-    recordCount: 1,
-    bytes: 256 << 10,
-    offset: 0,
-    storeTimestampMs: 0,
-    data: Buffer.alloc(256 << 10),
-  };
-  const runs = [{ firstIndex: entry.index, count: 1, term: entry.term, bytes: entry.bytes }];
-  const repeat = setInterval(() => a.send({ ...append, runs }, [entry]), 10);
+  const probe = appendWithEntry(256 << 10);
+  const repeat = setInterval(() => a.send(...probe), 10);
   t.teardown(() => clearInterval(repeat));
   await until(t, 'it arrives, and again, since its answer may be lost', () => way.received.length > 1);
   clearInterval(repeat);

@@ -73,6 +73,9 @@ export interface PeerLinkOptions {
  * A damaged byte can leave a connection that answers HTTP/2 pings but carries nothing: one side waits for the rest of a message
  * whose length is wrong. So the peer echoes within the stream, and a connection without echoes is replaced. So is one that does
  * not open in time.
+ *
+ * Damage can also remove or add a single echo and leave the stream working. Echoes are not numbered, so their count would stay
+ * wrong, and `checkArrival` with it. Such a connection is replaced too: see `#listen` and `#onEcho`.
  */
 export class PeerLink {
   readonly #options: PeerLinkOptions;
@@ -182,22 +185,29 @@ export class PeerLink {
       this.#search.found();
       this.#foundAt = address;
     });
-    stream.on('data', () => {
-      this.#silentTurns = 0;
-      if (stream === this.#stream) this.#answered++;
-    });
+    stream.on('data', () => this.#onEcho(stream));
     stream.on('error', () => this.#broke(stream));
     stream.on('end', () => this.#broke(stream));
   }
 
-  /** Once a turn. */
+  #onEcho(stream: ClientDuplexStream<Buffer, Buffer>): void {
+    if (stream !== this.#stream) return;
+    this.#silentTurns = 0;
+    this.#answered++;
+    if (this.#answered > this.#asked) this.#broke(stream);
+  }
+
+  /**
+   * Runs once a turn. It requests no echo while an outstanding one covers all that was sent: if that echo was lost, responses to
+   * later requests would hide the loss and keep the connection open permanently.
+   */
   #listen(stream: ClientDuplexStream<Buffer, Buffer>): void {
     if (this.#silentTurns > 0) this.#carefulTurns = carefulTurnsMax;
     else if (this.#carefulTurns > 0) this.#carefulTurns--;
     this.#silentTurns++;
     const isElsewhere = this.#search.goesOn && (this.#open || this.#silentTurns > lookTurnsMax);
     if (isElsewhere || this.#silentTurns > this.#options.silentTurnsMax) this.#broke(stream);
-    else if (this.#open) this.#wantEcho(stream);
+    else if (this.#open && this.checkArrival()) this.#wantEcho(stream);
   }
 
   #wantEcho(stream: ClientDuplexStream<Buffer, Buffer>): void {
