@@ -1,7 +1,7 @@
 import type { RaftNode } from '../raft/driver/raft-node.ts';
 import type { Membership } from './members/membership.ts';
 
-type ReadyNode = Pick<RaftNode, 'soft' | 'leaderCommit' | 'applied'> & {
+type ReadyNode = Pick<RaftNode, 'soft' | 'leaderCommit' | 'applied' | 'stalledFollowers'> & {
   status(): Pick<ReturnType<RaftNode['status']>, 'faulty' | 'outdated'>;
 };
 
@@ -35,6 +35,15 @@ export class Readiness {
   /** From now on not ready. */
   stop(): void {
     this.#stopping = true;
+  }
+
+  /** Problems that leave this broker ready. */
+  warnings(): readonly string[] {
+    return Array.from(
+      this.#node.stalledFollowers,
+      ([name, ms]) =>
+        `follower "${name}" responds to heartbeats but has confirmed no entries for ${Math.round(ms / 1000)} s`,
+    );
   }
 
   /** Why this broker is not ready; undefined when it is. */

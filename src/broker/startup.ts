@@ -7,14 +7,14 @@ export type OnPhase = (doing: string, percent?: number) => void;
 /** What the probes of a broker answer from its first moment on. */
 export class Startup {
   #phase: string | undefined = 'locking its data directory';
-  #readiness: Pick<Readiness, 'failure'> | undefined;
+  #readiness: Pick<Readiness, 'failure' | 'warnings'> | undefined;
 
   readonly onPhase: OnPhase = (doing, percent) => {
     this.#phase = percent === undefined ? doing : `${doing}: ${percent} %`;
   };
 
   /** The broker has recovered. From now on `readiness` decides whether it is ready. */
-  finish(readiness: Pick<Readiness, 'failure'>): void {
+  finish(readiness: Pick<Readiness, 'failure' | 'warnings'>): void {
     this.#phase = undefined;
     this.#readiness = readiness;
   }
@@ -23,6 +23,7 @@ export class Startup {
     live: [],
     startup: [{ name: 'recovery', failure: () => this.#phase }],
     ready: [{ name: 'replica', failure: () => this.#notReady() }],
+    warnings: () => this.#readiness?.warnings() ?? [],
   };
 
   #notReady(): string | undefined {

@@ -55,13 +55,14 @@ function verboseLine(result: CheckResult): string {
   return result.ok ? `[+] ${result.name} ok` : `[-] ${result.name} failed: ${result.reason ?? ''}`;
 }
 
-function probe(checks: readonly Check[], query: URLSearchParams): Answer {
+function probe(checks: readonly Check[], query: URLSearchParams, warnings: readonly string[] = []): Answer {
   const result = runChecks(checks);
   const status = result.ok ? 200 : 503;
   if (query.get('format') === 'json') {
-    return { status, type: 'application/json', body: `${JSON.stringify(result)}\n` };
+    const report = warnings.length === 0 ? result : { ...result, warnings };
+    return { status, type: 'application/json', body: `${JSON.stringify(report)}\n` };
   }
-  const lines = `${result.checks.map(verboseLine).join('\n')}\n`;
+  const lines = `${[...result.checks.map(verboseLine), ...warnings.map((text) => `[!] ${text}`)].join('\n')}\n`;
   if (query.has('verbose')) return { status, type: TEXT, body: lines };
   // Tools show the answer to people when a probe fails.
   return { status, type: TEXT, body: result.ok ? 'ok\n' : `failed\n${lines}` };
@@ -77,7 +78,7 @@ function resourceAt(
     case '/livez':
       return () => probe(checks.live, searchParams);
     case '/readyz':
-      return () => probe(checks.ready, searchParams);
+      return () => probe(checks.ready, searchParams, checks.warnings?.());
     case '/startupz':
       return () => probe(checks.startup, searchParams);
     case '/metrics':

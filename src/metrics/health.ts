@@ -14,6 +14,8 @@ export interface HealthChecks {
   readonly ready: readonly Check[];
   /** Recovery is finished; the reason carries its progress. */
   readonly startup: readonly Check[];
+  /** Problems that the readiness probe reports without failing, because taking this process out of service would not help. */
+  readonly warnings?: () => readonly string[];
 }
 
 export interface CheckResult {

@@ -15,7 +15,8 @@ import {
   type TransferResult,
 } from '../../src/raft/core/types.ts';
 import type { ChangeOutcome } from '../../src/raft/driver/pending-changes.ts';
-import type { RaftNode, RaftNodeOptions } from '../../src/raft/driver/raft-node.ts';
+import type { RaftNodeOptions } from '../../src/raft/driver/node-setup.ts';
+import type { RaftNode } from '../../src/raft/driver/raft-node.ts';
 
 /** Node `a` of a group as a test wants it; remembers what it was asked for. */
 export class FakeNode implements Pick<
@@ -54,6 +55,7 @@ export class FakeNode implements Pick<
   /** Why it does not go on alone. */
   aloneRefusal: RecoveryRefusal | undefined = 'leaderHeard';
   applied: Index = toIndex(0);
+  readonly stalledFollowers = new Map<NodeId, number>();
 
   constructor(members: GroupConfig['members']) {
     this.config = { version: 1, members };

@@ -71,6 +71,14 @@ test('the members are described with what their leader knows of them', (t) => {
   t.like(group?.members[2], { name: 'c', role: 'learner', alive: false, seenDiskId: undefined });
 });
 
+test('a stalled follower is not caught up, however few entries it lacks', (t) => {
+  const { admin, node } = setUp([voter('a'), voter('b'), voter('c')]);
+  node.stalledFollowers.set('b', 20_000);
+  const outcome = admin.members();
+  const members = outcome.kind === 'done' ? outcome.value.members : [];
+  t.like(members[1], { name: 'b', lagEntries: 2, stalledMs: 20_000, caughtUp: false });
+});
+
 test('a new broker becomes a learner without a disk; the same once more is done', async (t) => {
   const { admin, node, limits } = setUp([voter('a'), voter('b'), voter('c')]);
   t.is((await admin.add({ name: 'd', address: 'd:1' }, limits)).kind, 'done');

@@ -4,7 +4,7 @@ import { runChecks } from '../../src/metrics/health.ts';
 
 test('probes tell what a broker is at while it starts, then whether it is ready', (t) => {
   const startup = new Startup();
-  const reasons = (probe: keyof Startup['checks']): (string | undefined)[] =>
+  const reasons = (probe: 'live' | 'ready' | 'startup'): (string | undefined)[] =>
     runChecks(startup.checks[probe]).checks.map(({ reason }) => reason);
 
   t.deepEqual(reasons('startup'), ['locking its data directory']);
@@ -14,7 +14,7 @@ test('probes tell what a broker is at while it starts, then whether it is ready'
   t.deepEqual(reasons('live'), []);
 
   let failure: string | undefined = 'no leader is known';
-  startup.finish({ failure: () => failure });
+  startup.finish({ failure: () => failure, warnings: () => [] });
   t.deepEqual([reasons('startup'), reasons('ready')], [[undefined], ['no leader is known']]);
   failure = undefined;
   t.deepEqual(reasons('ready'), [undefined]);

@@ -21,6 +21,7 @@ interface TransportsUnderTest {
 class Recorder implements TransportEvents {
   readonly messages: Message[] = [];
   readonly frames: Buffer[] = [];
+  readonly unreached: string[] = [];
   readonly asked: [string, FetchRequest][] = [];
   answer: () => Promise<Buffer> = () => Promise.reject(new FlotillaError('DATA_CORRUPT', 'damaged here too'));
 
@@ -28,8 +29,8 @@ class Recorder implements TransportEvents {
     this.messages.push(message);
     this.frames.push(frame);
   }
-  unreachable(): void {
-    return undefined;
+  unreachable(peer: string): void {
+    this.unreached.push(peer);
   }
   gone(): void {
     return undefined;
@@ -94,6 +95,18 @@ function messages(check: StartedCheck): void {
     t.is(a.diskOf('b'), 'disk-b');
     t.is(b.diskOf('a'), 'disk-a');
   });
+
+  check(
+    'a reset reports the peer as unreachable, and messages arrive again',
+    async (t, { a, atA, atB, until }) => {
+      a.resetLinks('b');
+      t.true(atA.unreached.includes('b'));
+      await until(() => {
+        a.send(append('a', 'b', 1), []);
+        return atB.messages.length > 0;
+      }, 'an append arrived');
+    },
+  );
 
   check('batches arrive byte by byte, whatever is in them', async (t, { a, atB, until }) => {
     const parts = [Buffer.from([0, 255, 10, 13, 0]), Buffer.alloc(300_000, 'batch'), Buffer.alloc(0)];

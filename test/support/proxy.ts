@@ -24,10 +24,13 @@ export class Proxy implements AsyncDisposable {
     });
   }
 
-  /** @param target host:port on this machine. */
-  static async listen(target: string): Promise<Proxy> {
+  /**
+   * @param target host:port on this machine.
+   * @param port to listen on; 0 takes a free one
+   */
+  static async listen(target: string, port = 0): Promise<Proxy> {
     const proxy = new Proxy(target);
-    await new Promise<void>((resolve) => proxy.#server.listen(0, '127.0.0.1', resolve));
+    await new Promise<void>((resolve) => proxy.#server.listen(port, '127.0.0.1', resolve));
     return proxy;
   }
 

@@ -143,6 +143,16 @@ export class SimTransport implements Transport {
     else this.#events?.unreachable(peer);
   }
 
+  resetLinks(peer: NodeId): void {
+    this.#wiring.network.onEffect('links to a stalled follower reset');
+    this.broke(peer, false);
+  }
+
+  /** Frames travel whole in the simulation. */
+  deliveredPieces(): number {
+    return 0;
+  }
+
   diskOf(peer: NodeId): string | undefined {
     return this.#disks.get(peer);
   }

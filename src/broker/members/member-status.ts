@@ -14,7 +14,7 @@ import type { Clock } from '../../runtime/clock.ts';
 import type { GroupMember, GroupMembers } from '../../proto/admin/members.ts';
 
 export interface MemberSources {
-  readonly node: Pick<RaftNode, 'soft' | 'status' | 'options'>;
+  readonly node: Pick<RaftNode, 'soft' | 'status' | 'options' | 'stalledFollowers'>;
   readonly transport: Pick<Transport, 'diskOf' | 'formatsOf' | 'reachable'>;
   readonly log: LogSizes;
   readonly clock: Pick<Clock, 'monotonicMs'>;
@@ -59,6 +59,7 @@ function ownSeat(member: Member, { self }: MemberSources, status: Status): Group
     alive: true,
     busy: status.stalled || status.diskFull !== 'none',
     caughtUp: true,
+    stalledMs: 0,
     knownFormat: dataFormats.newest,
     mode: member.mode ?? 'open',
   };
@@ -75,6 +76,7 @@ function seat(member: Member, sources: MemberSources, status: Status): GroupMemb
   // A new leader has heard of nobody yet, so a link counts too, but not one to another disk.
   const linked = transport.reachable(member.id) && (member.diskId ?? seenDiskId) === seenDiskId;
   const lastContactMs = Math.max(0, Math.round(clock.monotonicMs() - peer.lastAckAt));
+  const stalledMs = node.stalledFollowers.get(member.id) ?? 0;
   return {
     name: member.id,
     role: member.role,
@@ -89,7 +91,8 @@ function seat(member: Member, sources: MemberSources, status: Status): GroupMemb
     lastContactMs,
     alive: lastContactMs <= electionTimeoutMs && linked,
     busy: peer.busy,
-    caughtUp: peer.state === 'replicate' && near,
+    caughtUp: peer.state === 'replicate' && near && stalledMs === 0,
+    stalledMs,
     // Another program may run there by the time it answers again.
     knownFormat: transport.reachable(member.id) ? transport.formatsOf(member.id)?.known : undefined,
     mode: member.mode ?? 'open',

@@ -1,6 +1,6 @@
 import { buggify } from '../../marks/buggify.ts';
 import type { BrokerConfig } from '../../config/types.ts';
-import type { RaftNodeOptions } from '../../raft/driver/raft-node.ts';
+import type { RaftNodeOptions } from '../../raft/driver/node-setup.ts';
 
 const mebibyte = 1 << 20;
 /** Bounds of the driver's clock: fine enough for heartbeats, coarse enough to cost an idle broker little. */

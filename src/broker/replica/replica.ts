@@ -179,6 +179,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
         state,
         clock,
         random,
+        logger,
         commitRule: sabotage.commitRule,
         onFatal,
         serveFetch: (request) => serveFetch({ log, boundaries }, request),

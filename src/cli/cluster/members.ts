@@ -36,6 +36,7 @@ function remark(row: MemberRow): string {
   else if (row.seenDiskId !== undefined && row.seenDiskId !== row.diskId) remarks.push('shows another disk');
   if (!row.alive) remarks.push('does not answer');
   if (row.busy) remarks.push('busy');
+  if ((row.stalledMs ?? 0) > 0) remarks.push('stalled');
   if (row.mode !== 'open') remarks.push(row.mode);
   if (!row.committed) remarks.push('change not committed');
   return remarks.join(', ');

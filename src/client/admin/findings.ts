@@ -102,7 +102,7 @@ function seats(facts: BrokerGroupFacts): Finding[] {
 
 /** The worst problem of one member. */
 function troubleOf(member: GroupMember): [string, string] | undefined {
-  const { name, address, diskId, seenDiskId } = member;
+  const { name, address, diskId, seenDiskId, stalledMs = 0 } = member;
   const place = address ?? 'HOST:PORT';
   if (diskId !== undefined && seenDiskId !== undefined && diskId !== seenDiskId)
     return [
@@ -118,6 +118,11 @@ function troubleOf(member: GroupMember): [string, string] | undefined {
     ];
   if (member.busy)
     return [`"${name}" is busy: its memory or disk is full, or its disk hangs`, 'check its disk and its log'];
+  if (stalledMs > 0)
+    return [
+      `"${name}" responds to heartbeats but has confirmed no entries for ${count(Math.round(stalledMs / 1000))} s`,
+      'the leader resets its connections to it; if that does not help, check whether the network drops or damages large packets, then restart the follower',
+    ];
   if (!member.caughtUp)
     return [
       `"${name}" is ${count(member.lagEntries)} entries behind (${bytes(member.lagBytes)}), ${member.state}`,

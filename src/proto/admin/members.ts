@@ -31,6 +31,8 @@ export interface GroupMember {
   readonly busy: boolean;
   /** Less than one window behind: it can be promoted. */
   readonly caughtUp: boolean;
+  /** For how many ms it has responded to heartbeats without confirming entries. 0 or absent unless the leader considers it stalled. */
+  readonly stalledMs?: number;
   /** Newest data format that its program knows; undefined: it does not answer, or its leader is of the first release. */
   readonly knownFormat: number | undefined;
   readonly mode: MemberMode;

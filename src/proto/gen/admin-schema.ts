@@ -399,6 +399,7 @@ export const adminMessages = {
     { name: 'caughtUp', number: 14, type: 'bool', label: 'single' },
     { name: 'knownFormat', number: 15, type: 'uint32', label: 'single' },
     { name: 'mode', number: 16, type: 'string', label: 'single' },
+    { name: 'stalledMs', number: 17, type: 'uint64', label: 'single' },
   ],
   AddMemberRequest: [
     { name: 'group', number: 1, type: 'string', label: 'single' },

@@ -3,8 +3,6 @@ import { RaftCore } from '../core/core.ts';
 import { leaseGuardMs } from '../core/leader/read-index.ts';
 import type { RecoveryRefusal } from '../core/membership/recovery.ts';
 import type {
-  CoreDeps,
-  CoreOptions,
   DiskFullLevel,
   GroupConfig,
   Index,
@@ -13,52 +11,25 @@ import type {
   Millis,
   NodeId,
   Output,
-  SeedOrder,
   SoftState,
   TransferResult,
 } from '../core/types.ts';
 import { toIndex, toMillis } from '../core/types.ts';
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
-import type { Clock } from '../../runtime/clock.ts';
 import { Applier } from './applier.ts';
 import { dataFormats } from '../../proto/data-formats.ts';
+import type { RaftNodeDeps, RaftNodeOptions } from './node-setup.ts';
 import { configProposal, OwnDraft } from './payloads.ts';
 import { PeerSender } from './peer-sender.ts';
 import { PendingChanges, type ChangeOutcome } from './pending-changes.ts';
 import { PendingReads, type ReadReply } from './pending-reads.ts';
-import type { RaftLog } from './raft-log.ts';
 import { ServedFetches } from './served-fetches.ts';
-import type { StateMachine } from './state-machine.ts';
+import { StallWatchdog } from './stall-watchdog.ts';
 import { performStorage, type StorageDeps } from './storage-effects.ts';
 import { SuspendWatch } from './suspend-watch.ts';
 import { Ticker } from './ticker.ts';
-import type { FetchRequest, Transport } from './transport/transport.ts';
+import type { FetchRequest } from './transport/transport.ts';
 import { withBatches, withFloor } from './transport/wire.ts';
-
-export interface RaftNodeOptions extends CoreOptions {
-  /** Driver clock. An election that is due earlier does not wait for it. */
-  readonly tickMs: number;
-  /** A leader gathers no further batch while this many of its own wait for their commit. */
-  readonly uncommittedBatchesMax: number;
-  readonly batchBytesMax: number;
-  /** Inputs taken per turn; the rest waits for the next turn. */
-  readonly mailboxMax: number;
-}
-
-interface RaftNodeDeps {
-  readonly log: RaftLog;
-  readonly transport: Transport;
-  readonly state: StateMachine;
-  readonly clock: Clock;
-  readonly random: CoreDeps['random'];
-  readonly commitRule?: CoreDeps['commitRule'];
-  /** Answers what peers fetch. @throws FlotillaError */
-  readonly serveFetch: (request: FetchRequest) => Promise<Buffer>;
-  /** What to fetch now, to be answered with `seedFetched`; an earlier order is void. */
-  readonly onSeed: (order: SeedOrder | undefined) => void;
-  /** Called once, when the node can not go on: the disk failed, or an invariant is broken. */
-  readonly onFatal: (error: Error) => void;
-}
 
 type BrokerNews = Extract<
   Input,
@@ -88,6 +59,7 @@ export class RaftNode implements AsyncDisposable {
   #mailbox: Input[] = [];
   #turnScheduled = false;
   readonly #suspendWatch: SuspendWatch;
+  readonly #watchdog: StallWatchdog;
   #ticker: Ticker | undefined;
   #stopped = false;
   #droppedFrames = 0;
@@ -119,6 +91,7 @@ export class RaftNode implements AsyncDisposable {
     this.#storage = { ...deps, applier: this.#applier, self: options.id };
     const { leaseReads, electionTimeoutMs } = options;
     this.#suspendWatch = new SuspendWatch(deps.clock, leaseReads ? leaseGuardMs / 2 : electionTimeoutMs / 2);
+    this.#watchdog = new StallWatchdog(electionTimeoutMs, { ...deps, status: () => this.#core.status() });
     const { role, term, leader, removed } = this.#core.status();
     this.#soft = new BehaviorSubject<SoftState>({ role, term, leader, removed });
     log.onWritten = (seq) => this.#push({ kind: 'written', seq });
@@ -144,6 +117,10 @@ export class RaftNode implements AsyncDisposable {
   /** Frames that were damaged or did not belong here. */
   get droppedFrames(): number {
     return this.#droppedFrames;
+  }
+  /** The followers that respond to this leader but confirm no entries, each with the duration in ms (R63). */
+  get stalledFollowers(): ReadonlyMap<NodeId, number> {
+    return this.#watchdog.stalls;
   }
   /** Newest format that the group may use. */
   get format(): number {
@@ -281,6 +258,7 @@ export class RaftNode implements AsyncDisposable {
     if (this.#suspendWatch.check()) this.#mailbox.push({ kind: 'paused' });
     this.#mailbox.push({ kind: 'tick' });
     this.#run();
+    this.#watchdog.tick(this.#now());
   }
 
   #run(): void {

@@ -198,6 +198,7 @@ const groupMembers: GroupMembers = {
       alive: true,
       busy: true,
       caughtUp: false,
+      stalledMs: 20_000,
       knownFormat: 2,
       mode: 'drained',
     },

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { GrpcServer } from '../../../src/proto/grpc-server.ts';
 import { CommitLog } from '../../../src/commitlog/commit-log.ts';
+import { silentSink } from '../../../src/commitlog/log-sink.ts';
 import { DirLock } from '../../../src/commitlog/open/dir-lock.ts';
 import { threadWriter } from '../../../src/commitlog/write/log-writer.ts';
 import { systemClock } from '../../../src/runtime/clock.ts';
@@ -116,6 +117,7 @@ async function open(
       state,
       clock: systemClock,
       random: systemRandom,
+      logger: silentSink,
       onSeed: () => undefined,
       serveFetch: (request) =>
         request.kind === 'log'

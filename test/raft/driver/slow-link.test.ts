@@ -54,6 +54,25 @@ test.serial('R38 an append is not repeated while it is on its way', async (t) =>
   t.true(way.received.length <= arrived + 2, `${way.received.length} arrived`);
 });
 
+test.serial(
+  'R63 only an append in pieces counts as delivered pieces, also before it is complete',
+  async (t) => {
+    const way = await wire(t);
+    const a = caller(t, way);
+    await until(t, 'the link stands', () => a.reachable('b'));
+    const retry = setInterval(() => a.send(...appendWithEntry(100)), 10);
+    t.teardown(() => clearInterval(retry));
+    await until(t, 'small appends are echoed', () => way.received.length > 2);
+    clearInterval(retry);
+    t.is(a.deliveredPieces('b'), 0);
+    way.proxy.bytesPerMs = 500;
+    const [large, batches] = appendWithEntry(16 << 20);
+    a.send({ ...large, term: toTerm(4) }, batches);
+    await until(t, 'pieces arrive', () => a.deliveredPieces('b') > 2);
+    t.false(way.received.some(({ term }) => term === 4));
+  },
+);
+
 test.serial('fetches over a slow link ask for less, until they come in time', async (t) => {
   const { proxy } = await wire(t);
   const client = new FetchClient({ ...peerAt(proxy), timeoutMs: 400 });

@@ -1,4 +1,5 @@
 import test from 'ava';
+import { silentSink } from '../../../src/commitlog/log-sink.ts';
 import { toIndex, toTerm, type Message } from '../../../src/raft/core/types.ts';
 import type { RaftLog } from '../../../src/raft/driver/raft-log.ts';
 import { RaftNode } from '../../../src/raft/driver/raft-node.ts';
@@ -98,6 +99,8 @@ async function firstCampaignMs(suspendAtMs?: number): Promise<number> {
       if (message.kind === 'preVoteReq' && campaignMs < 0) campaignMs = clock.monotonicMs();
     },
     fetch: () => Promise.reject(new Error('nobody fetches')),
+    resetLinks: () => undefined,
+    deliveredPieces: () => 0,
     diskOf: () => undefined,
     found: () => undefined,
     clientAddressOf: () => undefined,
@@ -131,6 +134,7 @@ async function firstCampaignMs(suspendAtMs?: number): Promise<number> {
       clock,
       random: { nextU32: () => 0 },
       serveFetch: () => Promise.reject(new Error('nobody fetches')),
+      logger: silentSink,
       onSeed: () => undefined,
       onFatal: (error) => {
         throw error;

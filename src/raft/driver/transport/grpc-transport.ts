@@ -111,6 +111,16 @@ export class GrpcTransport implements Transport {
     if (message.runs.length > 0) links.lastAppend = taken ? message : undefined;
   }
 
+  resetLinks(peer: NodeId): void {
+    const links = this.#links.get(peer);
+    links?.append.reset();
+    links?.control.reset();
+  }
+
+  deliveredPieces(peer: NodeId): number {
+    return this.#links.get(peer)?.append.deliveredPieces ?? 0;
+  }
+
   async fetch(peer: NodeId, request: FetchRequest, signal: AbortSignal): Promise<Buffer> {
     const links = this.#closed ? undefined : this.#links.get(peer);
     if (links === undefined) throw new FlotillaError('UNREACHABLE', `no link to ${peer}`);

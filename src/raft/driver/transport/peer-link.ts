@@ -98,6 +98,9 @@ export class PeerLink {
   /** Messages that the peer must echo, and echoes. */
   #asked = 0;
   #answered = 0;
+  /** The number of the echo that confirms the last piece sent. */
+  #lastPieceEcho = 0;
+  #deliveredPieces = 0;
   /** The stream itself counts messages. */
   #bufferedBytes = 0;
 
@@ -115,6 +118,11 @@ export class PeerLink {
 
   get open(): boolean {
     return this.#open;
+  }
+
+  /** Counts the echoes, on all connections so far, that confirm a piece or the data queued before one. */
+  get deliveredPieces(): number {
+    return this.#deliveredPieces;
   }
 
   /** False: dropped, because the link is down or its buffer is full. */
@@ -137,11 +145,13 @@ export class PeerLink {
   }
 
   #writePieces(stream: ClientDuplexStream<Buffer, Buffer>, frame: Buffer): void {
+    const askedBefore = this.#asked;
     for (const message of piecesOf(frame, this.#carefulTurns > 0 ? undefined : quickWholeBytesMax)) {
       this.#write(stream, message);
       this.#asked++;
     }
     this.#asked--; // the last one completes the frame, and is not answered
+    if (this.#asked > askedBefore) this.#lastPieceEcho = this.#asked;
   }
 
   #write(stream: ClientDuplexStream<Buffer, Buffer>, message: Buffer): void {
@@ -149,6 +159,11 @@ export class PeerLink {
     stream.write(message, () => {
       if (stream === this.#stream) this.#bufferedBytes -= message.length;
     });
+  }
+
+  /** Replaces the connection, unless the link is already between two connections. */
+  reset(): void {
+    if (this.#stream !== undefined) this.#broke(this.#stream);
   }
 
   close(): void {
@@ -171,6 +186,7 @@ export class PeerLink {
     this.#bytesSinceEcho = 0;
     this.#asked = 0;
     this.#answered = 0;
+    this.#lastPieceEcho = 0;
     this.#timer = systemClock.every(this.#options.echoEveryMs, () => this.#listen(stream));
     stream.on('metadata', (answer: Metadata) => {
       if (this.#closed || stream !== this.#stream) return;
@@ -194,6 +210,7 @@ export class PeerLink {
     if (stream !== this.#stream) return;
     this.#silentTurns = 0;
     this.#answered++;
+    if (this.#answered <= this.#lastPieceEcho) this.#deliveredPieces++;
     if (this.#answered > this.#asked) this.#broke(stream);
   }
 

@@ -36,6 +36,10 @@ export interface Transport extends AsyncDisposable {
   setMembers(members: readonly Member[], format?: number): void;
   /** `batches` are the entries of an Append. Drops the message when the link is down or full. */
   send(message: Message, batches: readonly BatchInfo[]): void;
+  /** Replaces the connections that carry messages to the peer, and reports it as `unreachable`. Fetches are not affected. */
+  resetLinks(peer: NodeId): void;
+  /** A counter that grows while an append that is sent in pieces advances towards the peer. */
+  deliveredPieces(peer: NodeId): number;
   /**
    * Asks a peer for bytes, which the caller has to verify; at most 1 MiB comes back, perhaps less than asked for.
    * @throws FlotillaError UNREACHABLE, CLOSED when the signal aborts, or why the peer refused

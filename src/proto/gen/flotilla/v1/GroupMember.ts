@@ -43,6 +43,10 @@ export interface GroupMember {
    * open (also when empty), drained or closed.
    */
   'mode'?: (string);
+  /**
+   * For how long it has responded to heartbeats without confirming entries; 0 unless the leader considers it stalled.
+   */
+  'stalledMs'?: (number | string | Long);
 }
 
 export interface GroupMember__Output {
@@ -86,4 +90,8 @@ export interface GroupMember__Output {
    * open (also when empty), drained or closed.
    */
   'mode': (string);
+  /**
+   * For how long it has responded to heartbeats without confirming entries; 0 unless the leader considers it stalled.
+   */
+  'stalledMs': (number);
 }

@@ -1,0 +1,116 @@
+import type { CoreStatus } from '../core/status.ts';
+import type { Index, NodeId, Term } from '../core/types.ts';
+import type { Transport } from './transport/transport.ts';
+
+const checkIntervalMs = 1000;
+/** Longer than the 10 s after which the transport itself replaces a silent connection. */
+const timeoutMsMin = 15_000;
+/** An acknowledgement may wait for two disk writes of two election timeouts each before the follower reports that it is busy. */
+const electionTimeoutsMin = 5;
+/** The timeout doubles after each reset that did not help, at most this many times. */
+const doublingsMax = 4;
+/** More pieces than the largest frame and a full window have. A follower that gets this many and confirms none drops them. */
+const piecesMax = 1024;
+
+type Peer = CoreStatus['peers'][number];
+
+/** A pino logger fits. */
+export interface StallLogger {
+  info(fields: Readonly<Record<string, unknown>>, message: string): void;
+  warn(fields: Readonly<Record<string, unknown>>, message: string): void;
+}
+
+interface WatchdogDeps {
+  readonly status: () => Pick<CoreStatus, 'term' | 'last' | 'peers'>;
+  readonly transport: Pick<Transport, 'resetLinks' | 'deliveredPieces'>;
+  readonly logger: StallLogger;
+}
+
+/** A follower that lacks entries, for as long as its match index stays the same. */
+interface Lag {
+  readonly term: Term;
+  readonly match: Index;
+  /** Time in which the follower could have confirmed entries. Counted in checks, so a suspension of this process is excluded. */
+  ms: number;
+  /** The value of `ms` at which the current timeout started. */
+  timeoutFromMs: number;
+  resets: number;
+  /** The transport's count of delivered pieces at the last check, and at the last reset or the start of the lag. */
+  pieces: number;
+  piecesAtReset: number;
+  /** False while silence, a seed or a busy disk explains the lag. */
+  unexplained: boolean;
+}
+
+/**
+ * Resets the leader's connections to a follower that responds to heartbeats but confirms no entries (R63). It judges by the match
+ * index, so it also covers faults that the transport cannot detect.
+ */
+export class StallWatchdog {
+  readonly #electionTimeoutMs: number;
+  readonly #deps: WatchdogDeps;
+  readonly #lags = new Map<NodeId, Lag>();
+  #checkAt = -Infinity;
+
+  constructor(electionTimeoutMs: number, deps: WatchdogDeps) {
+    this.#electionTimeoutMs = electionTimeoutMs;
+    this.#deps = deps;
+  }
+
+  /** The stalled followers, each with the time in ms for which it has confirmed nothing. */
+  get stalls(): ReadonlyMap<NodeId, number> {
+    const stalled = [...this.#lags].filter(([, lag]) => lag.resets > 0 && lag.unexplained);
+    return new Map(stalled.map(([id, lag]) => [id, lag.ms]));
+  }
+
+  /** @param now monotonic time in ms */
+  tick(now: number): void {
+    if (now < this.#checkAt) return;
+    // Keeps the rhythm when a tick is late, without making up for missed checks.
+    this.#checkAt = (now - this.#checkAt < checkIntervalMs / 2 ? this.#checkAt : now) + checkIntervalMs;
+    const { term, last, peers } = this.#deps.status();
+    for (const [id, lag] of this.#lags) {
+      const match = lag.term === term ? peers.find((peer) => peer.id === id)?.match : undefined;
+      if (match === lag.match) continue;
+      this.#lags.delete(id);
+      if (match !== undefined && match > lag.match && lag.resets > 0)
+        this.#deps.logger.info(
+          { peer: id, match, resets: lag.resets },
+          'a stalled follower replicates again',
+        );
+    }
+    for (const peer of peers) if (peer.match < last) this.#check(peer, { term, last, now });
+  }
+
+  #check(peer: Peer, { term, last, now }: { term: Term; last: Index; now: number }): void {
+    const { id, match, next, state } = peer;
+    const { transport, logger } = this.#deps;
+    const pieces = transport.deliveredPieces(id);
+    const lag = this.#lags.get(id);
+    if (lag === undefined) {
+      const start = { ms: 0, timeoutFromMs: 0, resets: 0, unexplained: false };
+      this.#lags.set(id, { term, match, pieces, piecesAtReset: pieces, ...start });
+      return;
+    }
+    lag.unexplained = now - peer.lastAckAt <= this.#electionTimeoutMs && state !== 'seed' && !peer.busy;
+    if (lag.unexplained) lag.ms += checkIntervalMs;
+    // On a slow link a large entry takes longer than the timeout, and a reset would discard the part that has arrived.
+    const transferring = pieces > lag.pieces && pieces - lag.piecesAtReset <= piecesMax;
+    lag.pieces = pieces;
+    if (transferring || !lag.unexplained) lag.timeoutFromMs = lag.ms;
+    if (lag.ms - lag.timeoutFromMs < this.#timeoutMs(lag.resets)) return;
+    lag.resets++;
+    lag.timeoutFromMs = lag.ms;
+    lag.piecesAtReset = pieces;
+    logger.warn(
+      { peer: id, stalledMs: lag.ms, state, match, next, last, resets: lag.resets },
+      'a follower responds to heartbeats but confirms no entries; resetting the connections to it',
+    );
+    transport.resetLinks(id);
+  }
+
+  #timeoutMs(resets: number): number {
+    const firstMs = Math.max(timeoutMsMin, electionTimeoutsMin * this.#electionTimeoutMs);
+    return firstMs * 2 ** Math.min(resets, doublingsMax);
+  }
+}
