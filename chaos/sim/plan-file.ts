@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
 import { rareChoices } from '../../src/marks/buggify.ts';
-import { faultKinds, type SimPlan } from './plan.ts';
+import { defaultForgottenAcks, faultKinds, type SimPlan } from './plan.ts';
 
 const number = z.number();
 const faults = z.array(
@@ -20,6 +20,7 @@ const planFile = z.object({
     nodes: z.int(),
     producers: z.int(),
     consumers: z.int(),
+    forgottenAcks: number.default(defaultForgottenAcks),
     queues: z.int(),
     batchMax: z.int(),
     bodyBytes: z.int(),

@@ -1,5 +1,6 @@
 import { Choices, type Stream } from './choices.ts';
 import { drawGroupFaults, groupFaultKinds } from './group-faults.ts';
+import { drawTimedFault, timedFaultKinds } from './timed-faults.ts';
 import type { RaftSettings, RetentionSettings } from '../../src/config/types.ts';
 import { rareChoices, type RareChoice } from '../../src/marks/buggify.ts';
 import type { NetworkWeather } from './leaves/sim-network.ts';
@@ -69,6 +70,7 @@ export const faultKinds = [
   'rotHardState',
   ...churnKinds,
   ...groupFaultKinds,
+  ...timedFaultKinds,
   /** Something happens while a node is being seeded; amount: chooses what. */
   'seedTrouble',
   /** A copy of the victim's disk, `amount` ms old, takes its place: entries and votes are forgotten. */
@@ -79,7 +81,12 @@ export const faultKinds = [
 export type FaultKind = (typeof faultKinds)[number];
 
 const plannedApart = ['absent', 'seedTrouble', 'rollBack', 'drain'] as const;
-const drawnElsewhere = new Set<FaultKind>([...plannedApart, ...churnKinds, ...groupFaultKinds]);
+const drawnElsewhere = new Set<FaultKind>([
+  ...plannedApart,
+  ...churnKinds,
+  ...groupFaultKinds,
+  ...timedFaultKinds,
+]);
 
 export interface PlannedFault {
   readonly atMs: number;
@@ -89,11 +96,15 @@ export interface PlannedFault {
   readonly amount: number;
 }
 
+export const defaultForgottenAcks = 0.1;
+
 /** Everything that a run depends on beside its seed; printed in full when it fails. */
 export interface SimOptions {
   readonly nodes: number;
   readonly producers: number;
   readonly consumers: number;
+  /** Share of the deliveries that a consumer does not acknowledge. Retention waits for their redelivery. */
+  readonly forgottenAcks: number;
   readonly queues: number;
   readonly batchMax: number;
   readonly bodyBytes: number;
@@ -156,20 +167,26 @@ export function drawPlan(seed: number): SimPlan {
   // While a node is away the others must advance their floor: on a network without loss, and with few other faults.
   const network = { ...options.network, loss: absence.length > 0 ? 0 : options.network.loss };
   const share = absence.length > 0 ? calmShare : choices.stream('plan share').pick(familyShares);
-  const faults = [...absence, ...drawFaults(choices, options, { share, churn: churn.length > 0 }), ...churn];
+  const faults = [...drawFaults(choices, options, { share, churn: churn.length > 0 }), ...churn];
   // Bits that rot take a minority of the disks already.
   const sound = faults.every(({ kind }) => kind !== 'rot');
   if (sound) faults.push(...drawRollBacks(choices.stream('plan roll back'), options));
   faults.push(...drawDrains(choices.stream('plan drain'), options));
+  const timed = drawTimedFault(choices, { nodes: options.nodes, seeds: absence.length > 0, rots: !sound });
   const further = drawFurther(seed, { ...options, network });
   const losesGroup = further.some((group) => group.faults.some(({ kind }) => kind === 'loseGroup'));
+  const retaining = timed !== undefined && absence.length > 0 ? promptRetention : {};
   return {
     seed,
-    options: { ...options, network, ...(losesGroup ? longLoad(options) : {}) },
-    faults: inTime(faults),
+    options: { ...options, network, ...retaining, ...(losesGroup ? longLoad(options) : {}) },
+    // A timed fault takes the place of the absence, because it keeps a broker away itself.
+    faults: inTime([...(timed === undefined ? absence : [timed]), ...faults]),
     further,
   };
 }
+
+/** A timed fault in a seed needs a floor that advances early: neither consumers nor checkpoints may hold it back. */
+const promptRetention: Partial<SimOptions> = { forgottenAcks: 0, checkpointMs: 200 };
 
 /** The group is back before the load ends. Less is sent, since that takes long. */
 function longLoad({ pauseMs }: SimOptions): Pick<SimOptions, 'loadMs' | 'pauseMs'> {
@@ -232,6 +249,7 @@ function drawOptions(random: Stream): Drawn {
     nodes,
     producers: random.between(1, 6),
     consumers: random.between(1, 3),
+    forgottenAcks: defaultForgottenAcks,
     queues: random.between(1, 4),
     batchMax: random.pick([1, 4, 16]),
     bodyBytes: deleting ? 700 : random.pick([16, 64, 700]),

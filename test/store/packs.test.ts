@@ -9,6 +9,7 @@ import { parseHandle } from '../../src/store/handle.ts';
 import { isPack } from '../../src/store/packed-message.ts';
 import { unassigned } from '../../src/gateway/operations/records.ts';
 import { checkPack } from '../../src/gateway/produce/check-pack.ts';
+import { expectMark } from '../support/marks.ts';
 import { bodyOf, plain, receiveRequest, sendGroup, World } from './support.ts';
 import { messageView } from '../../src/proto/message-record.ts';
 import type { TopicConfig } from '../../src/proto/admin/topics.ts';
@@ -139,18 +140,23 @@ test('a draft with a pack that is refused leaves no gap', async (t) => {
   t.deepEqual(await sendPack(world, packOf(2, 'c', 'd')), at(0));
 });
 
-test('until all members can read packs their messages are stored one by one, and known as repeats later', async (t) => {
-  await using world = await openWith();
-  world.format = dataFormats.first;
-  const pack = packOf(0, 'a', 'b');
-  const outcome = await sendPack(world, pack);
-  t.deepEqual(outcome, { kind: 'done', value: { queueIds: [0, 0], queueOffsets: [0, 1] } });
-  t.deepEqual(await sendPack(world, pack), outcome);
-  world.format = dataFormats.packs;
-  t.deepEqual(await sendPack(world, pack), at(0), 'the first attempt counts');
-  t.deepEqual(await sendPack(world, packOf(2, 'c')), at(2));
-  t.deepEqual(bodies(await receive(world)), ['a', 'b', 'c']);
-});
+test.serial(
+  'until all members can read packs their messages are stored one by one, and known as repeats later',
+  async (t) => {
+    await using world = await openWith();
+    world.format = dataFormats.first;
+    const pack = packOf(0, 'a', 'b');
+    const outcome = await sendPack(world, pack);
+    t.deepEqual(outcome, { kind: 'done', value: { queueIds: [0, 0], queueOffsets: [0, 1] } });
+    t.deepEqual(await sendPack(world, pack), outcome);
+    world.format = dataFormats.packs;
+    await expectMark(t, 'packRepeatsSingles', async () => {
+      t.deepEqual(await sendPack(world, pack), at(0), 'the first attempt counts');
+    });
+    t.deepEqual(await sendPack(world, packOf(2, 'c')), at(2));
+    t.deepEqual(bodies(await receive(world)), ['a', 'b', 'c']);
+  },
+);
 
 test('a pack is stored unless all of its messages were stored one by one before', async (t) => {
   await using world = await openWith();

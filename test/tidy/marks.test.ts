@@ -1,4 +1,5 @@
 import test from 'ava';
+import { marksOutsideSimulation } from '../../chaos/sim/marks-outside.ts';
 import { rareChoices } from '../../src/marks/buggify.ts';
 import { markNames } from '../../src/marks/marks.ts';
 import { readSources } from './sources.ts';
@@ -15,6 +16,12 @@ test('the product sets every mark somewhere', (t) => {
     (name) => !words.has(name) && !beginnings.some((beginning) => name.startsWith(beginning)),
   );
   t.deepEqual(silent, []);
+});
+
+test('each mark outside the simulation is asserted by the test that the table names', (t) => {
+  const tests = new Map(readSources('test').map(({ path, code }) => [path, code]));
+  for (const [name, { test: path }] of Object.entries(marksOutsideSimulation))
+    t.true(tests.get(path)?.includes(`await expectMark(t, '${name}',`), `${path} asserts ${name}`);
 });
 
 test('the product asks for every rare choice in one place', (t) => {

@@ -1,27 +1,14 @@
-import type { Stream } from '../choices.ts';
 import type { FaultKind } from '../plan.ts';
 import type { SimCluster } from '../world/cluster.ts';
 import type { SimNode } from '../world/node.ts';
-import type { Operator } from '../world/operator.ts';
 import type { DiskFault } from '../leaves/platter.ts';
 import { rotHardState, rotLog } from './atlas.ts';
+import type { Action, FaultContext } from './context.ts';
+import { timedActions } from './timed/actions.ts';
 import { troubleSeed } from './seed-trouble.ts';
 import { decommission, setGroupMode } from './group-mode.ts';
 import { wrongChange } from './wrong-change.ts';
 import { cutsOf, type PartitionShape } from './partitions.ts';
-
-export interface FaultContext {
-  readonly cluster: SimCluster;
-  readonly operator: Operator;
-  readonly random: Stream;
-  readonly clients: readonly string[];
-  readonly victim: SimNode;
-  readonly amount: number;
-  /** Runs unless everything was healed before. */
-  readonly later: (ms: number, run: () => void) => void;
-}
-
-type Action = (context: FaultContext) => void;
 
 /** Counts the fault only if there is a process that it can hurt. */
 function onProcess(kind: FaultKind, act: Action): Action {
@@ -109,6 +96,7 @@ function knowsItsSeat({ replica }: SimNode): boolean {
 
 /** What each kind of fault does; `amount` as in plan.ts. */
 export const faultActions: Readonly<Record<FaultKind, Action>> = {
+  ...timedActions,
   absent: onProcess('absent', ({ victim, amount, later }) => stayAway([victim], amount, later)),
   loseGroup({ cluster, amount, later }) {
     cluster.effect('loseGroup');

@@ -3,7 +3,8 @@ import type { PlannedFault } from '../plan.ts';
 import type { SimCluster } from '../world/cluster.ts';
 import type { SimNode } from '../world/node.ts';
 import type { Operator } from '../world/operator.ts';
-import { faultActions, type FaultContext } from './actions.ts';
+import { faultActions } from './actions.ts';
+import type { FaultContext } from './context.ts';
 
 /** Carries out planned faults. They end by themselves, or with `heal`. */
 export class Injector {

@@ -1,6 +1,9 @@
 import { markNames, type MarkName } from '../../../src/marks/marks.ts';
+import { marksOutsideSimulation } from '../marks-outside.ts';
 import type { PlannedFault, SimPlan } from '../plan.ts';
 import type { SimResult } from '../simulation.ts';
+
+const simulatedMarks = markNames.filter((name) => !(name in marksOutsideSimulation));
 
 /** Sums over many runs, for the lines at the end. */
 export class Totals {
@@ -8,6 +11,7 @@ export class Totals {
   failed = 0;
   readonly #startedAt = performance.now();
   readonly #effects = new Map<string, number>();
+  /** Number of runs that reached each mark. */
   readonly #marks = new Map<MarkName, number>();
   #events = 0;
   #acknowledged = 0;
@@ -19,14 +23,14 @@ export class Totals {
     this.#events += result.events;
     this.#acknowledged += result.acknowledged;
     this.#simulatedMs += result.simulatedMs;
-    for (const [name, count] of result.marks) this.#marks.set(name, (this.#marks.get(name) ?? 0) + count);
+    for (const name of result.marks.keys()) this.#marks.set(name, (this.#marks.get(name) ?? 0) + 1);
     for (const [name, count] of result.effects)
       this.#effects.set(name, (this.#effects.get(name) ?? 0) + count);
   }
 
-  /** States of the product that no run has reached. */
+  /** Marks that the simulation should reach, and that no run has reached. */
   get unreached(): readonly MarkName[] {
-    return markNames.filter((name) => !this.#marks.has(name));
+    return simulatedMarks.filter((name) => !this.#marks.has(name));
   }
 
   /** One line of progress. */
@@ -41,8 +45,10 @@ export class Totals {
     return [
       'faults that took effect, and what came of them:',
       ...table([...this.#effects].toSorted(([a], [b]) => (a < b ? -1 : 1))),
-      'rare states reached:',
-      ...table(markNames.map((name) => [name, this.#marks.get(name) ?? 0])),
+      'runs that reached each rare state:',
+      ...table(simulatedMarks.map((name) => [name, this.#marks.get(name) ?? 0])),
+      'rare states that other tests cover instead:',
+      ...Object.entries(marksOutsideSimulation).map(([name, { test }]) => `  ${name}: ${test}`),
       ...(this.unreached.length === 0 ? [] : [`never reached: ${this.unreached.join(', ')}`]),
       `${Math.round(this.#simulatedMs / 1000)} simulated seconds, ${this.#events} events, ${this.#acknowledged} acknowledged sends`,
       this.progress(),

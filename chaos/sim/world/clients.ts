@@ -137,7 +137,7 @@ export class SimClients {
   }
 
   #start(name: string): void {
-    const { bodyBytes, pauseMs, batchMax, electionTimeoutMs, forwarding } = this.#options;
+    const { forgottenAcks, bodyBytes, pauseMs, batchMax, electionTimeoutMs, forwarding } = this.#options;
     const random = this.#cluster.choices.stream(name);
     const common = { topic: this.#topic.name, servers: this.#servers, name };
     if (name.startsWith('producer')) {
@@ -152,7 +152,7 @@ export class SimClients {
       return;
     }
     const group = `group${this.consumers.length % 2}`;
-    const plan = { ...common, group, batchSize: 16, invisibleMs, pollMs, forgets: 0.1 };
+    const plan = { ...common, group, batchSize: 16, invisibleMs, pollMs, forgets: forgottenAcks };
     this.consumers.push(new SimConsumer(this.#deps, plan, random));
   }
 

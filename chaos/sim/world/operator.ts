@@ -45,13 +45,17 @@ export class Operator {
     this.#link.hungUp = true;
   }
 
-  /** A broker on a new machine joins as a learner. */
-  grow(promote: boolean): void {
+  /**
+   * A broker on a new machine joins as a learner.
+   * @param onStarted is called before the leader is asked to add the broker
+   */
+  grow(promote: boolean, onStarted?: (node: SimNode) => void): void {
     this.#do(async () => {
       if (this.#added === addedMax) return;
       this.#added++;
       const node = this.#cluster.addNode();
       node.start();
+      onStarted?.(node);
       await this.#seat(node, promote);
     });
   }
@@ -64,6 +68,10 @@ export class Operator {
       if (end === 'ok' && away > 0) await this.#link.pause(away);
       if (away > 0) this.#bringBack(victim);
     });
+  }
+
+  handOver({ id }: SimNode): void {
+    this.#do(async () => this.#transfer(id));
   }
 
   /** Hands over to the victim while its link hangs, then removes it. */
@@ -173,10 +181,13 @@ export class Operator {
   async #remove(victim: SimNode, force = this.#random.chance(0.5)): Promise<ChangeEnd> {
     const { seats, leader } = this.#cluster;
     if (leader === victim) await this.#transfer(undefined);
-    return this.#ask('remove', async (admin, limits, { known }) => {
+    return this.#ask('remove', async (admin, limits, { known, replica }) => {
       const config = known?.config ?? { version: 0, members: [] };
       const members = config.members.filter(({ id }) => id !== victim.id);
-      if (!seats.survives({ ...config, members })) return refused('CHANGE_REFUSED', 'data would be lost');
+      // Any other broker refuses as NOT_LEADER, so the operator retries. Its configuration may be outdated or empty.
+      const leads = replica?.node.soft.role === 'leader';
+      if (leads && !seats.survives({ ...config, members }))
+        return refused('CHANGE_REFUSED', 'data would be lost');
       return admin.remove(victim.id, { force }, limits);
     });
   }

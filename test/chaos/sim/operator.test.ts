@@ -55,11 +55,11 @@ test.serial(
 test.serial('the operator never gives up a disk that the data needs', async (t) => {
   const { failure, effects } = await run([
     act(600, 'replace', 0),
-    act(700, 'remove', 1),
-    act(800, 'remove', 2),
-    act(900, 'replace', 1),
+    act(700, 'remove', 1, 300),
+    act(900, 'replace', 2),
   ]);
   t.is(failure, undefined);
+  t.is(effects.get('operator: remove ok'), 2, 'the first disk was replaced, and two voters are left');
   t.is(effects.get('operator: disk lost'), 1, 'two voters need both disks');
 });
 

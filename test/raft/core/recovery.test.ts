@@ -1,4 +1,5 @@
 import test from 'ava';
+import { expectMark } from '../../support/marks.ts';
 import { abc, change, leading, learner, voter, withLearner } from './group.ts';
 import type { SimNode } from './sim-node.ts';
 import { boundGroup, World } from './world.ts';
@@ -15,11 +16,11 @@ function onlyC(): { world: World; a: SimNode; b: SimNode; c: SimNode } {
   return { world, a, b, c };
 }
 
-test('R61 a survivor goes on alone with all that it holds, and grows again', (t) => {
+test.serial('R61 a survivor goes on alone with all that it holds, and grows again', async (t) => {
   const { world, c } = onlyC();
   t.is(world.leader, undefined);
   const before = c.log.map(({ value }) => value);
-  t.is(c.recover(), undefined);
+  await expectMark(t, 'recovered', () => t.is(c.recover(), undefined));
   world.run(100);
   t.is(world.leader, c);
   t.deepEqual(
@@ -41,25 +42,28 @@ test('R61 a survivor goes on alone with all that it holds, and grows again', (t)
   t.like(d.status, { outdated: false, commit: c.status.commit }, 'its disk says where it belongs');
 });
 
-test('R61 lost members that come back, though they are a majority, stay out and keep what they hold', (t) => {
-  const { world, a, b, c } = onlyC();
-  t.is(c.recover(), undefined);
-  world.run(100);
-  const held = a.log.length;
-  for (const node of [a, b]) node.restart();
-  world.run(5000);
-  t.is(world.leader, c);
-  t.true(c.propose('more').ok);
-  world.run(200);
-  t.is(c.commit, c.log.length);
-  for (const node of [a, b]) {
-    t.like(node.status, { outdated: true, removed: true, role: 'follower' }, node.id);
-    t.is(node.recover(), 'outdated');
-    t.true(node.status.term < c.status.term, 'it learns no term of the new epoch');
-    t.deepEqual([node.log.length, node.truncations], [held, 0]);
-  }
-  t.like(c.status, { outdated: false, role: 'leader' });
-});
+test.serial(
+  'R61 lost members that come back, though they are a majority, stay out and keep what they hold',
+  async (t) => {
+    const { world, a, b, c } = onlyC();
+    t.is(c.recover(), undefined);
+    world.run(100);
+    const held = a.log.length;
+    for (const node of [a, b]) node.restart();
+    await expectMark(t, 'outdated', () => world.run(5000));
+    t.is(world.leader, c);
+    t.true(c.propose('more').ok);
+    world.run(200);
+    t.is(c.commit, c.log.length);
+    for (const node of [a, b]) {
+      t.like(node.status, { outdated: true, removed: true, role: 'follower' }, node.id);
+      t.is(node.recover(), 'outdated');
+      t.true(node.status.term < c.status.term, 'it learns no term of the new epoch');
+      t.deepEqual([node.log.length, node.truncations], [held, 0]);
+    }
+    t.like(c.status, { outdated: false, role: 'leader' });
+  },
+);
 
 test('R61 a lost majority that has led a group of its own gives way as soon as it hears of the survivor', (t) => {
   const world = new World({ nodes: 3, config: boundGroup(['a', 'b', 'c']), forged: true });

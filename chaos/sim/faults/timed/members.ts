@@ -1,0 +1,93 @@
+import type { SimNode } from '../../world/node.ts';
+import type { FaultContext } from '../context.ts';
+import { wrongChange } from '../wrong-change.ts';
+import {
+  beforeMessage,
+  electionTimeouts,
+  isolate,
+  keepDown,
+  roleAt,
+  transfer,
+  when,
+  withRoles,
+} from './steps.ts';
+
+/** Adds a voter, and acts before the leader sends the first copy of its promotion. */
+function beforePromotion(context: FaultContext, act: (leader: SimNode, learner: SimNode) => void): void {
+  const { cluster, operator, later } = context;
+  operator.grow(true, (learner) => {
+    beforeMessage(
+      cluster,
+      'append',
+      ({ from }) => roleAt(cluster.node(from), learner.id) === 'voter',
+      ({ from }) => {
+        act(cluster.node(from), learner);
+        later(electionTimeouts * learner.options.electionTimeoutMs, () => cluster.network.heal());
+      },
+    );
+  });
+}
+
+/** The next leader needs the vote of a broker that still takes itself for a learner (R9). */
+export function promotionMissed(context: FaultContext): void {
+  const { cluster, later } = context;
+  beforePromotion(context, (leader, learner) => {
+    cluster.effect('promotionMissed');
+    cluster.network.cut(leader.id, learner.id);
+    later(leader.options.heartbeatIntervalMs, () => isolate(cluster, leader));
+  });
+}
+
+/** The only possible leader is a voter in no committed configuration (R6). */
+export function promotionUncommitted(context: FaultContext): void {
+  const { cluster, later } = context;
+  beforePromotion(context, (leader, learner) => {
+    cluster.effect('promotionUncommitted');
+    const others = cluster.nodes.filter((node) => node !== learner);
+    for (const from of others) for (const to of others) cluster.network.cut(from.id, to.id);
+    later(leader.options.heartbeatIntervalMs, () => isolate(cluster, leader));
+  });
+}
+
+/** The operator retries the promotion until the learner runs and has caught up (R55). */
+export function promotionTooEarly(context: FaultContext): void {
+  const { cluster, operator, later } = context;
+  operator.grow(true, (learner) => {
+    const isBound = (): boolean =>
+      cluster.leader?.known?.config.members.some(
+        ({ id, diskId }) => id === learner.id && diskId !== undefined,
+      ) === true;
+    when(context, isBound, () => {
+      cluster.effect('promotionTooEarly');
+      isolate(cluster, learner);
+      later(2 * learner.options.electionTimeoutMs, () => cluster.network.heal());
+    });
+  });
+}
+
+export function changeInTransfer(context: FaultContext): void {
+  const { cluster, later } = context;
+  withRoles(context, ({ leader, follower }) => {
+    const change = (): void => later(0, () => wrongChange(cluster));
+    cluster.traps.set('timeoutNow', change);
+    beforeMessage(cluster, 'append', ({ from }) => from !== leader.id, change);
+    transfer(leader, follower);
+  });
+}
+
+/** The follower must accept a leader whose disk its own configuration does not name (R0). */
+export function successorLeads(context: FaultContext): void {
+  const { cluster, operator } = context;
+  withRoles(context, ({ leader: replaced, follower }) => {
+    const { diskId } = replaced;
+    const isBack = (): boolean => replaced.diskId !== diskId && replaced.replica?.membership === 'voter';
+    operator.replace(replaced);
+    when(context, isBack, () => operator.handOver(replaced));
+    keepDown(
+      context,
+      follower,
+      () => isBack() && cluster.leader === replaced,
+      () => cluster.effect('successorLeads'),
+    );
+  });
+}

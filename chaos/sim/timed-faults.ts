@@ -1,0 +1,92 @@
+import type { Choices } from './choices.ts';
+
+/**
+ * Faults that wait for a state of the brokers and strike in it. They reach rare states (src/marks/marks.ts) that faults at
+ * random times almost never reach.
+ */
+export const timedFaultKinds = [
+  /** A follower loses power while it syncs several batches: the first page is lost and the later pages survive. */
+  'holeInTail',
+  /** An isolated leader appends entries, and crashes while it truncates them. */
+  'crashInTruncation',
+  /** A leader is isolated when it appends the first entry of a segment. */
+  'truncationAtRoll',
+  /** An isolated leader must truncate entries that its slow disk is still syncing. */
+  'truncationInSync',
+  /** The leader crashes, and the first candidate syncs its vote so slowly that another broker wins the term. */
+  'slowCandidate',
+  /** A learner misses its own promotion, and then the leader is isolated. */
+  'promotionMissed',
+  /** Only the learner receives its promotion, and the other voters cannot reach each other. */
+  'promotionUncommitted',
+  /** The operator tries to promote a learner that has just started, and that is then isolated. */
+  'promotionTooEarly',
+  /** The members are changed during a leadership transfer, and before the new leader has committed an entry. */
+  'changeInTransfer',
+  /** A follower is down while a member gets a new disk, and finds that member leading when it returns. */
+  'successorLeads',
+  /** Leadership moves while a follower fetches a seed. */
+  'transferInSeed',
+  /** A follower crashes after it has fetched a part of a seed. */
+  'crashInSeedFetch',
+  /** A follower crashes while it replaces its log by a seed. */
+  'crashInSeedSwitch',
+  /** A follower misses the offer of a seed, and is isolated until the floor has advanced again. */
+  'seedOfferLost',
+  /** A follower's request to fetch a seed is lost. */
+  'seedFetchLost',
+  /** The leader misses the response to its offer of a seed. */
+  'seedResponseLost',
+] as const;
+export type TimedFaultKind = (typeof timedFaultKinds)[number];
+
+interface TimedFault {
+  readonly atMs: number;
+  readonly kind: TimedFaultKind;
+  /** The fault finds its victim itself. */
+  readonly target: 0;
+  readonly amount: 0;
+}
+
+interface RunShape {
+  readonly nodes: number;
+  /** A broker stays away until retention has deleted the entries that it needs. */
+  readonly seeds: boolean;
+  /** Bits rot on a minority of the disks, so the members must not change. */
+  readonly rots: boolean;
+}
+
+type Share = (run: RunShape) => number;
+const ofLog: Share = ({ nodes, seeds }) => (nodes >= 3 && !seeds ? 0.025 : 0);
+const ofMembers: Share = (run) => (run.rots ? 0 : ofLog(run));
+const ofSeeds: Share = ({ seeds }) => (seeds ? 0.07 : 0);
+
+/** Probability that a run has the fault. It is higher for faults that fit few runs. */
+const shares: Readonly<Record<TimedFaultKind, Share>> = {
+  holeInTail: ofLog,
+  crashInTruncation: ofLog,
+  truncationAtRoll: ofLog,
+  truncationInSync: ofLog,
+  slowCandidate: ofLog,
+  promotionMissed: ofMembers,
+  promotionUncommitted: ofMembers,
+  promotionTooEarly: ofMembers,
+  changeInTransfer: ofLog,
+  successorLeads: (run) => (run.nodes >= 5 ? 5 * ofMembers(run) : 0),
+  transferInSeed: ofSeeds,
+  crashInSeedFetch: ofSeeds,
+  crashInSeedSwitch: ofSeeds,
+  seedOfferLost: ofSeeds,
+  seedFetchLost: ofSeeds,
+  seedResponseLost: ofSeeds,
+};
+
+/** A run has at most one timed fault, because each needs an otherwise working group. It starts early, because it waits. */
+export function drawTimedFault(choices: Choices, run: RunShape): TimedFault | undefined {
+  for (const kind of timedFaultKinds) {
+    const random = choices.stream(`plan timed ${kind}`);
+    if (random.chance(shares[kind](run)))
+      return { atMs: random.between(200, 500), kind, target: 0, amount: 0 };
+  }
+  return undefined;
+}
