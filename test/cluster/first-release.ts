@@ -15,16 +15,24 @@ const buildOptions = {
 };
 
 /** Whether the clone goes back as far. */
-export function hasFirstRelease(): boolean {
-  return spawnSync('git', ['cat-file', '-e', `${firstRelease}^{commit}`], { cwd: root }).status === 0;
+export function hasRelease(commit: string): boolean {
+  return spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: root }).status === 0;
 }
 
-/** Builds the first release from the history of the repository, with the packages of today. Answers its main file. */
+export function hasFirstRelease(): boolean {
+  return hasRelease(firstRelease);
+}
+
 export function buildFirstRelease(t: Pick<ExecutionContext, 'teardown'>): string {
+  return buildRelease(t, firstRelease);
+}
+
+/** Builds a release from the history of the repository, with today's packages. Returns its main file. */
+export function buildRelease(t: Pick<ExecutionContext, 'teardown'>, commit: string): string {
   const dir = tempDir(t);
   const sources = ['src', 'proto', 'package.json', 'tsconfig.json'];
   const archive = join(dir, 'sources.tar');
-  execFileSync('git', ['archive', '-o', archive, firstRelease, ...sources], { cwd: root });
+  execFileSync('git', ['archive', '-o', archive, commit, ...sources], { cwd: root });
   execFileSync('tar', ['-xf', archive], { cwd: dir });
   symlinkSync(join(root, 'node_modules'), join(dir, 'node_modules'));
   writeFileSync(join(dir, 'build.json'), JSON.stringify(buildOptions));
