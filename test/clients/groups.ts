@@ -44,7 +44,10 @@ export function decommission(cluster: LocalCluster): Promise<void> {
     await admin.brokerGroups.decommission('g2');
     const hasLeft = async (): Promise<boolean> =>
       (await admin.cluster()).groups.every(({ name }) => name !== 'g2');
-    await waitFor('g2 out of the cluster', hasLeft, patience);
+    await waitFor('g2 out of the cluster', hasLeft, patience).catch(async (cause: unknown) => {
+      const remains = await admin.brokerGroups.decommission('g2', { dryRun: true }).catch(String);
+      throw new Error(`g2 has not left the cluster; it still has ${JSON.stringify(remains)}`, { cause });
+    });
     for (const { name, group } of cluster.brokers) if (group === 'g2') await cluster.kill(name, 'SIGTERM');
   });
 }

@@ -148,6 +148,17 @@ test('a drain proceeds although the home of the topic keeps changing leaders', a
   t.deepEqual(ownersOf(home.placement), ['g0']);
 });
 
+test('a broker group that is decommissioned right after a move is needed for two cooldowns, however leaders change', async (t) => {
+  const home = await Home.open(t);
+  const { remains } = home.groups.world('g1').session;
+  await home.elect();
+  await setMode(home.groups, 'g1', 'leaving');
+  await home.churn(2 * cooldownSeconds - 1);
+  t.false(remains.isOver);
+  await home.churn(termSeconds);
+  t.true(remains.isOver);
+});
+
 test('the next move gets a full cooldown of its own', async (t) => {
   const home = await Home.open(t);
   await home.churn(cooldownSeconds);
