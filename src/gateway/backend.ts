@@ -13,6 +13,11 @@ export interface CallLimits {
   /** Of a send: no earlier attempt can have stored its messages, as their sender says. @default false */
   readonly isFirstAttempt?: boolean;
   /**
+   * For a receive whose earlier attempt may hold leases in any broker group: until this time, it waits for every group's response before
+   * it takes new messages from one of them.
+   */
+  readonly recoverUntilMs?: number;
+  /**
    * Of a call to all broker groups, or to all that share a topic: called with those that have no leader, if there are any, and the answer tells what the
    * others know. A call to one group that has had no leader for a while then fails soon. Absent: calls wait for leaders.
    */

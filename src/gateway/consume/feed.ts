@@ -44,6 +44,8 @@ const pauseMs = 100;
 const leaderlessMaxMs = 3000;
 /** A lease that is on its way into the log arrives within this time, unless the disk hangs. */
 const finishMaxMs = 200;
+/** How long a resumed stream waits for a broker group that may hold a lost batch: enough for an election or a NameServer restart. */
+const recoveryMs = 2000;
 
 /** Receives for one stream, as long as its client grants credit and reads. */
 export class Feed {
@@ -54,6 +56,8 @@ export class Feed {
   /** Without what receives under way may bring. */
   readonly #credit = { messages: 0, bytes: 0 };
   readonly #batches: BatchNumbers;
+  /** When the stream resumed an earlier one; minus infinity if it did not. */
+  readonly #resumedAtMs: number;
   #leaderlessSinceMs: number | undefined;
   #receiving = 0;
   #flows = false;
@@ -69,8 +73,7 @@ export class Feed {
     this.#subscription = subscription;
     this.#host = host;
     this.#batches = new BatchNumbers(subscription.resume);
-    // The batches that were lost may not be neighbours.
-    this.#flows = this.#batches.isResumed;
+    this.#resumedAtMs = this.#batches.isResumed ? performance.now() : -Infinity;
   }
 
   grant({ messages, bytes }: Credit): void {
@@ -82,7 +85,7 @@ export class Feed {
   /** To be called when the client has read. */
   pump(): void {
     const { messages, bytes } = this.#credit;
-    const wanted = this.#flows ? receivesMax : 1;
+    const wanted = this.#flows || this.#mayHaveLostBatches ? receivesMax : 1;
     if (this.#isFinishing || this.#receiving >= wanted || messages <= 0 || bytes <= 0) return;
     if (this.#host.isFull()) return;
     // The rest is for the next receive.
@@ -100,6 +103,14 @@ export class Feed {
         this.pump();
       });
     this.pump();
+  }
+
+  /**
+   * A lost batch can have a higher number than receives that were still waiting, so a single receive would never ask for it. The search
+   * lasts until such leases have expired anyway.
+   */
+  get #mayHaveLostBatches(): boolean {
+    return performance.now() - this.#resumedAtMs < limits.clientAliveMs;
   }
 
   /** Nothing is under way. */
@@ -136,8 +147,8 @@ export class Feed {
     const number = this.#batches.next();
     const request = this.#request(share, number);
     const deadlineMs = performance.now() + limits.pollMs + answerMs;
-    const outcome =
-      this.#host.denial() ?? (await this.#backend.call(receive, request, { deadlineMs, signal }));
+    const callLimits = { deadlineMs, signal, recoverUntilMs: this.#resumedAtMs + recoveryMs };
+    const outcome = this.#host.denial() ?? (await this.#backend.call(receive, request, callLimits));
     this.#spend({ messages: -share.messages, bytes: -share.bytes });
     if (outcome.kind !== 'done') {
       this.#flows = false;

@@ -93,19 +93,22 @@ export class Looks {
   /**
    * Without waiting: at the next group that has a leader. Of a FIFO topic at all of them, for a repeated attempt must find
    * its messages; and of a PRIORITY topic, for the highest come first. Before its first answer a consumer group begins
-   * everywhere: else one that starts at the latest message would miss what is sent elsewhere from then on.
+   * everywhere: else one that starts at the latest message would miss what is sent elsewhere from then on. A receive that recovers a
+   * lost batch also waits for groups without a leader, because its attempt id is used up once it takes messages elsewhere.
    */
   async #lookOnce(
     request: ReceiveRequest,
     { groups, type, life }: Holders,
-    { signal }: CallLimits,
+    { signal, recoverUntilMs = -Infinity }: CallLimits,
   ): Promise<Place | undefined> {
+    const nowMs = this.#clock.monotonicMs();
     const led = groups.filter((group) => this.#calls.hasLeader(group));
     const begun = this.#begunOf(request, life);
     const isPicky = type === 'FIFO' || type === 'PRIORITY';
-    const asked = led.filter((group, at) => isPicky || at === 0 || !begun.has(group));
+    const asked =
+      nowMs < recoverUntilMs ? groups : led.filter((group, at) => isPicky || at === 0 || !begun.has(group));
     const waitMs = asked.every((group) => begun.has(group)) ? turnMs : answerMs;
-    const limits = { deadlineMs: this.#clock.monotonicMs() + waitMs, signal };
+    const limits = { deadlineMs: Math.max(nowMs + waitMs, recoverUntilMs), signal };
     const wanted = { ...request, pollMs: 0, hasBegunElsewhere: begun.size > 0 };
     const outcomes = await Promise.all(
       asked.map(async (group) => ({

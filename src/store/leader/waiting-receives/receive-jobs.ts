@@ -105,14 +105,16 @@ export class ReceiveJobs {
   async #pick(job: Job): Promise<Picked[]> {
     const { queue, poll, open, held } = job;
     const { topic } = queue;
-    const allowance = new Allowance(poll.request);
     const found: Picked[] = [];
+    // A retry gets its whole batch even if it asks for fewer bytes, because no later receive would ask for the rest.
+    const whole = new Allowance({ batchSize: poll.request.batchSize });
     for (const queueId of poll.repeatQueues) {
       const ahead = queue.ahead.of(queueId);
-      const picked = await this.#parts.picker.repeat(poll, { topic, queueId, allowance, ahead });
+      const picked = await this.#parts.picker.repeat(poll, { topic, queueId, allowance: whole, ahead });
       if (picked.picks.length > 0) found.push(picked);
     }
     if (found.length > 0) return found;
+    const allowance = new Allowance(poll.request);
     const take = async (queueId: number): Promise<void> => {
       const ahead = queue.ahead.of(queueId);
       const picked = await this.#parts.picker.pick(poll, { topic, queueId, allowance, ahead });
