@@ -1,29 +1,44 @@
 import { ViolationList, type HistoryCheck } from './check.ts';
+import type { Facts } from './facts.ts';
+import { fallbackWindows, overlaps } from './outages.ts';
+import type { SendOp } from './send-op.ts';
 
-/** So much later than the harness may a gateway hear that a broker group is back. */
-const hearsayNs = 10e9;
+/** Other broker groups take a first attempt once its owner has had no leader for this long (docs/topics.md). */
+const fallbackAfterNs = 5e9;
 
 /**
- * From the entry on that gives a slice of a topic away, a broker group takes no message of it until it gets the slice back. While a
- * group is away, others take its messages: sends of that time are excused.
+ * A broker group stores only messages of the slices that it owns according to its log. The one exception is a send that was in
+ * flight while the owner had been without a leader for long enough that other groups took its messages.
  */
 export const sliceOwner: HistoryCheck = {
   id: 'C28',
   title: 'broker groups take messages of their own slices only',
   run(facts) {
     const list = new ViolationList();
-    let sends = 0;
+    const counts = { sends: 0, excused: 0 };
     for (const { node, slices, event } of facts.segments) {
-      sends += slices.judged;
-      for (const value of slices.strays) {
+      counts.sends += slices.judged - slices.strays.length;
+      for (const [at, value] of slices.strays.entries()) {
         const send = facts.sendOf.get(value);
-        // Part of a send whose first message was there before: that one decides.
+        // The first message of a send decides where all its messages go. C4 reports values that were never sent.
         if (send === undefined || send.values[0] !== value) continue;
-        if (facts.outages.some(({ from, to }) => send.endedAt > from && send.invokedAt < to + hearsayNs))
+        const owner = slices.owners?.[at];
+        if (isExcused(facts, send, owner)) {
+          counts.excused += 1;
           continue;
-        list.add(`${node} stored ${value}, whose slice another broker group owned`, [...send.events, event]);
+        }
+        counts.sends += 1;
+        const text = `${node} stored ${value}, whose slice belonged to ${owner ?? 'another broker group'}`;
+        list.add(text, [...send.events, event]);
       }
     }
-    return list.result({ sends });
+    return list.result(counts);
   },
 };
+
+function isExcused({ outages, phaseStart }: Facts, send: SendOp, owner: string | undefined): boolean {
+  // Producers have stopped when the replicas are read, even if a send has no end in the history.
+  const inFlight = { from: send.invokedAt, to: send.returnedAt ?? phaseStart.get('drain') ?? Infinity };
+  const ofOwner = outages.filter(({ brokerGroup }) => brokerGroup === owner);
+  return fallbackWindows(ofOwner, fallbackAfterNs).some((window) => overlaps(inFlight, window));
+}

@@ -1,14 +1,12 @@
 import { getOrInsert } from '../history/get-or-insert.ts';
 import type { HistoryEvent } from '../history/events.ts';
-import { outagesOf } from './outages.ts';
+import { fallbackWindows, outagesOf, overlaps } from './outages.ts';
 
 /**
  * Other broker groups take the messages of a topic that they share with one that has had no leader for so long: docs/topics.md,
  * "Several broker groups".
  */
 const awayNs = 10e9;
-/** Gateways learn a little later than the harness who leads, and answers take their time. */
-const slackNs = 2e9;
 
 /** Where a value is stored; -1: not told. */
 interface Copy {
@@ -33,17 +31,15 @@ interface ToldApart {
  * both. Any other second copy stays what it is: a violation.
  */
 export function tellLateRepeatsApart(events: readonly HistoryEvent[]): ToldApart {
-  const outages = outagesOf(events)
-    .filter(({ from, to }) => from + awayNs < to + slackNs)
-    .map(({ from, to }) => ({ from: from + awayNs - slackNs, to: to + slackNs }));
-  if (outages.length === 0) return { events, lateRepeats: 0 };
+  const windows = fallbackWindows(outagesOf(events), awayNs);
+  if (windows.length === 0) return { events, lateRepeats: 0 };
   const sends = sendsOf(events);
   const late = new Map<string, Copy>();
   for (const [value, copies] of copiesInSeveralGroups(events, sends)) {
     const send = sends.get(value);
     if (send === undefined) continue;
-    const endedAt = (send.end?.t ?? Infinity) + slackNs;
-    if (outages.some(({ from, to }) => send.begin.t < to && endedAt > from))
+    const inFlight = { from: send.begin.t, to: send.end?.t ?? Infinity };
+    if (windows.some((window) => overlaps(inFlight, window)))
       late.set(value, secondOf(copies, toldOf(send, value)));
   }
   return { events: renamed(events, late), lateRepeats: late.size };

@@ -1,13 +1,33 @@
 import type { HistoryEvent } from '../history/events.ts';
 
-/** A time in which a broker group had no leader, ns. */
-export interface Outage {
+/** Gateways and the harness see a change of leader at slightly different times, and a request may outlive its client's timeout. */
+const slackNs = 2e9;
+
+/** Times of the history, ns. */
+interface Interval {
   readonly from: number;
   readonly to: number;
+}
+
+/** A time in which a broker group had no leader. */
+export interface Outage extends Interval {
+  readonly brokerGroup: string;
 }
 
 export function outagesOf(events: readonly HistoryEvent[]): readonly Outage[] {
   return events
     .filter(({ f }) => f === 'outage')
-    .map(({ t, r }) => ({ from: t - (r?.ms ?? 0) * 1e6, to: t }));
+    .map(({ t, r, bg = '' }) => ({ brokerGroup: bg, from: t - (r?.ms ?? 0) * 1e6, to: t }));
+}
+
+/** The times in which other broker groups may have taken messages, if they do so after `afterNs` without a leader. */
+export function fallbackWindows(outages: readonly Outage[], afterNs: number): readonly Interval[] {
+  return outages
+    .filter(({ from, to }) => from + afterNs < to + slackNs)
+    .map(({ from, to }) => ({ from: from + afterNs - slackNs, to: to + slackNs }));
+}
+
+/** Whether a gateway may have routed a send during the window. */
+export function overlaps(send: Interval, window: Interval): boolean {
+  return send.from < window.to && send.to + slackNs > window.from;
 }

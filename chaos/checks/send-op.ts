@@ -9,6 +9,8 @@ export interface SendOp {
   readonly invokedAt: number;
   /** ns; Infinity while the outcome is unknown. */
   readonly endedAt: number;
+  /** When the client stopped trying, with any outcome, ns. Undefined if the history ends first. */
+  readonly returnedAt: number | undefined;
   readonly outcome: 'ok' | 'fail' | 'info';
   /** Places of the values as acknowledged; -1: unknown. */
   readonly at: readonly Position[];
@@ -39,6 +41,7 @@ export function sendOf(begin: HistoryEvent, end: HistoryEvent | undefined): Send
     values,
     invokedAt,
     endedAt: outcome === 'info' ? Infinity : (end?.t ?? Infinity),
+    returnedAt: end?.t,
     outcome,
     at: placesOf(end, values.length),
     kind,

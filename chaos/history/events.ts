@@ -59,7 +59,14 @@ const result = z.object({
   blocks: z.int().optional(),
   problems: z.array(z.string()).optional(),
   /** Of topics that broker groups share: how many sends this one has stored, and the first values of those that it should not have. */
-  slices: z.object({ judged: z.int(), strays: z.array(z.string()).readonly() }).optional(),
+  slices: z
+    .object({
+      judged: z.int(),
+      strays: z.array(z.string()).readonly(),
+      /** The broker group that owned the slice of each stray. */
+      owners: z.array(z.string()).readonly().optional(),
+    })
+    .optional(),
   /** Nemesis: the fault took effect (as `evidence` says). */
   effective: z.boolean().optional(),
   /** Nemesis: what was measured of the fault, in words. */

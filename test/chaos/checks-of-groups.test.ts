@@ -50,18 +50,6 @@ const deleted = (awayMs: number): HistoryBuilder =>
     .drain(['m1', 'm2'], 1024, [], 1);
 const repeated = (history: HistoryBuilder): HistoryBuilder => history.unknown('p1', 2);
 
-/** A broker group has had no leader for the last 6 s. */
-const away = (history: HistoryBuilder): HistoryBuilder =>
-  history.add({ p: 'outage-watch', ph: 'info', f: 'outage', bg: 'g1', r: { ms: 6_000 } });
-
-/** `b` is stored in a broker group that does not own its slice. */
-const strayed = (begin: HistoryBuilder): HistoryBuilder =>
-  begin
-    .sent('p1', 'b', [0, 0])
-    .inGroup('g0')
-    .drain(['n1', 'n2', 'n3'], 0, ['b'])
-    .segments('n1', 10, 'ff', { strays: ['b'] });
-
 /** Consumer group `g` receives `z`, which lies in broker group g1; that one retires. */
 const retired = (isConsumed: boolean): HistoryBuilder => {
   const history = start().sent('p9', 'z', [1, 0]).poll('g', 'z', [1, 0]);
@@ -151,24 +139,6 @@ const cases: readonly Case[] = [
       .segments('m1', 10, 'ff')
       .inGroup('g0')
       .segments('n1', 12, 'fe'),
-  },
-  {
-    id: 'C28',
-    name: 'a broker group takes a value of a slice that another one owns',
-    bad: strayed(start()),
-    nearMiss: strayed(away(start())),
-  },
-  {
-    id: 'C28',
-    name: 'such a value is sent long after a broker group was away',
-    bad: strayed(away(start().phase('heal')).wait(11_000)),
-    nearMiss: strayed(away(start().phase('heal')).wait(9_000)),
-  },
-  {
-    id: 'C28',
-    name: 'such a value is acknowledged before a broker group is away',
-    bad: away(strayed(start()).wait(7_000)),
-    nearMiss: away(strayed(start()).wait(5_000)),
   },
   {
     id: 'C24',

@@ -36,7 +36,7 @@ function reportOf(...entries: readonly (readonly Buffer[])[]): ReturnType<SliceW
 const [own, foreign] = [messageOf(0, 7), messageOf(1, 8)];
 
 test('a message of a slice that another broker group owns is a stray', (t) => {
-  t.deepEqual(reportOf([place(shared)], [own.record], [foreign.record]), { judged: 2, strays: [foreign.id] });
+  t.deepEqual(reportOf([place(shared)], [own.record], [foreign.record]), { judged: 2, strays: [foreign.id], owners: ['g1'] });
   t.deepEqual(reportOf([place(shared), foreign.record]).strays, [foreign.id], 'also in the same entry');
 });
 
@@ -45,6 +45,7 @@ test('before a topic is shared, and after it was deleted, all of its messages ar
   t.deepEqual(reportOf([foreign.record], [place(shared)], [gone], [foreign.record]), {
     judged: 0,
     strays: [],
+    owners: [],
   });
 });
 
@@ -56,5 +57,5 @@ test('a message may come before the log has the placement that gives its slice t
 });
 
 test('the first of the messages that were sent together decides', (t) => {
-  t.deepEqual(reportOf([place(shared)], [own.record, foreign.record]), { judged: 1, strays: [] });
+  t.deepEqual(reportOf([place(shared)], [own.record, foreign.record]), { judged: 1, strays: [], owners: [] });
 });

@@ -16,6 +16,7 @@ interface Share {
 interface Stray {
   readonly slice: number;
   readonly value: string;
+  readonly owner: string;
 }
 
 /** What a log says about the slices of the topics that its broker group shares. */
@@ -24,6 +25,8 @@ export interface SliceReport {
   readonly judged: number;
   /** First values of those that belong to other broker groups. */
   readonly strays: readonly string[];
+  /** The broker group that owned the slice of each stray. */
+  readonly owners: readonly string[];
 }
 
 /**
@@ -33,7 +36,7 @@ export interface SliceReport {
  */
 export class SliceWatch {
   readonly #shares = new Map<string, Share>();
-  readonly #strays: string[] = [];
+  readonly #strays: Stray[] = [];
   #judged = 0;
 
   /** Takes the records of the next entry. */
@@ -54,14 +57,16 @@ export class SliceWatch {
 
   report(): SliceReport {
     const early = [...this.#shares.values()].flatMap((share) => share.early);
-    return { judged: this.#judged, strays: [...this.#strays, ...early.map(({ value }) => value)] };
+    const all = [...this.#strays, ...early];
+    return { judged: this.#judged, strays: all.map(({ value }) => value), owners: all.map(({ owner }) => owner) };
   }
 
   #judge({ topic, value }: LoggedMessage, slice: number): void {
     const share = this.#shares.get(topic);
     if (share === undefined) return;
     this.#judged += 1;
-    if (ownerOf(share.placement, slice) !== share.part) share.early.push({ slice, value });
+    const part = ownerOf(share.placement, slice);
+    if (part !== share.part) share.early.push({ slice, value, owner: share.placement.groups[part] ?? '' });
   }
 
   #follow(command: Command): void {
@@ -75,8 +80,8 @@ export class SliceWatch {
 
   /** @param next undefined: the topic is deleted */
   #end(topic: string, next: Share | undefined): void {
-    for (const { slice, value } of this.#shares.get(topic)?.early ?? [])
-      if (next === undefined || ownerOf(next.placement, slice) !== next.part) this.#strays.push(value);
+    for (const stray of this.#shares.get(topic)?.early ?? [])
+      if (next === undefined || ownerOf(next.placement, stray.slice) !== next.part) this.#strays.push(stray);
     if (next === undefined) this.#shares.delete(topic);
     else this.#shares.set(topic, next);
   }

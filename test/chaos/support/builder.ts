@@ -148,7 +148,7 @@ export class HistoryBuilder {
     return this.add({ p: 'r', ph: 'ok', f: 'progress', g, k, r: { next } });
   }
 
-  /** @param strays values of other broker groups' slices */
+  /** @param strays values of slices that broker group g1 owns */
   segments(
     node: string,
     bytes: number,
@@ -161,7 +161,7 @@ export class HistoryBuilder {
       ph: 'ok',
       f: 'segments',
       node,
-      r: { bytes, digest, blocks: 1, problems, slices: { judged: 1, strays } },
+      r: { bytes, digest, blocks: 1, problems, slices: { judged: 1, strays, owners: strays.map(() => 'g1') } },
     });
   }
 
