@@ -1,4 +1,5 @@
 import { HistoryError, type HistoryEvent } from '../history/events.ts';
+import { groupBy } from '../history/get-or-insert.ts';
 import { ackedNeverLost } from './c01-acked-never-lost.ts';
 import { lostBelowReader } from './c02-lost-below-a-reader.ts';
 import { abortedRead } from './c03-aborted-read.ts';
@@ -65,7 +66,10 @@ export const checks: readonly HistoryCheck[] = [
 
 /** What a run must contain to be valid. */
 export interface RunLimits extends CheckLimits {
+  /** Faults that must take effect. Unless it is 0, each kind of fault that was injected must also take effect once. */
   readonly minFaults: number;
+  /** Kinds of faults whose effect the run cannot measure. @default none */
+  readonly unmeasuredFaults?: readonly string[];
   readonly minAcknowledged: number;
   /** Replicas that must have been drained. */
   readonly minReplicas: number;
@@ -127,6 +131,7 @@ function poverty(facts: Facts, limits: RunLimits): string[] {
   if (effective < limits.minFaults) {
     reasons.push(`only ${effective} of at least ${limits.minFaults} faults took effect`);
   }
+  if (limits.minFaults > 0) reasons.push(...faultsWithoutEffect(facts, limits));
   const acknowledged = facts.sends.filter((op) => op.outcome === 'ok').length;
   if (acknowledged < limits.minAcknowledged) {
     reasons.push(`only ${acknowledged} of at least ${limits.minAcknowledged} sends were acknowledged`);
@@ -135,4 +140,14 @@ function poverty(facts: Facts, limits: RunLimits): string[] {
     reasons.push(`only ${facts.replicas.size} of ${limits.minReplicas} replicas were drained`);
   }
   return reasons;
+}
+
+/** A fault that never ended is not listed, because the failure that interrupted it is already a reason. */
+function faultsWithoutEffect({ faults }: Facts, { unmeasuredFaults = [] }: RunLimits): string[] {
+  const measured = faults.filter(
+    ({ name, endedAt }) => endedAt < Infinity && !unmeasuredFaults.includes(name),
+  );
+  return [...groupBy(measured, ({ name }) => name)]
+    .filter(([, attempts]) => !attempts.some(({ effective }) => effective))
+    .map(([name, attempts]) => `${name} never took effect: ${attempts.at(-1)?.evidence ?? 'no evidence'}`);
 }

@@ -32,7 +32,7 @@ export function natural(text: string): number {
   return value;
 }
 
-function positive(text: string): number {
+export function positive(text: string): number {
   const value = natural(text);
   if (value === 0) throw new InvalidArgumentError('expected a whole number, 1 or more');
   return value;
@@ -71,7 +71,12 @@ export function withRun(command: Command): Command {
         workloads.map(({ name }) => name),
       ),
     )
-    .option('--duration <seconds>', 'how long to send messages and inject faults', natural, 120)
+    .option(
+      '--duration <seconds>',
+      'how long to send messages and inject faults; longer if faults still have to take effect',
+      natural,
+      120,
+    )
     .addOption(
       new Option('--seed <n>', 'seed of all random choices')
         .argParser(natural)

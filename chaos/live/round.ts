@@ -34,6 +34,8 @@ export interface Round {
   readonly groupsMin?: number;
   /** Topics that one broker group has come to others, too. @default false */
   readonly movesEveryTopic?: boolean;
+  /** It moves topics that several broker groups already share. @default false */
+  readonly needsSharedTopics?: boolean;
   /** How often it comes among others. @default 1 */
   readonly weight?: number;
   run(scene: Scene): Promise<void>;

@@ -13,7 +13,7 @@ import { HistoryRecorder } from '../history/recorder.ts';
 import type { RunSettings, Story } from '../report/story.ts';
 import { writeReports } from '../report/write.ts';
 import { waitForConvergence, waitForReplication } from './watch/convergence.ts';
-import { Deck } from './rounds/deck.ts';
+import { FaultLog, Schedule } from './rounds/schedule.ts';
 import type { Deployment } from './deployment/deployment.ts';
 import { drainDisks, drainReplicas, holdMessages } from './drain/drain.ts';
 import { GroupWatch } from './watch/group-watch.ts';
@@ -21,7 +21,7 @@ import { findQueues } from './watch/held-queues.ts';
 import { waitForLeader } from './watch/leadership.ts';
 import { RunLedger } from './watch/ledger.ts';
 import { neverAround, type Profile } from './profile.ts';
-import { mendMs, settleMs, type Scene } from './round.ts';
+import { mendMs, settleMs, type Round, type Scene } from './round.ts';
 import { StallWatch } from './watch/stall-watch.ts';
 import { waitFor, WaitError } from '../host/wait.ts';
 import type { Workload, WorkloadKind } from './workloads/workload.ts';
@@ -31,7 +31,7 @@ interface RunOptions {
   readonly workload: WorkloadKind;
   /** Starts the cluster that is to be broken, or finds it. */
   readonly deploy: () => Promise<Deployment>;
-  /** Time of load and faults, ms. */
+  /** Time of load and faults, ms. A run on its own cluster continues until its faults took effect, see `Schedule`. */
   readonly durationMs: number;
   readonly seed: number;
   /** Its topics, consumer groups and clients have this word in their names, see `nameIn`. */
@@ -69,6 +69,8 @@ export interface RunResult {
 /** Longer than a lease without renewal: messages that a dead broker handed out come again. */
 const consumerPatienceMs = leaseLimits.clientAliveMs + 15_000;
 const convergeMs = 60_000;
+/** A run with fewer acknowledged sends is invalid. */
+const minAcknowledged = 100;
 
 /** One run: cluster up, load and faults, heal, drain, judge. The history file is the only input of the verdict. */
 export async function runProfile(options: RunOptions): Promise<RunResult> {
@@ -77,20 +79,24 @@ export async function runProfile(options: RunOptions): Promise<RunResult> {
   const stage: Stage = {
     options,
     ledger: new RunLedger(),
+    faultLog: new FaultLog(),
     failovers: [],
     readyTimes: [],
     delays: [],
     defects: [],
   };
-  let replicas;
+  let limits;
   {
-    await using recorder = await HistoryRecorder.create(historyFile, options.onEvent);
-    replicas = await underFaults(stage, recorder);
+    await using recorder = await HistoryRecorder.create(historyFile, (event) => {
+      stage.faultLog.see(event);
+      options.onEvent?.(event);
+    });
+    limits = await underFaults(stage, recorder);
   }
   const { ledger, failovers, readyTimes } = stage;
   const events = await readHistory(historyFile);
   const facts = factsOf(events);
-  const report = judge(facts, stage, replicas);
+  const report = judgeFacts(facts, limits, stage);
   const settings = settingsOf(options);
   const { story, pageFile } = await writeReports(options.outDir, { events, facts, report, settings });
   const reportFile = join(options.outDir, 'report.json');
@@ -133,6 +139,7 @@ function reportOf(run: RunSettings, result: RunResult): object {
 interface Stage {
   readonly options: RunOptions;
   readonly ledger: RunLedger;
+  readonly faultLog: FaultLog;
   readonly failovers: number[];
   readonly readyTimes: number[];
   /** What the cluster did not do in time. */
@@ -141,8 +148,8 @@ interface Stage {
   readonly defects: string[];
 }
 
-/** @returns how many replicas there are to be read */
-async function underFaults(stage: Stage, recorder: HistoryRecorder): Promise<number> {
+/** @returns the limits by which the history is judged */
+async function underFaults(stage: Stage, recorder: HistoryRecorder): Promise<RunLimits> {
   const { options, ledger } = stage;
   const { rate, seed, run } = options;
   await using deployment = await options.deploy();
@@ -161,7 +168,10 @@ async function underFaults(stage: Stage, recorder: HistoryRecorder): Promise<num
   await using workload = options.workload.create({ run, recorder, ledger, brokers, rate, seed });
   mark(recorder, 'load');
   workload.start();
-  await attempt(stage, async () => faults(stage, { deployment, recorder, groups, workload }));
+  await attempt(stage, async () => {
+    await faults(stage, { deployment, recorder, groups, workload });
+    await enoughSends(stage);
+  });
 
   mark(recorder, 'heal');
   await attempt(stage, async () => {
@@ -181,7 +191,13 @@ async function underFaults(stage: Stage, recorder: HistoryRecorder): Promise<num
     drained = await drain(stage, { deployment, recorder, groups });
   });
   mark(recorder, 'end');
-  return drained;
+  return {
+    maxUnavailableMs: options.profile.maxUnavailableMs,
+    minFaults: options.minFaults,
+    minAcknowledged,
+    minReplicas: drained,
+    unmeasuredFaults: deployment.unmeasuredFaults ?? [],
+  };
 }
 
 /** Failing to heal or to converge is a finding: it is kept, and what is recorded is judged all the same. */
@@ -239,10 +255,10 @@ async function drain(
 }
 
 async function faults(
-  { options, failovers, readyTimes }: Stage,
+  { options, failovers, readyTimes, faultLog }: Stage,
   { deployment, recorder, groups, workload }: Parts & { readonly workload: Workload },
 ): Promise<void> {
-  const { profile, signal } = options;
+  const { profile, signal, minFaults } = options;
   const topics = options.workload.topics(options.run);
   const random = new RunRandom(options.seed);
   const startedAt = performance.now();
@@ -256,14 +272,17 @@ async function faults(
       options.log(`${((performance.now() - startedAt) / 1000).toFixed(1).padStart(6)} s  ${line}`);
     },
   };
-  const mayMove = options.workload.hidesQueues !== true;
-  const deck = new Deck(
-    profile.rounds.filter(({ movesEveryTopic = false }) => mayMove || !movesEveryTopic),
-    random,
-  );
+  const schedule = new Schedule(roundsOf(options, deployment), { random, faults: faultLog, minFaults });
   const [least, more] = profile.pauseMs;
   try {
-    while (performance.now() - startedAt < options.durationMs && !signal.aborted) {
+    while (!signal.aborted) {
+      const isOvertime = performance.now() - startedAt >= options.durationMs;
+      if (isOvertime) {
+        // The owner of an existing cluster has agreed to faults for the duration only.
+        const reason = deployment.isShared ? undefined : schedule.overtimeReason;
+        if (reason === undefined) return;
+        scene.log(`overtime: ${reason}`);
+      }
       const isInterrupted = await sleep(least + random.below(more), false, { signal }).catch(() => true);
       if (isInterrupted) return;
       // No fault is active, so every broker must be ready.
@@ -271,11 +290,29 @@ async function faults(
       await findQueues(groups, topics, { timeoutMs: settleMs });
       // Each round hits one broker group; the others must not notice.
       const { probe, meter } = random.pick(groups);
-      await deck.draw().run({ ...scene, probe, meter });
+      await schedule.runNext(isOvertime, async (round) => round.run({ ...scene, probe, meter }));
     }
   } finally {
     for (const { meter } of groups) failovers.push(...meter.samples);
   }
+}
+
+/** At a low rate, the load continues without faults until the run has enough sends. If that takes too long, the checks say so. */
+async function enoughSends({ ledger, options: { signal } }: Stage): Promise<void> {
+  const deadline = performance.now() + settleMs;
+  while (ledger.acknowledgedSends < minAcknowledged && performance.now() < deadline && !signal.aborted)
+    await sleep(100);
+}
+
+/** The rounds of the profile that are possible with the topics of the run. Logs the other rounds. */
+function roundsOf({ profile, workload, run, log }: RunOptions, deployment: Deployment): readonly Round[] {
+  const hasSharedTopics =
+    deployment.sharesTopics === true && workload.topics(run).some(({ ofAllGroups = false }) => ofAllGroups);
+  const isPossible = ({ movesEveryTopic = false, needsSharedTopics = false }: Round): boolean =>
+    !(movesEveryTopic && workload.hidesQueues === true) && (hasSharedTopics || !needsSharedTopics);
+  const omitted = profile.rounds.filter((round) => !isPossible(round)).map(({ name }) => name);
+  if (omitted.length > 0) log(`left out, because the topics of this run cannot move: ${omitted.join(', ')}`);
+  return profile.rounds.filter(isPossible);
 }
 
 /** Consumers go on until every group has everything; a message lost on its way comes again after its lease. */
@@ -291,18 +328,4 @@ async function received(ledger: RunLedger): Promise<void> {
 
 function mark(recorder: HistoryRecorder, name: RunPhase): void {
   recorder.write({ p: 'harness', ph: 'info', f: 'phase', v: [name] });
-}
-
-function judge(
-  facts: ReturnType<typeof factsOf>,
-  { options, delays, defects }: Stage,
-  replicas: number,
-): Judgement {
-  const limits: RunLimits = {
-    maxUnavailableMs: options.profile.maxUnavailableMs,
-    minFaults: options.minFaults,
-    minAcknowledged: 100,
-    minReplicas: replicas,
-  };
-  return judgeFacts(facts, limits, { delays, defects });
 }

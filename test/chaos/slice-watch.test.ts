@@ -36,7 +36,11 @@ function reportOf(...entries: readonly (readonly Buffer[])[]): ReturnType<SliceW
 const [own, foreign] = [messageOf(0, 7), messageOf(1, 8)];
 
 test('a message of a slice that another broker group owns is a stray', (t) => {
-  t.deepEqual(reportOf([place(shared)], [own.record], [foreign.record]), { judged: 2, strays: [foreign.id], owners: ['g1'] });
+  t.deepEqual(reportOf([place(shared)], [own.record], [foreign.record]), {
+    judged: 2,
+    strays: [foreign.id],
+    owners: ['g1'],
+  });
   t.deepEqual(reportOf([place(shared), foreign.record]).strays, [foreign.id], 'also in the same entry');
 });
 

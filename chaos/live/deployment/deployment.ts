@@ -46,6 +46,10 @@ export interface Deployment extends AsyncDisposable {
   readonly brokers: readonly DeployedBroker[];
   /** Other clients write to it too, so its log never comes to rest. */
   readonly isShared: boolean;
+  /** Topics with `ofAllGroups` are spread over several broker groups. @default false */
+  readonly sharesTopics?: boolean;
+  /** Faults whose effect cannot be measured here. @default none */
+  readonly unmeasuredFaults?: readonly string[];
   /** Undefined: no broker group can join. */
   readonly growth?: Growth | undefined;
   /** Faults that are possible here, by name. */

@@ -7,7 +7,7 @@ import { mendMs } from '../round.ts';
 import { waitFor, WaitError } from '../../host/wait.ts';
 import type { DeployedBroker, Cast, Deployment, FaultBuilder, NewTopic } from './deployment.ts';
 import { CommandLine } from './foreign/command-line.ts';
-import { commandFault } from './foreign/command-fault.ts';
+import { commandFault, isSilencing } from './foreign/command-fault.ts';
 import { Repairs } from './foreign/repairs.ts';
 import type { FaultCommands, TargetFile } from './foreign/target-file.ts';
 import { fillIn, type TargetBroker } from './foreign/template.ts';
@@ -29,6 +29,7 @@ interface ForeignDeploymentOptions {
 export class ForeignDeployment implements Deployment {
   readonly brokers: readonly DeployedBroker[];
   readonly isShared = true;
+  readonly unmeasuredFaults: readonly string[];
   readonly faults: ReadonlyMap<string, FaultBuilder>;
   readonly #admin: AdminClient;
   readonly #places: ReadonlyMap<string, TargetBroker>;
@@ -51,6 +52,9 @@ export class ForeignDeployment implements Deployment {
     );
     this.#probe = new Probe(places);
     this.#log = log;
+    this.unmeasuredFaults = Object.entries(faults)
+      .filter(([name, { check }]) => check === undefined && !isSilencing(name))
+      .map(([name]) => name);
     this.faults = new Map(
       Object.entries(faults).map(([name, commands]) => [name, (cast) => this.#fault(name, commands, cast)]),
     );

@@ -49,10 +49,10 @@ export interface LocalDeploymentOptions {
 /** A cluster that is started for the run, on this machine. */
 export class LocalDeployment implements Deployment {
   readonly isShared = false;
+  readonly sharesTopics: boolean;
   readonly faults: ReadonlyMap<string, FaultBuilder>;
   readonly #cluster: LocalCluster;
   readonly #resources: ResourceStack;
-  readonly #sharesTopics: boolean;
   readonly #founders: ReadonlySet<string>;
   readonly #canGrow: boolean;
 
@@ -68,10 +68,10 @@ export class LocalDeployment implements Deployment {
     this.faults = parts.faults;
     this.#resources = parts.resources;
     // The other build may not know topics over several broker groups.
-    this.#sharesTopics = groups > 1 && otherProgram === undefined;
+    this.sharesTopics = groups > 1 && otherProgram === undefined;
     this.#founders = new Set(parts.cluster.brokers.map(({ name }) => name));
     // What brokers are started with is made for those of the start.
-    this.#canGrow = this.#sharesTopics && host === undefined && !prepared.clocks;
+    this.#canGrow = this.sharesTopics && host === undefined && !prepared.clocks;
   }
 
   static async start(options: LocalDeploymentOptions): Promise<LocalDeployment> {
@@ -136,7 +136,7 @@ export class LocalDeployment implements Deployment {
   }
 
   async createTopic({ name, type, queues, ofAllGroups = false }: NewTopic): Promise<void> {
-    await this.#cluster.createTopic({ name, type, queues }, ofAllGroups && this.#sharesTopics ? ['all'] : []);
+    await this.#cluster.createTopic({ name, type, queues }, ofAllGroups && this.sharesTopics ? ['all'] : []);
   }
 
   async restore(): Promise<void> {

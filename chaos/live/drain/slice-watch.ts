@@ -58,7 +58,11 @@ export class SliceWatch {
   report(): SliceReport {
     const early = [...this.#shares.values()].flatMap((share) => share.early);
     const all = [...this.#strays, ...early];
-    return { judged: this.#judged, strays: all.map(({ value }) => value), owners: all.map(({ owner }) => owner) };
+    return {
+      judged: this.#judged,
+      strays: all.map(({ value }) => value),
+      owners: all.map(({ owner }) => owner),
+    };
   }
 
   #judge({ topic, value }: LoggedMessage, slice: number): void {

@@ -1,5 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AdminClient } from '../../../src/client/admin/admin-client.ts';
+import { topicsOf } from '../../../src/client/admin/new-messages.ts';
+import { FlotillaError } from '../../../src/errors/flotilla-error.ts';
+import { slicesIn } from '../../../src/proto/admin/placement.ts';
 import { dataFormats } from '../../../src/proto/data-formats.ts';
 import { waitFor } from '../../host/wait.ts';
 import { seconds } from '../../report/format.ts';
@@ -14,21 +17,26 @@ const topicsMax = 4;
 /** The group takes messages for so long before it has to leave. */
 const stayMs = 3_000;
 
+type Operator = Pick<AdminClient, 'clusterStatus' | 'spreadTopic'>;
+
 /** A broker group joins, gets a part of some topics, and is decommissioned while leaders of another one die, if others can follow them. */
 export const joinAndLeave: Round = {
   name: 'join-and-leave',
   family: 'members',
   needs: ['kill'],
   groupsMin: 2,
+  needsSharedTopics: true,
   async run(scene) {
     const { deployment, probe, recorder, log } = scene;
     const { growth } = deployment;
-    if (growth === undefined) return log('join-and-leave: no broker group can join here');
+    if (growth === undefined) throw new Error('join-and-leave needs a cluster that broker groups can join');
     using admin = adminOf(scene);
     const before = await waitForLeader(probe, { timeoutMs: settleMs });
     const { group = '' } = await growth.join();
     const nemesis = beginFault(scene, { ...joinAndLeave, hits: [group] });
-    const topics = await share(admin, group);
+    const joinedAt = performance.now();
+    const topics = await giveTopics(admin, group);
+    const waited = seconds(performance.now() - joinedAt);
     scene.load.burst(stayMs);
     await sleep(stayMs);
     const { stored } = await admin.brokerGroupRemains(group);
@@ -38,7 +46,7 @@ export const joinAndLeave: Round = {
     recorder.write({ p: 'harness', ph: 'info', f: 'retired', bg: group });
     const after = await waitForLeader(probe, { timeoutMs: settleMs });
     const took = seconds(performance.now() - beganAt);
-    const evidence = `${group} got ${stored} messages of ${topics} topics, and left in ${took}`;
+    const evidence = `${group} got ${topics} topics after ${waited}, stored ${stored} messages, and left in ${took}`;
     nemesis.ok({ effective: stored > 0, evidence, termBefore: before.term, termAfter: after.term });
     log(`join-and-leave: ${evidence}; ${await becomeWhole(scene)}`);
   },
@@ -53,18 +61,45 @@ async function leave(admin: AdminClient, group: string): Promise<void> {
   );
 }
 
-/** Gives the new broker group a part of topics that all others share. @returns of how many */
-async function share(admin: AdminClient, group: string): Promise<number> {
-  const view = await waitFor(
+/**
+ * Gives the new broker group a part of some shared topics. After a drain every topic is in its 60-second cooldown, so this waits
+ * until at least one topic has moved.
+ * @returns the number of topics that the group has
+ */
+export async function giveTopics(admin: Operator, group: string): Promise<number> {
+  await waitFor(
     `broker group ${group} to join the cluster`,
     async () => {
       const known = await admin.clusterStatus();
       const joined = known.groups.find(({ name }) => name === group);
-      return joined?.leader !== undefined && (joined.format ?? 0) >= dataFormats.moves && known;
+      return joined?.leader !== undefined && (joined.format ?? 0) >= dataFormats.moves;
     },
     { timeoutMs: mendMs, everyMs: 100 },
   );
-  const topics = sharedAtRest(view).slice(0, topicsMax);
-  for (const { name, holders } of topics) await admin.spreadTopic(name, [...holders, group], false);
-  return topics.length;
+  let refusal = 'all shared topics are in their cooldown';
+  return waitFor(
+    () => `a topic for broker group ${group} (${refusal})`,
+    async () => {
+      const view = await admin.clusterStatus();
+      // Topics for all broker groups also move to a new one without a command.
+      let topics = topicsOf(view, group).length;
+      if (topics > 0) return topics;
+      // A FIFO topic cannot have more broker groups than queues.
+      const movable = sharedAtRest(view).filter(
+        ({ placement, holders }) => slicesIn(placement.owners) > holders.length,
+      );
+      for (const { name, holders } of movable.slice(0, topicsMax)) {
+        try {
+          await admin.spreadTopic(name, [...holders, group], false);
+          topics += 1;
+        } catch (error) {
+          // The cluster may have started another move of the topic since the status was read.
+          if (!(error instanceof FlotillaError && error.code === 'CHANGE_PENDING')) throw error;
+          refusal = error.message;
+        }
+      }
+      return topics > 0 && topics;
+    },
+    { timeoutMs: moveMs, everyMs: 200 },
+  );
 }

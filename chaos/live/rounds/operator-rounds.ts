@@ -45,13 +45,15 @@ export const rollingRestart = operation(
   (names) => names,
   async (scene) => {
     const evidence: string[] = [];
+    let effective = true;
     for (const name of await leaderLast(scene)) {
       const stopped = await faultOn(scene, 'stop', name).inject();
       const effect = await stopped.effect();
+      effective &&= effect.effective;
       await stopped.heal();
       evidence.push(`${name}: ${effect.evidence}, ${await becomeWhole(scene)}`);
     }
-    return { effective: true, evidence: evidence.join('; ') };
+    return { effective, evidence: evidence.join('; ') };
   },
 );
 

@@ -6,6 +6,7 @@ import type { RunRandom } from '../../history/random.ts';
 import { waitFor } from '../../host/wait.ts';
 import { adminOf, beginFault, settleMs, type Round, type Scene } from '../round.ts';
 import { waitForLeader } from '../watch/leadership.ts';
+import { moveMs } from './drain-group.ts';
 import { becomeWhole, replaceLeader } from './strike.ts';
 
 /** The leader dies within so long after the command. */
@@ -30,6 +31,7 @@ export const spreadTopic: Round = {
   family: 'members',
   needs: [],
   groupsMin: 2,
+  needsSharedTopics: true,
   weight: 2,
   run: async (scene) =>
     spread(scene, spreadTopic, async () => waitForLeader(scene.probe, { timeoutMs: settleMs })),
@@ -42,6 +44,7 @@ export const spreadAndKill: Round = {
   needs: ['kill'],
   brokersMin: 3,
   groupsMin: 2,
+  needsSharedTopics: true,
   weight: 2,
   async run(scene) {
     await spread(scene, spreadAndKill, async () => {
@@ -59,8 +62,11 @@ async function spread(
 ): Promise<void> {
   const { probe, random, log } = scene;
   using admin = adminOf(scene);
-  const move = nextMove(await admin.clusterStatus(), random);
-  if (move === undefined) return log(`${round.name}: all topics have moved less than a minute ago`);
+  const move = await waitFor(
+    'a shared topic whose cooldown has ended',
+    async () => nextMove(await admin.clusterStatus(), random),
+    { timeoutMs: moveMs, everyMs: 200 },
+  );
   const { name, placement, wanted } = move;
   const before = await waitForLeader(probe, { timeoutMs: settleMs });
   const nemesis = beginFault(scene, { ...round, hits: placement.groups });

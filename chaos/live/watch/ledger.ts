@@ -26,6 +26,8 @@ interface Group {
  */
 export class RunLedger {
   readonly counts = { sends: 0, acknowledged: 0, refused: 0, unknown: 0, attempts: 0, received: 0 };
+  /** Sends that were acknowledged. `counts.acknowledged` counts their messages. */
+  acknowledgedSends = 0;
   /** Why attempts did not end well, and how often. */
   readonly reasons = new Map<string, number>();
   readonly #groups = new Map<string, Group>();
@@ -37,6 +39,7 @@ export class RunLedger {
   }
 
   acknowledged(ack: Ack): void {
+    this.acknowledgedSends += 1;
     this.counts.acknowledged += ack.values.length;
     for (const value of ack.values) this.expected(ack.kind, value);
     for (const listener of this.#listeners) listener(ack);

@@ -22,7 +22,7 @@ const cluster = { brokers: 1, groups: 2, sets: [neverAround] } as const;
 
 test('topics of two broker groups keep every promise while their slices move', async (t) => {
   const rounds = [spreadTopic];
-  const plan = { workload: mixed, durationMs: 12_000, rate: 60, cluster };
+  const plan = { workload: mixed, durationMs: 3_000, minFaults: 5, rate: 60, cluster };
   const result = await survive(t, { ...plan, profile: { ...profile, rounds } });
   const owners = result.report.results.find(({ id }) => id === 'C28');
   t.true((owners?.counts['sends'] ?? 0) > 0, 'the owners of slices were judged');

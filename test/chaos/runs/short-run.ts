@@ -13,6 +13,8 @@ interface Plan {
   readonly profile?: string | Profile;
   readonly workload: WorkloadKind;
   readonly durationMs: number;
+  /** The run continues until this many faults took effect. @default 1 */
+  readonly minFaults?: number;
   readonly rate: number;
   readonly cluster?: Partial<Pick<LocalDeploymentOptions, 'brokers' | 'groups' | 'segmentBytes' | 'sets'>>;
 }
@@ -23,7 +25,7 @@ interface Plan {
  */
 export async function survive(
   t: ExecutionContext,
-  { profile: wanted = 'kill-leader', cluster, ...plan }: Plan,
+  { profile: wanted = 'kill-leader', minFaults = 1, cluster, ...plan }: Plan,
 ): Promise<RunResult & { readonly outDir: string }> {
   t.timeout(240_000);
   const seed = Number(process.env['CHAOS_TEST_SEED'] ?? Date.now() % 1_000_000);
@@ -48,7 +50,7 @@ export async function survive(
     seed,
     run: '',
     outDir,
-    minFaults: 1,
+    minFaults,
     settings: {},
     log: (line) => t.log(line),
     signal: new AbortController().signal,

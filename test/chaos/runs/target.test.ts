@@ -133,6 +133,7 @@ test.serial('the effect of a fault is measured, whatever its commands answer', a
     await injected.heal();
   }
   t.deepEqual(effects, { kill: false, pause: true, stain: true, idle: false, unchecked: false });
+  t.deepEqual(deployment.unmeasuredFaults, ['unchecked']);
 });
 
 test.serial('a kill command that ends with 0 and kills no process makes the run invalid', async (t) => {

@@ -161,7 +161,13 @@ export class HistoryBuilder {
       ph: 'ok',
       f: 'segments',
       node,
-      r: { bytes, digest, blocks: 1, problems, slices: { judged: 1, strays, owners: strays.map(() => 'g1') } },
+      r: {
+        bytes,
+        digest,
+        blocks: 1,
+        problems,
+        slices: { judged: 1, strays, owners: strays.map(() => 'g1') },
+      },
     });
   }
 

@@ -62,7 +62,7 @@ export function commandFault(fault: CommandFault, { commands, repairs, probe }: 
   };
 }
 
-function isSilencing(fault: string): boolean {
+export function isSilencing(fault: string): boolean {
   return silencingFaults.some((known) => known === fault);
 }
 
