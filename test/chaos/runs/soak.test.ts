@@ -1,0 +1,116 @@
+import { spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import test, { type ExecutionContext } from 'ava';
+import { z } from 'zod';
+import { waitFor } from '../../../chaos/host/wait.ts';
+import { tempDir } from '../../support/temp-dir.ts';
+
+const root = fileURLToPath(new URL('../../../../', import.meta.url));
+const { scripts } = z
+  .object({ scripts: z.record(z.string(), z.string()) })
+  .parse(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')));
+const patienceMs = 300_000;
+/** The time is up after the first run. */
+const oneRun = 'npm run soak -- --minutes 0.00001';
+const shortChaos = '--only chaos --profiles kill-all --groups 1 --duration 1';
+
+interface Started {
+  readonly child: ChildProcess;
+  readonly output: () => string;
+  readonly exitCode: Promise<unknown>;
+}
+
+/** Starts `npm run SCRIPT -- ARGS` as package.json defines it, without the build. */
+function start(t: ExecutionContext, command: string, env = process.env): Started {
+  t.timeout(patienceMs);
+  const [, script = '', args = ''] = /^npm run (\S+) -- (.*)$/u.exec(command) ?? [];
+  const [, nodeArgs = ''] = scripts[script]?.split('&& node ') ?? [];
+  const child = spawn(process.execPath, `${nodeArgs} ${args}`.split(' '), { cwd: root, env });
+  const parts: string[] = [];
+  for (const stream of [child.stdout, child.stderr])
+    stream.setEncoding('utf8').on('data', (part: string) => parts.push(part));
+  const exitCode = once(child, 'close').then(([code]: unknown[]) => code);
+  return { child, output: () => parts.join(''), exitCode };
+}
+
+/** The value of the first line of the summary that starts with this word. */
+function field({ output }: Started, name: string): string {
+  return new RegExp(`^ *${name} +(.*)$`, 'mu').exec(output())?.[1] ?? `no ${name} in the output`;
+}
+
+test.serial(
+  'a sabotaged simulation fails the soak, and the printed command replays the violation',
+  async (t) => {
+    const flags = `--only sim --first-seed 1 --batch 4 --threads 1 --sabotage no-dedup --out ${tempDir(t)}`;
+    const soak = start(t, `${oneRun} ${flags}`);
+    t.is(await soak.exitCode, 4, soak.output());
+    t.is(field(soak, 'seeds'), '1..4');
+    const violation = `seed ${field(soak, 'FAILED: simulation seed')}: BROKEN ${field(soak, 'BROKEN')}`;
+    t.true(readFileSync(field(soak, 'evidence'), 'utf8').includes(violation));
+    const replay = start(t, field(soak, 'replay'));
+    t.is(await replay.exitCode, 4);
+    t.true(replay.output().includes(violation), violation);
+  },
+);
+
+test.serial('a sabotaged chaos run fails the soak, and the printed command repeats that run', async (t) => {
+  const soak = start(t, `${oneRun} ${shortChaos} --sabotage no-dedup --out ${tempDir(t)}`);
+  t.is(await soak.exitCode, 4, soak.output());
+  t.regex(soak.output(), /^ {2}C6, /mu);
+  for (const name of ['history.ndjson', 'report.html', 'data'])
+    t.true(existsSync(join(field(soak, 'evidence'), name)), name);
+  const out = tempDir(t);
+  const replay = start(t, `${field(soak, 'replay')} --out ${out}`);
+  t.is(await replay.exitCode, 4, replay.output());
+  const settingsIn = (runDir: string): unknown =>
+    z.object({ run: z.unknown() }).parse(JSON.parse(readFileSync(join(runDir, 'report.json'), 'utf8')));
+  t.deepEqual(settingsIn(out), settingsIn(field(soak, 'evidence')));
+});
+
+test.serial(
+  'a soak that passes exits with 0 and keeps only the log and the report of a chaos run',
+  async (t) => {
+    const soak = start(t, `${oneRun} ${shortChaos} --out ${tempDir(t)}`);
+    t.is(await soak.exitCode, 0, soak.output());
+    const seed = field(soak, 'passed: kill-all with 1 broker group, seed');
+    const runDir = join(field(soak, 'output in'), `kill-all-1-${seed}`);
+    t.deepEqual(readdirSync(runDir).sort(), ['output.log', 'report.json']);
+  },
+);
+
+for (const [name, flags, progress] of [
+  ['simulation', '--only sim --first-seed 1 --batch 100000 --threads 1', /^/u],
+  ['chaos run', '--only chaos --profiles kill-all --groups 1 --duration 3600', /brokers run/u],
+] as const)
+  test.serial(
+    `Ctrl-C stops the ${name}, which does not count as passed, and prints the summary`,
+    async (t) => {
+      const out = tempDir(t);
+      const soak = start(t, `npm run soak -- --minutes 60 ${flags} --out ${out}`);
+      const hasStarted = async (): Promise<boolean> =>
+        readdirSync(out, { recursive: true, encoding: 'utf8' })
+          .filter((file) => /(?:output|sim-.*)\.log$/u.test(file))
+          .some((file) => progress.test(readFileSync(join(out, file), 'utf8')));
+      await waitFor(`the start of the ${name}`, hasStarted, { timeoutMs: patienceMs, everyMs: 200 });
+      soak.child.kill('SIGINT');
+      t.is(await soak.exitCode, 130, soak.output());
+      t.regex(soak.output(), /: 0 passed, 0 failed, 0 inconclusive, [\d,]+ interrupted$/mu);
+      t.is(field(soak, 'verdict'), 'interrupted');
+    },
+  );
+
+test.serial(
+  'a soak does not start with wrong options, or if a package for its faults is missing',
+  async (t) => {
+    const out = tempDir(t);
+    for (const flags of ['--minutes 0', '--minutes 1 --profiles nothing', '--minutes 1 --sabotage nothing'])
+      t.is(await start(t, `npm run soak -- ${flags} --out ${out}`).exitCode, 2, flags);
+    const soak = start(t, `${oneRun} --out ${out}`, { ...process.env, PATH: out });
+    t.is(await soak.exitCode, 1, soak.output());
+    t.regex(soak.output(), /apt-get install .*fiu-utils/u);
+    t.deepEqual(readdirSync(out), []);
+  },
+);
