@@ -109,7 +109,8 @@ class Window {
   /** The verified batch at a covered position; undefined: zeros, the segment's batches end here. */
   batch(position: number, index: number): BatchInfo | undefined {
     const data = this.#bytes.subarray(position - this.#at);
-    if (data.length < H.bytes || firstNonZero(data.subarray(0, H.bytes)) < 0) return undefined;
+    if (data.length < H.bytes) return undefined;
+    if (data[0] === 0 && firstNonZero(data.subarray(0, H.bytes)) < 0) return undefined;
     const damage = isBatchAt(data, position, index) ? batchDamage(data) : 'not the expected batch';
     if (damage !== undefined) throw damaged(index, position, damage);
     return openBatch(data);

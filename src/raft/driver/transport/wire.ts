@@ -24,7 +24,7 @@ import { assert, FlotillaError, unreachable } from '../../../errors/flotilla-err
  */
 const fixedBytes = 56;
 const crcAt = 4;
-const noCrc = Buffer.alloc(4);
+const crcInput = Buffer.alloc(fixedBytes);
 const flag = { ok: 1, transfer: 2, busy: 4, lost: 8, unverified: 16 } as const;
 const kinds = [
   'preVoteReq',
@@ -114,8 +114,9 @@ function confirmedFieldsOf({ confirmed }: Heartbeat): readonly number[] {
 
 /** Of the fixed part, as if its checksum were zero. */
 function fixedCrc(payload: Buffer): number {
-  const before = crc32(payload.subarray(0, crcAt));
-  return crc32(payload.subarray(crcAt + 4, fixedBytes), crc32(noCrc, before));
+  for (let i = 0; i < fixedBytes; i++) crcInput[i] = payload[i] ?? 0;
+  crcInput.writeUInt32LE(0, crcAt);
+  return crc32(crcInput);
 }
 
 /** The payload of a frame, except for the batches of an Append, which follow it. */
@@ -151,7 +152,12 @@ export function decodeRaftMessage(payload: Buffer, link: LinkIdentity): { messag
   }
   const flags = payload[1] ?? 0;
   const field = (i: number): number => readU64(payload, 16 + 8 * i);
-  const envelope = { term: toTerm(readU64(payload, 8)), ...link };
+  const envelope = {
+    term: toTerm(readU64(payload, 8)),
+    from: link.from,
+    fromDiskId: link.fromDiskId,
+    to: link.to,
+  };
   const rest = payload.subarray(fixedBytes);
   const message = decode(kind, { envelope, flags, field, rest });
   return { message, frame: kind === 'heartbeat' ? rest.subarray(rest.length) : rest };
