@@ -15,6 +15,9 @@ export interface SimEvent {
   run: (() => void) | undefined;
 }
 
+/** Once in this many waits for promises, the event loop of Node.js gets a turn, so that timers and I/O are not starved. */
+const turnEvery = 1000;
+
 /**
  * Simulated time: events in the order of (time, order of scheduling). Time is in whole µs. Product code may use
  * promises: when an event touched one, everything that follows from it runs before the next event.
@@ -26,6 +29,7 @@ export class EventLoop {
   readonly #heap: SimEvent[] = [];
   #order = 0;
   #touched = false;
+  #settles = 0;
 
   schedule(inUs: number, owner: Life | undefined, run: () => void): SimEvent {
     const event: SimEvent = {
@@ -81,9 +85,10 @@ export class EventLoop {
     return false;
   }
 
-  async #settle(): Promise<void> {
+  /** Resolves when no microtask is left. */
+  #settle(): Promise<void> {
     this.#touched = false;
-    await new Promise<void>((resolve) => setImmediate(resolve));
+    return new Promise(++this.#settles % turnEvery === 0 ? afterTurn : afterMicrotasks);
   }
 
   #push(event: SimEvent): void {
@@ -116,6 +121,15 @@ export class EventLoop {
     }
     heap[at] = last;
   }
+}
+
+function afterTurn(run: () => void): void {
+  setImmediate(run);
+}
+
+/** A tick that a microtask schedules runs when the microtask queue is empty. Unlike a turn, it needs no system call. */
+function afterMicrotasks(run: () => void): void {
+  void Promise.resolve().then(() => process.nextTick(run));
 }
 
 function before(a: SimEvent, b: SimEvent): boolean {

@@ -36,14 +36,14 @@ export class SimFile {
   read(position: number, length: number, durable = false): Buffer {
     const size = durable ? this.#durableSize : this.#size;
     const end = Math.min(position + length, size);
-    const bytes = Buffer.alloc(Math.max(0, end - position));
+    const bytes = Buffer.allocUnsafe(Math.max(0, end - position));
     for (let at = position; at < end;) {
       const number = Math.floor(at / pageBytes);
       const inPage = at - number * pageBytes;
       const count = Math.min(pageBytes - inPage, end - at);
       const page = this.#pages[number];
-      if (page !== undefined)
-        (durable ? page.durable : page.cached).copy(bytes, at - position, inPage, inPage + count);
+      const content = (durable ? page?.durable : page?.cached) ?? zeroPage;
+      content.copy(bytes, at - position, inPage, inPage + count);
       at += count;
     }
     return bytes;

@@ -26,7 +26,11 @@ export const calmNetwork: NetworkWeather = {
 };
 
 interface Link {
+  readonly from: string;
+  readonly to: string;
   readonly random: Stream;
+  /** Messages are lost until the link is healed. */
+  cut: boolean;
   /** When the last message arrives, for FIFO links. */
   busyUntilUs: number;
   /** Messages stay inside the link until then. */
@@ -34,8 +38,6 @@ interface Link {
 }
 
 interface Carried {
-  readonly from: string;
-  readonly to: string;
   readonly run: () => void;
   readonly lost?: () => void;
 }
@@ -50,8 +52,9 @@ export class SimNetwork {
   clogsEndUs = 0;
   readonly #loop: EventLoop;
   readonly #choices: Choices;
-  readonly #links = new Map<string, Link>();
-  readonly #cut = new Set<string>();
+  readonly #links: Link[] = [];
+  /** By sender, then by receiver. */
+  readonly #linksFrom = new Map<string, Map<string, Link>>();
   /** Until when (µs) the entries of a sender are lost. */
   readonly #entriesLost = new Map<string, number>();
 
@@ -66,12 +69,12 @@ export class SimNetwork {
    */
   carry(from: string, to: string, arrive: () => void, lost: () => void = ignore): void {
     const link = this.#link(from, to);
-    const cut = this.isCut(from, to);
+    const { cut } = link;
     if (cut || (this.weather.loss > 0 && link.random.chance(this.weather.loss))) {
       this.onEffect(cut ? 'message lost in a partition' : 'message lost');
       return lost();
     }
-    this.#deliver(link, this.#delayUs(link), { from, to, run: arrive, lost });
+    this.#deliver(link, this.#delayUs(link), { run: arrive, lost });
   }
 
   /** A message of Raft: `arrive` gets the bytes, possibly damaged, possibly twice, possibly never. */
@@ -79,26 +82,26 @@ export class SimNetwork {
     const link = this.#link(from, to);
     const { random } = link;
     const { loss, duplicate, zombieMs, corrupt } = this.weather;
-    if (this.isCut(from, to)) return this.onEffect('message lost in a partition');
+    if (link.cut) return this.onEffect('message lost in a partition');
     if (loss > 0 && random.chance(loss)) return this.onEffect('message lost');
     let content = bytes;
     if (corrupt > 0 && bytes.length > 0 && random.chance(corrupt)) {
       content = damaged(bytes, random);
       this.onEffect('message corrupted');
     }
-    this.#deliver(link, this.#delayUs(link), { from, to, run: () => arrive(content) });
+    this.#deliver(link, this.#delayUs(link), { run: () => arrive(content) });
     if (duplicate === 0 || !random.chance(duplicate)) return;
     this.onEffect('message duplicated');
     const later = this.#delayUs(link) + (zombieMs > 0 ? random.below(zombieMs * 1000) : 0);
-    this.#deliver(link, later, { from, to, run: () => arrive(content) });
+    this.#deliver(link, later, { run: () => arrive(content) });
   }
 
   isCut(from: string, to: string): boolean {
-    return this.#cut.size > 0 && this.#cut.has(`${from}>${to}`);
+    return this.#link(from, to).cut;
   }
 
   cut(from: string, to: string): void {
-    this.#cut.add(`${from}>${to}`);
+    this.#link(from, to).cut = true;
   }
 
   /** Holds back what is and comes into the link. */
@@ -121,24 +124,25 @@ export class SimNetwork {
   }
 
   heal(): void {
-    this.#cut.clear();
-    for (const link of this.#links.values()) link.cloggedUntilUs = 0;
+    for (const link of this.#links) {
+      link.cut = false;
+      link.cloggedUntilUs = 0;
+    }
   }
 
   /** Only the cuts for which `keep` is false are healed. */
   healExcept(keep: (from: string, to: string) => boolean): void {
     this.#entriesLost.clear();
-    for (const key of this.#cut) {
-      const [from = '', to = ''] = key.split('>');
-      if (!keep(from, to)) this.#cut.delete(key);
+    for (const link of this.#links) {
+      link.cut &&= keep(link.from, link.to);
+      link.cloggedUntilUs = 0;
     }
-    for (const link of this.#links.values()) link.cloggedUntilUs = 0;
   }
 
   #deliver(link: Link, delayUs: number, what: Carried): void {
     this.#loop.schedule(delayUs, undefined, () => {
       // A message that was on its way when the link was cut is lost too.
-      if (this.isCut(what.from, what.to)) {
+      if (link.cut) {
         this.onEffect('message lost in a partition');
         what.lost?.();
         return;
@@ -162,11 +166,14 @@ export class SimNetwork {
   }
 
   #link(from: string, to: string): Link {
-    const key = `${from}>${to}`;
-    let link = this.#links.get(key);
+    let links = this.#linksFrom.get(from);
+    if (links === undefined) this.#linksFrom.set(from, (links = new Map<string, Link>()));
+    let link = links.get(to);
     if (link === undefined) {
-      link = { random: this.#choices.stream(`link ${key}`), busyUntilUs: 0, cloggedUntilUs: 0 };
-      this.#links.set(key, link);
+      const random = this.#choices.stream(`link ${from}>${to}`);
+      link = { from, to, random, cut: false, busyUntilUs: 0, cloggedUntilUs: 0 };
+      links.set(to, link);
+      this.#links.push(link);
     }
     return link;
   }

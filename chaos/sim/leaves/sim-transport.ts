@@ -41,6 +41,8 @@ export class SimTransport implements Transport {
   readonly #wiring: Wiring;
   readonly #disks = new Map<NodeId, string>();
   readonly #book: AddressBook;
+  /** Caches the addresses of each member, which change only with the members. */
+  readonly #places = new Map<NodeId, readonly string[]>();
   #events: TransportEvents | undefined;
 
   /** @param configured addresses of members, as in the configuration file */
@@ -58,6 +60,8 @@ export class SimTransport implements Transport {
   setMembers(members: readonly Member[]): void {
     const dialled = this.#book.peers;
     this.#book.setMembers(members);
+    this.#places.clear();
+    for (const peer of this.#book.peers) this.#places.set(peer, this.#book.places(peer));
     for (const peer of dialled) if (!this.#knows(peer)) this.#disks.delete(peer);
   }
 
@@ -195,7 +199,8 @@ export class SimTransport implements Transport {
   /** The address of an ended process is not checked, since a link may still exist. */
   #finds(peer: NodeId): boolean {
     const there = this.#wiring.endpoint(peer)?.self.address;
-    return this.#book.isMember(peer) && (there === undefined || this.#book.places(peer).includes(there));
+    const places = this.#places.get(peer);
+    return places !== undefined && (there === undefined || places.includes(there));
   }
 
   /** A member whose address is known, or a caller while it calls. */

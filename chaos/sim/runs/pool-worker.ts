@@ -12,6 +12,9 @@ async function runSeed({ seed, sabotage, twice }: SeedJob): Promise<SeedReport> 
   return { seed, result, again: twice ? await once() : undefined };
 }
 
+// With the default of 8 KiB, each page of a simulated disk would be a native allocation of its own.
+Buffer.poolSize = 128 * 1024;
+
 const port = parentPort;
 assert(port !== null, 'runs as a thread');
 port.on('message', (order: SeedJob) => {
