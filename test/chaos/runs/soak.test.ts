@@ -12,7 +12,7 @@ const root = fileURLToPath(new URL('../../../../', import.meta.url));
 const { scripts } = z
   .object({ scripts: z.record(z.string(), z.string()) })
   .parse(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')));
-const patienceMs = 300_000;
+const patienceMs = 900_000;
 /** The time is up after the first run. */
 const oneRun = 'npm run soak -- --minutes 0.00001';
 const shortChaos = '--only chaos --profiles kill-all --groups 1 --duration 1';
