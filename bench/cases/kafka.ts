@@ -2,7 +2,8 @@ import { KafkaCluster } from '../kafka/kafka-cluster.ts';
 import type { BenchCase } from '../support/case.ts';
 import type { CaseResult } from '../support/result.ts';
 
-const firstMessages = 100_000;
+/** The JVMs of the servers and of the load generator need this much load to reach their steady rate. */
+const warmUpMs = 30_000;
 
 /** The same load as `packs` on Kafka, whose servers do not sync before they acknowledge. */
 export const kafka: BenchCase = {
@@ -13,14 +14,36 @@ export const kafka: BenchCase = {
     await using cluster = await KafkaCluster.start();
     const results: CaseResult[] = [];
     for (const bytes of [1024, 128]) {
-      const topic = `bench-${bytes}`;
-      const rate = await cluster.produce(topic, { messages: firstMessages, bytes });
-      const messages = Math.ceil((rate * measureMs) / 1000);
-      const before = cluster.cpuMicros;
-      const perSecond = await cluster.produce(topic, { messages, bytes });
-      const numbers = { 'msg/s': perSecond, 'servers us/msg': (cluster.cpuMicros - before) / messages };
+      const numbers = await measureWarm(cluster, bytes, measureMs);
       results.push({ name: `kafka-${bytes}`, title: `Kafka, ${bytes} B`, numbers, targets: [] });
     }
     return results;
   },
 };
+
+/** Warms up and measures in one run of the load generator, because a new generator would start cold. */
+async function measureWarm(
+  cluster: KafkaCluster,
+  bytes: number,
+  measureMs: number,
+): Promise<CaseResult['numbers']> {
+  const topic = `bench-${bytes}`;
+  await cluster.createTopic(topic);
+  let warmedMs = 0;
+  let cpuBefore = 0;
+  let messages = 0;
+  let ms = 0;
+  let cpuMicros = 0;
+  for await (const report of cluster.produce(topic, bytes)) {
+    if (warmedMs < warmUpMs) {
+      warmedMs += report.ms;
+      cpuBefore = cluster.cpuMicros;
+      continue;
+    }
+    messages += report.messages;
+    ms += report.ms;
+    cpuMicros = cluster.cpuMicros - cpuBefore;
+    if (ms >= measureMs) break;
+  }
+  return { 'msg/s': (1000 * messages) / ms, 'servers us/msg': cpuMicros / messages };
+}

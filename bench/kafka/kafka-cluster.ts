@@ -4,6 +4,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { once } from 'node:events';
+import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { HeldPorts } from '../../src/cli/local/ports.ts';
 import { processUse } from '../support/proc.ts';
@@ -14,6 +15,14 @@ const pom = 'bench/kafka/pom.xml';
 /** Stays between runs; removed with the other build results. */
 const jarsFolder = 'dist/kafka';
 const outputBytesMax = 64 << 20;
+/** The load generator requires a message count. No measurement reaches this one. */
+const messagesMax = 2_000_000_000;
+
+/** The number of messages that were acknowledged in one reporting interval, and the length of that interval. */
+export interface ProducerReport {
+  readonly messages: number;
+  readonly ms: number;
+}
 
 /** Three Kafka servers on this machine, as its quick start configures them, with three replicas of everything. */
 export class KafkaCluster implements AsyncDisposable {
@@ -66,23 +75,40 @@ export class KafkaCluster implements AsyncDisposable {
     );
   }
 
-  /** Sends messages as fast as Kafka's own load program can, acknowledged by all replicas. Answers messages per second. */
-  async produce(topic: string, { messages, bytes }: { messages: number; bytes: number }): Promise<number> {
-    const args = [
-      `--topic ${topic} --num-records ${messages} --record-size ${bytes} --throughput -1 --producer-props`,
+  /** Creates a topic by sending one message to it, and waits until the servers have acknowledged that message. */
+  async createTopic(topic: string): Promise<void> {
+    await java(this.#producerArgs(topic, { messages: 1, bytes: 1 }));
+  }
+
+  /**
+   * Runs Kafka's own load generator at full speed, with `acks=all`, until the caller stops iterating.
+   * Yields the generator's progress reports, which arrive every five seconds.
+   */
+  async *produce(topic: string, bytes: number): AsyncGenerator<ProducerReport> {
+    const args = this.#producerArgs(topic, { messages: messagesMax, bytes });
+    const producer = spawn('java', [...classPath, ...args], { stdio: ['ignore', 'pipe', 'ignore'] });
+    try {
+      for await (const line of createInterface({ input: producer.stdout })) {
+        const [, messages, perSecond] = /^(\d+) records sent, ([\d.]+) records\/sec/u.exec(line) ?? [];
+        if (messages === undefined) continue;
+        yield { messages: Number(messages), ms: (1000 * Number(messages)) / Number(perSecond) };
+      }
+      throw new Error("Kafka's load generator exited before the measurement was complete");
+    } finally {
+      await kill(producer);
+    }
+  }
+
+  #producerArgs(topic: string, { messages, bytes }: { messages: number; bytes: number }): string[] {
+    return [
+      `org.apache.kafka.tools.ProducerPerformance --topic ${topic} --num-records ${messages}`,
+      `--record-size ${bytes} --throughput -1 --producer-props`,
       `bootstrap.servers=${this.address} acks=all batch.size=262144 linger.ms=5`,
-    ];
-    const output = await java(['org.apache.kafka.tools.ProducerPerformance', ...args.join(' ').split(' ')]);
-    const rates = [...output.matchAll(/([\d.]+) records\/sec/gu)];
-    return Number(rates.at(-1)?.[1] ?? Number.NaN);
+    ].flatMap((part) => part.split(' '));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const server of this.#servers) {
-      const ended = server.exitCode === null ? once(server, 'exit') : undefined;
-      server.kill('SIGKILL');
-      await ended;
-    }
+    for (const server of this.#servers) await kill(server);
     await rm(this.#folder, { recursive: true, force: true });
   }
 }
@@ -92,6 +118,13 @@ const classPath = ['-cp', `${jarsFolder}/*`];
 async function java(args: readonly string[]): Promise<string> {
   const { stdout } = await run('java', [...classPath, ...args], { maxBuffer: outputBytesMax });
   return stdout;
+}
+
+async function kill(child: ChildProcess): Promise<void> {
+  const running = child.exitCode === null && child.signalCode === null;
+  const ended = running ? once(child, 'exit') : undefined;
+  child.kill('SIGKILL');
+  await ended;
 }
 
 async function freePorts(count: number): Promise<number[]> {

@@ -29,8 +29,7 @@ interface KafkaPackage {
 export async function kafkaClient(): Promise<PeerClient> {
   const { Producer, Consumer } = await peerPackage<KafkaPackage>('@platformatic/kafka');
   const cluster = await KafkaCluster.start();
-  // The first messages make the topic, which takes servers that have just started a while.
-  await cluster.produce(topic, { messages: 1, bytes: 1 });
+  await cluster.createTopic(topic);
   const options = { clientId: 'bench', bootstrapBrokers: [cluster.address] };
   const producer = new Producer(options);
   return {
