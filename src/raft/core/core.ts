@@ -11,7 +11,7 @@ import { followPreference, leaveWhenDrained, preferCooldown } from './leader/pre
 import { proposeConfig, proposeData, type ConfigProposal, type DataProposal } from './leader/proposal.ts';
 import { readIndex, restartReads } from './leader/read-index.ts';
 import { isOfOurEpoch, recover, type RecoveryRefusal } from './membership/recovery.ts';
-import { onRemoved } from './membership/removal.ts';
+import { checkMembership, onRemoved } from './membership/removal.ts';
 import { announceCommit, onAppendResponse, sendToPeers } from './leader/append.ts';
 import { advanceCommit } from './leader/commit.ts';
 import { onHeartbeatResponse, sendHeartbeats } from './leader/heartbeat.ts';
@@ -211,7 +211,7 @@ export class RaftCore {
     if (s.lead !== undefined) this.#leaderTick(s.lead);
     else if (s.now >= s.electionDeadline) {
       if (election.mayCampaign(s)) election.startPreVote(s);
-      else s.resetElectionTimer();
+      else checkMembership(s);
     }
   }
 

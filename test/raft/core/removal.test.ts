@@ -2,7 +2,7 @@ import test from 'ava';
 import { toIndex, toMillis, toTerm } from '../../../src/raft/core/types.ts';
 import { answer, granted } from './drive.ts';
 import { abc, change, leading, learner, voter, withLearner } from './group.ts';
-import { timeoutNow, voteReq } from './messages.ts';
+import { heartbeat, timeoutNow, voteReq } from './messages.ts';
 import { boundGroup, groupOf, World } from './world.ts';
 
 test('R18 R60 a removed node is told, stops campaigning, and still votes', (t) => {
@@ -18,6 +18,28 @@ test('R18 R60 a removed node is told, stops campaigning, and still votes', (t) =
   t.is(world.leader, a);
   d.softs.length = 0;
   granted(t, answer(d, voteReq('b>d', d.status.term + 9)), true);
+});
+
+test('R60 a damaged voter learns of its removal without campaigning', (t) => {
+  const { world, a } = leading(['a', 'b', 'c', 'd']);
+  const d = world.node('d');
+  t.is(change(a, abc), 'ok');
+  const { term, last } = d.status;
+  d.step({ kind: 'message', message: heartbeat('a>d', term, 0, [last + 1, term]) });
+  t.true(d.status.faulty);
+  d.softs.length = 0;
+  world.run(2500);
+  t.true(d.status.removed);
+  t.true(d.softs.every((role) => role === 'follower'));
+  t.is(world.leader, a);
+});
+
+test('R60 a learner learns of its removal', (t) => {
+  const { world, a } = withLearner();
+  world.run(400);
+  t.is(change(a, abc), 'ok');
+  world.run(2500);
+  t.true(world.node('d').status.removed);
 });
 
 test('R59 brokers that were removed elect nobody with the empty disk of one that they knew', (t) => {

@@ -1,10 +1,32 @@
 import { mark } from '../../../marks/marks.ts';
 import { becomeFollower } from '../election/role.ts';
 import type { CoreState } from '../state.ts';
-import type { Index, NodeId, Removed } from '../types.ts';
+import { toIndex, toTerm, type Index, type NodeId, type Removed } from '../types.ts';
 
 /** So many strangers are remembered with their last notice. */
 const noticesMax = 64;
+
+/**
+ * Runs at the election timeout of a member that cannot campaign, such as a learner or a damaged voter. Only vote requests are answered
+ * with a removal notice, so it sends pre-vote requests without becoming a candidate. They claim an empty log, and it ignores any grant (R60).
+ */
+export function checkMembership(s: CoreState): void {
+  s.resetElectionTimer();
+  if (s.poisoned || s.removed || s.ownMember === undefined) return;
+  for (const { id, role } of s.configs.latest.members) {
+    if (id === s.id || role !== 'voter') continue;
+    s.effects.send({
+      kind: 'preVoteReq',
+      from: s.id,
+      to: id,
+      fromDiskId: s.options.diskId,
+      term: toTerm(s.term + 1),
+      lastIndex: toIndex(0),
+      lastTerm: toTerm(0),
+      transfer: false,
+    });
+  }
+}
 
 /** Tells a candidate that the committed configuration does not name that it was removed (R60). */
 export function noticeStranger(s: CoreState, to: NodeId): void {
