@@ -9,7 +9,7 @@ import type { SimFailure } from './oracles/judge.ts';
 import type { SimPlan } from './plan.ts';
 import { Trace } from './trace.ts';
 import type { EventLoop } from './event-loop.ts';
-import { watchRetirement } from './world/retirement.ts';
+import { skipCooldowns, watchRetirement } from './world/retirement.ts';
 
 export interface SimResult {
   /** Undefined: everything held. */
@@ -50,8 +50,10 @@ interface Patience {
 const livenessTimeouts = 40;
 /** Time for what does not depend on elections: leases that must run out, restarts, polls. */
 const slackMs = 15_000;
-/** Former owners are asked for so long after a move; a new leader begins that anew. */
+/** A broker group that leaves during a cooldown needs a second move, with a cooldown of its own. */
 const retirementMs = 2 * askFormerMs;
+/** Of the runs in which a broker group leaves the cluster, this share waits for the whole cooldown. */
+const fullCooldownShare = 0.2;
 const stepMs = 20;
 const rareChoiceShare = 0.25;
 const lateMs = 2000;
@@ -182,11 +184,16 @@ export class Simulation {
     await this.#until('the last acknowledgements are applied', converged);
   }
 
-  /** That takes more than a minute, in which consumers are the only clients. */
+  /** Consumers are the only clients during the 60-second cooldown, so most runs skip it once no late send can arrive. */
   async #retire(): Promise<void> {
     this.#stopReaders();
+    const { cluster: first } = this.#first;
+    const skips = !first.choices.stream('full cooldown').chance(fullCooldownShare);
+    const fromUs = first.loop.now + (lateMs + first.lateMs) * 1000;
+    if (skips) for (const { cluster } of this.#groups) this.#stops.push(skipCooldowns(cluster, fromUs));
     const isOver = (): boolean => this.#all(({ cluster }) => cluster.hasRetired || !cluster.isToRetire);
     await this.#until('broker groups that leave the cluster have left', isOver, { moreMs: retirementMs });
+    this.#stopReaders();
   }
 
   #stopReaders(): void {

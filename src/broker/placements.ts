@@ -177,13 +177,13 @@ export class PlacementKeeper implements Disposable {
     const { name } = config;
     const version = versionOf(config);
     const nowMs = this.#deps.clock.monotonicMs();
+    const recordedMs = placements.cooldownElapsedMs(config);
     const cooldown = this.#cooldowns.get(name);
-    if (cooldown?.version === version) {
+    if (cooldown?.version === version && recordedMs < askFormerMs) {
       const elapsedMs = nowMs - cooldown.sinceMs;
-      if (placements.cooldownElapsedMs(config) < askFormerMs) placements.advanceCooldown(config, elapsedMs);
+      placements.advanceCooldown(config, elapsedMs);
       return elapsedMs;
     }
-    const recordedMs = placements.cooldownElapsedMs(config);
     if (recordedMs > 0 || this.#told.get(name) === version)
       this.#cooldowns.set(name, { version, sinceMs: nowMs - recordedMs });
     return recordedMs;

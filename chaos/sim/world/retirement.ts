@@ -1,3 +1,4 @@
+import { askFormerMs } from '../../../src/proto/admin/placement.ts';
 import type { SimCluster } from './cluster.ts';
 import type { SimHistory } from './history.ts';
 import { repeat } from './repeat.ts';
@@ -13,5 +14,22 @@ export function watchRetirement(cluster: SimCluster, histories: readonly SimHist
     cluster.effect('broker group retired');
     for (const history of histories)
       history.write({ p: 'retirement-watch', ph: 'info', f: 'retired', bg: group });
+  });
+}
+
+/**
+ * From `fromUs` on, records every running cooldown as complete in the log of the broker group.
+ * @returns a function that stops this
+ */
+export function skipCooldowns(cluster: SimCluster, fromUs: number): () => void {
+  const { loop, choices } = cluster;
+  return repeat({ loop, random: choices.stream('cooldown skip'), pauseMs: 10 * pauseMs }, () => {
+    const { leader } = cluster;
+    if (loop.now < fromUs) return;
+    leader?.run(() => {
+      const placements = leader.replica?.session?.placements;
+      for (const { config } of placements?.moving() ?? [])
+        if (placements?.cooldownElapsedMs(config) !== 0) placements?.advanceCooldown(config, askFormerMs);
+    });
   });
 }
