@@ -174,7 +174,7 @@ export class Simulation {
       this.#all(({ cluster }) => cluster.seats.unaware.length === 0),
     );
     await this.#until('every consumer group receives every acknowledged message', () => missing() === 0, {
-      progress: () => -missing(),
+      progress: () => sumOf(this.#topics, ({ history }) => history.deliveries.progress),
     });
     if (this.#groups.some(({ isToRetire }) => isToRetire)) await this.#retire();
     for (const consumer of consumers) consumer.stop();

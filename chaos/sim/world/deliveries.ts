@@ -52,6 +52,13 @@ export class Deliveries {
     return this.#begun.size === this.#groups.size;
   }
 
+  /** Grows with each first delivery and each acknowledgement, so it stops growing if the same messages are redelivered without end. */
+  get progress(): number {
+    let count = this.#consumed.size;
+    for (const { received } of this.#groups.values()) count += received.size;
+    return count;
+  }
+
   get missing(): number {
     let count = 0;
     for (const { missing } of this.#groups.values()) count += missing.size;
