@@ -15,7 +15,11 @@ export const unknownResolution: HistoryCheck = {
         if (times.some((count) => count > 1)) {
           list.add(`${op.values[0]}: stored more than once on ${replica.node}`, op.events);
         }
-        if (times.includes(0) && times.some((count) => count > 0)) {
+        // A broker group that leaves the cluster migrates its waiting messages one by one, so they may end in different groups.
+        const hasMigrated = (value: string): boolean =>
+          op.waits && facts.brokerGroupsWith(value).some((group) => group !== replica.brokerGroup);
+        const isMissing = (value: string, at: number): boolean => times[at] === 0 && !hasMigrated(value);
+        if (times.some((count) => count > 0) && op.values.some(isMissing)) {
           list.add(`${op.values[0]}: stored in part on ${replica.node}`, op.events);
         }
       }

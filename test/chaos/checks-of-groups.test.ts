@@ -62,6 +62,17 @@ const retired = (isConsumed: boolean): HistoryBuilder => {
     .drain(['m1', 'm2'], 1, ['z']);
 };
 
+/** A send of `a` and `b` has an unknown outcome. Broker group g0 stores `a`, and g1 stores `inG1`. */
+const divided = (fields: { readonly due?: number }, inG1: readonly string[]): HistoryBuilder =>
+  start()
+    .sent('p9', 'z', [1, 0])
+    .add({ p: 'p1', ph: 'inv', f: 'send', v: ['a', 'b'], ...fields })
+    .unknown('p1')
+    .inGroup('g0')
+    .drain(['n1', 'n2'], 0, ['a'])
+    .inGroup('g1')
+    .drain(['m1', 'm2'], 1, ['z', ...inG1]);
+
 /** A message is on all replicas of its broker group, and on no other. */
 const cases: readonly Case[] = [
   {
@@ -93,6 +104,18 @@ const cases: readonly Case[] = [
     name: 'a value of unknown outcome is stored in two broker groups',
     bad: twice(5_000, repeated),
     nearMiss: twice(12_000, repeated),
+  },
+  {
+    id: 'C17',
+    name: 'a send without a delay is divided between broker groups',
+    bad: divided({}, ['b']),
+    nearMiss: divided({ due: 0 }, ['b']),
+  },
+  {
+    id: 'C17',
+    name: 'a part of a delayed send is in no broker group',
+    bad: divided({ due: 0 }, []),
+    nearMiss: divided({ due: 0 }, ['b']),
   },
   {
     id: 'C20',
