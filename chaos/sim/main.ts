@@ -115,6 +115,7 @@ async function many(
   const totals = new Totals();
   let shownAt = performance.now();
   let unequal = 0;
+  const sabotageFlag = sabotage.length === 0 ? '' : ` --sabotage ${sabotage.join(' ')}`;
   function* orders(): Generator<SeedJob, undefined> {
     for (let seed = from; seed <= to && performance.now() < endsAt; seed++)
       yield { seed, sabotage, twice: seed % repeatEvery === 0 };
@@ -122,7 +123,7 @@ async function many(
   await runJobs(orders(), threads, ({ seed, result, again }) => {
     totals.add(result);
     if (result.failure !== undefined)
-      console.log(`${resultLine(seed, result)}\n  replay: npm run sim -- --seed ${seed}`);
+      console.log(`${resultLine(seed, result)}\n  replay: npm run sim -- --seed ${seed}${sabotageFlag}`);
     if (again !== undefined && again.digest !== result.digest) {
       differs(seed, result, again);
       unequal++;

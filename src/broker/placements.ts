@@ -159,7 +159,7 @@ export class PlacementKeeper implements Disposable {
         this.#told.set(name, placement.version);
     }
     if (!isHome || this.#countCooldown(session, topic.config) < askFormerMs) return;
-    // Once more as it is: consumer groups that have come since then begin in the new parts, too. Nobody waits for who is away.
+    // Deliver the placement again so that consumer groups created since the move also start in the new parts. Leaderless groups are skipped.
     const end = { ...topic, config: { ...topic.config, placement: settled(placement) } };
     const outcomes = [...(await this.#tell(topic, others)), ...(await this.#tell(end, others))];
     if (outcomes.includes('failed') || session !== this.#session) return;

@@ -27,6 +27,6 @@ export interface RaftNodeDeps {
   readonly serveFetch: (request: FetchRequest) => Promise<Buffer>;
   /** What to fetch now, to be answered with `seedFetched`; an earlier order is void. */
   readonly onSeed: (order: SeedOrder | undefined) => void;
-  /** Called once, when the node can not go on: the disk failed, or an invariant is broken. */
+  /** Called once, when the node must stop because the disk failed or an invariant is broken. */
   readonly onFatal: (error: Error) => void;
 }
