@@ -4,7 +4,7 @@ import { cutPack } from '../proto/pack/pack-reader.ts';
 import { hasTopic, isMessageAt } from './message.ts';
 import { isPack } from './packed-message.ts';
 import { PackedRecords } from './packed-records.ts';
-import type { QueueIndex, QueueUnits, RecordReader } from './sources.ts';
+import { minOffset, type QueueIndex, type QueueUnits, type RecordReader } from './sources.ts';
 import type { TopicState } from './topics.ts';
 import { messageView } from '../proto/message-record.ts';
 
@@ -90,11 +90,24 @@ export class QueueReader {
     }
     if (record !== undefined) return take(record);
     return this.#log.loadRecord(at, bytes).then(
-      (loaded) => (loaded === undefined ? undefined : take(loaded)),
+      (loaded) => (loaded === undefined ? this.#confirmDeleted(place) : take(loaded)),
       (error: unknown) => {
         throw this.#blame(error, topic, queueId);
       },
     );
+  }
+
+  /**
+   * A unit points below the floor. If that is damage, skipping the message would lose it. Positions never decrease within a queue, so
+   * a second read of the unit and of its predecessor must not show a higher one.
+   */
+  async #confirmDeleted({ topic, queueId, queueOffset, at }: Place): Promise<undefined> {
+    const first = minOffset(topic, this.#queues, queueId);
+    for (let offset = Math.max(first, queueOffset - 1); offset <= queueOffset; offset++) {
+      const units = await this.#queues.read(topic.config.name, queueId, offset, 1);
+      if (units.count > 0 && units.recordOffset(0) > at) throw this.#distrusted(topic, queueId);
+    }
+    return undefined;
   }
 
   /** The message, if the unit that led to its place names the pack that is open. */

@@ -1,4 +1,6 @@
-import { minOffset, type QueueIndex, type QueueUnits } from './sources.ts';
+import { FlotillaError } from '../errors/flotilla-error.ts';
+import { QueueReader } from './queue-reader.ts';
+import { minOffset, type QueueIndex, type QueueUnits, type RecordReader } from './sources.ts';
 import type { ReplicatedState } from './state.ts';
 import type { TopicState } from './topics.ts';
 
@@ -14,17 +16,29 @@ interface OldestUnconsumed {
 /**
  * Looks at every group on every topic that keeps what is not consumed. A group that never asked for a queue has consumed
  * nothing of it. Ends early at a message below `enough`.
+ *
+ * ConsumeQueue units have no checksums, and a position that is too high would let retention delete unconsumed messages. So each
+ * position at or above `enough` is verified against the log, and one that fails counts as 0.
  */
 export async function oldestUnconsumed(
-  store: { readonly queues: QueueIndex; readonly state: Pick<ReplicatedState, 'topics'> },
+  store: {
+    readonly queues: QueueIndex;
+    readonly log: RecordReader;
+    readonly state: Pick<ReplicatedState, 'topics'>;
+  },
   enough: number,
 ): Promise<OldestUnconsumed> {
   let oldest: OldestUnconsumed = { position: Number.MAX_SAFE_INTEGER, group: '', topic: '' };
+  const reader = new QueueReader(store);
   for (const topic of store.state.topics.all()) {
     if (topic.deleted || topic.config.unconsumed === 'drop') continue;
     for (const group of topic.groups.keys())
       for (const queueId of topic.queueIds) {
-        const position = await waitsAt(store, topic, { group, queueId });
+        const units = await firstUnconsumed(store, topic, { group, queueId });
+        if (units === undefined) continue;
+        const claimed = units.count === 0 ? 0 : units.recordOffset(0);
+        const position =
+          claimed < enough || (await isVerified(reader, topic, { queueId, units })) ? claimed : 0;
         if (position < oldest.position) oldest = { position, group, topic: topic.config.name };
         if (position < enough) return oldest;
       }
@@ -32,10 +46,18 @@ export async function oldestUnconsumed(
   return oldest;
 }
 
-async function waitsAt(...queue: Parameters<typeof firstUnconsumed>): Promise<number> {
-  const units = await firstUnconsumed(...queue);
-  if (units === undefined) return Number.MAX_SAFE_INTEGER;
-  return units.count === 0 ? 0 : units.recordOffset(0);
+/** Whether the log has the expected message where the first unit points. */
+async function isVerified(
+  reader: QueueReader,
+  topic: TopicState,
+  { queueId, units }: { readonly queueId: number; readonly units: QueueUnits },
+): Promise<boolean> {
+  try {
+    return units.count > 0 && (await reader.record(topic, queueId, units, 0)) !== undefined;
+  } catch (error) {
+    if (error instanceof FlotillaError && error.code === 'DATA_CORRUPT') return false;
+    throw error;
+  }
 }
 
 /** Where the first message is that the consumer group has not acknowledged. Undefined: there is none. */

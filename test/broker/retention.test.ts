@@ -6,6 +6,7 @@ import { toIndex, toTerm, type Index } from '../../src/raft/core/types.ts';
 import type { BatchInfo } from '../../src/raft/driver/raft-log.ts';
 import { ReplicatedState } from '../../src/store/state.ts';
 import { FakeQueues } from '../store/fake-queues.ts';
+import { FakeLog } from '../store/support.ts';
 import { FakeClock } from '../support/fake-clock.ts';
 
 const segmentBytes = 1000;
@@ -51,7 +52,7 @@ function lead({ idleMs = 0, logger = silentSink }: Past = {}): Leader {
       read: async (from) => [began(from)],
       stats: { ...noStats, endPosition: 5.5 * segmentBytes },
     },
-    store: { persistedIndex: toIndex(60), queues, state },
+    store: { persistedIndex: toIndex(60), log: new FakeLog(), queues, state },
     settings: { maxAgeMs: Math.max(maxAgeMs, 2 * idleMs), maxBytes: Number.MAX_SAFE_INTEGER, minSegments: 2 },
     logger,
     session: () => ({

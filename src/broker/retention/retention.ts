@@ -24,7 +24,7 @@ interface RetentionDeps {
   readonly clock: Clock;
   readonly log: Pick<CommitLog, 'boundaries' | 'floor' | 'read' | 'stats'>;
   readonly segmentBytes: number;
-  readonly store: Pick<Store, 'persistedIndex' | 'queues' | 'state'>;
+  readonly store: Pick<Store, 'log' | 'persistedIndex' | 'queues' | 'state'>;
   readonly settings: RetentionSettings;
   readonly logger: LogSink;
   /** The session while this broker leads. */
