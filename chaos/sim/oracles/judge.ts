@@ -169,13 +169,16 @@ async function readOnce(
 
 /** Waits for the background scrub, which repairs damage in sealed segments. */
 async function scrubbed(what: Case): Promise<void> {
+  // The cluster knows its members only while it has a leader.
+  const { members } = what.cluster;
   // A pass over the segments begins with the process; the next one would come ten minutes later.
-  for (const node of what.cluster.members) {
+  for (const node of members) {
     node.crash();
     node.start();
   }
-  const digests = (): Set<string> => new Set(what.cluster.members.map(sealedDigest));
-  for (let waitedMs = 0; digests().size > 1; waitedMs += 200) {
+  const digests = (): Set<string> => new Set(members.map(sealedDigest));
+  // The topics of other broker groups may have queues here, which are read next.
+  for (let waitedMs = 0; digests().size > 1 || !what.cluster.converged; waitedMs += 200) {
     assert(waitedMs < scrubMsMax, 'damage in sealed segments was not repaired (S17)');
     for (let i = 0; i < 40; i++) await what.settle();
   }
