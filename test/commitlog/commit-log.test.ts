@@ -2,6 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { FlotillaError } from '../../src/errors/flotilla-error.ts';
 import { LogDriver, draft, initialConfig, record, tempDir } from './helpers.ts';
 import { testWithEachWriter } from './writers.ts';
+import { within } from '../support/wait.ts';
 import { toIndex, toTerm } from '../../src/raft/core/types.ts';
 
 testWithEachWriter(
@@ -119,3 +120,18 @@ testWithEachWriter('page-cache durability leaves the sync for a quiet moment', a
   while (log.syncedIndex < 2) await delay(20);
   t.is(log.syncedIndex, toIndex(2));
 });
+
+testWithEachWriter(
+  'a reopened log reports its entries as synced without a further write',
+  async (t, logOptions) => {
+    const dir = tempDir(t);
+    const first = await LogDriver.open(logOptions(dir));
+    first.own(draft(1, 100));
+    await first.durable();
+    await first.log.close();
+    const { log } = await LogDriver.open(logOptions(dir));
+    t.teardown(() => log.close());
+    await within(30_000, () => log.syncedIndex > 0, 'the writer starts');
+    t.is(log.syncedIndex, toIndex(1));
+  },
+);

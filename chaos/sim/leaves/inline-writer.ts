@@ -1,3 +1,4 @@
+import { decodeFlushMark } from '../../../src/commitlog/format/state-files.ts';
 import { assert } from '../../../src/errors/flotilla-error.ts';
 import type { DurationHistogram } from '../../../src/metrics/duration-histogram.ts';
 import { toSeq } from '../../../src/raft/core/types.ts';
@@ -60,6 +61,8 @@ class InlineWriter implements LogWriterPort {
     this.#start = start;
     this.#events = events;
     this.#options = options;
+    // The writer thread reports this when it starts. Here the executor starts only with the first operation.
+    this.#counters[counter.syncedIndex] = decodeFlushMark(Buffer.from(start.mark.payload)).index;
     this.#ended = new Promise((resolve) => {
       this.#end = resolve;
     });
