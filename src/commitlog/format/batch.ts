@@ -1,9 +1,9 @@
+import { hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { assert, FlotillaError } from '../../errors/flotilla-error.ts';
 import { type EntryKind, type Index, type Term, toIndex, toTerm } from '../../raft/core/types.ts';
 import type { BatchDraft, BatchInfo } from '../../raft/driver/raft-log.ts';
 import { isSafeU64, readU64, writeU64 } from '../../proto/u64.ts';
-import { chainHash } from './chain-hash.ts';
 import { batchHeader as H, batchMagic } from './layout.ts';
 import { decodeConfigRecord } from './record.ts';
 
@@ -17,10 +17,10 @@ export const zeroChain: Buffer = Buffer.alloc(8);
 
 /** Link of the hash chain: 8 bytes over the chain before and both checksums. */
 export function chainOf(previous: Buffer, headerCrc: number, bodyCrc: number): Buffer {
-  for (let i = 0; i < 8; i++) chainInput[i] = previous[i] ?? 0;
+  previous.copy(chainInput, 0, 0, 8);
   chainInput.writeUInt32LE(headerCrc, 8);
   chainInput.writeUInt32LE(bodyCrc, 12);
-  return chainHash(chainInput);
+  return hash('sha256', chainInput, 'buffer').subarray(0, 8);
 }
 
 /** Facts of a framed batch; `data` is exactly what is stored. */
