@@ -1,5 +1,6 @@
 import { decodeTermStartRecord } from '../../commitlog/format/record.ts';
 import { batchHeader } from '../../commitlog/format/layout.ts';
+import type { EntryPlace } from '../../commitlog/read/sparse-index.ts';
 import { toIndex, type Index, type Term } from '../../raft/core/types.ts';
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
 import type { EntryReader } from '../sources.ts';
@@ -12,6 +13,8 @@ const leastBytes = 64 * 1024;
 export class LogHistory {
   readonly #log: EntryReader;
   readonly #applied: () => Index;
+  /** The entry behind the last one that was read. Applied entries never move, so a reader that follows the log resumes here. */
+  #next: EntryPlace | undefined;
 
   constructor(log: EntryReader, applied: () => Index) {
     this.#log = log;
@@ -28,16 +31,25 @@ export class LogHistory {
 
   /** Entries from the one on that holds a CommitLog position, or is the next behind it; about `bytesMax`. None: the log ends. */
   async entriesAt(position: number, bytesMax: number): Promise<readonly BatchInfo[]> {
-    const near = this.#log.entryNear(position);
+    const near = this.#entryNear(position);
     for (let from = near?.index; from !== undefined;) {
       const before = Math.max(0, position - (near?.position ?? 0));
       const entries = await this.#log.read(from, this.#applied(), before + Math.max(bytesMax, leastBytes));
       const found = entries.filter(({ offset, bytes }) => offset + bytes > position);
-      if (found.length > 0) return found;
       const last = entries.at(-1);
-      from = last === undefined ? undefined : toIndex(last.index + 1);
+      if (last === undefined) break;
+      from = toIndex(last.index + 1);
+      this.#next = { index: from, position: last.offset + last.bytes };
+      if (found.length > 0) return found;
     }
     return [];
+  }
+
+  #entryNear(position: number): EntryPlace | undefined {
+    const indexed = this.#log.entryNear(position);
+    const next = this.#next;
+    if (indexed === undefined || next === undefined) return indexed;
+    return indexed.position < next.position && next.position <= position ? next : indexed;
   }
 
   /** Where the first entry begins that was stored at this time or later: the store times of entries never go back. */
