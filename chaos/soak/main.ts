@@ -47,15 +47,24 @@ function sabotageKind(text: string): string {
   throw new InvalidArgumentError(`expected one of ${sabotageKinds.join(', ')}`);
 }
 
+async function createOutDir(parent: string): Promise<string> {
+  const time = new Date().toISOString().slice(0, 16).replaceAll(':', '');
+  try {
+    await mkdir(parent, { recursive: true });
+    return await mkdtemp(join(parent, `soak-${time}-`));
+  } catch (error) {
+    const text = `cannot create a directory in ${parent}; give --out a writable directory (${String(error)})`;
+    throw new FlotillaError('USAGE', text, { cause: error });
+  }
+}
+
 async function main(flags: Flags): Promise<number> {
   const { only, duration: durationSeconds, firstSeed = randomSeed(), batch, threads, sabotage } = flags;
   const variants = only === 'sim' ? [] : await variantsOf(flags, lackingNeeds);
-  await mkdir(flags.out, { recursive: true });
-  const time = new Date().toISOString().slice(0, 16).replaceAll(':', '');
-  const outDir = await mkdtemp(join(flags.out, `soak-${time}-`));
+  const outDir = await createOutDir(flags.out);
   const runner = new ChildRunner();
   using _interrupts = onInterrupt((times) => {
-    if (times === 1)
+    if (times === 1 && only !== 'sim')
       console.log('interrupted: a chaos run first heals and checks its cluster (Ctrl-C again: stop at once)');
     runner.interrupt();
   });
@@ -72,7 +81,7 @@ const program = new Command('soak')
   .description(
     'Run the simulation and chaos profiles with new random seeds, and keep the evidence of failures.',
   )
-  .requiredOption('--minutes <n>', 'how long to start new runs; the last run finishes', minutes)
+  .requiredOption('--minutes <n>', 'how long to start new runs; the last run finishes (required)', minutes)
   .addOption(
     new Option('--only <kind>', 'run only the simulation or only chaos profiles').choices(['sim', 'chaos']),
   )

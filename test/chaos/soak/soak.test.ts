@@ -1,5 +1,7 @@
+import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
 import type { Need } from '../../../chaos/host/catalog.ts';
 import { ChaosRuns } from '../../../chaos/soak/chaos-runs.ts';
@@ -129,4 +131,14 @@ test('a child that prints nothing for too long is killed', async (t) => {
   const result = await new ChildRunner(1).run(invocation, join(tempDir(t), 'log'));
   t.is(result.exitCode, undefined);
   t.regex(result.ending, /printed nothing/u);
+});
+
+test('an output directory that cannot be created is a usage error', (t) => {
+  const file = join(tempDir(t), 'file');
+  writeFileSync(file, '');
+  const main = fileURLToPath(new URL('../../../chaos/soak/main.js', import.meta.url));
+  const args = [main, '--minutes', '1', '--only', 'sim', '--out', file];
+  const { status, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
+  t.is(status, 2);
+  t.regex(stderr, /^error: cannot create a directory in .*; give --out a writable directory/u);
 });
