@@ -1,3 +1,4 @@
+import { assert } from '../../src/errors/flotilla-error.ts';
 import { ownersOf, placed } from '../../src/proto/admin/placement.ts';
 import { slicesOf } from '../../src/proto/admin/topics.ts';
 import { judgeShared, type SimFailure } from './oracles/judge.ts';
@@ -41,16 +42,19 @@ export class SharedRun {
         own.some(({ kind }) => kind === wanted),
       );
     const type = drawType(first.choices, has);
-    const placement = placed(groups, 1, slicesOf({ type, queues: options.queues }));
+    // The admin API, which the simulation bypasses, refuses a FIFO topic with fewer queues than broker groups.
+    const queues = type === 'FIFO' ? Math.max(options.queues, groups.length) : options.queues;
+    const placement = placed(groups, 1, slicesOf({ type, queues }));
+    assert(ownersOf(placement).length === groups.length, 'every broker group of a new topic owns a slice');
     this.#topic = { name: 'shared', type, suffix: '-shared', placement };
-    this.#queues = options.queues;
+    this.#queues = queues;
     this.#isDrained = has('drainGroup') || has('decommission');
     // A drained broker group would keep its queues for a minute.
     const grows = type === 'FIFO' && !this.#isDrained;
     this.#growth = grows ? first.choices.stream('growth').pick([1, 2, 3]) : 1;
     this.history = new SimHistory(first.loop);
     const producers = Math.min(options.producers, producersMax);
-    this.clients = new SimClients(first, this.history, { ...options, producers }, this.#topic);
+    this.clients = new SimClients(first, this.history, { ...options, queues, producers }, this.#topic);
   }
 
   /** Undefined: the run has one broker group, or no gateways, which know who has what of a topic. */

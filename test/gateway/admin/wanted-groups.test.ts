@@ -164,3 +164,12 @@ test('broker groups share a FIFO topic by its queues, with data format 4', (t) =
     for (const outcome of [wantedPlacement(fifo, wanted, view), wantedSpread(fifo, wanted, view)])
       t.like(outcome, { kind: 'refused', code: 'INVALID_ARGUMENT' }, wanted.join());
 });
+
+test('every broker group of a new FIFO topic owns a queue', (t) => {
+  const format = dataFormats.newest;
+  const view = viewOf({ format }, { format }, { format });
+  const fifo = { ...topic, type: 'FIFO', queues: 2 } as const;
+  for (const wanted of [['g0', 'g1', 'g2'], ['3']])
+    t.like(wantedPlacement(fifo, wanted, view), { kind: 'refused', code: 'INVALID_ARGUMENT' });
+  t.like(wantedPlacement(fifo, ['all'], view), { value: { owners: [0, 1, 1, 1] } });
+});
