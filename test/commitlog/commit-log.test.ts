@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { idleSyncMs } from '../../src/commitlog/write/log-executor.ts';
 import { FlotillaError } from '../../src/errors/flotilla-error.ts';
 import { LogDriver, draft, initialConfig, record, tempDir } from './helpers.ts';
 import { testWithEachWriter } from './writers.ts';
@@ -112,11 +113,14 @@ testWithEachWriter('page-cache durability leaves the sync for a quiet moment', a
   const driver = await LogDriver.open(logOptions(tempDir(t), { durability: 'page-cache' }));
   const { log } = driver;
   t.teardown(() => log.close());
+  const startMs = performance.now();
   for (let i = 1; i <= 2; i++) {
     driver.own(draft(i, 100));
     await driver.durable();
   }
-  t.is(log.syncedIndex, toIndex(1));
+  const { syncedIndex } = log;
+  // On a busy machine, the quiet moment may have come already.
+  if (performance.now() - startMs < idleSyncMs) t.is(syncedIndex, toIndex(1));
   while (log.syncedIndex < 2) await delay(20);
   t.is(log.syncedIndex, toIndex(2));
 });
