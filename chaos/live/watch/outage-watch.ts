@@ -14,6 +14,8 @@ export class OutageWatch implements AsyncDisposable {
   readonly #stop = new AbortController();
   readonly #ended: Promise<void>;
   #ledAt = performance.now();
+  /** The leader's term at the last poll; undefined if that poll found no leader. */
+  #term: number | undefined;
 
   constructor(replicas: Replicas, brokerGroup: string, recorder: HistoryWriter) {
     this.#replicas = replicas;
@@ -30,17 +32,19 @@ export class OutageWatch implements AsyncDisposable {
   async #run(): Promise<void> {
     const { signal } = this.#stop;
     while (!signal.aborted) {
-      if ((await statuses(this.#replicas)).some(({ role }) => role === 'leader')) this.#seeLeader();
+      const term = (await statuses(this.#replicas)).find(({ role }) => role === 'leader')?.term;
+      // The same term in two consecutive polls rules out an election, even if the harness stalled between them.
+      if (term !== undefined) this.#endInterval(term !== this.#term);
+      this.#term = term;
       await sleep(everyMs, undefined, { signal }).catch(() => undefined);
     }
-    // It may still have none.
-    this.#seeLeader();
+    this.#endInterval(this.#term === undefined);
   }
 
-  #seeLeader(): void {
+  #endInterval(isOutage: boolean): void {
     const ms = performance.now() - this.#ledAt;
     this.#ledAt += ms;
-    if (ms < noteworthyMs) return;
+    if (!isOutage || ms < noteworthyMs) return;
     this.#recorder.write({ p: 'outage-watch', ph: 'info', f: 'outage', bg: this.#brokerGroup, r: { ms } });
   }
 }
