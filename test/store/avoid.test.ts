@@ -101,6 +101,25 @@ test('a send that waits while its repeat goes to others is not stored', async (t
   t.like(await offer(world, 'a', { isOffer: false }), { kind: 'done' }, 'nobody else wants it');
 });
 
+test('a retry is not told that nothing is stored while an earlier attempt waits for the log', async (t) => {
+  await using world = await open();
+  const retry = (id: string): Outcome<SendResult> | undefined =>
+    world.issue<SendResult>((reply) => answerRepeat(world.session.sends, offerOf(id), reply)).outcomes[0];
+  const waiting = world.issue<SendResult>((reply) => send.run(world.session, offerOf('a'), reply));
+  t.like(retry('a'), { kind: 'refused', code: 'NO_LEADER' });
+  t.deepEqual(retry('b'), { kind: 'done', value: { queueIds: [], queueOffsets: [] } });
+  await world.settle();
+  t.like(waiting.outcomes[0], { kind: 'done' });
+  t.false(world.session.sends.unanswered.mayHave(offerOf('a')));
+  const asked = world.ask<SendResult>((reply) => answerRepeat(world.session.sends, offerOf('a'), reply));
+  t.deepEqual(await asked, waiting.outcomes[0]);
+});
+
+test('a send that is too short to hold a message is refused', async (t) => {
+  await using world = await open();
+  t.like(await offer(world, 'a', { records: Buffer.alloc(8), isOffer: false }), { code: 'INVALID_ARGUMENT' });
+});
+
 test('what was left to others is known for a minute, and forgotten after two', async (t) => {
   await using world = await open();
   commitIn(world, 550);

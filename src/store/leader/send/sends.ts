@@ -15,6 +15,7 @@ import { dataFormats } from '../../../proto/data-formats.ts';
 import type { TopicConfig } from '../../../proto/admin/topics.ts';
 import { LeftSends } from './left-sends.ts';
 import { SendWork, type PendingType, type SendHost } from './send-work.ts';
+import { UnansweredSends } from './unanswered-sends.ts';
 
 const maxIdsInFlight = 1 << 22;
 
@@ -23,6 +24,8 @@ export class SendDesk implements SendHost {
   readonly context: SessionContext;
   readonly inFlight = new IdRing(maxIdsInFlight);
   readonly left: LeftSends;
+  /** Only of topics with a placement: no other broker group takes retries of the rest. */
+  readonly unanswered = new UnansweredSends();
   ackEarly = false;
   /** Topics with a deletion in flight: nothing may follow it in the log. */
   readonly deleting: Set<string>;
@@ -43,9 +46,10 @@ export class SendDesk implements SendHost {
     });
   }
 
-  send(sent: SendRequest, reply: Reply<SendResult>): void {
+  send(sent: SendRequest, answer: Reply<SendResult>): void {
     const request =
       isPack(sent.records) && this.context.format() < dataFormats.packs ? takenApart(sent) : sent;
+    const reply = (request.placement ?? 0) > 0 ? this.unanswered.track(request, answer) : answer;
     const isTurn = !this.#slowed.isWaiting(request.topic);
     const leftBefore = this.left.count;
     if (!this.#take(request, reply, leftBefore, isTurn) && !this.#slowed.add({ request, reply, leftBefore }))
