@@ -250,7 +250,7 @@ export class Facts {
     else if (f === 'grow') this.growths += 1;
     else if (f === 'retired') this.retirements.push({ brokerGroup: bg, at: t, event: i });
     else if (f === 'leader') this.elections.push({ at: t, term: r.term ?? 0, leader: node });
-    else return f === 'outage';
+    else return ['outage', 'forgot'].includes(f);
     return true;
   }
 

@@ -26,12 +26,13 @@ interface ToldApart {
 }
 
 /**
- * A send that is repeated while broker groups stand in for another one may be stored in two of them: the only repeat that no
- * dedup window sees. Its second copy gets a name and a send of unknown outcome of its own, so that all checks hold for
+ * A send may be stored in two broker groups if it is retried while they stand in for one without a leader, or while a slow or full
+ * one that passed sends on changes its leader. No dedup window sees these retries. The second copy gets a name and a send of unknown outcome of its own, so that all checks hold for
  * both. Any other second copy stays what it is: a violation.
  */
 export function tellLateRepeatsApart(events: readonly HistoryEvent[]): ToldApart {
-  const windows = fallbackWindows(outagesOf(events), awayNs);
+  const forgettings = events.filter(({ f }) => f === 'forgot').map(({ t }) => ({ from: t, to: t }));
+  const windows = [...fallbackWindows(outagesOf(events), awayNs), ...forgettings];
   if (windows.length === 0) return { events, lateRepeats: 0 };
   const sends = sendsOf(events);
   const late = new Map<string, Copy>();

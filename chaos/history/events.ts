@@ -8,7 +8,8 @@ const phases = ['inv', 'ok', 'fail', 'info'] as const;
  * transactions ended; group: what a consumer group wants; poll: it received messages; ack: it acknowledged them; return: it
  * gave them back; drain: one queue read to its end from one replica; segments: digest of a replica's CommitLog, and whether its message index fits it; bounds: first
  * and next offset of a queue; progress: next offset of a consumer group in a queue; nemesis: a fault; leader: a term was seen
- * for the first time, or who leads it; retired: a broker group has left the cluster; outage: a broker group had no leader for some time, which is over; grow: a FIFO topic may get more queues from now on; phase: a part of the
+ * for the first time, or who leads it; retired: a broker group has left the cluster; outage: a broker group had no leader for some time, which is over;
+ * forgot: a broker group has a new leader, and only the previous one knew which sends it had passed on to other groups; grow: a FIFO topic may get more queues from now on; phase: a part of the
  * run begins; held-up: the harness itself could do nothing for some time.
  */
 const functions = [
@@ -28,6 +29,7 @@ const functions = [
   'leader',
   'retired',
   'outage',
+  'forgot',
   'grow',
   'phase',
   'held-up',

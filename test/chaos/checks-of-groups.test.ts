@@ -28,6 +28,9 @@ const twice = (awayMs: number, end: (history: HistoryBuilder) => HistoryBuilder)
     .inGroup('g1')
     .drain(['m1', 'm2'], 1024, ['a']);
 const acknowledged = (history: HistoryBuilder): HistoryBuilder => history.ack('p1', [0, 0]);
+/** A broker group that had passed sends on gets a new leader. */
+const forgot = (history: HistoryBuilder): HistoryBuilder =>
+  history.wait(3_000).add({ p: 'outage-watch', ph: 'info', f: 'forgot', bg: 'g1' });
 const receivedTwice = (history: HistoryBuilder): HistoryBuilder =>
   acknowledged(history)
     .poll('g', 'a', [0, 0])
@@ -92,6 +95,12 @@ const cases: readonly Case[] = [
     name: 'a value is stored in two broker groups though none was away for long',
     bad: twice(5_000, acknowledged),
     nearMiss: twice(12_000, acknowledged),
+  },
+  {
+    id: 'C6',
+    name: 'a value is stored in two broker groups, and its send had ended before the leader changed',
+    bad: twice(0, (history) => forgot(acknowledged(history))),
+    nearMiss: twice(0, (history) => acknowledged(forgot(history))),
   },
   {
     id: 'C6',

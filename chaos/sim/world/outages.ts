@@ -6,10 +6,14 @@ const pauseMs = 100;
 /** Elections take less; longer ones matter to topics that several broker groups share. */
 const noteworthyMs = 5000;
 
-/** Writes into the history for how long the broker group had no leader. @returns what ends it */
+/**
+ * Records how long the broker group had no leader, and when it replaced a leader that had passed sends on to other groups.
+ * @returns what ends it
+ */
 export function watchOutages(cluster: SimCluster, history: SimHistory): () => void {
   const { loop, group, choices } = cluster;
   let ledUs = loop.now;
+  let session = cluster.leader?.replica?.session;
   const seeLeader = (): void => {
     const ms = (loop.now - ledUs) / 1000;
     ledUs = loop.now;
@@ -18,7 +22,13 @@ export function watchOutages(cluster: SimCluster, history: SimHistory): () => vo
     history.write({ p: 'outage-watch', ph: 'info', f: 'outage', bg: group, r: { ms } });
   };
   const stop = repeat({ loop, random: choices.stream('outage watch'), pauseMs }, () => {
-    if (cluster.leader !== undefined) seeLeader();
+    const { leader } = cluster;
+    if (leader === undefined) return;
+    seeLeader();
+    const current = leader.replica?.session;
+    if (current !== session && (session?.sends.left.count ?? 0) > 0)
+      history.write({ p: 'outage-watch', ph: 'info', f: 'forgot', bg: group });
+    session = current;
   });
   return () => {
     stop();
