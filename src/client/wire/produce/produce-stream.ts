@@ -50,6 +50,8 @@ interface Waiting {
   readonly onOutcome: OnFrameOutcome;
   readonly sentMs: number;
   readonly untilMs: number;
+  /** Undefined once gRPC has it. */
+  unwritten: Buffer | undefined;
 }
 
 /** A silent server gets this much more time than the timeout of a frame. */
@@ -70,6 +72,8 @@ export class ProduceStream implements AsyncDisposable {
   readonly #sweepTimer: NodeJS.Timeout;
   #heardMs = 0;
   #sequence = 0;
+  /** The last sequence number that was written, or skipped because its frame had timed out. */
+  #written = 0;
   #broken: string | undefined;
   #blocked = false;
   #takesPacks = false;
@@ -115,6 +119,7 @@ export class ProduceStream implements AsyncDisposable {
     stream.on('end', () => this.#finish('the server ended the stream'));
     stream.on('drain', () => {
       this.#blocked = false;
+      this.#write();
       this.#wakeAll();
     });
   }
@@ -166,11 +171,24 @@ export class ProduceStream implements AsyncDisposable {
       return false;
     }
     const sequence = (this.#sequence += 1);
-    const frame = encode({ sequence, timeoutMs, isFirstAttempt, isApart });
+    const unwritten = encode({ sequence, timeoutMs, isFirstAttempt, isApart });
     const sentMs = performance.now();
-    this.#waiting.set(sequence, { onOutcome, sentMs, untilMs: sentMs + timeoutMs + graceMs });
-    if (!this.#stream.write(frame)) this.#blocked = true;
+    this.#waiting.set(sequence, { onOutcome, sentMs, untilMs: sentMs + timeoutMs + graceMs, unwritten });
+    this.#write();
     return this.writable;
+  }
+
+  /**
+   * Gives gRPC only as many frames as it has room for. It cannot take a frame back, and one that arrives long after its timeout
+   * may no longer be recognized as a duplicate of its retry.
+   */
+  #write(): void {
+    while (!this.#blocked && this.#written < this.#sequence) {
+      const waiting = this.#waiting.get((this.#written += 1));
+      if (waiting?.unwritten === undefined) continue;
+      this.#blocked = !this.#stream.write(waiting.unwritten);
+      waiting.unwritten = undefined;
+    }
   }
 
   /** Resolves when there is room for another frame, or the stream is finished. */
