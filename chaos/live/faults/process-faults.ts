@@ -11,8 +11,8 @@ import type { Victim } from '../../host/fault.ts';
 import type { FaultBuilder } from '../deployment/deployment.ts';
 
 const starvedPercent = 8;
-/** A broker under load allocates this within a second. */
-const newMemoryBytesMax = 4 << 20;
+/** Even a lightly loaded broker, such as one of nine, allocates this within the shortest fault. */
+const newMemoryBytesMax = 512 << 10;
 /** Fewer than a broker has open: the next file or connection is refused. */
 const openFilesMax = 20;
 const fileBytesMax = 4096;
