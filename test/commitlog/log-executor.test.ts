@@ -151,6 +151,20 @@ test('S13 under steady load the mark is written every 20 ms, and at last when th
   t.is(inspectLog(onDisk(dir)).flushMark?.index, toIndex(30));
 });
 
+test('S13 under steady load the mark is synced every second', async (t) => {
+  const clock = new FakeClock();
+  const { executor, done } = await open(t, { clock });
+  const syncedAtMs: number[] = [];
+  for (let index = 1; index <= 30; index++) {
+    executor.execute(data(Buffer.alloc(10, 1), index * 10, index), 0, 10);
+    executor.writeRun();
+    executor.finish();
+    if (done.splice(0).includes('sync flushmark')) syncedAtMs.push((index - 1) * 100);
+    clock.advance(100);
+  }
+  t.deepEqual(syncedAtMs, [1000, 2100]);
+});
+
 /** How a hard state is kept: the second copy is written when the first is durable. */
 const kept = ['write hardstate', 'sync hardstate', 'write hardstate'];
 

@@ -16,7 +16,9 @@ export function rotLog(nodes: readonly SimNode[], share: number, random: Stream)
   const minority = Math.floor((nodes.length - 1) / 2);
   const victim = nodes[random.below(minority)];
   if (victim === undefined || minority === 0) return false;
-  const position = Math.floor(share * markedEnd(victim));
+  const end = markedEnd(victim);
+  const position = Math.floor(share * end);
+  if (position >= end) return false;
   const base = position - (position % victim.options.segmentBytes);
   const file = victim.platter.names.get(join(victim.segmentsDir, positionName(base)));
   if (file === undefined || position - base >= file.size) return false;

@@ -29,6 +29,8 @@ const lazySyncMs = 500;
  * group would be a fifth of the group's cost.
  */
 const markEveryMs = 20;
+/** Longest time that a written mark stays unsynced under steady load. */
+const markSyncMs = 1000;
 
 interface LogExecutorDeps {
   readonly disk: Disk;
@@ -57,7 +59,8 @@ export class LogExecutor {
   /** The mark that becomes true with the next sync; changed in place, since each batch changes it. */
   readonly #mark: { -readonly [field in keyof FlushMark]: FlushMark[field] };
   #markWritten = true;
-  #markDurable = true;
+  /** When the oldest mark was written that is not synced yet; undefined if all are. */
+  #markUnsyncedSince: number | undefined;
   #markedAtMs = Number.NEGATIVE_INFINITY;
   #lazySince = 0;
   #damaged: WriterStart['damaged'];
@@ -301,8 +304,9 @@ export class LogExecutor {
   #markSynced(): void {
     if (this.#segments.dirty) return;
     this.#noteSynced();
-    if (this.#clock.monotonicMs() - this.#markedAtMs >= markEveryMs && !buggify('lateMark'))
-      this.#writeMark();
+    const now = this.#clock.monotonicMs();
+    if (now - this.#markedAtMs >= markEveryMs && !buggify('lateMark')) this.#writeMark();
+    if (now - (this.#markUnsyncedSince ?? now) >= markSyncMs) this.#syncMark();
   }
 
   #noteSynced(): void {
@@ -314,14 +318,14 @@ export class LogExecutor {
     this.#markSlots.write(encodeFlushMark(this.#mark));
     this.#markedAtMs = this.#clock.monotonicMs();
     this.#markWritten = true;
-    this.#markDurable = false;
+    this.#markUnsyncedSince ??= this.#markedAtMs;
   }
 
   #syncMark(): void {
     this.#writeMark();
-    if (this.#markDurable) return;
+    if (this.#markUnsyncedSince === undefined) return;
     if (!this.#start.skipFsync) this.#markSlots.sync();
-    this.#markDurable = true;
+    this.#markUnsyncedSince = undefined;
     // No older mark can come back, so what is cut from now on counts anew.
     this.#truncFromOpen = Number.MAX_SAFE_INTEGER;
   }

@@ -80,6 +80,17 @@ for (const kind of timedFaultKinds) {
   });
 }
 
+test.serial('the fault rot damages only what a durable flush mark covers', async (t) => {
+  const options = { ...quiet, bodyBytes: 16 };
+  const rotted = async (atMs: number): Promise<number | undefined> => {
+    const faults = [{ atMs, kind: 'rot', target: 0, amount: 500_000 }] as const;
+    const { effects } = await new Simulation({ seed: 1, options, faults }, { keepLines: 0 }).run();
+    return effects.get('rot');
+  };
+  t.is(await rotted(100), undefined);
+  t.is(await rotted(2000), 1);
+});
+
 test('2,000 seeds have each timed fault at least 15 times', (t) => {
   const faults = Array.from({ length: 2000 }, (_, seed) => drawPlan(seed).faults).flat();
   for (const kind of timedFaultKinds) {
