@@ -116,7 +116,8 @@ test('a change whose answers are all lost is unknown; one that nobody got is not
   await t.throwsAsync(once.admin.deleteTopic('t'), { code: 'UNREACHABLE' });
 });
 
-test('a call outlives the restart of the only process that it can ask', async (t) => {
+// Serial, because a concurrent test could get the port while it is free.
+test.serial('a call outlives the restart of the only process that it can ask', async (t) => {
   const gateway = await startGateway();
   gateway.backend.addTopic('t');
   const address = gateway.address;
