@@ -92,7 +92,8 @@ async function fileToDamage(
 }
 
 /** Replaces the disk by an empty one. The broker is no member until an operator adds it again. */
-function wipe(cluster: LocalCluster, { name, dataDir, peerAddress }: LocalBroker): Fault {
+function wipe(cluster: LocalCluster, broker: LocalBroker): Fault {
+  const { name, dataDir } = broker;
   return {
     name: 'wipe',
     async inject() {
@@ -103,7 +104,7 @@ function wipe(cluster: LocalCluster, { name, dataDir, peerAddress }: LocalBroker
         effect: async () => wiped,
         async heal() {
           cluster.restart(name);
-          await replaceBroker(cluster.namesrvAddresses, name, peerAddress);
+          await replaceBroker(cluster.namesrvAddresses, broker);
         },
       };
     },
@@ -130,14 +131,19 @@ function staleCopy(cluster: LocalCluster, { name, dataDir }: LocalBroker): Fault
 }
 
 /** As an operator would. @throws HostError with the complaint of the command */
-async function replaceBroker(namesrvs: readonly string[], name: string, address: string): Promise<void> {
+async function replaceBroker(
+  namesrvs: readonly string[],
+  { name, group, peerAddress }: LocalBroker,
+): Promise<void> {
   const where = namesrvs.flatMap((namesrv) => ['--namesrv', namesrv]);
   const command = [
     'cluster',
     'replace',
     name,
     name,
-    address,
+    peerAddress,
+    '--group',
+    group,
     '--yes',
     ...where,
     '--timeout',
