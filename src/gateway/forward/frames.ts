@@ -2,6 +2,7 @@ import { crc32 } from 'node:zlib';
 import { isErrorCode, type ErrorCode } from '../../errors/codes.ts';
 import { done, refused, unknown, type Outcome } from '../../errors/outcome.ts';
 import { DecodeError, Reader, type Writer } from '../../proto/bytes.ts';
+import { dataFormats } from '../../proto/data-formats.ts';
 import { decodeFrame, finishFrame, frameWriter } from '../../proto/frame.ts';
 import type { AnyOperation } from '../operations/operation.ts';
 
@@ -99,6 +100,8 @@ export function readEntries(message: Buffer, visit: (group: string, entry: Entry
 export const noticeCode = { cancelReceive: 3, clientAlive: 11, clientGone: 12 } as const;
 /** Asks a broker for the leader of its group; always answered with a hint. */
 export const whoLeadsCode = 13;
+/** A `whoLeads` request with this id also asks for the newest data format that the broker knows. No other request has it. */
+export const formatQueryId = 0;
 /** Codes of reply entries. */
 export const replyCode = { done: 0, refused: 1, unknown: 2, leader: 3 } as const;
 
@@ -131,7 +134,14 @@ export function packOutcome(
 export function packLeader(packer: FramePacker, id: number, hint: LeaderHint): void {
   const entry = packer.begin(replyCode.leader, id);
   writeHint(entry.writer, hint);
+  if (id === formatQueryId) entry.writer.varint(dataFormats.newest);
   packer.end(entry);
+}
+
+/** Reads the reply to a format query. The first release replies with the hint alone. */
+export function readFormat({ body }: Entry): number {
+  readHint(body);
+  return body.remaining > 0 ? body.varint() : dataFormats.first;
 }
 
 /** Reads a reply entry; `operation` is undefined for `whoLeads`, whose value is nothing but the hint. */

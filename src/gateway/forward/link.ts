@@ -4,9 +4,11 @@ import { dataFormats } from '../../proto/data-formats.ts';
 import type { Clock, Scheduled } from '../../runtime/clock.ts';
 import { heldBytes, type AnyOperation } from '../operations/operation.ts';
 import {
+  formatQueryId,
   FramePacker,
   noticeCode,
   readEntries,
+  readFormat,
   readOutcome,
   whoLeadsCode,
   type Entry,
@@ -138,11 +140,7 @@ export class ForwardLink {
     this.#silentSeconds = 0;
     this.#watch = this.#clock.every(askEveryMs, () => this.#listen());
     this.#stream = this.#channel.open({
-      opened: (format) => {
-        this.#format = format;
-        this.#open = true;
-        this.#schedule();
-      },
+      opened: (format) => (format > dataFormats.first ? this.#onOpen(format) : this.#queryFormat()),
       moved: () => {
         this.#silentSeconds = 0;
       },
@@ -153,6 +151,21 @@ export class ForwardLink {
       },
       ended: (reason) => this.#break(reason),
     });
+  }
+
+  #onOpen(format: number): void {
+    this.#format = format;
+    this.#open = true;
+    this.#schedule();
+  }
+
+  /**
+   * Headers without a format come from the first release, or were corrupted in transit, so the link asks again in a frame, which has a
+   * checksum. A current leader that is sent a pack as single messages would not recognize them as duplicates of that pack.
+   */
+  #queryFormat(): void {
+    this.#packer.end(this.#packer.begin(whoLeadsCode, formatQueryId));
+    this.#send();
   }
 
   /** Damage on the way can leave a stream open that carries nothing. A leader that runs answers at once who leads. */
@@ -236,6 +249,7 @@ export class ForwardLink {
 
   /** A reply without a request is that of one that was withdrawn and does not park. */
   #onReply(group: string, entry: Entry): void {
+    if (entry.id === formatQueryId) return this.#onOpen(readFormat(entry));
     const request = this.#requests.get(entry.id);
     if (request === undefined) return;
     const { outcome, hint } = readOutcome(entry, request.operation, group);
