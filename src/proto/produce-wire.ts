@@ -16,6 +16,7 @@ const requestTag = {
   pack: 0x22,
   firstAttempt: 0x28,
   apart: 0x30,
+  sentMs: 0x38,
 } as const;
 const responseTag = {
   sequence: 0x08,
@@ -56,6 +57,8 @@ export interface ProduceHeader {
   readonly isFirstAttempt?: boolean | undefined;
   /** The messages need not be stored together. @default false */
   readonly isApart?: boolean | undefined;
+  /** The send time on the client's monotonic clock. @default 0, which means unknown */
+  readonly sentMs?: number | undefined;
 }
 
 /** What a frame says besides its messages, which are skipped. Throws `DecodeError`. */
@@ -66,6 +69,7 @@ export function readProduceHeader(frame: Buffer): ProduceHeader {
   let pack: Buffer | undefined;
   let isFirstAttempt = false;
   let isApart = false;
+  let sentMs = 0;
   while (reader.remaining > 0) {
     const tag = reader.varint();
     if (tag === requestTag.sequence) sequence = reader.varint();
@@ -73,21 +77,23 @@ export function readProduceHeader(frame: Buffer): ProduceHeader {
     else if (tag === requestTag.pack) pack = reader.bytes();
     else if (tag === requestTag.firstAttempt) isFirstAttempt = reader.varint() === 1;
     else if (tag === requestTag.apart) isApart = reader.varint() === 1;
+    else if (tag === requestTag.sentMs) sentMs = reader.varint();
     else skipField(reader, tag);
   }
-  return { sequence, timeoutMs, pack, isFirstAttempt, isApart };
+  return { sequence, timeoutMs, pack, isFirstAttempt, isApart, sentMs };
 }
 
 /** A frame of messages, each the bytes of a protobuf `Message`, or of the pack that the header has. */
 export function encodeProduceRequest(header: ProduceHeader, messages: readonly Uint8Array[]): Buffer {
-  const { pack } = header;
-  let capacity = 32 + (pack?.length ?? 0);
+  const { pack, sentMs = 0 } = header;
+  let capacity = 40 + (pack?.length ?? 0);
   for (const message of messages) capacity += message.length + 6;
   const writer = new Writer({ capacity });
   writer.varint(requestTag.sequence).varint(header.sequence);
   if (header.timeoutMs > 0) writer.varint(requestTag.timeoutMs).varint(header.timeoutMs);
   if (header.isFirstAttempt === true) writer.varint(requestTag.firstAttempt).varint(1);
   if (header.isApart === true) writer.varint(requestTag.apart).varint(1);
+  if (sentMs > 0) writer.varint(requestTag.sentMs).varint(sentMs);
   for (const message of messages) writer.varint(requestTag.message).bytes(message);
   if (pack !== undefined) writer.varint(requestTag.pack).bytes(pack);
   return writer.finish();

@@ -20,6 +20,7 @@ import { prepareRequest } from '../send/prepare.ts';
 import { Rejected } from '../status.ts';
 import { storeHostOf, topicInView } from '../view/topics.ts';
 import { sendApart } from './send-apart.ts';
+import { TransitDelay } from './transit-delay.ts';
 import { checkPack, type CheckedPack } from './check-pack.ts';
 import {
   encodeProduceResponse,
@@ -70,6 +71,7 @@ export class ProduceSession {
   readonly #call: ServerDuplexStream<Buffer, Buffer>;
   readonly #deps: SessionDeps;
   readonly #closed = new AbortController();
+  readonly #transit = new TransitDelay();
   readonly #namespace: string;
   /** Of a client that does not tell its id: where it calls from. */
   readonly #clientId: string;
@@ -122,10 +124,16 @@ export class ProduceSession {
     }
     this.#deps.stats.frames += 1;
     this.#deps.busyClients.note(this.#clientId);
+    if (this.#hasExpired(header)) return;
     this.#frames += 1;
     this.#bytes += frame.length;
     this.#regulate();
     this.#serve(frame, header).catch((error: unknown) => this.#fail(error));
+  }
+
+  /** The client has retried such a frame by now, and a broker group may no longer recognize a late attempt as a duplicate. */
+  #hasExpired({ sentMs = 0, timeoutMs }: ProduceHeader): boolean {
+    return sentMs > 0 && this.#transit.measure(sentMs, performance.now()) > (timeoutMs || defaultTimeoutMs);
   }
 
   async #serve(frame: Buffer, header: ProduceHeader): Promise<void> {

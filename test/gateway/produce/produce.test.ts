@@ -243,3 +243,25 @@ test('a malformed frame ends the stream, is counted and harms nobody else', asyn
   t.is(service.stats.malformed, 1);
   t.like(await send(await connect(t, address), message('t', 'a')), { kind: 'done' });
 });
+
+test('a frame that timed out while it waited in a paused stream is not stored', async (t) => {
+  const { leader, address } = await serve(t, { frames: 1, bytes: 1 << 20 });
+  const stream = await connect(t, address);
+  const sendWithin = (id: string, timeoutMs: number): Promise<Outcome<SendResult>> =>
+    new Promise((resolve) => {
+      stream.send([message('t', id)], resolve, { timeoutMs });
+    });
+  leader.held = true;
+  const [first, second] = [sendWithin('first', 60_000), sendWithin('second', 60_000)];
+  const expired = sendWithin('expired', 1500);
+  await until(() => leader.sends.length === 1, 'the first frame pauses the stream');
+  // The client keeps a stream that responds, and the second frame pauses it again.
+  leader.release();
+  leader.held = true;
+  t.like(await first, { kind: 'done' });
+  t.like(await expired, { kind: 'unknown' });
+  leader.release();
+  t.like(await second, { kind: 'done' });
+  t.like(await sendWithin('last', 60_000), { kind: 'done' });
+  t.is(leader.sends.length, 3);
+});

@@ -171,8 +171,8 @@ export class ProduceStream implements AsyncDisposable {
       return false;
     }
     const sequence = (this.#sequence += 1);
-    const unwritten = encode({ sequence, timeoutMs, isFirstAttempt, isApart });
     const sentMs = performance.now();
+    const unwritten = encode({ sequence, timeoutMs, isFirstAttempt, isApart, sentMs: Math.ceil(sentMs) });
     this.#waiting.set(sequence, { onOutcome, sentMs, untilMs: sentMs + timeoutMs + graceMs, unwritten });
     this.#write();
     return this.writable;

@@ -32,6 +32,11 @@ export interface ProduceRequest {
    * this is set. If the outcome is unknown, some of them may be stored.
    */
   'apart'?: (boolean);
+  /**
+   * When the client sent the frame, in ms on any monotonic clock; 0 means unknown. If a frame took timeout_ms longer to arrive than
+   * the fastest frame of its stream, the server discards it without a response, because the client has stopped waiting for one.
+   */
+  'sentMs'?: (number | string | Long);
 }
 
 /**
@@ -63,4 +68,9 @@ export interface ProduceRequest__Output {
    * this is set. If the outcome is unknown, some of them may be stored.
    */
   'apart': (boolean);
+  /**
+   * When the client sent the frame, in ms on any monotonic clock; 0 means unknown. If a frame took timeout_ms longer to arrive than
+   * the fastest frame of its stream, the server discards it without a response, because the client has stopped waiting for one.
+   */
+  'sentMs': (number);
 }
