@@ -1,3 +1,4 @@
+import { performance } from 'node:perf_hooks';
 import { setTimeout } from 'node:timers/promises';
 import { unavailableCodes } from '../../errors/codes.ts';
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';

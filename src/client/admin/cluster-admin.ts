@@ -1,3 +1,5 @@
+import { isDate } from 'node:util/types';
+import { performance } from 'node:perf_hooks';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { didYouMean } from '../../errors/nearest.ts';
 import type { UserInfo } from '../../proto/admin/access.ts';
@@ -125,7 +127,7 @@ export class ClusterAdmin implements Admin, Disposable {
     if (!create) await this.#demandGroup(group, options);
     using source = new Source(this.#session, this, this.key(topic));
     const all = await source.queues(options);
-    const given = typeof to === 'string' || to instanceof Date ? undefined : to;
+    const given = typeof to === 'string' || isDate(to) ? undefined : to;
     const queues =
       given === undefined
         ? all

@@ -1,3 +1,4 @@
+import { performance } from 'node:perf_hooks';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { searchLimits, type MessageSearch } from '../../proto/admin/message-search.ts';
 import { storedMessage } from '../../proto/admin/stored-message.ts';

@@ -101,5 +101,6 @@ export function connectWith(dialer: Dialer, addresses: readonly string[], ownHoo
     namespace: '',
     hooks,
     bufferBytes: defaultBufferBytes,
+    wallMs: () => Date.now(),
   });
 }

@@ -14,7 +14,15 @@ import { defaultTimeoutMs, repeat } from '../wire/repeat.ts';
  * Connects to a cluster. Resolves when one of its addresses has answered.
  * @throws FlotillaError UNREACHABLE if none does in time
  */
-export async function connect(options: string | ConnectOptions = {}): Promise<Flotilla> {
+export function connect(options: string | ConnectOptions = {}): Promise<Flotilla> {
+  return connectWithClock(options, () => Date.now());
+}
+
+/** Connects to a cluster whose clock differs from that of this machine. */
+export async function connectWithClock(
+  options: string | ConnectOptions,
+  wallMs: () => number,
+): Promise<Flotilla> {
   const given = typeof options === 'string' ? { addresses: options } : options;
   expect('options', given, rules.connectOptions);
   const {
@@ -37,7 +45,8 @@ export async function connect(options: string | ConnectOptions = {}): Promise<Fl
       throw error;
     }
   }
-  return new ClusterClient({ addresses, identity, port, namespace, hooks, bufferBytes }, given.telemetry);
+  const session = { addresses, identity, port, namespace, hooks, bufferBytes, wallMs };
+  return new ClusterClient(session, given.telemetry);
 }
 
 async function connected(port: Port, limits: Parameters<Port['connect']>[0]): Promise<Outcome<null>> {

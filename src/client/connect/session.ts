@@ -13,4 +13,6 @@ export interface Session {
   readonly hooks: Hooks;
   /** Of messages that wait for their outcome. */
   readonly bufferBytes: number;
+  /** The cluster's time in ms since 1970, from which `delayMs` counts. */
+  readonly wallMs: () => number;
 }

@@ -1,3 +1,4 @@
+import { performance } from 'node:perf_hooks';
 import type { HeldMessage } from './stock/held-message.ts';
 
 /** Lets one message of each message group through at a time, in their order. */

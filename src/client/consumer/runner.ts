@@ -1,3 +1,4 @@
+import { clearTimeout, setTimeout } from 'node:timers';
 import type { Delivery } from './consumer.ts';
 import type { HeldMessage } from './stock/held-message.ts';
 import { MessageGroups } from './message-groups.ts';

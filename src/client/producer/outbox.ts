@@ -1,3 +1,5 @@
+import { performance } from 'node:perf_hooks';
+import { clearInterval, setImmediate, setInterval } from 'node:timers';
 import { asFlotillaError, assert, FlotillaError } from '../../errors/flotilla-error.ts';
 import { done, type Outcome } from '../../errors/outcome.ts';
 import type { Places } from '../../proto/produce-wire.ts';

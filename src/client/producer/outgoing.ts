@@ -3,6 +3,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { packLimits } from '../../proto/pack/layout.ts';
 import { keyIn } from '../../proto/resource-key.ts';
 import { shown } from '../arguments/expect.ts';
+import type { Session } from '../connect/session.ts';
 import type { MessageOptions } from '../messages/message.ts';
 import { nameOf, type To } from '../messages/topic.ts';
 import type { OutgoingMessage } from '../wire/produce/encode-message.ts';
@@ -12,7 +13,10 @@ const bodyBytesMax = 16 << 20;
 
 /** The message that a caller describes. It has an id if it can not travel in a pack, or if the caller gave one. */
 export function outgoingMessage<In>(
-  { to, namespace }: { readonly to: To<In>; readonly namespace: string },
+  {
+    to,
+    session: { namespace, wallMs },
+  }: { readonly to: To<In>; readonly session: Pick<Session, 'namespace' | 'wallMs'> },
   value: In,
   options: MessageOptions,
 ): OutgoingMessage {
@@ -24,7 +28,7 @@ export function outgoingMessage<In>(
   const isOfType = (messageGroup ?? priority ?? deliverAt ?? delayMs) !== undefined;
   if (isOfType) checkOneType(options);
   const deliverAtMs =
-    deliverAt?.getTime() ?? (delayMs === undefined ? undefined : bornMs + Math.ceil(delayMs));
+    deliverAt?.getTime() ?? (delayMs === undefined ? undefined : Math.ceil(wallMs() + delayMs));
   const isPlain = !isOfType && body.length < packLimits.fullBytes;
   const id = options.id ?? (isPlain ? undefined : newMessageId());
   const topic = keyIn(namespace, nameOf(to));

@@ -1,3 +1,4 @@
+import { performance } from 'node:perf_hooks';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Outcome } from '../../errors/outcome.ts';
 import { keyIn } from '../../proto/resource-key.ts';
@@ -47,11 +48,11 @@ export class SendingProducer implements Producer {
     value: NoInfer<In>,
     options: MessageOptions & CallOptions = {},
   ): Promise<Receipt> {
-    const { namespace } = this.#session;
+    const session = this.#session;
     return new Promise((resolve, reject) => {
       expect('topic', to, topicOrName);
       expect('options', options, rules.sendOptions);
-      const message = outgoingMessage({ to, namespace }, value, options);
+      const message = outgoingMessage({ to, session }, value, options);
       const recipient = new Awaited(nameOf(to), resolve, reject);
       this.#enter([message], recipient, options);
     });
@@ -62,12 +63,12 @@ export class SendingProducer implements Producer {
     messages: readonly (MessageOptions & { readonly value: NoInfer<In> })[],
     options: CallOptions = {},
   ): Promise<readonly Receipt[]> {
-    const { namespace } = this.#session;
+    const session = this.#session;
     return new Promise((resolve, reject) => {
       expect('topic', to, topicOrName);
       expect('messages', messages, rules.batch);
       expect('options', options, rules.callOptions);
-      const batch = messages.map(({ value, ...own }) => outgoingMessage({ to, namespace }, value, own));
+      const batch = messages.map(({ value, ...own }) => outgoingMessage({ to, session }, value, own));
       if (batch.length === 0) return resolve([]);
       const bytes = batch.reduce((sum, { body }) => sum + body.length, 0);
       if (batch.length > batchMax.messages || bytes > batchMax.bytes) throw batchTooLarge();
@@ -85,14 +86,14 @@ export class SendingProducer implements Producer {
     expect('values', values, rules.values);
     expect('options', options, rules.sendAllOptions);
     const { each, signal, timeoutMs = defaultTimeoutMs } = options;
-    const { namespace } = this.#session;
+    const session = this.#session;
     const optionsOf = (value: NoInfer<In>): MessageOptions => {
       const own = each?.(value);
       if (each !== undefined) expect('options.each(value)', own, rules.messageOptions);
       return own ?? {};
     };
     const put = (value: NoInfer<In>, recipient: Recipient): number => {
-      const message = outgoingMessage({ to, namespace }, value, optionsOf(value));
+      const message = outgoingMessage({ to, session }, value, optionsOf(value));
       this.#put([message], recipient, timeoutMs);
       return message.body.length;
     };
@@ -103,8 +104,8 @@ export class SendingProducer implements Producer {
     expect('topic', to, topicOrName);
     expect('options', options, rules.messageOptions);
     if (!this.#outbox.room.isFree) return false;
-    const { namespace } = this.#session;
-    this.#put([outgoingMessage({ to, namespace }, value, options)], this.#posted, defaultTimeoutMs);
+    const session = this.#session;
+    this.#put([outgoingMessage({ to, session }, value, options)], this.#posted, defaultTimeoutMs);
     return true;
   }
 

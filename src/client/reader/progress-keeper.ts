@@ -1,3 +1,4 @@
+import { performance } from 'node:perf_hooks';
 import * as rules from '../arguments/rules.ts';
 import { expect, optional } from '../arguments/expect.ts';
 import type { Position } from '../messages/message.ts';

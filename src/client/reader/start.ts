@@ -1,3 +1,4 @@
+import { isDate } from 'node:util/types';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Position } from '../messages/message.ts';
 import type { CallOptions } from '../options.ts';
@@ -14,7 +15,7 @@ export function startOffsets(
     queues.map(async (queue) => {
       if (from === 'earliest') return queue.minOffset;
       if (from === 'latest') return queue.maxOffset;
-      if (from instanceof Date) return firstSince(source, queue, { ms: from.getTime(), options });
+      if (isDate(from)) return firstSince(source, queue, { ms: from.getTime(), options });
       return given(source.topic, queue, from);
     }),
   );

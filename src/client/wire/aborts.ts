@@ -1,3 +1,5 @@
+import { clearTimeout, setTimeout } from 'node:timers';
+
 /**
  * Any number of calls may share a signal. They share one listener at it: Node.js warns of more than ten, and looks through all
  * of them to add one.

@@ -1,3 +1,4 @@
+import { clearInterval, setInterval } from 'node:timers';
 import type { ClientDuplexStream, ServiceError } from '@grpc/grpc-js';
 import type { Failure } from '../../errors/outcome.ts';
 import { Writer } from '../../proto/bytes.ts';

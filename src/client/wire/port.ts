@@ -1,3 +1,4 @@
+import { performance } from 'node:perf_hooks';
 import type { Client, ClientDuplexStream, MethodDefinition, ServiceError } from '@grpc/grpc-js';
 import { status } from '@grpc/grpc-js';
 import { errorCodes } from '../../errors/codes.ts';

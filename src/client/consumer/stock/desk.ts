@@ -1,3 +1,4 @@
+import { performance } from 'node:perf_hooks';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import type { Outcome } from '../../../errors/outcome.ts';
 import type { SettledRun } from '../../../proto/consume/responses.ts';

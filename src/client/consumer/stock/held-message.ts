@@ -1,3 +1,4 @@
+import { performance } from 'node:perf_hooks';
 import { toError } from '../../../errors/flotilla-error.ts';
 import type { SettlementAction } from '../../../proto/consume/requests.ts';
 import { callOptions, leaseTime, nackOptions } from '../../arguments/rules.ts';

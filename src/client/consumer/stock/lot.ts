@@ -1,3 +1,4 @@
+import { performance } from 'node:perf_hooks';
 import { creditBytes, type DeliveredRun } from '../../../proto/consume/responses.ts';
 import { MessageRun } from '../../wire/message-run.ts';
 

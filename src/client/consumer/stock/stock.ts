@@ -1,3 +1,5 @@
+import { performance } from 'node:perf_hooks';
+import { clearInterval, setImmediate, setInterval } from 'node:timers';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import { DecodeError } from '../../../proto/bytes.ts';
 import type { Credit } from '../../../proto/consume/requests.ts';

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { performance } from 'node:perf_hooks';
 import { setTimeout } from 'node:timers/promises';
 import { errorCodes } from '../../../errors/codes.ts';
 import { FlotillaError, toError } from '../../../errors/flotilla-error.ts';

@@ -55,7 +55,7 @@ export class TopicTransactions<In, Out> implements Transactions<In> {
     expect('work', work, callback);
     expect('options', options, sendOptions);
     const id = options.id ?? newMessageId();
-    const target = { to: this.#topic, namespace: this.#session.namespace };
+    const target = { to: this.#topic, session: this.#session };
     const message = encodeMessage({
       ...outgoingMessage(target, value, { ...options, id }),
       isTransactional: true,

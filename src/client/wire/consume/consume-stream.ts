@@ -1,3 +1,4 @@
+import { clearInterval, clearTimeout, setInterval, setTimeout } from 'node:timers';
 import type { ClientDuplexStream, ServiceError } from '@grpc/grpc-js';
 import { done, unknown, type Failure, type Outcome } from '../../../errors/outcome.ts';
 import { DecodeError } from '../../../proto/bytes.ts';

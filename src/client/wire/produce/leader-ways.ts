@@ -1,3 +1,4 @@
+import { setTimeout } from 'node:timers';
 import type { Dialer } from '../../../proto/dialer.ts';
 import { partOfQueue } from '../../../proto/admin/placement.ts';
 import { notInQueue, type Places } from '../../../proto/produce-wire.ts';

@@ -1,5 +1,5 @@
 import { performance } from 'node:perf_hooks';
-
+import { clearInterval, clearTimeout, setInterval, setTimeout } from 'node:timers';
 import { type Client, Metadata, status, type ClientDuplexStream } from '@grpc/grpc-js';
 
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
