@@ -33,6 +33,7 @@ import { forwardToDeadLetterQueue } from './receive/dead-letter.ts';
 import { resolveTransaction } from './send/end-transaction.ts';
 import { bidiStream, serverStream, unary, type Unforeseen } from './grpc-adapter.ts';
 import { limits } from './limits.ts';
+import { EarlyConsumers } from './receive/early-consumers.ts';
 import { PollLimits } from './receive/poll-limits.ts';
 import { recallMessage } from './send/recall.ts';
 import { emptyAnswer, receiveMessage, type ReceiveDeps } from './receive/receive.ts';
@@ -85,6 +86,7 @@ export interface MessagingService extends GatewayService {
   stats(): MessagingStats;
   /** Shared with the other services that hand out messages. */
   readonly unread: UnreadAnswers;
+  readonly earlyConsumers: EarlyConsumers;
   /** Notes that a client of another service lives, and works through this process. */
   readonly keepAlive: (clientId: string) => void;
 }
@@ -105,6 +107,7 @@ export function createMessagingService(deps: MessagingDeps): MessagingService {
     polls,
     sessions: new SessionTable(),
     filters: new FilterCache(),
+    earlyConsumers: new EarlyConsumers(),
     unread: new UnreadAnswers({
       max: options.unreadBytesMax ?? 256 * 1024 * 1024,
       maxPerConnection: options.unreadBytesPerConnectionMax ?? 64 * 1024 * 1024,
@@ -125,6 +128,7 @@ export function createMessagingService(deps: MessagingDeps): MessagingService {
       telemetryStreams: clients.sessions.streams,
     }),
     unread: clients.unread,
+    earlyConsumers: clients.earlyConsumers,
     keepAlive(clientId) {
       keepAlive(clients, clientId);
       busyClients.note(clientId);

@@ -28,16 +28,20 @@ const responseTag = {
   recallHandle: 0x3a,
   leader: 0x42,
   owners: 0x4a,
+  duplicates: 0x52,
   /** The same one by one: encoders choose whether they pack numbers. */
   queueId: 0x28,
   queueOffset: 0x30,
   owner: 0x48,
+  duplicate: 0x50,
 } as const;
 
 /** Where each message of a frame went, in its order. */
 export interface Places {
   readonly queueIds: readonly number[];
   readonly queueOffsets: readonly number[];
+  /** The indexes of the places whose messages were stored before. */
+  readonly duplicates?: readonly number[] | undefined;
   /** Of delayed messages, if the server tells them. */
   readonly recallHandles?: readonly string[] | undefined;
   /** Client address of the broker that leads the broker group which has the first message, if the server tells it. */
@@ -111,6 +115,8 @@ export function encodeProduceResponse(
   if (outcome.kind === 'done') {
     writePacked(writer, responseTag.queueIds, outcome.value.queueIds);
     writePacked(writer, responseTag.queueOffsets, outcome.value.queueOffsets);
+    if (outcome.value.duplicates !== undefined)
+      writePacked(writer, responseTag.duplicates, outcome.value.duplicates);
     for (const handle of outcome.value.recallHandles ?? [])
       writer.varint(responseTag.recallHandle).string(handle);
     if (outcome.value.leader !== undefined) writer.varint(responseTag.leader).string(outcome.value.leader);
@@ -139,13 +145,15 @@ const textOf: Readonly<Partial<Record<number, 'code' | 'message' | 'leader'>>> =
   [responseTag.leader]: 'leader',
 };
 
-const listOf: Readonly<Partial<Record<number, 'queueIds' | 'queueOffsets' | 'owners'>>> = {
+const listOf: Readonly<Partial<Record<number, 'queueIds' | 'queueOffsets' | 'owners' | 'duplicates'>>> = {
   [responseTag.queueId]: 'queueIds',
   [responseTag.queueIds]: 'queueIds',
   [responseTag.queueOffset]: 'queueOffsets',
   [responseTag.queueOffsets]: 'queueOffsets',
   [responseTag.owner]: 'owners',
   [responseTag.owners]: 'owners',
+  [responseTag.duplicate]: 'duplicates',
+  [responseTag.duplicates]: 'duplicates',
 };
 
 /** Throws `DecodeError`. */
@@ -153,7 +161,12 @@ export function decodeProduceResponse(frame: Buffer): ProduceAnswer {
   const reader = new Reader(frame);
   const numbers = { sequence: 0, outcome: 0 };
   const texts = { code: '', message: '', leader: '' };
-  const result = { queueIds: [] as number[], queueOffsets: [] as number[], owners: [] as number[] };
+  const result = {
+    queueIds: [] as number[],
+    queueOffsets: [] as number[],
+    owners: [] as number[],
+    duplicates: [] as number[],
+  };
   const recallHandles: string[] = [];
   while (reader.remaining > 0) {
     const tag = reader.varint();
@@ -167,6 +180,7 @@ export function decodeProduceResponse(frame: Buffer): ProduceAnswer {
   const places = {
     queueIds: result.queueIds,
     queueOffsets: result.queueOffsets,
+    ...(result.duplicates.length > 0 && { duplicates: result.duplicates }),
     ...(recallHandles.length > 0 && { recallHandles }),
     ...(texts.leader !== '' && { leader: texts.leader }),
   };

@@ -1,6 +1,6 @@
 import { Reader, Writer } from './bytes.ts';
 import { readRun, runBytes, writeRun, type DeliveredRun } from './consume/responses.ts';
-import { rawMethod, skipField } from './frame.ts';
+import { rawMethod, readPacked, skipField, writePacked } from './frame.ts';
 
 /** proto/flotilla/v1/read.proto, read and written by hand: messages stay the bytes they are. */
 export const readMethod = rawMethod('/flotilla.v1.Read/Messages', {
@@ -35,6 +35,8 @@ export interface ReadResponse {
   readonly positions: readonly QueuePosition[];
   /** Of the topic, now. */
   readonly queues: number;
+  /** For each position, the history of its broker group's log, from 1. A restore or a recovery starts a new one. 0 or absent means unknown. */
+  readonly histories: readonly number[];
 }
 
 const requestTag = {
@@ -46,7 +48,7 @@ const requestTag = {
   maxBytes: 0x30,
   waitMs: 0x38,
 } as const;
-const responseTag = { delivery: 0x0a, position: 0x12, queues: 0x18 } as const;
+const responseTag = { delivery: 0x0a, position: 0x12, queues: 0x18, histories: 0x22 } as const;
 const positionTag = { queueId: 0x08, queueOffset: 0x10 } as const;
 
 export function encodeReadRequest(request: ReadRequest): Buffer {
@@ -79,11 +81,12 @@ export function decodeReadRequest(bytes: Buffer): ReadRequest {
   return { ...texts, ...numbers, positions };
 }
 
-export function encodeReadResponse({ runs, positions, queues }: ReadResponse): Buffer {
+export function encodeReadResponse({ runs, positions, queues, histories }: ReadResponse): Buffer {
   const capacity = runs.reduce((sum, run) => sum + runBytes(run), 16 + positions.length * 20);
   const writer = new Writer({ capacity });
   for (const run of runs) writeRun(writer.varint(responseTag.delivery), run);
   for (const position of positions) writePosition(writer.varint(responseTag.position), position);
+  if (histories.length > 0) writePacked(writer.varint(responseTag.histories), histories);
   return writer.varint(responseTag.queues).varint(queues).finish();
 }
 
@@ -92,15 +95,17 @@ export function decodeReadResponse(bytes: Buffer): ReadResponse {
   const reader = new Reader(bytes);
   const runs: DeliveredRun[] = [];
   const positions: QueuePosition[] = [];
+  const histories: number[] = [];
   let queues = 0;
   while (reader.remaining > 0) {
     const tag = reader.varint();
     if (tag === responseTag.delivery) runs.push(readRun(reader.sub(reader.varint())));
     else if (tag === responseTag.position) positions.push(readPosition(reader.sub(reader.varint())));
     else if (tag === responseTag.queues) queues = reader.varint();
+    else if (tag === responseTag.histories) readPacked(reader, histories);
     else skipField(reader, tag);
   }
-  return { runs, positions, queues };
+  return { runs, positions, queues, histories };
 }
 
 function writePosition(writer: Writer, { queueId, queueOffset }: QueuePosition): void {

@@ -1,6 +1,7 @@
 import type { Outcome } from '../errors/outcome.ts';
 import type { User } from './access-codec.ts';
 import type { FilterExpression } from '../proto/filter/message-filter.ts';
+import type { GiveBackCause } from '../proto/consume/requests.ts';
 import type { QueuePosition } from '../proto/read-wire.ts';
 
 export { notInQueue } from '../proto/produce-wire.ts';
@@ -18,6 +19,8 @@ export interface SendRequest {
   readonly placement?: number;
   /** Other broker groups could take it as well: this one may answer SEND_ELSEWHERE. */
   readonly isOffer?: boolean;
+  /** See `checkIdsHeader`. @default false */
+  readonly checksIds?: boolean;
 }
 /** The dedup window remembers a transaction without an outcome, which expired, at this offset. */
 export const expiredOffset = 1;
@@ -26,6 +29,8 @@ export const expiredOffset = 1;
 export interface SendResult {
   readonly queueIds: readonly number[];
   readonly queueOffsets: readonly number[];
+  /** The indexes of the records that were stored before. Absent if there are none, or without `checksIds`. */
+  readonly duplicates?: readonly number[] | undefined;
 }
 
 export interface ReceiveRequest {
@@ -46,6 +51,8 @@ export interface ReceiveRequest {
    * them. Absent: one by one, 32 at most.
    */
   readonly runBytes?: number;
+  /** The consumer group asked for the topic before it existed. @default false */
+  readonly isEarly?: boolean;
 }
 /** Asks whether there is something for a receive. */
 export interface LookRequest extends ReceiveRequest {
@@ -111,10 +118,12 @@ export interface ReadMessagesResult {
   readonly positions: readonly QueuePosition[];
   /** How many the topic has. */
   readonly queues: number;
+  /** The history of the log that each position refers to; see `ReadResponse.histories`. */
+  readonly histories: readonly number[];
 }
 
 /** Neighbours that were leased together and are for others now. */
-export interface GiveBackRequest {
+export interface GiveBackRequest extends GiveBackCause {
   readonly group: string;
   readonly topic: string;
   /** Of the first message. */
@@ -130,6 +139,8 @@ export interface DeadLetterRequest {
   readonly handle: string;
   /** Deliveries as the consumer counts them: it may have tried again without asking. */
   readonly attempts: number;
+  /** Why the consumer gives the message up. @default none */
+  readonly error?: string | undefined;
 }
 
 /** Withdraws a delayed message. */

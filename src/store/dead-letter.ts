@@ -47,16 +47,25 @@ export interface DeadLetterFacts {
   /** Deliveries that were made. */
   readonly attempts: number;
   readonly reason: string;
+  /** What the consumer's handler or decoder threw. @default none */
+  readonly error?: string | undefined;
 }
 
 /** User properties of a dead letter on top of those of its message; the last fields of it, in this order. */
 const addedProperties = ['DLQ_GROUP', 'DLQ_ATTEMPTS', 'DLQ_REASON'] as const;
+/** Precedes them if the consumer reported an error. */
+const errorProperty = 'DLQ_ERROR';
 
 /** A dead letter, of the record of a message that its consumer group can not handle. */
 export function deadLetterRecord(record: Buffer, into: Resource, facts: DeadLetterFacts): Buffer {
   const values = { DLQ_GROUP: facts.group, DLQ_ATTEMPTS: String(facts.attempts), DLQ_REASON: facts.reason };
   const properties = addedProperties.map((name) => property(name, values[name]));
-  return keptRecord(record, into, properties);
+  const { error = '' } = facts;
+  return keptRecord(
+    record,
+    into,
+    error === '' ? properties : [property(errorProperty, error), ...properties],
+  );
 }
 
 /** The message of a transaction that ended without an outcome, and why, for the operator. */
@@ -166,7 +175,7 @@ function copied(record: Buffer, { into, system, tail, dropped }: Changes): Buffe
   return frame(record, { topic: resourceKey(into), message: body.finish(), system, systemStart });
 }
 
-/** Where the last `dropped` user properties begin, if they are the end of the message. */
+/** Where the last `dropped` user properties begin, if they are the end of the message; or the error property before them. */
 function endWithout(message: Buffer, dropped: number): number {
   if (dropped === 0) return message.length;
   const starts: number[] = [];
@@ -176,7 +185,16 @@ function endWithout(message: Buffer, dropped: number): number {
     else starts.length = 0;
     from = end;
   }
+  const before = starts.at(-dropped - 1);
+  if (before !== undefined && propertyName(message, before) === errorProperty) return before;
   return starts.at(-dropped) ?? message.length;
+}
+
+function propertyName(message: Buffer, start: number): string {
+  const reader = new Reader(message, start, message.length);
+  reader.varint();
+  const entry = reader.sub(reader.varint());
+  return entry.remaining > 0 && entry.varint() === wireTag.key ? entry.string() : '';
 }
 
 /** The fixed part and the topic in front of the message; what is not said anew stays as it was. */

@@ -16,6 +16,8 @@ export const leaseLimits = {
   lostAnswersAfterConnectionMs: 90_000,
   /** After a client's goodbye its auto-renewed leases end this soon. */
   afterGoodbyeMs: 1000,
+  /** After a reset the queues stay closed for this long, so that SDK consumers learn of it first (`verifiedForMs` of the SDK). */
+  afterResetMs: 1200,
   /** Longest time that a message is hidden on request. */
   invisibleMaxMs: 12 * 3_600_000,
   /** Clients that the leader of a broker group keeps leases for. */

@@ -12,7 +12,7 @@ import type {
 
 /** A received, not yet acknowledged message; in a FIFO topic also one that waits for earlier ones of its group. */
 export interface Lease {
-  /** 1 = first delivery, 0 = never delivered: it waits. */
+  /** 1 = first delivery. 0 = the message waits: it was never delivered, or was returned untouched. */
   attempt: number;
   /** Unique in the broker group; a handle names it, so that older handles of the message are dead. */
   generation: number;
@@ -59,7 +59,7 @@ export class QueueProgress {
    * leases.
    */
   readonly attempts = new Map<string, number[]>();
-  /** Messages of a FIFO topic among `leases` that were never delivered. */
+  /** Messages among `leases` whose attempt is 0. */
   waiting = 0;
   /** Lower bound of the earliest moment at which something leased may be delivered again; the leader raises it. */
   nextExpiryMs = 0;
@@ -120,6 +120,7 @@ export class QueueProgress {
         continue;
       }
       if (lease.attempt === 0) this.waiting -= 1;
+      if (attempt === 0) this.waiting += 1;
       Object.assign(lease, grant(attempt, lease.messageGroup));
       addNumber(granted, offset);
     }

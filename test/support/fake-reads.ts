@@ -11,7 +11,7 @@ export function matches(record: Buffer, filter: FilterExpression): boolean {
 export function readStored(
   stored: readonly Buffer[],
   { positions, maxMessages, filter }: ReadMessagesRequest,
-): Omit<ReadMessagesResult, 'queues'> {
+): Omit<ReadMessagesResult, 'queues' | 'histories'> {
   const next = new Map(positions.map(({ queueId, queueOffset }) => [queueId, queueOffset]));
   const isWanted = (record: Buffer): boolean =>
     messageView.queueOffset(record, 0) >= (next.get(messageView.queueId(record, 0)) ?? Infinity);

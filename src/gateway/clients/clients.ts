@@ -8,6 +8,7 @@ import type { FilterCache } from '../../proto/filter/filter-cache.ts';
 import type { ClusterBackend } from '../backend.ts';
 import { callerOf, type CallContext } from '../context.ts';
 import { groupKey } from '../names.ts';
+import type { EarlyConsumers } from '../receive/early-consumers.ts';
 import type { PollLimits } from '../receive/poll-limits.ts';
 import type { SessionTable } from './sessions.ts';
 import { okStatus, Rejected, statusCode } from '../status.ts';
@@ -17,6 +18,7 @@ export interface ClientDeps {
   readonly gate: Gate;
   readonly sessions: SessionTable;
   readonly polls: PollLimits;
+  readonly earlyConsumers: EarlyConsumers;
   /** Filters that were checked before. */
   readonly filters: FilterCache;
 }
@@ -63,10 +65,15 @@ export function notifyClientTermination(
   context: CallContext,
 ): NotifyClientTerminationResponse {
   const { clientId, namespace } = callerOf(context);
-  if ((request.group?.name ?? '') !== '')
-    demand(context.rights, 'sub', 'group', groupKey(request.group, namespace));
+  const group = (request.group?.name ?? '') === '' ? '' : groupKey(request.group, namespace);
+  if (group !== '') demand(context.rights, 'sub', 'group', group);
   deps.polls.endOf(clientId);
-  deps.sessions.remove(clientId);
-  deps.backend.clientGone(clientId);
+  const { connection, authority } = context;
+  // Leases name only the client id. If it is shared, the recent ones are no longer renewed, but none ends early.
+  if (deps.sessions.leave(clientId, { connection, authority, group })) deps.backend.clientCutOff(clientId);
+  else {
+    deps.sessions.remove(clientId);
+    deps.backend.clientGone(clientId);
+  }
   return { status: okStatus };
 }

@@ -1,4 +1,5 @@
 import { Publishers, type CommandStream } from './publishers.ts';
+import { SharedIdDetector, type Caller } from './shared-ids.ts';
 
 /** A client's command stream, as far as the server uses it by itself. */
 export interface ClientStream extends CommandStream {
@@ -19,6 +20,8 @@ interface ClientSession {
   lastReportedMs: number;
   /** With the topics that its client publishes to; oldest first. */
   readonly streams: Map<ClientStream, readonly string[]>;
+  /** Absent until it receives with leases that are renewed. */
+  receivers?: SharedIdDetector;
 }
 
 /** A client is forgotten this long after its last request. */
@@ -74,6 +77,15 @@ export class SessionTable {
     }
     session.lastSeenMs = now;
     return session;
+  }
+
+  noteReceiver(clientId: string, caller: Caller): void {
+    (this.touch(clientId).receivers ??= new SharedIdDetector()).note(caller, this.#now());
+  }
+
+  /** Notes that the caller terminates, and returns whether another client still receives with the same id. */
+  leave(clientId: string, caller: Caller): boolean {
+    return this.#sessions.get(clientId)?.receivers?.leave(caller, this.#now()) === true;
   }
 
   /**

@@ -115,9 +115,10 @@ export function openTelemetry(
 
 async function answer(
   settings: ClientSettings,
-  { backend, filters }: Pick<ClientDeps, 'backend' | 'filters'>,
+  deps: Pick<ClientDeps, 'backend' | 'filters' | 'earlyConsumers'>,
   context: CallContext,
 ): Promise<TelemetryCommand> {
+  const { backend, filters } = deps;
   const namespace = context.header('x-mq-namespace');
   checkSettings(settings, { namespace, rights: context.rights, filters });
   const quirks = quirksOfCaller(context, settings.userAgent?.language);
@@ -125,7 +126,7 @@ async function answer(
   const limits = { deadlineMs: performance.now() + lookupMs, signal: context.cancellation };
   const [group, isFifo] = await Promise.all([
     groupSettingsOf(backend, settings, { context, limits }),
-    readsFifo(backend, settings, { context, limits }),
+    readsFifo(deps, settings, { context, limits }),
   ]);
   return { status: okStatus, settings: answerSettings(settings, { quirks, group, isFifo }) };
 }
@@ -152,14 +153,19 @@ async function groupSettingsOf(
  * that the view does not show yet is asked for.
  */
 async function readsFifo(
-  backend: ClusterBackend,
+  { backend, earlyConsumers }: Pick<ClientDeps, 'backend' | 'earlyConsumers'>,
   { subscription }: ClientSettings,
   { context, limits }: Lookup,
 ): Promise<boolean> {
   for (const { topic } of subscription?.subscriptions ?? []) {
     const key = topicKey(topic, context.header('x-mq-namespace'));
     const config = topicInView(backend.view, key) ?? (await askFor(backend, key, limits));
-    if (config?.type === 'FIFO') return true;
+    if (config === 'missing')
+      earlyConsumers.note({
+        topic: key,
+        group: groupKey(subscription?.group, context.header('x-mq-namespace')),
+      });
+    else if (config?.type === 'FIFO') return true;
   }
   return false;
 }
@@ -168,10 +174,10 @@ async function askFor(
   backend: ClusterBackend,
   topic: string,
   limits: CallLimits,
-): Promise<TopicConfig | undefined> {
+): Promise<TopicConfig | 'missing' | undefined> {
   if (limits.signal.aborted || performance.now() > limits.deadlineMs) return undefined;
   const found = await backend.lookupTopic(topic, limits);
-  return found.kind === 'done' ? found.value : undefined;
+  return found.kind === 'done' ? (found.value ?? 'missing') : undefined;
 }
 
 /** Refuses in two ways: some clients notice only a status, others only the end of the stream. */

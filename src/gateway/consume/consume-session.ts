@@ -31,7 +31,7 @@ export interface SessionDeps {
   readonly backend: ClusterBackend;
   readonly rights: Rights;
   readonly filters: FilterCache;
-  readonly messaging: Pick<MessagingService, 'keepAlive' | 'unread'>;
+  readonly messaging: Pick<MessagingService, 'keepAlive' | 'unread' | 'earlyConsumers'>;
   readonly departures: Departures;
   /** Name of the broker that this process is, if it is one. */
   readonly selfName: string | undefined;
@@ -156,12 +156,15 @@ export class ConsumeSession {
     this.#learnPolicy(subscription.group);
     const feed = new Feed(
       backend,
-      { ...subscription, resume: open.resume },
+      messaging.earlyConsumers.marked({ ...subscription, resume: open.resume }),
       {
         denial: () => consumeDenial(rights, subscription),
         isFull: () => this.#outbox.isFull || messaging.unread.isFull(this.#call.getPeer()),
         deliver: (batch, giveBack) => this.#deliver(batch, giveBack),
-        failed: (failure) => this.#fail(failure),
+        failed: (failure) => {
+          if (failure.code === 'TOPIC_NOT_FOUND') messaging.earlyConsumers.note(subscription);
+          this.#fail(failure);
+        },
         threw: (error) => this.#failUnforeseen(error),
       },
     );
@@ -193,7 +196,7 @@ export class ConsumeSession {
         end += 1;
       } while (end < deliveries.length && bytes + (deliveries[end]?.record.length ?? 0) <= responseBytes);
       const part = deliveries.slice(start, end);
-      const runs = part.map((delivery) => runOf(delivery, this.#groupSettings));
+      const runs = part.map((delivery) => runOf(delivery, this.#groupSettings, this.#deps.backend.view));
       for (const run of runs) credit += creditBytes(run);
       const batch = end === deliveries.length ? number : 0;
       this.#outbox.send({ deliveries: runs, settled: [], batch }, () => giveBack(part));

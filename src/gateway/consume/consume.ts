@@ -17,7 +17,7 @@ const tickMs = 2500;
 /** `flotilla.v1.Consume` for the client port. */
 export function createConsumeService(deps: {
   readonly backend: ClusterBackend;
-  readonly messaging: Pick<MessagingService, 'keepAlive' | 'unread'>;
+  readonly messaging: Pick<MessagingService, 'keepAlive' | 'unread' | 'earlyConsumers'>;
   /** @default everybody may do everything */
   readonly gate?: Gate;
   readonly logger?: GatewayLogger;

@@ -125,7 +125,7 @@ export class Feed {
     this.#whenIdle(then);
   }
 
-  /** The same, but what comes within a moment is still delivered: given back, it would count as an attempt that failed. */
+  /** The same, but what comes within a moment is still delivered: before data format 6, giving it back counts as an attempt. */
   finish(then: () => void): void {
     this.#isFinishing = true;
     setTimeout(() => this.#closed.abort(), finishMaxMs).unref();

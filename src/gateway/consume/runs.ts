@@ -4,11 +4,29 @@ import { retryDelayMs } from '../../store/group-settings.ts';
 import { messageView } from '../../proto/message-record.ts';
 import type { GroupSettings } from '../../proto/admin/groups.ts';
 import { isPack } from '../../store/packed-message.ts';
+import type { ClusterView } from '../../proto/admin/cluster.ts';
+import { dataFormats } from '../../proto/data-formats.ts';
+import { parseHandle } from '../../store/handle.ts';
+import { formatOf } from '../view/formats.ts';
 
 /** What a client gets of a delivery. */
-export function runOf({ record, handle, attempt }: Delivery, settings: GroupSettings): DeliveredRun {
+export function runOf(
+  { record, handle, attempt }: Delivery,
+  settings: GroupSettings,
+  view: ClusterView,
+): DeliveredRun {
   const { retry, maxAttempts } = settings;
-  return { ...readRunOf(record), handle, attempt, retryDelayMs: retryDelayMs(retry, attempt), maxAttempts };
+  const brokerGroup = parseHandle(handle)?.brokerGroup;
+  const canRelease =
+    formatOf(view.groups.find(({ name }) => name === brokerGroup) ?? {}) >= dataFormats.releases;
+  return {
+    ...readRunOf(record),
+    handle,
+    attempt,
+    retryDelayMs: retryDelayMs(retry, attempt),
+    maxAttempts,
+    canRelease,
+  };
 }
 
 /** What a reader gets: the stored bytes, without the head that the store added. Nothing is leased. */

@@ -7,7 +7,7 @@ import type { CallLimits, ClusterBackend } from '../backend.ts';
 import { limits } from '../limits.ts';
 import { addNumber } from '../../store/numbers.ts';
 import { changeEach, giveBackRun } from '../operations/give-back-run.ts';
-import { ack, changeInvisible, deadLetter } from '../operations/receive.ts';
+import { ack, changeInvisible, checkLeases, deadLetter } from '../operations/receive.ts';
 
 /** For whom settlements are made. */
 interface Consumed {
@@ -34,6 +34,7 @@ export class Settler {
   settle(settlements: readonly Settlement[], callLimits: CallLimits): Promise<readonly Settled[]>[] {
     const answers: Promise<readonly Settled[]>[] = [];
     const acks: Settlement[] = [];
+    const checks: Settlement[] = [];
     let messages = 0;
     for (const settlement of settlements) {
       messages += settlement.count;
@@ -42,19 +43,25 @@ export class Settler {
       if (fault !== undefined)
         answers.push(Promise.resolve([{ sequence, outcome: refused('INVALID_ARGUMENT', fault) }]));
       else if (settlement.action === 'acknowledge') acks.push(settlement);
+      else if (settlement.action === 'check') checks.push(settlement);
       else answers.push(this.#change(settlement, callLimits).then((outcome) => [{ sequence, outcome }]));
     }
-    if (acks.length > 0) answers.push(this.#acknowledge(acks, callLimits));
+    if (acks.length > 0) answers.push(this.#together(ack, acks, callLimits));
+    if (checks.length > 0) answers.push(this.#together(checkLeases, checks, callLimits));
     return answers;
   }
 
-  async #acknowledge(acks: readonly Settlement[], callLimits: CallLimits): Promise<readonly Settled[]> {
+  async #together(
+    operation: typeof ack,
+    acks: readonly Settlement[],
+    callLimits: CallLimits,
+  ): Promise<readonly Settled[]> {
     const entries = acks.map(({ handle, first, count }) => ({
       handle: laterHandle(handle, first),
       messageId: '',
       count,
     }));
-    const outcome = await this.#backend.call(ack, { entries, ...this.#consumed }, callLimits);
+    const outcome = await this.#backend.call(operation, { entries, ...this.#consumed }, callLimits);
     let at = 0;
     return acks.map(({ sequence, first, count }) => {
       if (outcome.kind !== 'done') return { sequence, outcome };
@@ -67,14 +74,17 @@ export class Settler {
   }
 
   async #change(settlement: Settlement, callLimits: CallLimits): Promise<Outcome<SettledRun>> {
-    const { action, first, count, durationMs } = settlement;
+    const { action, first, count, durationMs, isUntouched, isByPolicy, error } = settlement;
     const run = { ...this.#consumed, handle: laterHandle(settlement.handle, first), count };
     if (action === 'giveBack') {
-      const outcome = await giveBackRun(this.#backend, { ...run, invisibleMs: durationMs }, callLimits);
+      const request = { ...run, invisibleMs: durationMs, isUntouched, isByPolicy, error };
+      const outcome = await giveBackRun(this.#backend, request, callLimits);
       return mapDone(outcome, (lost) => ({ lost: counted(lost, first), handles: [] }));
     }
     const outcome = await changeEach(run, (handle) =>
-      action === 'reject' ? this.#reject(handle, callLimits) : this.#extend(handle, durationMs, callLimits),
+      action === 'reject'
+        ? this.#reject(handle, error, callLimits)
+        : this.#extend(handle, durationMs, callLimits),
     );
     return mapDone(outcome, ({ lost, handles }) => ({
       lost: counted(lost, first),
@@ -82,8 +92,8 @@ export class Settler {
     }));
   }
 
-  async #reject(handle: string, callLimits: CallLimits): Promise<Outcome<string>> {
-    const letter = { ...this.#consumed, handle, attempts: 0 };
+  async #reject(handle: string, error: string | undefined, callLimits: CallLimits): Promise<Outcome<string>> {
+    const letter = { ...this.#consumed, handle, attempts: 0, ...(error !== undefined && { error }) };
     return mapDone(await this.#backend.call(deadLetter, letter, callLimits), () => '');
   }
 

@@ -5,6 +5,11 @@ import type { Codec } from './operation.ts';
 
 export const nothing: Codec<null> = { write: () => undefined, read: () => null };
 
+export const numbers: Codec<readonly number[]> = listOf(
+  { write: (writer, value) => void writer.varint(value), read: (reader) => reader.varint() },
+  1,
+);
+
 export const text: Codec<string> = {
   write: (writer, value) => void writer.string(value),
   read: (reader) => reader.string(),

@@ -1,5 +1,6 @@
 import { done, type Outcome } from '../../errors/outcome.ts';
 import { laterHandle } from '../../proto/consume/method.ts';
+import { hasCause } from '../../proto/consume/requests.ts';
 import type { GiveBackRequest } from '../../store/api.ts';
 import { addNumber } from '../../store/numbers.ts';
 import type { CallLimits, ClusterBackend } from '../backend.ts';
@@ -14,7 +15,7 @@ export async function giveBackRun(
   run: GiveBackRequest,
   limits: CallLimits,
 ): Promise<Outcome<readonly number[]>> {
-  if (run.count > 1) {
+  if (run.count > 1 || hasCause(run)) {
     const outcome = await backend.call(giveBackLeases, run, limits);
     if (outcome.kind !== 'refused' || outcome.code !== 'UNSUPPORTED') return outcome;
   }

@@ -1,7 +1,7 @@
 import { partOfQueue, positionsOfPart } from '../../proto/admin/placement.ts';
 import { dataFormats } from '../../proto/data-formats.ts';
 import type { ReadMessagesRequest, ReadMessagesResult } from '../../store/api.ts';
-import { filterCodec, listOf, queuePositions, whole } from './codecs.ts';
+import { filterCodec, listOf, numbers, queuePositions, whole } from './codecs.ts';
 import type { Operation } from './operation.ts';
 
 const records = listOf<Buffer>(
@@ -40,12 +40,13 @@ export const readMessages: Operation<ReadMessagesRequest, ReadMessagesResult> = 
     write(writer, result) {
       records.write(writer, result.records);
       queuePositions.write(writer, result.positions);
-      writer.varint(result.queues);
+      numbers.write(writer.varint(result.queues), result.histories);
     },
     read: (reader, brokerGroup) => ({
       records: records.read(reader, brokerGroup),
       positions: queuePositions.read(reader, brokerGroup),
       queues: reader.varint(),
+      histories: reader.remaining > 0 ? numbers.read(reader, brokerGroup) : [],
     }),
   },
   extraBytes: ({ filter, positions }) => filter.expression.length + positions.length * 64,
@@ -71,7 +72,13 @@ function joinedReads(
   { positions }: ReadMessagesRequest,
 ): ReadMessagesResult {
   const moved = new Map(results.flatMap((result) => result.positions).map((at) => [at.queueId, at]));
+  const histories = new Map(
+    results.flatMap((result) =>
+      result.positions.map(({ queueId }, at) => [queueId, result.histories[at]] as const),
+    ),
+  );
   return {
+    histories: positions.map(({ queueId }) => histories.get(queueId) ?? 0),
     records: results.flatMap((result) => result.records),
     positions: positions.map((position) => moved.get(position.queueId) ?? position),
     queues: Math.max(0, ...results.map(({ queues }) => queues)),

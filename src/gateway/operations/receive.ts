@@ -15,13 +15,20 @@ import { leaseLimits } from '../../store/lease-limits.ts';
 import { messagesIn } from '../../store/runs.ts';
 import { DecodeError, pick, type Reader } from '../../proto/bytes.ts';
 import { laterHandle } from '../../proto/consume/method.ts';
+import { hasCause } from '../../proto/consume/requests.ts';
 import { dataFormats } from '../../proto/data-formats.ts';
 import { packLimits } from '../../proto/pack/layout.ts';
-import { filterCodec, listOf, nothing, text, whole } from './codecs.ts';
+import { filterCodec, listOf, nothing, numbers, text, whole } from './codecs.ts';
 import { smallRequestBytes, type Operation } from './operation.ts';
 
 /** All queues: clients pick queue ids by rules of their own, so gateways never ask for a single one. */
 const anyQueue = 0;
+const receiveFlag = { autoRenew: 1, early: 2 } as const;
+
+function receiveFlagsOf(flags: number): Pick<ReceiveRequest, 'autoRenew' | 'isEarly'> {
+  const autoRenew = (flags & receiveFlag.autoRenew) !== 0;
+  return (flags & receiveFlag.early) === 0 ? { autoRenew } : { autoRenew, isEarly: true };
+}
 
 export const receive: Operation<ReceiveRequest, readonly Delivery[]> = {
   name: 'receive',
@@ -38,7 +45,8 @@ export const receive: Operation<ReceiveRequest, readonly Delivery[]> = {
       writer.string(request.group).string(request.topic).varint(anyQueue);
       filterCodec.write(writer, request.filter);
       writer.varint(whole(request.batchSize)).varint(whole(request.invisibleMs));
-      writer.u8(request.autoRenew ? 1 : 0);
+      const isEarly = request.isEarly === true && format >= dataFormats.releases;
+      writer.u8((request.autoRenew ? receiveFlag.autoRenew : 0) + (isEarly ? receiveFlag.early : 0));
       writer.string(request.clientId).string(request.attemptId).varint(whole(request.pollMs));
       // An older leader answers messages one by one.
       if (format >= dataFormats.packs && request.runBytes !== undefined)
@@ -52,7 +60,7 @@ export const receive: Operation<ReceiveRequest, readonly Delivery[]> = {
         filter: filterCodec.read(reader, brokerGroup),
         batchSize: reader.varint(),
         invisibleMs: reader.varint(),
-        autoRenew: reader.u8() !== 0,
+        ...receiveFlagsOf(reader.u8()),
         clientId: reader.string(),
         attemptId: reader.string(),
         pollMs: reader.varint(),
@@ -82,6 +90,7 @@ export const receive: Operation<ReceiveRequest, readonly Delivery[]> = {
       handle,
       count: messagesIn(record),
       invisibleMs: 0,
+      isUntouched: true,
     })),
   leasesTo: ({ autoRenew, clientId }, { length }) => (autoRenew && length > 0 ? clientId : undefined),
   again: (request, elapsedMs) => ({ ...request, pollMs: whole(request.pollMs - elapsedMs) }),
@@ -182,6 +191,16 @@ export const ack: Operation<AckRequest, AckResult> = {
   run: ({ acks }, request, reply) => acks.ack(request, reply),
 };
 
+/** Reports for each message whether its handle is still valid. */
+export const checkLeases: Operation<AckRequest, AckResult> = {
+  ...ack,
+  name: 'checkLeases',
+  code: 47,
+  since: dataFormats.releases,
+  changes: false,
+  run: ({ leaseChecks }, request, reply) => leaseChecks.check(request, reply),
+};
+
 const ofHandle = {
   to: 'handle',
   topic: ({ topic }: { readonly topic: string }) => topic,
@@ -217,8 +236,14 @@ export const giveBackLeases: Operation<GiveBackRequest, readonly number[]> = {
   route: ofHandle,
   changes: true,
   request: {
-    write(writer, { group, topic, handle, count, invisibleMs }) {
+    write(writer, request, format = dataFormats.first) {
+      const { group, topic, handle, count, invisibleMs, isUntouched, isByPolicy, error = '' } = request;
       writer.string(group).string(topic).string(handle).varint(count).varint(whole(invisibleMs));
+      if (format >= dataFormats.releases && hasCause(request))
+        writer
+          .u8(isUntouched === true ? 1 : 0)
+          .u8(isByPolicy === true ? 1 : 0)
+          .string(error);
     },
     read: (reader) => ({
       group: reader.string(),
@@ -226,12 +251,14 @@ export const giveBackLeases: Operation<GiveBackRequest, readonly number[]> = {
       handle: reader.string(),
       count: runCount(reader),
       invisibleMs: reader.varint(),
+      ...(reader.remaining > 0 && {
+        isUntouched: reader.u8() === 1,
+        isByPolicy: reader.u8() === 1,
+        error: reader.string(),
+      }),
     }),
   },
-  result: listOf(
-    { write: (writer, value) => void writer.varint(value), read: (reader) => reader.varint() },
-    1,
-  ),
+  result: numbers,
   run: ({ giveBacks }, request, reply) => giveBacks.giveBack(request, reply),
 };
 
@@ -241,14 +268,16 @@ export const deadLetter: Operation<DeadLetterRequest, null> = {
   route: ofHandle,
   changes: true,
   request: {
-    write(writer, { group, topic, handle, attempts }) {
+    write(writer, { group, topic, handle, attempts, error = '' }, format = dataFormats.first) {
       writer.string(group).string(topic).string(handle).varint(whole(attempts));
+      if (format >= dataFormats.releases && error !== '') writer.string(error);
     },
     read: (reader) => ({
       group: reader.string(),
       topic: reader.string(),
       handle: reader.string(),
       attempts: reader.varint(),
+      ...(reader.remaining > 0 && { error: reader.string() }),
     }),
   },
   result: nothing,

@@ -1,5 +1,5 @@
 import type { RecallRequest, SendRequest, SendResult } from '../../store/api.ts';
-import { idHash, nothing } from './codecs.ts';
+import { idHash, nothing, numbers } from './codecs.ts';
 import type { Operation, Placed } from './operation.ts';
 import { sliceOf } from '../../proto/admin/placement.ts';
 import { dataFormats } from '../../proto/data-formats.ts';
@@ -16,9 +16,11 @@ const sendCodecs: Pick<
   'request' | 'result' | 'extraBytes' | 'again' | 'repeated'
 > = {
   request: {
-    write(writer, { topic, count, records, placement, isOffer }, format = dataFormats.first) {
+    write(writer, { topic, count, records, placement, isOffer, checksIds }, format = dataFormats.first) {
       // An older leader gets the messages of a pack one by one.
       const singles = isPack(records) && format < dataFormats.packs ? unpacked(records) : undefined;
+      // No topic has an empty name, so one in front stands for `checksIds`.
+      if (checksIds === true && format >= dataFormats.releases) writer.string('');
       writer.string(topic);
       // No send has 0 messages: the version of a placement follows. Another 0 marks an offer.
       if (placement !== undefined) writer.varint(0).varint(placement);
@@ -26,7 +28,8 @@ const sendCodecs: Pick<
       writer.varint(count).raw(singles ?? records);
     },
     read(reader) {
-      const topic = reader.string();
+      const name = reader.string();
+      const head = name === '' ? { topic: reader.string(), checksIds: true } : { topic: name };
       const first = reader.varint();
       const placement = first === 0 ? reader.varint() : undefined;
       const second = first === 0 ? reader.varint() : first;
@@ -34,23 +37,27 @@ const sendCodecs: Pick<
       const count = isOffer ? reader.varint() : second;
       const records = reader.raw(reader.remaining);
       checkRecords(records, count);
-      if (placement === undefined) return { topic, count, records };
-      return isOffer ? { topic, count, records, placement, isOffer } : { topic, count, records, placement };
+      if (placement === undefined) return { count, records, ...head };
+      return isOffer
+        ? { count, records, placement, isOffer, ...head }
+        : { count, records, placement, ...head };
     },
   },
   result: {
-    write(writer, { queueIds, queueOffsets }) {
+    write(writer, { queueIds, queueOffsets, duplicates }) {
       writer.varint(queueIds.length);
       for (const [at, queueId] of queueIds.entries()) writer.u32(queueId).u64(queueOffsets[at] ?? 0);
+      if (duplicates !== undefined) numbers.write(writer, duplicates);
     },
-    read(reader) {
+    read(reader, brokerGroup) {
       const queueIds: number[] = [];
       const queueOffsets: number[] = [];
       for (let left = reader.count(12); left > 0; left -= 1) {
         queueIds.push(reader.u32());
         queueOffsets.push(reader.u64());
       }
-      return { queueIds, queueOffsets };
+      if (reader.remaining === 0) return { queueIds, queueOffsets };
+      return { queueIds, queueOffsets, duplicates: numbers.read(reader, brokerGroup) };
     },
   },
   extraBytes: ({ records }) => records.length,

@@ -6,6 +6,7 @@ import { done, mapDone, refused, type Outcome } from '../../errors/outcome.ts';
 import { isSharedInOrder } from '../../proto/admin/topics.ts';
 import { tellBrokers } from '../../proto/broker-addresses.ts';
 import { DecodeError } from '../../proto/bytes.ts';
+import { checkIdsHeader } from '../../proto/check-ids.ts';
 import { tellFormats } from '../../proto/data-formats.ts';
 import type { SendRequest } from '../../store/api.ts';
 import { messageType } from '../../store/message.ts';
@@ -73,6 +74,7 @@ export class ProduceSession {
   readonly #closed = new AbortController();
   readonly #transit = new TransitDelay();
   readonly #namespace: string;
+  readonly #checksIds: boolean;
   /** Of a client that does not tell its id: where it calls from. */
   readonly #clientId: string;
   #frames = 0;
@@ -87,6 +89,7 @@ export class ProduceSession {
     this.#deps = deps;
     const headers = headersOf(call.metadata);
     this.#namespace = headers.header('x-mq-namespace');
+    this.#checksIds = headers.header(checkIdsHeader) === '1';
     this.#clientId = headers.header('x-mq-client-id') || call.getPeer();
   }
 
@@ -169,8 +172,9 @@ export class ProduceSession {
     const stored = await this.#store({ records: pack, types: 1 << messageType.NORMAL, ...checked }, limits);
     if (stored.kind !== 'done') return stored;
     // Stored as single messages it has as many places, one after the other.
-    const { queueIds, queueOffsets, leader } = stored.value;
-    return done({ queueIds: queueIds.slice(0, 1), queueOffsets: queueOffsets.slice(0, 1), leader });
+    const { queueIds, queueOffsets, leader, duplicates } = stored.value;
+    const first = { queueIds: queueIds.slice(0, 1), queueOffsets: queueOffsets.slice(0, 1) };
+    return done({ leader, duplicates: duplicates?.slice(0, 1), ...first });
   }
 
   async #storeMessages(frame: Buffer, isApart: boolean, limits: CallLimits): Promise<Answer> {
@@ -206,9 +210,10 @@ export class ProduceSession {
     // The answers of this protocol name no transactions.
     if (types === 1 << messageType.TRANSACTION)
       return refused('INVALID_ARGUMENT', 'transactional messages are sent with SendMessage');
+    const request = this.#checksIds ? { checksIds: true, ...prepared } : prepared;
     const stored = await (isApart === true
-      ? sendApart(backend, prepared, limits)
-      : backend.call(send, prepared, limits));
+      ? sendApart(backend, request, limits)
+      : backend.call(send, request, limits));
     return mapDone(stored, (places) => {
       // Of a topic that several broker groups share, the one that has the first message: so clients learn who takes what.
       const leader = storeHostOf(backend.view, topic, places.queueIds[0]);

@@ -23,13 +23,17 @@ export async function sendApart(
   request: SendRequest,
   limits: CallLimits,
 ): Promise<Outcome<SendResult>> {
-  const { topic, count } = request;
+  const { topic, count, checksIds = false } = request;
   const placement = count === 1 ? undefined : topicInView(backend.view, topic)?.placement;
   const parts = placement === undefined ? [] : partsOf(request, placement);
   if (parts.length <= 1) return backend.call(send, request, limits);
   const outcomes = await Promise.all(
     parts.map(({ records }) =>
-      backend.call(send, { topic, records: Buffer.concat(records), count: records.length }, limits),
+      backend.call(
+        send,
+        { topic, records: Buffer.concat(records), count: records.length, checksIds },
+        limits,
+      ),
     ),
   );
   const stored = outcomes.flatMap((outcome) => (outcome.kind === 'done' ? [outcome.value] : []));
@@ -47,7 +51,10 @@ function joined(parts: readonly Part[], results: readonly SendResult[]): SendRes
       queueIds[at] = result.queueIds[i] ?? 0;
       queueOffsets[at] = result.queueOffsets[i] ?? 0;
     }
-  return { queueIds, queueOffsets };
+  const duplicates = results.flatMap(
+    (result, part) => result.duplicates?.map((i) => parts[part]?.at[i] ?? 0) ?? [],
+  );
+  return duplicates.length === 0 ? { queueIds, queueOffsets } : { queueIds, queueOffsets, duplicates };
 }
 
 function partsOf(request: SendRequest, placement: Placement): readonly Part[] {

@@ -8,6 +8,8 @@ import type { RefusalReason, Refusals } from '../../metrics/refusals.ts';
 import { demand } from '../access/rights.ts';
 import type { ClusterBackend } from '../backend.ts';
 import { callerOf, operationLimits, type CallContext, type StreamAnswer } from '../context.ts';
+import type { SessionTable } from '../clients/sessions.ts';
+import type { EarlyConsumers } from './early-consumers.ts';
 import { parseFilter } from './filter.ts';
 import { limits } from '../limits.ts';
 import { groupKey, topicKey } from '../names.ts';
@@ -28,6 +30,8 @@ export interface ReceiveDeps {
   readonly filters: FilterCache;
   readonly unread: UnreadAnswers;
   readonly refusals: Refusals;
+  readonly earlyConsumers: EarlyConsumers;
+  readonly sessions: SessionTable;
 }
 
 /** A poll's answer leaves this long before the client's deadline: some clients set the deadline to the poll time. */
@@ -46,13 +50,24 @@ export async function receiveMessage(
   request: ReceiveMessageRequest__Output,
   context: CallContext,
 ): Promise<StreamAnswer> {
-  const asked = toReceiveRequest(request, deps.filters, context);
+  const asked = deps.earlyConsumers.marked(toReceiveRequest(request, deps.filters, context));
   demand(context.rights, 'sub', 'group', asked.group);
   demand(context.rights, 'sub', 'topic', asked.topic);
-  const topic = await requireTopic(deps.backend, asked.topic, operationLimits(context), receiveFailures);
+  const topic = await requireTopic(
+    deps.backend,
+    asked.topic,
+    operationLimits(context),
+    receiveFailures,
+  ).catch((error: unknown) => {
+    if (error instanceof Rejected && error.status.code === statusCode.TOPIC_NOT_FOUND)
+      deps.earlyConsumers.note(asked);
+    throw error;
+  });
   if (!isReadable(topic)) throw new Rejected(statusCode.FORBIDDEN, 'no readable queue');
   const wanted = topic.type === 'FIFO' ? withAttemptId(asked) : asked;
-  const { connection } = context;
+  const { connection, authority } = context;
+  if (wanted.autoRenew)
+    deps.sessions.noteReceiver(wanted.clientId, { connection, authority, group: wanted.group });
   if (deps.unread.isFull(connection)) throw tooMany(deps, 'gateway-unread', unreadText);
   const poll = deps.polls.admit({ clientId: wanted.clientId, connection }, context.signal);
   if (typeof poll === 'string') throw tooMany(deps, 'gateway-polls', poll);

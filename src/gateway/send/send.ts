@@ -1,4 +1,5 @@
 import type { Outcome } from '../../errors/outcome.ts';
+import { checkIdsHeader } from '../../proto/check-ids.ts';
 import { messageType } from '../../store/message.ts';
 import { demand } from '../access/rights.ts';
 import type { ClusterBackend } from '../backend.ts';
@@ -57,7 +58,8 @@ async function store(
   // The records belong to the backend once sent.
   const handleField = handleFields[types];
   const handles = handleField === undefined ? undefined : messageHandles(records);
-  const outcome = await backend.call(send, { topic, records, count }, limits);
+  const checks = call.context.header(checkIdsHeader) === '1' && { checksIds: true };
+  const outcome = await backend.call(send, { topic, records, count, ...checks }, limits);
   if (outcome.kind === 'done') {
     const { queueIds, queueOffsets } = outcome.value;
     return encodeSendResponse(okStatus, call.ids, { queueIds, queueOffsets, handles, handleField });

@@ -24,10 +24,28 @@ export interface Resume {
 }
 
 const actions = ['acknowledge', 'giveBack', 'reject', 'extend'] as const;
-export type SettlementAction = (typeof actions)[number];
+/** `check` only asks whether the leases are still valid. */
+export type SettlementAction = (typeof actions)[number] | 'check';
+
+/** Keeps a dead letter within the room that the log reserves for it. */
+export const errorCharsMax = 500;
+
+/** Why messages are given back. */
+export interface GiveBackCause {
+  /** No handler has seen them, so the delivery does not count as an attempt. @default false */
+  readonly isUntouched?: boolean | undefined;
+  /** They stay hidden for the delay of the consumer group's retry policy. @default false */
+  readonly isByPolicy?: boolean | undefined;
+  /** What the handler or the decoder threw; recorded if the message becomes a dead letter now. @default none */
+  readonly error?: string | undefined;
+}
+
+export function hasCause({ isUntouched = false, isByPolicy = false, error = '' }: GiveBackCause): boolean {
+  return isUntouched || isByPolicy || error !== '';
+}
 
 /** What becomes of messages of one delivery. */
-export interface Settlement {
+export interface Settlement extends GiveBackCause {
   /** Chosen by the client, unique among those that wait for an answer. */
   readonly sequence: number;
   readonly action: SettlementAction;
@@ -61,6 +79,7 @@ const requestTag = {
   creditBytes: 0x18,
   settlement: 0x22,
   stop: 0x28,
+  check: 0x32,
 } as const;
 const openTag = {
   group: 0x0a,
@@ -78,6 +97,9 @@ const settlementTag = {
   first: 0x20,
   count: 0x28,
   durationMs: 0x30,
+  untouched: 0x38,
+  byPolicy: 0x40,
+  error: 0x4a,
 } as const;
 
 export function encodeConsumeRequest({ open, credit, settlements, stop = false }: ConsumeRequest): Buffer {
@@ -94,20 +116,37 @@ export function encodeConsumeRequest({ open, credit, settlements, stop = false }
   }
   if (credit.messages > 0) writer.varint(requestTag.creditMessages).varint(credit.messages);
   if (credit.bytes > 0) writer.varint(requestTag.creditBytes).varint(credit.bytes);
-  for (const settlement of settlements) writeSettlement(writer.varint(requestTag.settlement), settlement);
+  for (const settlement of settlements)
+    writeSettlement(
+      writer.varint(settlement.action === 'check' ? requestTag.check : requestTag.settlement),
+      settlement,
+    );
   if (stop) writer.varint(requestTag.stop).varint(1);
   return writer.finish();
 }
 
 function writeSettlement(writer: Writer, settlement: Settlement): void {
-  const { sequence, action, handle, first, count, durationMs } = settlement;
+  const {
+    sequence,
+    action,
+    handle,
+    first,
+    count,
+    durationMs,
+    isUntouched,
+    isByPolicy,
+    error = '',
+  } = settlement;
   const at = writer.lengthRoom();
   writer.varint(settlementTag.sequence).varint(sequence);
-  writer.varint(settlementTag.action).varint(actions.indexOf(action) + 1);
+  if (action !== 'check') writer.varint(settlementTag.action).varint(actions.indexOf(action) + 1);
   writer.varint(settlementTag.handle).string(handle);
   if (first > 0) writer.varint(settlementTag.first).varint(first);
   writer.varint(settlementTag.count).varint(count);
   if (durationMs > 0) writer.varint(settlementTag.durationMs).varint(durationMs);
+  if (isUntouched === true) writer.varint(settlementTag.untouched).varint(1);
+  if (isByPolicy === true) writer.varint(settlementTag.byPolicy).varint(1);
+  if (error !== '') writer.varint(settlementTag.error).string(error);
   writer.patchLength(at);
 }
 
@@ -124,6 +163,7 @@ export function decodeConsumeRequest(frame: Buffer): ConsumeRequest {
     else if (tag === requestTag.creditMessages) credit.messages = reader.varint();
     else if (tag === requestTag.creditBytes) credit.bytes = reader.varint();
     else if (tag === requestTag.settlement) settlements.push(readSettlement(reader.sub(reader.varint())));
+    else if (tag === requestTag.check) settlements.push(readSettlement(reader.sub(reader.varint()), 'check'));
     else if (tag === requestTag.stop) stop = reader.varint() !== 0;
     else skipField(reader, tag);
   }
@@ -148,7 +188,8 @@ function readOpen(reader: Reader): ConsumeOpen {
   return id === '' ? open : { ...open, resume: { id, arrived } };
 }
 
-function readSettlement(reader: Reader): Settlement {
+function readSettlement(reader: Reader, implied?: 'check'): Settlement {
+  const cause: { isUntouched?: boolean; isByPolicy?: boolean; error?: string } = {};
   const numbers = { sequence: 0, first: 0, count: 0, durationMs: 0 };
   let number = 0;
   let handle = '';
@@ -160,9 +201,12 @@ function readSettlement(reader: Reader): Settlement {
     else if (tag === settlementTag.first) numbers.first = reader.varint();
     else if (tag === settlementTag.count) numbers.count = reader.varint();
     else if (tag === settlementTag.durationMs) numbers.durationMs = reader.varint();
+    else if (tag === settlementTag.untouched) cause.isUntouched = reader.varint() !== 0;
+    else if (tag === settlementTag.byPolicy) cause.isByPolicy = reader.varint() !== 0;
+    else if (tag === settlementTag.error) cause.error = reader.string().slice(0, errorCharsMax);
     else skipField(reader, tag);
   }
-  const action = actions[number - 1];
+  const action = implied ?? actions[number - 1];
   if (action === undefined) throw new DecodeError(`settlement ${numbers.sequence} has no known action`);
-  return { action, handle, ...numbers };
+  return { action, handle, ...numbers, ...cause };
 }

@@ -13,6 +13,8 @@ export interface DeliveredRun {
   readonly retryDelayMs: number;
   /** After so many attempts the consumer group gives a message up; 0: the server does not say. */
   readonly maxAttempts: number;
+  /** The broker group takes untouched messages back without counting an attempt, and checks leases. @default false */
+  readonly canRelease?: boolean;
   readonly queueId: number;
   /** Of the first message. */
   readonly queueOffset: number;
@@ -67,6 +69,7 @@ const deliveryTag = {
   bodyMd5s: 0x42,
   pack: 0x4a,
   maxAttempts: 0x50,
+  canRelease: 0x58,
 } as const;
 const settledTag = {
   sequence: 0x08,
@@ -112,6 +115,7 @@ export function writeRun(writer: Writer, run: DeliveredRun): void {
   writer.varint(deliveryTag.handle).string(run.handle).varint(deliveryTag.attempt).varint(run.attempt);
   writer.varint(deliveryTag.retryDelayMs).varint(run.retryDelayMs);
   writer.varint(deliveryTag.maxAttempts).varint(run.maxAttempts);
+  if (run.canRelease === true) writer.varint(deliveryTag.canRelease).varint(1);
   writer.varint(deliveryTag.queueId).varint(run.queueId);
   writer.varint(deliveryTag.queueOffset).varint(run.queueOffset);
   if (pack !== undefined) writer.varint(deliveryTag.pack).bytes(pack);
@@ -168,11 +172,13 @@ export function readRun(reader: Reader): DeliveredRun {
   let handle = '';
   let md5s: Buffer = Buffer.alloc(0);
   let pack: Buffer | undefined;
+  let canRelease = false;
   while (reader.remaining > 0) {
     const tag = reader.varint();
     if (tag === deliveryTag.handle) handle = reader.string();
     else if (tag === deliveryTag.attempt) run.attempt = reader.varint();
     else if (tag === deliveryTag.maxAttempts) run.maxAttempts = reader.varint();
+    else if (tag === deliveryTag.canRelease) canRelease = reader.varint() !== 0;
     else if (tag === deliveryTag.retryDelayMs) run.retryDelayMs = reader.varint();
     else if (tag === deliveryTag.queueId) run.queueId = reader.varint();
     else if (tag === deliveryTag.queueOffset) run.queueOffset = reader.varint();
@@ -182,7 +188,13 @@ export function readRun(reader: Reader): DeliveredRun {
     else if (tag === deliveryTag.pack) pack = reader.bytes();
     else skipField(reader, tag);
   }
-  return { handle, singles: singlesOf(messages, times, md5s), pack, ...run };
+  return {
+    handle,
+    singles: singlesOf(messages, times, md5s),
+    pack,
+    ...run,
+    ...(canRelease && { canRelease }),
+  };
 }
 
 function singlesOf(

@@ -18,11 +18,15 @@ export function packedMessageId(pack: Buffer, index: number): string {
   return `01${producer}${number.toString(16).padStart(8, '0')}`.toUpperCase();
 }
 
+const hexBytes = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0').toUpperCase());
+
 /** A pack that a consumer got. */
 export class PackReader {
   readonly #pack: Buffer;
   readonly #messages: number;
   readonly #ends: number;
+  #idBlock = -1;
+  #idPrefix = '';
   readonly count: number;
   /** When the first message was made, ms since 1970. */
   readonly bornMs: number;
@@ -56,7 +60,13 @@ export class PackReader {
   }
 
   messageId(index: number): string {
-    return packedMessageId(this.#pack, index);
+    // Consumers need the id of every message, and 256 neighbours differ only in the last two digits.
+    const number = (this.#pack.readUInt32LE(packRecord.firstNumber) + index) >>> 0;
+    if (number >>> 8 !== this.#idBlock) {
+      this.#idBlock = number >>> 8;
+      this.#idPrefix = packedMessageId(this.#pack, index).slice(0, -2);
+    }
+    return this.#idPrefix + (hexBytes[number & 0xff] ?? '');
   }
 }
 

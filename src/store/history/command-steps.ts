@@ -65,7 +65,7 @@ export class CommandSteps {
       // The leader takes it itself, to make it a dead letter.
       if (clientId === '') return undefined;
       const attempt = again[i + 2] ?? 0;
-      const isSame = attemptId === '' && attempt === this.#attempts.get(group);
+      const isSame = attemptId === '' && attempt <= (this.#attempts.get(group) ?? 0);
       this.#attempts.set(group, attempt);
       return isSame ? { step: 'givenBack', ...lease } : { step: 'delivered', ...lease, attempt };
     }

@@ -3,6 +3,7 @@ import { done, refused, type Outcome } from '../../errors/outcome.ts';
 import { FilterCache } from '../../proto/filter/filter-cache.ts';
 import type { FilterExpression, MessageFilter } from '../../proto/filter/message-filter.ts';
 import { FilterSyntaxError } from '../../proto/filter/syntax-error.ts';
+import { epochOf } from '../../raft/core/membership/recovery.ts';
 import type { ReadMessagesRequest, ReadMessagesResult, Reply } from '../api.ts';
 import { QueueReader, type StoredRun } from '../queue-reader.ts';
 import { minOffset, type QueueUnits } from '../sources.ts';
@@ -76,7 +77,7 @@ export class MessageReads {
     for (const [topic, reads] of this.#waiting)
       for (const read of reads) {
         if (topic.deleted) this.#end(read, noTopic(topic.config.name));
-        else if (read.untilMs <= nowMs && !read.isBusy) this.#end(read, done(resultOf(read, [])));
+        else if (read.untilMs <= nowMs && !read.isBusy) this.#end(read, done(this.#resultOf(read, [])));
       }
   }
 
@@ -116,7 +117,7 @@ export class MessageReads {
     this.#waiting.set(what.topic, reads.add(read));
     this.#count += 1;
     void this.#serve(read);
-    return () => this.#end(read, done(resultOf(read, [])));
+    return () => this.#end(read, done(this.#resultOf(read, [])));
   }
 
   async #serve(read: Read): Promise<void> {
@@ -126,7 +127,7 @@ export class MessageReads {
         seen = read.wakes;
         const { records, allowance } = await this.#look(read);
         const isOver = records.length > 0 || allowance.isSpent || read.request.pollMs === 0;
-        if (isOver) this.#end(read, done(resultOf(read, records)));
+        if (isOver) this.#end(read, done(this.#resultOf(read, records)));
       }
     } catch (error) {
       const code = error instanceof FlotillaError ? error.code : 'INTERNAL';
@@ -212,9 +213,10 @@ export class MessageReads {
     this.#count -= 1;
     read.reply(outcome);
   }
-}
 
-function resultOf({ next, topic }: Read, records: readonly Buffer[]): ReadMessagesResult {
-  const positions = [...next].map(([queueId, queueOffset]) => ({ queueId, queueOffset }));
-  return { records, positions, queues: topic.config.queues };
+  #resultOf({ next, topic }: Read, records: readonly Buffer[]): ReadMessagesResult {
+    const positions = [...next].map(([queueId, queueOffset]) => ({ queueId, queueOffset }));
+    const history = epochOf(this.#context.term) + 1;
+    return { records, positions, queues: topic.config.queues, histories: positions.map(() => history) };
+  }
 }

@@ -36,6 +36,7 @@ import { OfferDesk } from './send/offers.ts';
 import { SendDesk } from './send/sends.ts';
 import { messagesIn } from '../runs.ts';
 import { GiveBackDesk } from './leases/give-backs.ts';
+import { LeaseCheckProcessor } from './leases/lease-checks.ts';
 import { TopicDesk } from './topics.ts';
 import { GateDesk } from './placements/gates.ts';
 import { PlacementDesk } from './placements/placements.ts';
@@ -95,6 +96,7 @@ export class LeaderSession implements BrokerGroupLeader {
   readonly messageReads: MessageReads;
   readonly acks: AckDesk;
   readonly giveBacks: GiveBackDesk;
+  readonly leaseChecks: LeaseCheckProcessor;
   readonly topics: TopicDesk;
   readonly topicUpdates: TopicUpdateDesk;
   readonly placements: PlacementDesk;
@@ -161,9 +163,9 @@ export class LeaderSession implements BrokerGroupLeader {
     this.sends = new SendDesk(this.#context);
     this.offers = new OfferDesk(this.sends);
     this.acks = new AckDesk(this.#context);
-    this.giveBacks = new GiveBackDesk(this.#context);
+    this.leaseChecks = new LeaseCheckProcessor(this.#context);
     this.receives = new ReceiveDesk(this.#context, ({ group, topic }, { handle, record }) => {
-      const run = { group, topic, handle, count: messagesIn(record), invisibleMs: 0 };
+      const run = { group, topic, handle, count: messagesIn(record), invisibleMs: 0, isUntouched: true };
       this.giveBacks.giveBack(run, () => undefined);
     });
     this.messageReads = new MessageReads(this.#context);
@@ -175,6 +177,7 @@ export class LeaderSession implements BrokerGroupLeader {
     this.brokerGroups = new BrokerGroupDesk(this.#context);
     const desks = { sends: this.sends, acks: this.acks, topics: this.topics, receives: this.receives };
     this.deadLetters = new DeadLetterDesk(this.#context, desks);
+    this.giveBacks = new GiveBackDesk(this.#context, this.deadLetters);
     const exhausted = new ExhaustedLeases(this.#context, this.deadLetters);
     this.#context.onExhausted = (...message) => exhausted.found(...message);
     this.consumerGroups = new ConsumerGroupDesk(this.#context, {

@@ -13,7 +13,7 @@ import { tellRemoved } from './removal.ts';
  */
 const epochTerms = 1_000_000_000;
 
-function epochOf(term: Term): number {
+export function epochOf(term: Term): number {
   return Math.floor(term / epochTerms);
 }
 

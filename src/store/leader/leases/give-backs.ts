@@ -1,14 +1,18 @@
-import { done } from '../../../errors/outcome.ts';
+import { done, mapDone } from '../../../errors/outcome.ts';
+import { dataFormats } from '../../../proto/data-formats.ts';
 import type { GiveBackRequest, Reply } from '../../api.ts';
 import { encodeCommand } from '../../commands.ts';
+import { retryDelayMs } from '../../group-settings.ts';
 import { parseHandle, type ReceiptHandle } from '../../handle.ts';
 import { addNumber } from '../../numbers.ts';
-import type { QueueProgress } from '../../progress.ts';
+import type { Lease, QueueProgress } from '../../progress.ts';
 import type { TopicState } from '../../topics.ts';
 import { commandWork } from '../command-work.ts';
 import type { SessionContext } from '../context.ts';
+import type { DeadLetterDesk } from '../letters/dead-letters.ts';
 import { notLeader, overloaded } from '../refusals.ts';
 import { checkInvisible, deadHandle, isLive } from './acks.ts';
+import { maxAttemptsOf } from './attempt-limit.ts';
 import { isAsSeen } from './seen-progress.ts';
 
 /** Neighbours that were leased together. */
@@ -20,15 +24,23 @@ interface Run {
   readonly count: number;
 }
 
+interface Terms {
+  readonly invisibleMs: number;
+  /** 1 if the delivery does not count as an attempt, otherwise 0. */
+  readonly refund: number;
+}
+
 /**
  * Takes back many messages at once. In the log they are leased once more, as the same delivery, for the time that they are to
- * stay hidden: that is one command for all, and every release knows it.
+ * stay hidden: that is one command for all, and every release knows it. Untouched messages get the number of their previous attempt.
  */
 export class GiveBackDesk {
   readonly #context: SessionContext;
+  readonly #deadLetters: DeadLetterDesk;
 
-  constructor(context: SessionContext) {
+  constructor(context: SessionContext, deadLetters: DeadLetterDesk) {
     this.#context = context;
+    this.#deadLetters = deadLetters;
   }
 
   /** Answers which messages were lost: their leases had ended. */
@@ -41,10 +53,36 @@ export class GiveBackDesk {
     if (problem !== undefined) reply(problem);
     else if (!isOurs || topic === undefined || progress === undefined) reply(deadHandle);
     else if (this.#context.resetting.has(progress)) reply(overloaded);
-    else this.#log({ topic, progress, handle, count: request.count }, request.invisibleMs, reply);
+    else this.#take({ topic, progress, handle, count: request.count }, request, reply);
   }
 
-  #log(run: Run, invisibleMs: number, reply: Reply<readonly number[]>): void {
+  #take(run: Run, request: GiveBackRequest, reply: Reply<readonly number[]>): void {
+    const { state, clock, format } = this.#context;
+    const { topic, progress, handle, count } = run;
+    const { group, isUntouched = false, isByPolicy = false, error = '' } = request;
+    const { offset, generation } = handle;
+    const lease = progress.leases.get(offset);
+    const attempts = lease !== undefined && isLive(lease, handle, clock()) ? lease.attempt : 1;
+    // The error is not in the log, so the message becomes a dead letter now, and not when its lease ends.
+    const isLast = count === 1 && error !== '' && attempts >= maxAttemptsOf(state, topic, group);
+    const invisibleMs = isByPolicy
+      ? retryDelayMs(state.groups.settings(group).retry, attempts)
+      : request.invisibleMs;
+    const refund = isUntouched && format() >= dataFormats.releases ? 1 : 0;
+    if (!isLast) return this.#log(run, { invisibleMs, refund }, reply);
+    const message = {
+      topic,
+      progress,
+      offset,
+      generation,
+      mayGo: (now: Lease) => isLive(now, handle, clock()),
+    };
+    return this.#deadLetters.move(message, { attempts, reason: 'exhausted', error }, (outcome) =>
+      reply(mapDone(outcome, () => [])),
+    );
+  }
+
+  #log(run: Run, terms: Terms, reply: Reply<readonly number[]>): void {
     const { topic, progress, count } = run;
     const lost: number[] = [];
     const work = commandWork({
@@ -54,7 +92,7 @@ export class GiveBackDesk {
         if (!isSeen) reply(deadHandle);
         return isSeen;
       },
-      encode: (nowMs) => encodeAgain(run, { nowMs, invisibleMs }, lost),
+      encode: (nowMs) => encodeAgain(run, { nowMs, ...terms }, lost),
       applied: () => reply(done(lost)),
       failed: reply,
     });
@@ -64,7 +102,7 @@ export class GiveBackDesk {
 
 function encodeAgain(
   { progress, handle, count }: Run,
-  { nowMs, invisibleMs }: { readonly nowMs: number; readonly invisibleMs: number },
+  { nowMs, invisibleMs, refund }: Terms & { readonly nowMs: number },
   lost: number[],
 ): Buffer {
   const again: number[] = [];
@@ -76,7 +114,7 @@ function encodeAgain(
       addNumber(lost, index);
       continue;
     }
-    again.push(offset, lease.generation, lease.attempt);
+    again.push(offset, lease.generation, Math.max(0, lease.attempt - refund));
     ({ clientId } = lease);
   }
   // The group goes on where it is: nothing new is leased.

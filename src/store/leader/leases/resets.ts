@@ -2,6 +2,7 @@ import { done, refused, type Outcome } from '../../../errors/outcome.ts';
 import type { GroupReset, ResetQueue } from '../../../proto/admin/groups.ts';
 import type { Reply } from '../../api.ts';
 import { encodeCommand } from '../../commands.ts';
+import { leaseLimits } from '../../lease-limits.ts';
 import type { QueueProgress } from '../../progress.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics.ts';
@@ -43,6 +44,8 @@ export class ResetDesk {
   readonly #receives: ReceiveDesk;
   /** Until receives at work have ended. */
   readonly #waiting = new Set<Reset>();
+  /** Resets that are applied, until consumers have dropped the messages that they prefetched. */
+  readonly #fenced = new Set<{ readonly untilMs: number; readonly end: () => void }>();
 
   constructor(context: SessionContext, receives: ReceiveDesk) {
     this.#context = context;
@@ -75,6 +78,7 @@ export class ResetDesk {
 
   /** Begins the resets whose queues are free. */
   tick(): void {
+    this.#endFences(this.#context.clock());
     for (const reset of this.#waiting) {
       const isFree = reset.reservation.isFree();
       if (!isFree && this.#context.clock() < reset.untilMs) continue;
@@ -87,6 +91,15 @@ export class ResetDesk {
   resign(): void {
     for (const reset of this.#waiting) this.#end(reset, notLeader);
     this.#waiting.clear();
+    this.#endFences(Infinity);
+  }
+
+  #endFences(nowMs: number): void {
+    for (const fence of this.#fenced) {
+      if (fence.untilMs > nowMs) continue;
+      this.#fenced.delete(fence);
+      fence.end();
+    }
   }
 
   /** Changes of leases may be on their way into the log: they are applied before this record, which does nothing. */
@@ -112,6 +125,12 @@ export class ResetDesk {
   #move(reset: Reset): void {
     const { topic, targets } = reset;
     let changes: readonly ResetQueue[] = [];
+    const mayBePrefetched = targets.some(({ progress }) =>
+      [...(progress?.leases.values() ?? [])].some(({ attemptId }) => attemptId !== ''),
+    );
+    const end = (): void => this.#end(reset, done(changes));
+    const fence = (): void =>
+      void this.#fenced.add({ untilMs: this.#context.clock() + leaseLimits.afterResetMs, end });
     const work: Work = {
       bytes: targets.reduce(
         (sum, { progress }) => sum + 512 + (progress?.leases.size ?? 0) * 16,
@@ -128,7 +147,7 @@ export class ResetDesk {
         } else this.#end(reset, gone);
         return isSeen;
       },
-      applied: () => this.#end(reset, done(changes)),
+      applied: mayBePrefetched ? fence : end,
       failed: (outcome) => this.#end(reset, outcome),
     };
     if (work.bytes > this.#context.limits.maxEntryBytes / 2) this.#end(reset, tooMuch);

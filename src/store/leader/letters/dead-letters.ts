@@ -64,7 +64,11 @@ export class DeadLetterDesk {
     const mayGo = (now: Lease): boolean => isLive(now, handle, this.#context.clock());
     if (lease === undefined || !mayGo(lease)) return reply(deadHandle);
     const attempts = Math.max(lease.attempt, request.attempts);
-    this.move({ topic, progress, offset, generation, mayGo }, { attempts, reason: 'givenUp' }, reply);
+    this.move(
+      { topic, progress, offset, generation, mayGo },
+      { attempts, reason: 'givenUp', error: request.error },
+      reply,
+    );
   }
 
   #hide({ group, topic, handle }: DeadLetterRequest, lease: Lease | undefined, reply: Reply<null>): void {
@@ -79,11 +83,14 @@ export class DeadLetterDesk {
   /** Copies and acknowledges one message; succeeds if it is acknowledged already. */
   move(
     message: DeadMessage,
-    why: { readonly attempts: number; readonly reason: keyof typeof deadLetterReason },
+    why: { readonly attempts: number; readonly reason: keyof typeof deadLetterReason } & Pick<
+      DeadLetterFacts,
+      'error'
+    >,
     reply: Reply<null>,
   ): void {
     const { group } = message.progress.ref;
-    const facts = { group, attempts: why.attempts, reason: deadLetterReason[why.reason] };
+    const facts = { ...why, group, reason: deadLetterReason[why.reason] };
     this.#withTopic(group, (outcome) => {
       if (outcome !== undefined) return reply(outcome);
       this.#copy(message, facts, reply).catch((error: unknown) => {

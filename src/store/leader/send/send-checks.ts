@@ -1,5 +1,5 @@
 import { refused, type Outcome } from '../../../errors/outcome.ts';
-import type { SendRequest } from '../../api.ts';
+import { notInQueue, type SendRequest } from '../../api.ts';
 import { packRecord } from '../../../proto/pack/layout.ts';
 import { hasTopic, messageEnd, messageType } from '../../message.ts';
 import { isPack, isWholePack } from '../../packed-message.ts';
@@ -39,6 +39,14 @@ export function checkMessages(request: SendRequest, topic: TopicState): Outcome<
   }
   const whole = at === request.records.length && request.count > 0;
   return whole ? undefined : refused('INVALID_ARGUMENT', 'the records do not match their count');
+}
+
+/** Returns why the id of an earlier message cannot be used again, or undefined if the send is an ordinary duplicate. */
+export function endedId({ config: { type } }: TopicState, queueId: number): Outcome<never> | undefined {
+  if (type !== 'TRANSACTION' && queueId !== notInQueue) return undefined;
+  const ended = queueId === notInQueue ? 'was rolled back' : 'was committed';
+  const earlier = type === 'TRANSACTION' ? `a transaction that ${ended}` : 'a message that was recalled';
+  return refused('INVALID_ARGUMENT', `the message id belongs to ${earlier}; give a new message a new id`);
 }
 
 function packRefusal({ records, count }: SendRequest, topic: TopicState): Outcome<never> | undefined {

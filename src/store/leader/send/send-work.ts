@@ -12,6 +12,7 @@ import type { TopicState } from '../../topics.ts';
 import type { Share } from '../../share.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
 import { noTopic, sendElsewhere, sliceMoved } from '../refusals.ts';
+import { endedId } from './send-checks.ts';
 import { queueOf, type Tail } from './tail.ts';
 import { messageRecord, messageView } from '../../../proto/message-record.ts';
 import type { LeftSends } from './left-sends.ts';
@@ -59,6 +60,8 @@ export class SendWork implements Work {
   /** Messages of the request that were stored or gathered before. */
   #repeats: Set<number> | undefined;
   #repeatsInFlight = false;
+  /** The refusal for a message whose id can no longer be used. */
+  #endedId: Outcome<never> | undefined;
   /** Messages of the request that enter no queue yet, and of which type they are. */
   #pending = 0;
   #pendingType: PendingType = 'DELAY';
@@ -104,7 +107,7 @@ export class SendWork implements Work {
     const partCount = draft.parts.length;
     const tail = this.#desk.tail(topic);
     this.#place(topic, tail, draft);
-    const problem = this.#isElsewhere(topic, tail) ? sliceMoved : this.#tooMany();
+    const problem = this.#isElsewhere(topic, tail) ? sliceMoved : (this.#endedId ?? this.#tooMany());
     if (problem !== undefined) {
       draft.parts.length = partCount;
       draft.recordCount = recordCount;
@@ -115,7 +118,7 @@ export class SendWork implements Work {
     }
     draft.essential = false;
     if (this.#freshCount() > 0 || this.#repeatsInFlight) return true;
-    this.#answer(done({ queueIds: this.#queueIds, queueOffsets: this.#queueOffsets }));
+    this.#answer(this.#result());
     return false;
   }
 
@@ -225,6 +228,7 @@ export class SendWork implements Work {
   #findRepeat(topic: TopicState, i: number, id: { readonly data: Buffer; readonly at: number }): boolean {
     let ring = this.#desk.context.state.ids;
     let slot = findInLife(ring, topic, id);
+    if (slot >= 0 && this.#request.checksIds === true) this.#endedId ??= endedId(topic, ring.queueIdAt(slot));
     if (slot < 0) {
       ring = this.#desk.inFlight;
       slot = ring.find(id.data, id.at);
@@ -277,7 +281,9 @@ export class SendWork implements Work {
   }
 
   #result(): Outcome<SendResult> {
-    return done({ queueIds: this.#queueIds, queueOffsets: this.#queueOffsets });
+    const places = { queueIds: this.#queueIds, queueOffsets: this.#queueOffsets };
+    if (this.#repeats === undefined || this.#request.checksIds !== true) return done(places);
+    return done({ ...places, duplicates: [...this.#repeats] });
   }
 
   #answer(outcome: Outcome<SendResult>): void {

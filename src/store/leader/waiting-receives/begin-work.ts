@@ -10,9 +10,9 @@ import type { Beginner } from './first-ends.ts';
 /** Whether the group gets only what is sent from now on. */
 export function beginsAtTheEnd(
   { state, groupName }: SessionContext,
-  { topic, group, isKnownElsewhere = false }: Beginner,
+  { topic, group, isKnownElsewhere = false, isEarly = false }: Beginner,
 ): boolean {
-  if (isKnownElsewhere || state.groups.settings(group).consumeFrom !== 'latest') return false;
+  if (isKnownElsewhere || isEarly || state.groups.settings(group).consumeFrom !== 'latest') return false;
   // Dead letters that are skipped now could never be sent back.
   if (groupOfDeadLetters(topic.config.name) !== undefined) return false;
   // The consumer group may have begun elsewhere before gateways knew of this part.

@@ -6,6 +6,8 @@ export interface Beginner {
   readonly group: string;
   /** It has consumed the topic in another broker group before this one got a part of it. */
   readonly isKnownElsewhere?: boolean;
+  /** It asked for the topic before that existed. */
+  readonly isEarly?: boolean;
   /** It has begun in other broker groups of the topic, maybe while this one had no leader. */
   readonly hasBegunElsewhere?: boolean;
 }

@@ -115,6 +115,7 @@ export class ReceiveDesk {
     const queue = this.#table.get(topic, request.group);
     this.#noteFilter(queue, { filter: filter.canonical, clientId: request.clientId });
     queue.lastUsedMs = nowMs;
+    queue.isEarly ||= request.isEarly === true;
     return { queue, filter: filter.matcher, deadlineMs: nowMs + request.pollMs };
   }
 

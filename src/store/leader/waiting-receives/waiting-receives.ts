@@ -64,6 +64,8 @@ export class PollQueue {
   readonly subscriptions = new Subscriptions();
   /** The consumer group has begun in other broker groups of the topic. */
   hasBegunElsewhere = false;
+  /** The consumer group asked for the topic before that existed. */
+  isEarly = false;
   /** Where the consumer group begins is on its way into the log: nothing is served before. */
   beginning = false;
   /** Queue to look at first, so that no queue starves another. */

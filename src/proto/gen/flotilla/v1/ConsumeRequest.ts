@@ -22,6 +22,11 @@ export interface ConsumeRequest {
    * it holds, and end the stream.
    */
   'stop'?: (boolean);
+  /**
+   * Asks whether the leases of these messages are still valid; the response lists the others as lost. They have no action. A client
+   * learns in this way that its consumer group was reset. Only for deliveries with `can_release`.
+   */
+  'checks'?: (_flotilla_v1_Settlement)[];
 }
 
 export interface ConsumeRequest__Output {
@@ -42,4 +47,9 @@ export interface ConsumeRequest__Output {
    * it holds, and end the stream.
    */
   'stop': (boolean);
+  /**
+   * Asks whether the leases of these messages are still valid; the response lists the others as lost. They have no action. A client
+   * learns in this way that its consumer group was reset. Only for deliveries with `can_release`.
+   */
+  'checks': (_flotilla_v1_Settlement__Output)[];
 }

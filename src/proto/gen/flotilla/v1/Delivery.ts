@@ -44,6 +44,10 @@ export interface Delivery {
    * After this many attempts the consumer group gives a message up.
    */
   'maxAttempts'?: (number);
+  /**
+   * The broker group uses data format 6 or later, so it supports `untouched` and `checks`.
+   */
+  'canRelease'?: (boolean);
 }
 
 /**
@@ -87,4 +91,8 @@ export interface Delivery__Output {
    * After this many attempts the consumer group gives a message up.
    */
   'maxAttempts': (number);
+  /**
+   * The broker group uses data format 6 or later, so it supports `untouched` and `checks`.
+   */
+  'canRelease': (boolean);
 }

@@ -29,6 +29,11 @@ export interface ProduceResponse {
    * group is its FNV-1a hash (32 bits) modulo the queues. A frame for one broker group does not wait for another.
    */
   'owners'?: (number)[];
+  /**
+   * With the request header `flotilla-check-ids: 1`: the indexes of the places whose messages were stored before. That header also makes
+   * the server refuse a frame that reuses the id of a recalled message.
+   */
+  'duplicates'?: (number)[];
 }
 
 export interface ProduceResponse__Output {
@@ -57,4 +62,9 @@ export interface ProduceResponse__Output {
    * group is its FNV-1a hash (32 bits) modulo the queues. A frame for one broker group does not wait for another.
    */
   'owners': (number)[];
+  /**
+   * With the request header `flotilla-check-ids: 1`: the indexes of the places whose messages were stored before. That header also makes
+   * the server refuse a frame that reuses the id of a recalled message.
+   */
+  'duplicates': (number)[];
 }

@@ -2,6 +2,7 @@
 
 import type { Delivery as _flotilla_v1_Delivery, Delivery__Output as _flotilla_v1_Delivery__Output } from '../../flotilla/v1/Delivery.ts';
 import type { QueuePosition as _flotilla_v1_QueuePosition, QueuePosition__Output as _flotilla_v1_QueuePosition__Output } from '../../flotilla/v1/QueuePosition.ts';
+import type { Long } from '@grpc/proto-loader';
 
 export interface ReadResponse {
   /**
@@ -16,6 +17,11 @@ export interface ReadResponse {
    * How many queues the topic has now.
    */
   'queues'?: (number);
+  /**
+   * For each position, the history of its broker group's log, from 1; 0 means unknown. A restore or a recovery starts a new history, in
+   * which the same offset may name another message.
+   */
+  'histories'?: (number | string | Long)[];
 }
 
 export interface ReadResponse__Output {
@@ -31,4 +37,9 @@ export interface ReadResponse__Output {
    * How many queues the topic has now.
    */
   'queues': (number);
+  /**
+   * For each position, the history of its broker group's log, from 1; 0 means unknown. A restore or a recovery starts a new history, in
+   * which the same offset may name another message.
+   */
+  'histories': (number)[];
 }

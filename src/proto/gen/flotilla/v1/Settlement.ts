@@ -26,6 +26,18 @@ export interface Settlement {
    * GIVE_BACK: hide them for so long, 0: not at all. EXTEND: the leases end so long from now.
    */
   'durationMs'?: (number | string | Long);
+  /**
+   * GIVE_BACK: no handler has seen the messages, so the delivery does not count as an attempt. See `can_release`.
+   */
+  'untouched'?: (boolean);
+  /**
+   * GIVE_BACK: hide them for the delay of the consumer group's retry policy. Older servers use duration_ms.
+   */
+  'byPolicy'?: (boolean);
+  /**
+   * GIVE_BACK after the last attempt, or REJECT: becomes the property DLQ_ERROR of the dead letter, cut to 500 characters.
+   */
+  'error'?: (string);
 }
 
 /**
@@ -51,4 +63,16 @@ export interface Settlement__Output {
    * GIVE_BACK: hide them for so long, 0: not at all. EXTEND: the leases end so long from now.
    */
   'durationMs': (number);
+  /**
+   * GIVE_BACK: no handler has seen the messages, so the delivery does not count as an attempt. See `can_release`.
+   */
+  'untouched': (boolean);
+  /**
+   * GIVE_BACK: hide them for the delay of the consumer group's retry policy. Older servers use duration_ms.
+   */
+  'byPolicy': (boolean);
+  /**
+   * GIVE_BACK after the last attempt, or REJECT: becomes the property DLQ_ERROR of the dead letter, cut to 500 characters.
+   */
+  'error': (string);
 }
