@@ -6,6 +6,10 @@ import type { Check, Transactions } from './producer/transactions/transactions.t
 import type { Reader, ReaderOptions } from './reader/reader.ts';
 import type { Of, Plain, To, Topic } from './messages/topic.ts';
 
+export interface RoomOptions extends CallOptions {
+  readonly topic?: To<never> | undefined;
+}
+
 /** Sends messages. */
 export interface Producer {
   /**
@@ -33,9 +37,9 @@ export interface Producer {
    * since too many wait; see `room`.
    */
   post<In = Plain>(to: To<In>, value: NoInfer<In>, options?: MessageOptions): boolean;
-  /** Resolves when `post` takes messages again. */
-  room(options?: CallOptions): Promise<void>;
-  /** Takes back a delayed message. @throws FlotillaError RECALL_INVALID if it was delivered */
+  /** Resolves when `post` takes messages again: for the given topic, or else for all topics. */
+  room(options?: RoomOptions): Promise<void>;
+  /** Takes back a delayed message. Its id cannot be used again. @throws FlotillaError RECALL_INVALID if it was delivered */
   recall(delayed: Receipt, options?: CallOptions): Promise<void>;
   /** For a TRANSACTION topic. The cluster asks `check` what became of a transaction whose sender died. */
   transactions<In, Out>(topic: Topic<In, Out>, check: Check<Out>): Transactions<In>;
@@ -43,8 +47,8 @@ export interface Producer {
 
 /** One cluster. Make one per process, and share it. */
 export interface Flotilla extends Producer, AsyncDisposable {
-  /** A member of a consumer group; it connects when it is used. @throws FlotillaError INVALID_ARGUMENT */
-  consumer<Out = Buffer>(from: Of<Out>, options: ConsumerOptions): Consumer<Out>;
+  /** A member of a consumer group, for one topic or several; it connects when it is used. @throws FlotillaError INVALID_ARGUMENT */
+  consumer<Out = Buffer>(from: Of<Out> | readonly Of<Out>[], options: ConsumerOptions): Consumer<Out>;
   /** Reads without a consumer group: for replay, export and broadcast. It connects when it is used. */
   reader<Out = Buffer>(from: Of<Out>, options?: ReaderOptions): Reader<Out>;
   readonly admin: Admin;

@@ -1,9 +1,16 @@
 export { connect } from './connect/connect.ts';
-export type { Flotilla, Producer } from './flotilla.ts';
+export type { Flotilla, Producer, RoomOptions } from './flotilla.ts';
 export { json, type StandardSchema } from './messages/json.ts';
 export { outcomeOf, type Ended } from './outcome-of.ts';
 export { topic, type Codec, type Of, type Plain, type To, type Topic } from './messages/topic.ts';
-export type { Consumer, ConsumerOptions, Delivery, Filter, ReceiveOptions } from './consumer/consumer.ts';
+export type {
+  BatchOptions,
+  Consumer,
+  ConsumerOptions,
+  Delivery,
+  Filter,
+  ReceiveOptions,
+} from './consumer/consumer.ts';
 export type { Message, MessageOptions, Position, Receipt } from './messages/message.ts';
 export type { Check, HalfMessage, Transactions, Verdict } from './producer/transactions/transactions.ts';
 export type { ConnectOptions, Credentials, TlsOptions } from './connect/connect-options.ts';
@@ -34,6 +41,7 @@ export type {
   Users,
 } from './admin/admin.ts';
 export type { FindMessages, FoundMessage, FoundMessages } from './admin/messages.ts';
+export type { RetryList } from './admin/retry-list.ts';
 export type { Finding } from './admin/findings.ts';
 export type { AccessRule, RuleKey, UserInfo } from '../proto/admin/access.ts';
 export type { BrokerStatus } from '../proto/admin/brokers.ts';

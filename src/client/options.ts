@@ -27,8 +27,8 @@ export interface Hooks {
       }) => void)
     | undefined;
   /**
-   * A handler threw, or a message could not be read: the message comes again, or goes to the dead letters. @default a
-   * warning of the process for the first one
+   * A handler threw or ran out of time, or a message could not be decoded. A consumer retries or dead-letters the message, and a reader
+   * skips one that it cannot decompress. @default a warning of the process for the first one
    */
   readonly failed?:
     | ((event: {

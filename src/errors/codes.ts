@@ -126,6 +126,11 @@ export const errorCodes = {
     meaning: 'The transaction ended with the other outcome, or is no longer known.',
     next: 'check whether consumers get the message; the topic %EXPIRED%TOPIC has those that expired',
   },
+  POSITION_INVALID: {
+    retry: 'no',
+    meaning: 'The position of a reader dates from before a restore or a recovery of its broker group.',
+    next: 'discard the saved progress, and start the reader at a time before the backup or at the earliest message',
+  },
   INVALID_ARGUMENT: {
     retry: 'no',
     meaning: 'An argument of the request is malformed or out of range; nothing was stored.',

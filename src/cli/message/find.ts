@@ -44,13 +44,18 @@ function shown(message: FoundMessage) {
     messageGroup,
     priority,
     ...bodyText(body),
+    bodyError: message.bodyError,
   };
 }
 
 export async function getMessage(id: string, { topic, ...options }: GetOptions): Promise<void> {
   await using flotilla = await connect(clusterConnection(options));
   const message = await flotilla.admin.message(id, { topic, timeoutMs: options.timeout });
-  if (options.output === 'body' && options.json !== true) return await writeLine(message.body);
+  if (options.output === 'body' && options.json !== true) {
+    if (message.bodyError !== undefined)
+      throw new FlotillaError('INVALID_ARGUMENT', `${message.bodyError}; use -o json for the stored bytes`);
+    return await writeLine(message.body);
+  }
   const known = Object.entries(shown(message)).filter(([, value]) => value !== undefined);
   return printObject(options, Object.fromEntries(known), message.id);
 }
@@ -62,7 +67,7 @@ const columns: readonly Column<Shown>[] = [
   { header: 'message id', cell: ({ messageId }) => messageId },
   { header: 'tag', cell: ({ tag }) => tag ?? '' },
   { header: 'keys', cell: ({ keys }) => keys.join(' ') },
-  { header: 'body', cell: ({ body }) => oneLine(body) },
+  { header: 'body', cell: ({ body, bodyError }) => bodyError ?? oneLine(body) },
 ];
 
 const previewChars = 60;

@@ -12,6 +12,8 @@ import { offAbort, onAbort, sleep } from '../wire/aborts.ts';
 export interface AdminClientOptions {
   /** Client ports of brokers or NameServers, tried in turn. */
   readonly addresses: readonly string[];
+  /** How many of the last addresses are only fallbacks, for which the others leave no time. @default 0 */
+  readonly fallbacks?: number;
   /** For one call over all addresses. @default 10000 */
   readonly timeoutMs?: number | undefined;
   /** Aborts calls: see `CallOptions`. */
@@ -127,7 +129,7 @@ export class AdminCalls implements Disposable {
   async *#turns(progress: Progress): AsyncGenerator<Turn> {
     const { preferred: first, clients } = this.#connections;
     const { length } = clients;
-    const { timeoutMs = 10_000, persistent = false } = this.#options;
+    const { timeoutMs = 10_000, persistent = false, fallbacks = 0 } = this.#options;
     const roundsMax = persistent ? Infinity : attemptsPerAddress;
     const deadlineMs = Date.now() + timeoutMs;
     for (let round = 0; round < roundsMax; round += 1) {
@@ -137,7 +139,11 @@ export class AdminCalls implements Disposable {
         const leftMs = deadlineMs - Date.now();
         if (round + turn > 0 && leftMs < attemptMinMs) return;
         // The last address of a round may use all the time that is left; the others leave some to the next.
-        const untilMs = Date.now() + leftMs / (length - turn);
+        const later = Array.from(
+          { length: length - turn - 1 },
+          (_, step) => (first + turn + 1 + step) % length,
+        );
+        const untilMs = Date.now() + leftMs / (1 + later.filter((at) => at < length - fallbacks).length);
         const isLast = round === roundsMax - 1 && turn === length - 1;
         yield { at: (first + turn) % length, untilMs, isLast };
       }

@@ -16,6 +16,7 @@ import type { BrokerGroupRemains } from '../../proto/admin/remains.ts';
 import type { TopicConfig, TopicStatus, TopicUpdate } from '../../proto/admin/topics.ts';
 import type { CallOptions } from '../options.ts';
 import type { Start } from '../reader/reader.ts';
+import type { RetryList } from './retry-list.ts';
 import type { Finding } from './findings.ts';
 import type { FindMessages, FoundMessage, FoundMessages } from './messages.ts';
 
@@ -91,7 +92,9 @@ export interface InTopic extends CallOptions {
 }
 
 /** Settings of a consumer group, which `name` or `group` names. */
-export type GroupUpdate = GroupSettingsChange & ({ readonly name: string } | { readonly group: string });
+export type GroupUpdate = Omit<GroupSettingsChange, 'retry'> & {
+  readonly retry?: GroupSettingsChange['retry'] | RetryList;
+} & ({ readonly name: string } | { readonly group: string });
 
 /** Of questions to all broker groups. */
 export interface PartialOptions extends CallOptions {

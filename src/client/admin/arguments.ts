@@ -1,6 +1,7 @@
 import type { CallOptions } from '../options.ts';
 import { callRules, start } from '../arguments/rules.ts';
 import {
+  anything,
   callback,
   date,
   expected,
@@ -10,6 +11,7 @@ import {
   named,
   oneOf,
   optional,
+  options,
   shape,
   text,
   whole,
@@ -39,6 +41,7 @@ import type {
   SpreadTopic,
   UserChange,
 } from './admin.ts';
+import { durationMs } from './retry-list.ts';
 import type { FindMessages } from './messages.ts';
 
 /** What callers of `flotilla.admin` may give. The cluster checks the ranges of settings. */
@@ -64,20 +67,26 @@ const topicRules = {
   maxSendBytes: amount,
   index: optional(oneOf(...topicIndexes)),
 } satisfies Rules<TopicUpdate>;
-export const topicUpdate = shape<TopicUpdate>(topicRules);
+/** The settings that `admin` returns for a topic may be passed back. */
+const returned = { placement: anything };
+export const topicUpdate = options<TopicUpdate>('updateTopic', { ...topicRules, ...returned });
 
 const groupNames = listOf(named('a broker group'));
 const brokerGroups: Rule = (value) =>
   Array.isArray(value)
     ? groupNames(value)
     : expected('all, a number, or names', () => value === 'all' || whole(1)(value) === undefined)(value);
-export const topicSpread = shape<SpreadTopic>({
+export const topicSpread = options<SpreadTopic>('spreadTopic', {
   name: named('a topic'),
   brokerGroups,
   dryRun: optional(flag),
 });
 export const dryRunOptions = shape<DryRunOptions>({ ...callRules, dryRun: optional(flag) });
-export const newTopic = shape<NewTopic>({ ...topicRules, brokerGroups: optional(brokerGroups) });
+export const newTopic = options<NewTopic>('createTopic', {
+  ...topicRules,
+  ...returned,
+  brokerGroups: optional(brokerGroups),
+});
 
 type Kind<K extends RetryPolicy['kind']> = Extract<RetryPolicy, { readonly kind: K }>;
 const kind = oneOf('list', 'exponential');
@@ -88,8 +97,14 @@ const exponential = shape<Kind<'exponential'>>({
   maxMs: whole(1),
   multiplier: expected('a number', (value) => typeof value === 'number'),
 });
+const delay: Rule = (value) =>
+  durationMs(value) === undefined
+    ? expected('milliseconds, or a duration such as "30s"', () => false)(value)
+    : undefined;
 const retryPolicy: Rule = (value) =>
-  (isObject(value) && value['kind'] === 'exponential' ? exponential : list)(value);
+  Array.isArray(value)
+    ? listOf(delay)(value)
+    : (isObject(value) && value['kind'] === 'exponential' ? exponential : list)(value);
 
 const settings = {
   ...withoutDryRun,
@@ -97,18 +112,18 @@ const settings = {
   retry: optional(retryPolicy),
   consumeFrom: optional(oneOf(...consumeStarts)),
 };
-const changeByName = shape<GroupSettingsChange & { readonly name: string }>({
+const changeByName = options<GroupSettingsChange & { readonly name: string }>('updateGroup', {
   name: named('a consumer group'),
   ...settings,
 });
-const changeByGroup = shape<GroupSettingsChange & { readonly group: string }>({
+const changeByGroup = options<GroupSettingsChange & { readonly group: string }>('updateGroup', {
   group: named('a consumer group'),
   ...settings,
 });
 export const groupUpdate: Rule = (value) =>
   (isObject(value) && 'group' in value ? changeByGroup : changeByName)(value);
 
-export const groupReset = shape<ResetGroup>({
+export const groupReset = options<ResetGroup>('resetGroup', {
   group: named('a consumer group'),
   topic: named('a topic'),
   to: start,
@@ -116,7 +131,7 @@ export const groupReset = shape<ResetGroup>({
   dryRun: optional(flag),
 });
 
-export const findMessages = shape<FindMessages>({
+export const findMessages = options<FindMessages>('messages', {
   topic: named('a topic'),
   id: optional(text),
   key: optional(text),
@@ -128,7 +143,7 @@ export const findMessages = shape<FindMessages>({
 });
 export const inTopic = shape<InTopic>({ ...callRules, topic: optional(named('a topic')) });
 
-export const redriveOrder = shape<Redrive>({
+export const redriveOrder = options<Redrive>('redrive', {
   group: named('a consumer group'),
   to: optional(named('a topic')),
   max: optional(whole(1)),
@@ -153,7 +168,7 @@ export const healthOptions = shape<HealthOptions>({
 });
 export const newMember = shape({ name: named('a broker'), address: named('its peer port, as host:port') });
 
-export const userChange = shape<UserChange>({
+export const userChange = options<UserChange>('users.set', {
   name: named('a user'),
   // An error must not show it.
   secretKey: (value) => (value === undefined || typeof value === 'string' ? undefined : ': expected text'),

@@ -1,5 +1,5 @@
-import { isDate } from 'node:util/types';
 import { performance } from 'node:perf_hooks';
+import { isDate } from 'node:util/types';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { didYouMean } from '../../errors/nearest.ts';
 import type { UserInfo } from '../../proto/admin/access.ts';
@@ -32,6 +32,8 @@ import type {
   Users,
 } from './admin.ts';
 import type { AdminClient } from './admin-client.ts';
+import { AdminConnections } from './admin-connections.ts';
+import { policyOf } from './retry-list.ts';
 import * as rules from './arguments.ts';
 import { Source } from '../reader/source.ts';
 import { startOffsets } from '../reader/start.ts';
@@ -51,15 +53,14 @@ import {
 import { redriveAll, type RedriveCounts } from './redrive.ts';
 import { brokerGroupsOf } from './whole-groups.ts';
 
-/** Loads the schemas of the requests with the first call: they cost more than all the rest of the SDK. */
+/** Implements `flotilla.admin`. */
 export class ClusterAdmin implements Admin, Disposable {
   readonly #session: Session;
-  readonly #closing = new AbortController();
-  readonly #opened = new Set<AdminClient>();
-  #client: Promise<AdminClient> | undefined;
+  readonly #connections: AdminConnections;
 
   constructor(session: Session) {
     this.#session = session;
+    this.#connections = new AdminConnections(session);
   }
 
   async createTopic(topic: NewTopic, options?: CallOptions): Promise<TopicConfig> {
@@ -112,7 +113,9 @@ export class ClusterAdmin implements Admin, Disposable {
   async updateGroup(change: GroupUpdate, options?: CallOptions): Promise<GroupSettings> {
     expect('change', change, rules.groupUpdate);
     const name = 'name' in change ? change.name : change.group;
-    return this.#ask(options, (client) => client.updateGroup(this.key(name), change));
+    return this.#ask(options, (client) =>
+      client.updateGroup(this.key(name), { ...change, retry: policyOf(change.retry) }),
+    );
   }
 
   async deleteGroup(name: string, options?: CallOptions): Promise<void> {
@@ -148,7 +151,7 @@ export class ClusterAdmin implements Admin, Disposable {
     expect('order', order, rules.redriveOrder);
     expect('options', options, callOptions);
     const { group, to, max: limit = Infinity, perSecond: rate = Infinity, dryRun = false } = order;
-    const { signal = this.#closing.signal, timeoutMs = defaultTimeoutMs } = options;
+    const { signal = this.signal, timeoutMs = defaultTimeoutMs } = options;
     const missing: string[] = [];
     const onMissing = (names: readonly string[]): void => void missing.push(...names);
     const queues = await this.deadLetters(group, { ...options, onMissing });
@@ -219,8 +222,9 @@ export class ClusterAdmin implements Admin, Disposable {
     const broker = groups.flatMap(({ brokers }) => brokers).find((known) => known.name === name);
     if (broker === undefined) throw new FlotillaError('MEMBER_NOT_FOUND', `no broker "${name}" is known`);
     const client = await this.open([broker.clientAddress]);
+    using limits = this.#connections.limits(options);
     try {
-      return await client.within(this.#limits(options)).brokerStatus();
+      return await client.within(limits).brokerStatus();
     } finally {
       this.release(client);
     }
@@ -287,31 +291,19 @@ export class ClusterAdmin implements Admin, Disposable {
 
   /** Aborted when the client is closed. */
   get signal(): AbortSignal {
-    return this.#closing.signal;
+    return this.#connections.signal;
   }
 
-  /** A client for some addresses; `release` ends it, and so does the end of this. */
-  async open(addresses: readonly string[]): Promise<AdminClient> {
-    const { AdminClient: Client } = await import('./admin-client.ts');
-    const client = new Client({
-      addresses,
-      dialer: this.#session.identity,
-      persistent: true,
-      ...this.#limits({}),
-    });
-    this.#opened.add(client);
-    if (this.signal.aborted) this.release(client);
-    return client;
+  open(addresses: readonly string[]): Promise<AdminClient> {
+    return this.#connections.open(addresses);
   }
 
   release(client: AdminClient): void {
-    this.#opened.delete(client);
-    client[Symbol.dispose]();
+    this.#connections.release(client);
   }
 
   [Symbol.dispose](): void {
-    this.#closing.abort(new FlotillaError('CLOSED', 'the client is closed'));
-    for (const client of this.#opened) this.release(client);
+    this.#connections[Symbol.dispose]();
   }
 
   /** The name with the namespace of this client, unless it has its own. */
@@ -321,16 +313,17 @@ export class ClusterAdmin implements Admin, Disposable {
 
   async #ask<T>(options: CallOptions = {}, use: (client: AdminClient) => Promise<T>): Promise<T> {
     expect('options', options, rules.adminOptions);
-    const client = (await (this.#client ??= this.open(this.#session.addresses))).within(
-      this.#limits(options),
-    );
-    try {
-      return await use(client);
-    } catch (error) {
-      if (FlotillaError.is(error, 'UNAUTHORIZED') && (await this.#session.identity.renew()))
-        return use(client);
-      throw error;
-    }
+    using limits = this.#connections.limits(options);
+    return await this.#connections.use(async (shared) => {
+      const client = shared.within(limits);
+      try {
+        return await use(client);
+      } catch (error) {
+        if (FlotillaError.is(error, 'UNAUTHORIZED') && (await this.#session.identity.renew()))
+          return use(client);
+        throw error;
+      }
+    });
   }
 
   async #demandGroup(name: string, limits: CallOptions): Promise<void> {
@@ -359,12 +352,16 @@ export class ClusterAdmin implements Admin, Disposable {
     expect('options', options, rules.memberOptions);
     const name = options.brokerGroup ?? (await this.#onlyGroup(options));
     const { AdminClient: Client } = await import('./admin-client.ts');
-    const limits = this.#limits(options);
-    const { addresses, identity: dialer } = this.#session;
+    using limits = this.#connections.limits(options);
+    const [{ addresses, fallbacks }, { identity: dialer }] = [this.#connections, this.#session];
     using group = new BrokerGroupClient({
       name,
       open: (address) =>
-        new Client({ addresses: address === undefined ? addresses : [address], dialer, ...limits }),
+        new Client({
+          ...(address === undefined ? { addresses, fallbacks } : { addresses: [address] }),
+          dialer,
+          ...limits,
+        }),
       ...limits,
     });
     return await use(group);
@@ -376,14 +373,6 @@ export class ClusterAdmin implements Admin, Disposable {
     if (first === undefined) throw new FlotillaError('NO_LEADER', 'no broker group is known');
     if (others.length === 0) return first;
     throw new FlotillaError('INVALID_ARGUMENT', `choose a brokerGroup: ${names.join(', ')}`);
-  }
-
-  #limits({
-    signal,
-    timeoutMs = defaultTimeoutMs,
-  }: CallOptions): Required<CallOptions> & { timeoutMs: number } {
-    const closing = this.#closing.signal;
-    return { signal: signal === undefined ? closing : AbortSignal.any([closing, signal]), timeoutMs };
   }
 }
 

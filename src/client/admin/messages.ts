@@ -1,5 +1,5 @@
 import { performance } from 'node:perf_hooks';
-import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import { searchLimits, type MessageSearch } from '../../proto/admin/message-search.ts';
 import { storedMessage } from '../../proto/admin/stored-message.ts';
 import { delayedKind, messageKind, messageRecord } from '../../proto/message-record.ts';
@@ -39,6 +39,8 @@ export interface FoundMessage extends Omit<Message, 'value' | keyof Position> {
   /** What it waits for: its delivery time, or the end of its transaction. Undefined: nothing. */
   readonly waitsFor: 'delivery' | 'transaction' | undefined;
   readonly storedAt: Date;
+  /** Why the body cannot be decompressed; `body` has the stored bytes then. */
+  readonly bodyError?: string;
 }
 
 /** What one step of a search found. */
@@ -125,6 +127,14 @@ function foundMessage(brokerGroup: string, record: Buffer): FoundMessage {
     messageGroup: fields.messageGroup,
     priority,
     traceContext,
-    body: fields.body(),
+    ...bodyOf(fields),
   };
+}
+
+function bodyOf(fields: MessageFields): Pick<FoundMessage, 'body' | 'bodyError'> {
+  try {
+    return { body: fields.body() };
+  } catch (error) {
+    return { body: fields.rawBody, bodyError: toError(error).message };
+  }
 }

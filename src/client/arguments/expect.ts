@@ -1,5 +1,6 @@
 import { isDate } from 'node:util/types';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { warnOfUnknownOption } from './warnings.ts';
 
 /**
  * What an argument must be. Answers what is wrong with a value, with the way to the wrong part in front:
@@ -82,6 +83,20 @@ export function shape<T>(rules: Rules<T>): Rule {
       if (fault !== undefined) return `.${name}${fault}`;
     }
     return undefined;
+  };
+}
+
+/** A `shape` for options: a plain object with an unknown property causes a warning. @param owner what takes the options */
+export function options<T>(owner: string, rules: Rules<T>): Rule {
+  const rule = shape(rules);
+  const names = Object.keys(rules);
+  const known = new Set(names);
+  return (value) => {
+    if (isObject(value))
+      for (const name in value)
+        if (!known.has(name) && value[name] !== undefined && value.constructor?.name === 'Object')
+          warnOfUnknownOption(owner, name, names);
+    return rule(value);
   };
 }
 

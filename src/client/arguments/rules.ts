@@ -1,5 +1,5 @@
 import type { ConnectOptions, Credentials, TlsOptions } from '../connect/connect-options.ts';
-import type { ConsumerOptions, Filter, ReceiveOptions } from '../consumer/consumer.ts';
+import type { BatchOptions, ConsumerOptions, Filter, ReceiveOptions } from '../consumer/consumer.ts';
 import {
   anything,
   callback,
@@ -13,14 +13,17 @@ import {
   named,
   oneOf,
   optional,
+  options,
   shape,
-  shown,
   text,
   whole,
   type Rule,
   type Rules,
 } from './expect.ts';
+import { tagFilter } from './tag-filter.ts';
 import type { MessageOptions, Position, Receipt } from '../messages/message.ts';
+import type { RoomOptions } from '../flotilla.ts';
+import { topicOrName } from '../messages/topic.ts';
 import type { CallOptions, Hooks } from '../options.ts';
 import type { Progress, PullOptions, ReaderOptions } from '../reader/reader.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
@@ -41,8 +44,8 @@ export const callRules = {
   signal: optional(signal),
   timeoutMs: optional(milliseconds(1, timerMaxMs)),
 } satisfies Rules<CallOptions>;
-export const callOptions = shape<CallOptions>(callRules);
-export const closeOptions = shape({ drainMs: optional(wait) });
+export const callOptions = options<CallOptions>('this call', callRules);
+export const closeOptions = options('close', { drainMs: optional(wait) });
 
 const messageRules = {
   id: optional(expected('text that is not empty', (value) => typeof value === 'string' && value !== '')),
@@ -54,13 +57,18 @@ const messageRules = {
   deliverAt: optional(date),
   priority: optional(whole(0, 2 ** 31 - 1)),
   traceContext: optional(text),
+  compress: optional(flag),
 } satisfies Rules<MessageOptions>;
-export const messageOptions = shape<MessageOptions>(messageRules);
-export const sendOptions = shape<MessageOptions & CallOptions>({ ...messageRules, ...callRules });
+export const messageOptions = options<MessageOptions>('a message', messageRules);
+export const sendOptions = options<MessageOptions & CallOptions>('send', { ...messageRules, ...callRules });
 export const batch = listOf(
-  shape<MessageOptions & { readonly value: unknown }>({ ...messageRules, value: anything }),
+  options<MessageOptions & { readonly value: unknown }>('a message of sendBatch', {
+    ...messageRules,
+    value: anything,
+  }),
 );
-export const sendAllOptions = shape<CallOptions & { readonly each: unknown }>({
+export const roomOptions = options<RoomOptions>('room', { ...callRules, topic: optional(topicOrName) });
+export const sendAllOptions = options<CallOptions & { readonly each: unknown }>('sendAll', {
   ...callRules,
   each: optional(callback),
 });
@@ -82,18 +90,9 @@ const sqlFilter = shape<Exclude<Filter, string>>({
   sql: expected('a condition', (value) => typeof value === 'string' && value.trim() !== ''),
 });
 
-/** Servers take any text for tags, as those of RocketMQ do. But a message has one tag, without `|`: the rest matches nothing. */
-const tags: Rule = (value) => {
-  if (typeof value !== 'string') return expected('tags, or { sql }', () => false)(value);
-  const parts = value.split('||').map((part) => part.trim());
-  const isAll = parts.length === 1 && ['', '*'].includes(value.trim());
-  const isRight = parts.some((part) => part !== '') && !parts.some((part) => /\||&&|^\*$/.test(part));
-  if (isAll || isRight) return undefined;
-  return `: expected one tag, or some as "a || b", not ${shown(value)}; conditions are written as { sql: "TAGS = 'a' AND price > 20" }`;
-};
-export const filter: Rule = (value) => (isObject(value) ? sqlFilter(value) : tags(value));
+export const filter: Rule = (value) => (isObject(value) ? sqlFilter(value) : tagFilter(value));
 
-export const consumerOptions = shape<ConsumerOptions>({
+export const consumerOptions = options<ConsumerOptions>('a consumer', {
   group: named('a consumer group'),
   filter: optional(filter),
   concurrency: optional(whole(1, 100_000)),
@@ -102,26 +101,34 @@ export const consumerOptions = shape<ConsumerOptions>({
   unreadable: optional(oneOf('reject', 'retry', 'throw')),
   signal: callRules.signal,
 });
-export const receiveOptions = shape<ReceiveOptions>({
+export const batchOptions = options<BatchOptions>('runBatch', {
+  max: optional(whole(1, 16_384)),
+  waitMs: optional(milliseconds(0, 60_000)),
+});
+export const receiveOptions = options<ReceiveOptions>('receive', {
   ...callRules,
   max: optional(whole(1)),
   waitMs: optional(wait),
 });
 /** How long a message may be hidden or held. */
 export const leaseTime = milliseconds(0, longestMs);
-export const nackOptions = shape<CallOptions & { readonly delayMs: number }>({
+export const rejectOptions = options<CallOptions & { readonly reason: string }>('reject', {
+  ...callRules,
+  reason: optional(text),
+});
+export const nackOptions = options<CallOptions & { readonly delayMs: number }>('nack', {
   ...callRules,
   delayMs: optional(leaseTime),
 });
 
-export const position = shape<Position>({ queueId: whole(0), offset: whole(0) });
+export const position = shape<Position>({ queueId: whole(0), offset: whole(0), history: optional(whole(1)) });
 export const positions = listOf(position);
 const startWord = expected(
   'earliest, latest, a Date or an array of positions',
   (value) => value === 'earliest' || value === 'latest' || date(value) === undefined,
 );
 export const start: Rule = (value) => (Array.isArray(value) ? positions(value) : startWord(value));
-export const readerOptions = shape<ReaderOptions>({
+export const readerOptions = options<ReaderOptions>('a reader', {
   ...callRules,
   from: optional(start),
   follow: optional(flag),
@@ -129,7 +136,7 @@ export const readerOptions = shape<ReaderOptions>({
   filter: optional(filter),
 });
 export const pullMax = 1024;
-export const pullOptions = shape<PullOptions>({
+export const pullOptions = options<PullOptions>('pull', {
   ...callRules,
   max: optional(whole(1, pullMax)),
   waitMs: optional(wait),
@@ -140,11 +147,17 @@ const key: Rule = (value) => (typeof value === 'string' ? undefined : ': expecte
 export const credentials = shape<Credentials>({ accessKey: key, secretKey: key });
 const pem: Rule = (value) =>
   typeof value === 'string' || value instanceof Uint8Array ? undefined : ': expected a PEM text';
-const tls = shape<TlsOptions>({ ca: optional(pem), cert: optional(pem), key: optional(pem) });
+const tls = options<TlsOptions>('tls', { ca: optional(pem), cert: optional(pem), key: optional(pem) });
 const hook = optional(callback);
-const hooks = shape<Hooks>({ connected: hook, disconnected: hook, repeated: hook, failed: hook, lost: hook });
+const hooks = options<Hooks>('hooks', {
+  connected: hook,
+  disconnected: hook,
+  repeated: hook,
+  failed: hook,
+  lost: hook,
+});
 const addresses: Rule = (value) => (Array.isArray(value) ? listOf(text)(value) : text(value));
-export const connectOptions = shape<ConnectOptions>({
+export const connectOptions = options<ConnectOptions>('connect', {
   ...callRules,
   addresses: optional(addresses),
   credentials: optional((value) => (typeof value === 'function' ? undefined : credentials(value))),

@@ -4,6 +4,7 @@ import * as rules from '../arguments/rules.ts';
 import { ClusterAdmin } from '../admin/cluster-admin.ts';
 import type { Consumer, ConsumerOptions } from '../consumer/consumer.ts';
 import { GroupConsumer } from '../consumer/group-consumer.ts';
+import { Subscription } from '../consumer/subscription.ts';
 import { expect } from '../arguments/expect.ts';
 import type { Flotilla, Producer } from '../flotilla.ts';
 import { guarded } from '../telemetry/hooks.ts';
@@ -14,7 +15,7 @@ import { Source } from '../reader/source.ts';
 import { TopicReader } from '../reader/topic-reader.ts';
 import type { Session } from './session.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
-import { nameOf, topicOrName, type Of } from '../messages/topic.ts';
+import { nameOf, topicOrName, topicOrTopics, type Of } from '../messages/topic.ts';
 import { Identity } from '../wire/identity.ts';
 import { Port } from '../wire/port.ts';
 import { defaultTimeoutMs } from '../wire/repeat.ts';
@@ -52,13 +53,25 @@ export class ClusterClient implements Flotilla {
     this.transactions = (...call) => producer.transactions(...call);
   }
 
-  consumer<Out = Buffer>(from: Of<Out>, options: ConsumerOptions): Consumer<Out> {
+  consumer<Out = Buffer>(from: Of<Out> | readonly Of<Out>[], options: ConsumerOptions): Consumer<Out> {
     this.#checkOpen();
-    expect('topic', from, topicOrName);
+    expect('topic', from, topicOrTopics);
     expect('options', options, rules.consumerOptions);
-    const consumer = new GroupConsumer(this.#session, from, options, () => this.#consumers.delete(consumer));
+    const session = this.#session;
+    const topics = [from].flat();
+    const portOptions = { ...session, identity: session.identity.ofConsumer() };
+    const subscriptions = topics.map(
+      (topic) =>
+        new Subscription<Out>(session, new Port(portOptions, session.port.brokers), { topic, options }),
+    );
+    const consumer = new GroupConsumer(session, subscriptions, options, () =>
+      this.#consumers.delete(consumer),
+    );
     this.#consumers.add(consumer);
-    const consumed = { topic: this.admin.key(nameOf(from)), group: this.admin.key(options.group) };
+    const consumed = {
+      topic: topics.map((topic) => this.admin.key(nameOf(topic))).join(),
+      group: this.admin.key(options.group),
+    };
     return this.#telemetry?.consumer(consumer, consumed) ?? consumer;
   }
 

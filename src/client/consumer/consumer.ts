@@ -8,7 +8,7 @@ export type Filter = string | { readonly sql: string };
 export interface Delivery<out Out = Buffer> extends Message<Out> {
   /** Number of this delivery, 1 for the first. */
   readonly attempt: number;
-  /** Aborted when others may get the message: its lease was lost, or `close` waits no longer. */
+  /** Aborted when other consumers may get the message: its lease ended, its group was reset, or `close` waits no longer. */
   readonly signal: AbortSignal;
   /** The group never gets the message again. @throws FlotillaError RECEIPT_INVALID if it was settled or lost before */
   ack(options?: CallOptions): Promise<void>;
@@ -16,8 +16,8 @@ export interface Delivery<out Out = Buffer> extends Message<Out> {
   nack(options?: CallOptions & { readonly delayMs?: number | undefined }): Promise<void>;
   /** Holds the message for `ms` from now on. Needed with `leaseMs` only. */
   extend(ms: number, options?: CallOptions): Promise<void>;
-  /** Moves the message to the dead letters of the group. */
-  reject(options?: CallOptions): Promise<void>;
+  /** Moves the message to the dead letters of the group. The reason becomes its property `DLQ_ERROR`. */
+  reject(options?: CallOptions & { readonly reason?: string | undefined }): Promise<void>;
 }
 
 export interface ConsumerOptions {
@@ -26,11 +26,11 @@ export interface ConsumerOptions {
   readonly filter?: Filter | undefined;
   /** Handlers that may run at a time. Those of one message group always run one after the other. @default 16 */
   readonly concurrency?: number | undefined;
-  /** Messages held ready beyond those. @default as many as are handled in a fifth of a second, but at least `concurrency` */
+  /** Messages to prefetch beyond those. @default as many as are handled in 200 ms, and none while handlers are slow */
   readonly prefetch?: number | undefined;
   /**
-   * Time for each message, 10 s to 12 h, counted from its delivery: then others get it. While a message of a message group
-   * waits for its next attempt, it is held. @default as long as this process lives, at most 3 h
+   * The time that a handler has for a message, 10 s to 12 h. Then the attempt fails, and other consumers may get the message.
+   * @default as long as this process lives, at most 3 h
    */
   readonly leaseMs?: number | undefined;
   /**
@@ -40,6 +40,13 @@ export interface ConsumerOptions {
   readonly unreadable?: 'reject' | 'retry' | 'throw' | undefined;
   /** Closes the consumer. */
   readonly signal?: AbortSignal | undefined;
+}
+
+export interface BatchOptions {
+  /** The most messages in one batch, 1 to 16,384. @default 32 */
+  readonly max?: number | undefined;
+  /** How long a smaller batch waits for more messages, at most 60,000. @default 100 */
+  readonly waitMs?: number | undefined;
 }
 
 export interface ReceiveOptions extends CallOptions {
@@ -60,6 +67,14 @@ export interface Consumer<out Out = Buffer> extends AsyncIterable<Delivery<Out>>
    * @throws FlotillaError if no later attempt can succeed: FORBIDDEN, UNAUTHORIZED, TOPIC_NOT_FOUND, INVALID_ARGUMENT
    */
   run(handler: (message: Delivery<Out>) => unknown): Promise<void>;
+  /**
+   * Like `run`, but calls the handler with batches, up to `concurrency` at a time. If it throws, every message of the batch that it has not
+   * settled is retried. A batch has at most one message of each message group.
+   */
+  runBatch(handler: (messages: readonly Delivery<Out>[]) => unknown, options?: BatchOptions): Promise<void>;
+  /** Stops `run`, `runBatch` and `for await` from starting messages, and returns the prefetched ones. Running handlers continue. */
+  pause(): void;
+  resume(): void;
   /** Messages that the caller settles; none if none came in time. */
   receive(options?: ReceiveOptions): Promise<readonly Delivery<Out>[]>;
   /**

@@ -1,66 +1,57 @@
-import { performance } from 'node:perf_hooks';
 import type { HeldMessage } from './stock/held-message.ts';
 
-/** Lets one message of each message group through at a time, in their order. */
+/** Admits one message of each message group at a time, in their order. */
 export class MessageGroups<Out> {
-  /** By message group: the message that was let through, and what waits behind it. */
+  /** By message group: the admitted message, and those that wait behind it. */
   readonly #lines = new Map<string, HeldMessage<Out>[]>();
-  /** By message group: when the lease of a message ended. That message comes again, and all that had come before then. */
-  readonly #lostMs = new Map<string, number>();
 
-  /**
-   * `goes`: now. `waits`: `leave` or `lose` hands it out later. `isLate`: a message before it was lost, so it must not be handled
-   * before it comes again.
-   */
+  /** `goes`: it may be handled now. `waits`: `leave` or `drop` returns it later. `isLate`: an earlier message was dropped. */
   enter(message: HeldMessage<Out>): 'goes' | 'waits' | 'isLate' {
-    const { messageGroup, lot } = message;
-    if (messageGroup === undefined) return 'goes';
-    this.#forgetBefore(lot.sinceMs);
-    if (lot.sinceMs <= (this.#lostMs.get(messageGroup) ?? 0)) return 'isLate';
-    const line = this.#lines.get(messageGroup);
-    if (line === undefined) this.#lines.set(messageGroup, [message]);
+    if (message.messageGroup === undefined) return 'goes';
+    const key = keyOf(message);
+    if (message.lot.batch.droppedGroups?.has(key) === true) return 'isLate';
+    const line = this.#lines.get(key);
+    if (line === undefined) this.#lines.set(key, [message]);
     else line.push(message);
     return line === undefined ? 'goes' : 'waits';
   }
 
-  /** The message is done. Answers which one of its message group may go now. */
+  /** The message is done. Returns the next one of its message group. */
   leave(message: HeldMessage<Out>): HeldMessage<Out> | undefined {
-    const { messageGroup = '' } = message;
-    const line = this.#lines.get(messageGroup);
+    if (message.messageGroup === undefined) return undefined;
+    const key = keyOf(message);
+    const line = this.#lines.get(key);
     if (line?.[0] !== message) return undefined;
     line.shift();
-    if (line.length === 0) this.#lines.delete(messageGroup);
+    if (line.length === 0) this.#lines.delete(key);
     return line[0];
   }
 
-  /** The lease of the message has ended. Answers what has to come again after it, and which message may go now. */
-  lose(message: HeldMessage<Out>): {
+  /**
+   * The message will be delivered again, so those that were leased together with it must not overtake it. Returns them as `late`.
+   * Later deliveries are not affected, because the broker redelivers a message group only after all of its leases have ended.
+   */
+  drop(message: HeldMessage<Out>): {
     readonly late: readonly HeldMessage<Out>[];
     readonly next?: HeldMessage<Out> | undefined;
   } {
-    const { messageGroup = '' } = message;
-    const line = this.#lines.get(messageGroup);
+    const key = keyOf(message);
+    const line = this.#lines.get(key);
     const at = line?.indexOf(message) ?? -1;
     if (line === undefined || at < 0) return { late: [] };
-    const lostMs = Math.min(message.untilMs, performance.now());
-    this.#lostMs.delete(messageGroup);
-    this.#lostMs.set(messageGroup, lostMs);
+    const { batch } = message.lot;
+    (batch.droppedGroups ??= new Set()).add(key);
     const [, ...behind] = line.splice(at);
-    line.push(...behind.filter(({ lot }) => lot.sinceMs > lostMs));
-    if (line.length === 0) this.#lines.delete(messageGroup);
-    const late = behind.filter(({ lot }) => lot.sinceMs <= lostMs);
-    return { late, next: at === 0 ? line[0] : undefined };
+    line.push(...behind.filter(({ lot }) => lot.batch !== batch));
+    if (line.length === 0) this.#lines.delete(key);
+    return { late: behind.filter(({ lot }) => lot.batch === batch), next: at === 0 ? line[0] : undefined };
   }
 
   waiting(): readonly HeldMessage<Out>[] {
     return [...this.#lines.values()].flatMap((line) => line.slice(1));
   }
+}
 
-  /** Messages are taken in the order in which they came: none will follow that came earlier. */
-  #forgetBefore(sinceMs: number): void {
-    for (const [messageGroup, lostMs] of this.#lostMs) {
-      if (lostMs >= sinceMs) return;
-      this.#lostMs.delete(messageGroup);
-    }
-  }
+function keyOf({ stock, messageGroup = '' }: HeldMessage): string {
+  return `${stock.topic}\n${messageGroup}`;
 }

@@ -1,158 +1,240 @@
+import { performance } from 'node:perf_hooks';
 import { clearTimeout, setTimeout } from 'node:timers';
-import type { Delivery } from './consumer.ts';
-import type { HeldMessage } from './stock/held-message.ts';
 import { MessageGroups } from './message-groups.ts';
-import type { Stock } from './stock/stock.ts';
+import type { HeldMessage } from './stock/held-message.ts';
+import { TurnBudget } from './turn-budget.ts';
+import type { Unreadable } from './unreadable.ts';
+
+/** The messages of one handler call. */
+type Job<Out> = readonly HeldMessage<Out>[];
 
 export interface RunnerOptions<Out> {
-  readonly stock: Pick<Stock<Out>, 'acknowledge' | 'giveBack'>;
-  readonly take: () => HeldMessage<Out> | undefined;
+  readonly take: (nowMs: number) => HeldMessage<Out> | undefined;
   readonly concurrency: number;
-  readonly handler: (message: Delivery<Out>) => unknown;
-  /** Hears why a message was not handled. */
-  readonly failed: (message: HeldMessage<Out>, error: unknown) => void;
+  /** The most messages for one handler call, and how long a smaller batch waits for more. */
+  readonly batch: { readonly max: number; readonly waitMs: number };
+  readonly handler: (job: Job<Out>) => unknown;
+  readonly unreadable: Unreadable;
 }
 
-/** Calls a handler with the messages of a stock. */
+/** No more messages are requested while this many wait for a retry in this process. */
+const retriesMax = 16_384;
+
+/** Calls a handler with the messages that a consumer holds. */
 export class Runner<Out> {
   readonly #options: RunnerOptions<Out>;
   readonly #groups = new MessageGroups<Out>();
-  /** They go before all others. */
+  readonly #turn = new TurnBudget(() => this.pump());
+  /** Messages whose turn in their message group has come. They go before all others. */
   readonly #next: HeldMessage<Out>[] = [];
-  /** Messages of message groups that failed: nothing behind them may go, so they are not given back. */
+  /** Failed FIFO messages of servers that cannot release: returning the messages behind them would use up their attempts. */
   readonly #retries = new Map<HeldMessage<Out>, NodeJS.Timeout>();
+  #gathered: HeldMessage<Out>[] = [];
+  #gathering: NodeJS.Timeout | 'isOver' | undefined;
   #active = 0;
   #isPumping = false;
-  #isStopped = false;
+  #state: 'running' | 'paused' | 'stopped' = 'running';
   #onIdle: (() => void) | undefined;
 
   constructor(options: RunnerOptions<Out>) {
     this.#options = options;
   }
 
+  /** How many more messages handlers could take now. */
+  get demand(): number {
+    const { concurrency, batch } = this.#options;
+    if (this.#retries.size >= retriesMax) return 0;
+    return Math.max(0, (concurrency - this.#active) * batch.max - this.#gathered.length - this.#next.length);
+  }
+
   /** Starts as many handlers as may run. */
   pump(): void {
-    // A handler that returns at once comes back here.
+    // A handler that returns synchronously leads back here.
     if (this.#isPumping) return;
     this.#isPumping = true;
-    while (!this.#isStopped && this.#active < this.#options.concurrency) {
-      const message = this.#next.shift() ?? this.#take();
-      if (message === undefined) break;
-      this.#start(message);
+    while (this.#state === 'running' && this.#active < this.#options.concurrency) {
+      const nowMs = performance.now();
+      const job = this.#turn.allows(nowMs) ? this.#gather(nowMs) : undefined;
+      if (job === undefined) break;
+      this.#turn.spend(nowMs);
+      this.#start(job, nowMs);
     }
     this.#isPumping = false;
   }
 
+  setPaused(isPaused: boolean): void {
+    if (this.#state === 'stopped') return;
+    this.#state = isPaused ? 'paused' : 'running';
+    if (isPaused) this.#releaseWaiting();
+    else this.pump();
+  }
+
   /** Starts no more handlers. Resolves when the last one has ended. */
   stop(): Promise<void> {
-    this.#isStopped = true;
-    for (const timer of this.#retries.values()) clearTimeout(timer);
-    const waiting = [...this.#retries.keys(), ...this.#next, ...this.#groups.waiting()];
-    this.#giveBack(waiting);
+    this.#state = 'stopped';
+    this.#releaseWaiting();
     return new Promise((resolve) => {
       this.#onIdle = resolve;
       if (this.#active === 0) resolve();
     });
   }
 
-  #take(): HeldMessage<Out> | undefined {
+  #releaseWaiting(): void {
+    this.#endGathering();
+    for (const message of [
+      ...this.#retries.keys(),
+      ...this.#gathered,
+      ...this.#next,
+      ...this.#groups.waiting(),
+    ]) {
+      if (message.state === 'over' || !this.#mustRelease(message)) continue;
+      message.stock.release(message);
+      this.#drop(message);
+    }
+  }
+
+  #mustRelease({ lot }: HeldMessage<Out>): boolean {
+    return this.#state === 'stopped' || (this.#state === 'paused' && lot.canRelease);
+  }
+
+  #gather(nowMs: number): Job<Out> | undefined {
+    const { max, waitMs } = this.#options.batch;
+    const job = this.#gathered;
+    while (job.length < max) {
+      const message = this.#take(nowMs);
+      if (message === undefined) break;
+      job.push(message);
+    }
+    if (job.length === 0) return undefined;
+    if (job.length < max && waitMs > 0 && this.#gathering !== 'isOver') {
+      this.#gathering ??= setTimeout(() => {
+        this.#gathering = 'isOver';
+        this.pump();
+      }, waitMs);
+      return undefined;
+    }
+    this.#endGathering();
+    this.#gathered = [];
+    return job;
+  }
+
+  #endGathering(): void {
+    if (typeof this.#gathering === 'object') clearTimeout(this.#gathering);
+    this.#gathering = undefined;
+  }
+
+  #take(nowMs: number): HeldMessage<Out> | undefined {
+    for (const [at, next] of this.#next.entries())
+      if (next.stock.mayStart(next, nowMs)) return this.#next.splice(at, 1)[0];
     for (;;) {
-      const message = this.#options.take();
+      const message = this.#options.take(nowMs);
       if (message === undefined) return undefined;
       const turn = this.#groups.enter(message);
-      if (turn === 'isLate') this.#giveBack([message]);
-      else if (message.messageGroup !== undefined) message.onLost = () => this.#lost(message);
+      if (turn === 'isLate') message.stock.release(message);
+      else message.onLost = this.#drop;
       if (turn === 'goes') return message;
     }
   }
 
-  /** Nothing behind it may be handled before it comes again: at this consumer or another one. */
-  #lost(message: HeldMessage<Out>): void {
+  /** The message is no longer held, and will be delivered again. */
+  readonly #drop = (message: HeldMessage<Out>): void => {
     clearTimeout(this.#retries.get(message));
     this.#retries.delete(message);
-    const at = this.#next.indexOf(message);
-    if (at >= 0) this.#next.splice(at, 1);
-    const { late, next } = this.#groups.lose(message);
-    this.#giveBack(late);
+    remove(this.#next, message);
+    remove(this.#gathered, message);
+    const { late, next } = this.#groups.drop(message);
+    for (const behind of late) behind.stock.release(behind);
     this.#goOn(next);
+  };
+
+  #goOn(next: HeldMessage<Out> | undefined): void {
+    if (next !== undefined) this.#next.push(next);
   }
 
-  #giveBack(messages: readonly HeldMessage<Out>[]): void {
-    for (const message of messages) this.#options.stock.giveBack(message, 0);
-  }
-
-  #start(message: HeldMessage<Out>): void {
+  #start(job: Job<Out>, nowMs: number): void {
     this.#active += 1;
-    message.retriesHere = message.messageGroup !== undefined;
-    if (message.fault !== undefined) {
-      this.#fail(message, message.fault);
-      return;
+    let decoding: Promise<void>[] | undefined;
+    for (const message of job) {
+      message.defersNack = message.messageGroup !== undefined;
+      const pending = message.stock.start(message, nowMs);
+      if (pending !== undefined) (decoding ??= []).push(pending);
     }
+    if (decoding === undefined) this.#call(job);
+    else void Promise.all(decoding).then(() => this.#call(job));
+  }
+
+  #call(all: Job<Out>): void {
+    const job = all.every(isReadable) ? all : all.filter((message) => this.#admit(message));
     let result: unknown;
     try {
-      result = this.#options.handler(message);
+      if (job.length > 0) result = this.#options.handler(job);
     } catch (error) {
-      this.#fail(message, error);
+      this.#end(job, { error });
       return;
     }
     if (isThenable(result))
       Promise.resolve(result).then(
-        () => this.#end(message, true),
-        (error: unknown) => this.#fail(message, error),
+        () => this.#end(job, undefined),
+        (error: unknown) => this.#end(job, { error }),
       );
-    else this.#end(message, true);
+    else this.#end(job, undefined);
   }
 
-  #fail(message: HeldMessage<Out>, error: unknown): void {
-    this.#options.failed(message, error);
-    this.#end(message, false);
+  /** Returns whether the handler gets the message, and settles it otherwise. */
+  #admit(message: HeldMessage<Out>): boolean {
+    const { fault } = message;
+    if (fault === undefined || message.state !== 'held') return message.state === 'held';
+    const action = this.#options.unreadable.settle(message, fault, () => this.#retry(message, fault));
+    if (action === 'reject') this.#goOn(this.#groups.leave(message));
+    if (action === 'throw') this.#drop(message);
+    return false;
   }
 
-  #end(message: HeldMessage<Out>, isDone: boolean): void {
+  #end(job: Job<Out>, failure: { readonly error: unknown } | undefined): void {
     this.#active -= 1;
-    const { retryDelayMs } = message.lot.run;
-    if (message.state === 'over') this.#leave(message);
-    else if (message.retryMs !== undefined) this.#retry(message, message.retryMs);
-    else if (message.state !== 'held') this.#leave(message);
-    else if (isDone) {
-      this.#options.stock.acknowledge(message);
-      this.#leave(message);
-    } else if (message.retriesHere) this.#retry(message, retryDelayMs);
-    else this.#options.stock.giveBack(message, retryDelayMs);
+    for (const message of job) {
+      if (failure !== undefined) message.stock.report(message, failure.error);
+      if (message.nacked !== undefined || (failure !== undefined && message.state === 'held'))
+        this.#retry(message, failure?.error);
+      else {
+        message.isLeft = true;
+        if (failure === undefined) message.stock.acknowledge(message);
+        this.#goOn(this.#groups.leave(message));
+      }
+    }
+    if (this.#state !== 'running') this.#releaseWaiting();
     if (this.#active === 0) this.#onIdle?.();
     this.pump();
   }
 
-  #leave(message: HeldMessage<Out>): void {
-    message.isLeft = true;
-    this.#goOn(this.#groups.leave(message));
-  }
-
-  #goOn(next: HeldMessage<Out> | undefined): void {
-    if (next === undefined) return;
-    if (this.#isStopped) this.#giveBack([next]);
-    else this.#next.push(next);
-  }
-
-  #retry(message: HeldMessage<Out>, delayMs: number): void {
-    if (this.#isStopped) {
-      message.again();
-      this.#options.stock.giveBack(message, delayMs);
-    } else if (message.attempt >= message.lot.run.maxAttempts) {
-      message.again();
-      message.reject().catch(() => undefined);
-      this.#leave(message);
+  #retry(message: HeldMessage<Out>, error: unknown): void {
+    const { stock, lot, nacked, state } = message;
+    if (state === 'over') return;
+    if (message.messageGroup === undefined || lot.canRelease || this.#state === 'stopped') {
+      stock.retry(message, error, nacked?.delayMs);
+      this.#drop(message);
+    } else if (message.attempt >= lot.run.maxAttempts) {
+      stock.reject(message, error);
+      this.#goOn(this.#groups.leave(message));
     } else {
-      message.state = 'waiting';
+      message.awaitRetry();
       const timer = setTimeout(() => {
         this.#retries.delete(message);
-        message.again();
         this.#next.push(message);
         this.pump();
-      }, delayMs);
+      }, nacked?.delayMs ?? lot.run.retryDelayMs);
       this.#retries.set(message, timer);
     }
   }
+}
+
+function isReadable({ fault, state }: HeldMessage): boolean {
+  return fault === undefined && state === 'held';
+}
+
+function remove<T>(list: T[], item: T): void {
+  const at = list.indexOf(item);
+  if (at >= 0) list.splice(at, 1);
 }
 
 function isThenable(value: unknown): boolean {

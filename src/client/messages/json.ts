@@ -1,3 +1,4 @@
+import { isPromise } from 'node:util/types';
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import { expect, isObject, optional, shown, type Rule } from '../arguments/expect.ts';
 import type { Codec } from './topic.ts';
@@ -11,21 +12,49 @@ export interface StandardSchema<In, Out> {
   };
 }
 
-/** Messages as JSON. With a schema, values are checked when they are sent and when they are received. */
+/** Messages as JSON. With a schema, which may be asynchronous, values are checked when they are sent and when they are received. */
 export function json<T>(): Codec<T>;
 export function json<In, Out>(schema: StandardSchema<In, Out>): Codec<In, Out>;
 export function json(schema?: StandardSchema<unknown, unknown>): Codec<unknown> {
   expect('schema', schema, optional(standardSchema));
-  return {
-    encode(value) {
-      if (schema !== undefined) checked(schema, value);
-      return written(value);
-    },
-    decode(body) {
-      const value: unknown = JSON.parse(body.toString());
-      return schema === undefined ? value : checked(schema, value);
-    },
+  if (schema === undefined) return { encode: written, decode: parsed };
+  const encodeAsync = (value: unknown): string | Promise<string> => {
+    const text = written(value);
+    // Consumers validate what they parse, which differs from the value if that has a Date, a Map or NaN.
+    return validated(schema, JSON.parse(text), (result) => {
+      if (result.issues === undefined) return text;
+      return validated(schema, value, (original) => {
+        throw invalid(
+          original.issues ??
+            `${result.issues} after conversion to JSON; use a type that JSON keeps, or one that coerces`,
+        );
+      });
+    });
   };
+  const decodeAsync = (body: Buffer): unknown =>
+    validated(schema, parsed(body), ({ value, issues }) => {
+      if (issues !== undefined) throw invalid(issues);
+      return value;
+    });
+  // A codec that spreads this one and replaces `encode` or `decode` must not inherit what the client prefers to them.
+  return Object.defineProperties(
+    { encode: (value: unknown) => now(encodeAsync(value)), decode: (body: Buffer) => now(decodeAsync(body)) },
+    { encodeAsync: { value: encodeAsync }, decodeAsync: { value: decodeAsync } },
+  );
+}
+
+function parsed(body: Buffer): unknown {
+  return JSON.parse(body.toString());
+}
+
+function invalid(message: string, cause?: unknown): FlotillaError {
+  return new FlotillaError('INVALID_ARGUMENT', message, { cause });
+}
+
+function now<T>(result: T | Promise<T>): T {
+  if (!(result instanceof Promise)) return result;
+  result.catch(() => undefined);
+  throw invalid('the schema is asynchronous; call encodeAsync or decodeAsync');
 }
 
 /** Schemas may be functions. */
@@ -49,19 +78,30 @@ function written(value: unknown): string {
   throw new FlotillaError('INVALID_ARGUMENT', `value: JSON has no ${typeof value}`);
 }
 
-/** The value as the schema returns it. @throws FlotillaError INVALID_ARGUMENT */
-function checked(schema: StandardSchema<unknown, unknown>, value: unknown): unknown {
+interface Validation {
+  readonly value?: unknown;
+  /** Undefined if the value is valid. */
+  readonly issues?: string;
+}
+
+/** Passes the result on, through a promise only if the schema returns one. Zod does that as well when a transform throws. */
+function validated<T>(
+  schema: StandardSchema<unknown, unknown>,
+  value: unknown,
+  use: (result: Validation) => T | Promise<T>,
+): T | Promise<T> {
   const result = schema['~standard'].validate(value);
-  if (result instanceof Promise)
-    throw new FlotillaError(
-      'INVALID_ARGUMENT',
-      'the schema is asynchronous: messages need a synchronous one',
-    );
-  if (typeof result !== 'object' || result === null)
-    throw new FlotillaError('INVALID_ARGUMENT', 'the schema is not a Standard Schema');
-  if ('issues' in result && Array.isArray(result.issues))
-    throw new FlotillaError('INVALID_ARGUMENT', result.issues.map(issueText).join('; '));
-  return 'value' in result ? result.value : undefined;
+  if (!isPromise(result)) return use(validationOf(result));
+  return Promise.resolve(result).then(
+    (later) => use(validationOf(later)),
+    (error: unknown) => Promise.reject(invalid(`the schema threw: ${toError(error).message}`, error)),
+  );
+}
+
+function validationOf(result: unknown): Validation {
+  if (!isObject(result)) throw invalid('the schema is not a Standard Schema');
+  const { issues, value } = result;
+  return Array.isArray(issues) ? { issues: issues.map(issueText).join('; ') } : { value };
 }
 
 /** `items.0.price: expected a number` */

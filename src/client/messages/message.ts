@@ -2,6 +2,8 @@
 export interface Position {
   readonly queueId: number;
   readonly offset: number;
+  /** In the positions of a reader: changes when the broker group is restored or recovered. Save it with them. */
+  readonly history?: number | undefined;
 }
 
 /** What can be said about a message besides its value. */
@@ -9,9 +11,11 @@ export interface MessageOptions {
   /**
    * Message id. If a message of the topic has it already, nothing is stored, and the receipt is that of the first; the
    * broker group remembers its newest million. Give one if you may have to send the message again after an unknown outcome:
-   * ids that the client makes are not recognized. @default a new one
+   * ids that the client makes are not recognized. The id of a recalled message, or of a transaction that has ended, is refused.
+   * @default a new one
    */
   readonly id?: string | undefined;
+  /** Surrounding whitespace is removed, with a warning, because filters cannot match it. */
   readonly tag?: string | undefined;
   readonly keys?: readonly string[] | undefined;
   readonly properties?: Readonly<Record<string, string>> | undefined;
@@ -24,6 +28,8 @@ export interface MessageOptions {
   readonly priority?: number | undefined;
   /** W3C `traceparent` of what the message comes from. @default that of `telemetry`, if there is one */
   readonly traceContext?: string | undefined;
+  /** Compresses the body with gzip. Consumers, also the official RocketMQ clients, decompress it. @default false */
+  readonly compress?: boolean | undefined;
 }
 
 /** A majority of the brokers has the message on disk. */
@@ -34,6 +40,8 @@ export interface Receipt {
   readonly place: Position | undefined;
   /** Of a delayed message: `recall` takes it. */
   readonly recallHandle: string | undefined;
+  /** An earlier call or attempt had stored a message with this id, so nothing new was stored. Always false with older servers. */
+  readonly duplicate?: boolean;
 }
 
 /** A stored message. */

@@ -5,7 +5,12 @@ import { packLimits, packRecord, producerBytes } from '../../proto/pack/layout.t
 import { cutPack, packedMessageId } from '../../proto/pack/pack-reader.ts';
 import { PackWriter } from '../../proto/pack/pack-writer.ts';
 import { sliceOfRecord } from '../../proto/pack/slice.ts';
-import { encodeMessage, messagesOfPack, type OutgoingMessage } from '../wire/produce/encode-message.ts';
+import {
+  encodeMessage,
+  messagesOfPack,
+  type MessageType,
+  type OutgoingMessage,
+} from '../wire/produce/encode-message.ts';
 import type { FrameBytes } from '../wire/produce/produce-port.ts';
 
 /** The messages of one frame. None may be added after the first cut, or after the bytes were taken. */
@@ -27,7 +32,7 @@ export interface Content extends FrameBytes {
 /** Messages that need nothing but a place: as a pack, which costs least. */
 export class PackContent implements Content {
   readonly knowsIds = false;
-  readonly isDelayed = false;
+  readonly type = 'NORMAL';
   readonly mayBeRepeat = false;
   readonly isApart = false;
   readonly topic: string;
@@ -152,7 +157,7 @@ export class SingleContent implements Content {
   readonly knowsIds = true;
   readonly pack = undefined;
   readonly topic: string;
-  readonly isDelayed: boolean;
+  readonly type: MessageType;
   mayBeRepeat = false;
   readonly isApart: boolean;
   readonly #messages: Buffer[] = [];
@@ -160,9 +165,9 @@ export class SingleContent implements Content {
   readonly #groups: (string | undefined)[] = [];
   #size = 0;
 
-  constructor(topic: string, { isDelayed, isApart }: Pick<FrameBytes, 'isDelayed' | 'isApart'>) {
+  constructor(topic: string, { type, isApart }: Pick<FrameBytes, 'type' | 'isApart'>) {
     this.topic = topic;
-    this.isDelayed = isDelayed;
+    this.type = type;
     this.isApart = isApart;
   }
 

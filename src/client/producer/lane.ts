@@ -61,7 +61,7 @@ export class Lane {
     const before = frame === last ? frame.content.size : 0;
     frame.add(message, recipient);
     if (frame !== last) this.#queue.push(frame);
-    this.#options.room.take(frame.content.size - before);
+    this.#options.room.take(frame.content.topic, frame.content.size - before);
     this.#options.wake();
     return frame;
   }
@@ -73,7 +73,7 @@ export class Lane {
     const frame = new Frame(this.#options.open(true), { timeoutMs, isWhole: true, track });
     for (const message of messages) frame.add(message, recipient);
     this.#queue.push(frame);
-    this.#options.room.take(frame.content.size);
+    this.#options.room.take(frame.content.topic, frame.content.size);
     this.#options.wake();
     return frame;
   }
@@ -164,19 +164,22 @@ export class Lane {
       },
     );
     for (const behind of this.#queue) behind.refuse(messageGroups, errorsOf(behind, reason));
-    this.#options.room.refuse(({ messageGroup = '' }) => messageGroups.has(messageGroup), reason);
+    this.#options.room.refuse(
+      ({ topic, messageGroup = '' }) => topic === frame.content.topic && messageGroups.has(messageGroup),
+      reason,
+    );
   }
 
   #end(frame: Frame, tell: () => void): void {
-    this.#options.room.free(frame.content.size);
+    this.#options.room.free(frame.content.topic, frame.content.size);
     tell();
   }
 
   /** Parts take the place of a frame. */
   #replace(frame: Frame, parts: readonly Frame[]): void {
     this.#queue.unshift(...parts);
-    for (const part of parts) this.#options.room.take(part.content.size);
-    this.#options.room.free(frame.content.size);
+    for (const part of parts) this.#options.room.take(part.content.topic, part.content.size);
+    this.#options.room.free(frame.content.topic, frame.content.size);
   }
 }
 

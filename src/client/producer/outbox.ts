@@ -90,7 +90,7 @@ export class Outbox implements Disposable {
       open: (isWhole) =>
         type === undefined
           ? packs.next()
-          : new SingleContent(topic, { isDelayed: type === 'DELAY', isApart: type === 'FIFO' && !isWhole }),
+          : new SingleContent(topic, { type, isApart: type === 'FIFO' && !isWhole }),
       leaders,
       owners: () => this.#port.ownersOf(topic),
       send: (frame) => this.#send(frame, type),

@@ -1,38 +1,51 @@
 import { randomBytes } from 'node:crypto';
+import { gzipSync } from 'node:zlib';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { packLimits } from '../../proto/pack/layout.ts';
 import { keyIn } from '../../proto/resource-key.ts';
 import { shown } from '../arguments/expect.ts';
+import { warnOnce } from '../arguments/warnings.ts';
 import type { Session } from '../connect/session.ts';
 import type { MessageOptions } from '../messages/message.ts';
-import { nameOf, type To } from '../messages/topic.ts';
+import { nameOf, type Plain, type To } from '../messages/topic.ts';
 import type { OutgoingMessage } from '../wire/produce/encode-message.ts';
 
 /** Servers take less, and say so themselves; what is larger would not reach them. */
 const bodyBytesMax = 16 << 20;
 
 /** The message that a caller describes. It has an id if it can not travel in a pack, or if the caller gave one. */
-export function outgoingMessage<In>(
+export function outgoingMessage(
   {
     to,
     session: { namespace, wallMs },
-  }: { readonly to: To<In>; readonly session: Pick<Session, 'namespace' | 'wallMs'> },
-  value: In,
+  }: { readonly to: To<never>; readonly session: Pick<Session, 'namespace' | 'wallMs'> },
+  plain: Plain,
   options: MessageOptions,
 ): OutgoingMessage {
-  const { tag, keys, properties, messageGroup, priority, deliverAt, delayMs, traceContext } = options;
+  const { keys, properties, messageGroup, priority, deliverAt, delayMs, traceContext } = options;
   const bornMs = Date.now();
-  const body = bodyOf(to, value);
-  if (body.length > bodyBytesMax)
+  if (plain.length > bodyBytesMax)
     throw new FlotillaError('LIMIT_EXCEEDED', `the body is larger than ${bodyBytesMax} bytes`);
+  const isCompressed = options.compress === true;
+  const body = isCompressed ? gzipSync(plain) : plain;
+  const tag = options.tag === undefined ? undefined : trimmed(options.tag);
   const isOfType = (messageGroup ?? priority ?? deliverAt ?? delayMs) !== undefined;
   if (isOfType) checkOneType(options);
   const deliverAtMs =
     deliverAt?.getTime() ?? (delayMs === undefined ? undefined : Math.ceil(wallMs() + delayMs));
-  const isPlain = !isOfType && body.length < packLimits.fullBytes;
+  const isPlain = !isOfType && !isCompressed && body.length < packLimits.fullBytes;
   const id = options.id ?? (isPlain ? undefined : newMessageId());
   const topic = keyIn(namespace, nameOf(to));
-  const described = { tag, keys, properties, messageGroup, priority, deliverAtMs, traceContext };
+  const described = {
+    tag,
+    keys,
+    properties,
+    messageGroup,
+    priority,
+    deliverAtMs,
+    traceContext,
+    isCompressed,
+  };
   return { topic, id, mayBeRepeat: options.id !== undefined, body, bornMs, ...described };
 }
 
@@ -65,9 +78,14 @@ export function newMessageId(): string {
   return `01${randomBytes(16).toString('hex').toUpperCase()}`;
 }
 
-function bodyOf<In>(to: To<In>, value: In): string | Uint8Array {
-  const body: unknown = typeof to === 'string' ? value : to.codec.encode(value);
-  if (typeof body === 'string' || body instanceof Uint8Array) return body;
-  const giver = typeof to === 'string' ? 'a topic without a codec takes' : 'the codec must answer';
-  throw new FlotillaError('INVALID_ARGUMENT', `value: ${giver} text or bytes, not ${shown(body)}`);
+function trimmed(tag: string): string {
+  const bare = tag.trim();
+  // The server refuses a blank tag.
+  if (bare === tag || bare === '') return tag;
+  warnOnce(
+    `tag ${tag}`,
+    () =>
+      `the tag ${shown(tag)} is sent as ${shown(bare)}, because filters cannot match surrounding whitespace`,
+  );
+  return bare;
 }

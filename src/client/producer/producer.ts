@@ -4,7 +4,7 @@ import type { Outcome } from '../../errors/outcome.ts';
 import { keyIn } from '../../proto/resource-key.ts';
 import * as rules from '../arguments/rules.ts';
 import { callback, expect } from '../arguments/expect.ts';
-import type { Producer } from '../flotilla.ts';
+import type { Producer, RoomOptions } from '../flotilla.ts';
 import type { MessageOptions, Receipt } from '../messages/message.ts';
 import type { CallOptions } from '../options.ts';
 import type { Session } from '../connect/session.ts';
@@ -15,6 +15,7 @@ import { defaultTimeoutMs, repeat } from '../wire/repeat.ts';
 import { recallMessage } from '../wire/produce/sent-calls.ts';
 import { within } from '../wire/within.ts';
 import { CheckLine } from './transactions/check-line.ts';
+import { bodiesOf, bodyOf, EncodeQueue } from './encoder.ts';
 import type { Frame, Recipient } from './frame.ts';
 import { OpenTransactions } from './transactions/open-transactions.ts';
 import { Outbox } from './outbox.ts';
@@ -34,6 +35,7 @@ export class SendingProducer implements Producer {
   readonly #posted: Posted;
   readonly #checks: CheckLine;
   readonly #open = new OpenTransactions();
+  readonly #encoding = new EncodeQueue();
   #isClosed = false;
 
   constructor(session: Session) {
@@ -52,9 +54,10 @@ export class SendingProducer implements Producer {
     return new Promise((resolve, reject) => {
       expect('topic', to, topicOrName);
       expect('options', options, rules.sendOptions);
-      const message = outgoingMessage({ to, session }, value, options);
       const recipient = new Awaited(nameOf(to), resolve, reject);
-      this.#enter([message], recipient, options);
+      const enter = (body: Plain): void =>
+        this.#enter([outgoingMessage({ to, session }, body, options)], recipient, options);
+      this.#encoding.enter(to, bodyOf(to, value), enter, reject);
     });
   }
 
@@ -68,12 +71,23 @@ export class SendingProducer implements Producer {
       expect('topic', to, topicOrName);
       expect('messages', messages, rules.batch);
       expect('options', options, rules.callOptions);
-      const batch = messages.map(({ value, ...own }) => outgoingMessage({ to, session }, value, own));
-      if (batch.length === 0) return resolve([]);
-      const bytes = batch.reduce((sum, { body }) => sum + body.length, 0);
-      if (batch.length > batchMax.messages || bytes > batchMax.bytes) throw batchTooLarge();
-      const recipient = new AwaitedBatch({ topic: nameOf(to), count: batch.length }, resolve, reject);
-      this.#enter(ofOneKind(batch), recipient, options);
+      if (messages.length === 0) return resolve([]);
+      const enter = (bodies: readonly Plain[]): void => {
+        const batch = bodies.map((body, at) => outgoingMessage({ to, session }, body, messages[at] ?? {}));
+        const bytes = batch.reduce((sum, { body }) => sum + body.length, 0);
+        if (batch.length > batchMax.messages || bytes > batchMax.bytes) throw batchTooLarge();
+        const recipient = new AwaitedBatch({ topic: nameOf(to), count: batch.length }, resolve, reject);
+        this.#enter(ofOneKind(batch), recipient, options);
+      };
+      this.#encoding.enter(
+        to,
+        bodiesOf(
+          to,
+          messages.map(({ value }) => value),
+        ),
+        enter,
+        reject,
+      );
     });
   }
 
@@ -92,27 +106,40 @@ export class SendingProducer implements Producer {
       if (each !== undefined) expect('options.each(value)', own, rules.messageOptions);
       return own ?? {};
     };
-    const put = (value: NoInfer<In>, recipient: Recipient): number => {
-      const message = outgoingMessage({ to, session }, value, optionsOf(value));
+    const putBody = (body: Plain, own: MessageOptions, recipient: Recipient): number => {
+      const message = outgoingMessage({ to, session }, body, own);
       this.#put([message], recipient, timeoutMs);
       return message.body.length;
     };
-    return sendEach(values, { put, room: this.#outbox.room, signal, timeoutMs });
+    const put = (value: NoInfer<In>, recipient: Recipient): number | Promise<number> => {
+      const own = optionsOf(value);
+      const body = bodyOf(to, value);
+      return body instanceof Promise
+        ? body.then((later) => putBody(later, own, recipient))
+        : putBody(body, own, recipient);
+    };
+    return sendEach(values, { put, topic: this.#keyOf(to), room: this.#outbox.room, signal, timeoutMs });
   }
 
   post<In = Plain>(to: To<In>, value: NoInfer<In>, options: MessageOptions = {}): boolean {
     expect('topic', to, topicOrName);
     expect('options', options, rules.messageOptions);
-    if (!this.#outbox.room.isFree) return false;
+    if (!this.#outbox.room.isFree(this.#keyOf(to)) || this.#encoding.isFull) return false;
     const session = this.#session;
-    this.#put([outgoingMessage({ to, session }, value, options)], this.#posted, defaultTimeoutMs);
+    const put = (body: Plain): void =>
+      void this.#put([outgoingMessage({ to, session }, body, options)], this.#posted, defaultTimeoutMs);
+    this.#encoding.enter(to, bodyOf(to, value), put, (error) => this.#posted.failed(error, options.id ?? ''));
     return true;
   }
 
-  async room(options: CallOptions = {}): Promise<void> {
-    expect('options', options, rules.callOptions);
-    const { signal, timeoutMs = defaultTimeoutMs } = options;
-    await this.#outbox.room.enter({ signal, timeoutMs });
+  async room(options: RoomOptions = {}): Promise<void> {
+    expect('options', options, rules.roomOptions);
+    const { topic, signal, timeoutMs = defaultTimeoutMs } = options;
+    if (this.#encoding.isFull) await within(timeoutMs, this.#encoding.idle());
+    await this.#outbox.room.enter(topic === undefined ? undefined : this.#keyOf(topic), {
+      signal,
+      timeoutMs,
+    });
   }
 
   async recall(delayed: Receipt, options: CallOptions = {}): Promise<void> {
@@ -143,6 +170,7 @@ export class SendingProducer implements Producer {
   async close(drainMs: number): Promise<void> {
     const untilMs = performance.now() + drainMs;
     const left = await this.#open.close(drainMs);
+    await within(untilMs - performance.now(), this.#encoding.idle());
     this.#isClosed = true;
     const text = `the client closed before its end (open transactions: ${left.length}); the cluster will ask \`check\` about it`;
     for (const messageId of left) {
@@ -162,7 +190,8 @@ export class SendingProducer implements Producer {
   ): void {
     signal?.throwIfAborted();
     const { room } = this.#outbox;
-    if (signal === undefined && room.isFree) return void this.#put(messages, recipient, timeoutMs);
+    const { topic, messageGroup } = messages[0] ?? {};
+    if (signal === undefined && room.isFree(topic)) return void this.#put(messages, recipient, timeoutMs);
     const own = signal === undefined ? recipient : new Abortable(recipient, signal);
     const fail = (error: unknown): void => own.failed(error, '');
     const enter = (): void => {
@@ -174,8 +203,12 @@ export class SendingProducer implements Producer {
         fail(error);
       }
     };
-    if (room.isFree) enter();
-    else room.wait({ untilMs: Date.now() + timeoutMs, messageGroup: messages[0]?.messageGroup, enter, fail });
+    if (room.isFree(topic)) enter();
+    else room.wait({ untilMs: Date.now() + timeoutMs, topic, messageGroup, enter, fail });
+  }
+
+  #keyOf(to: To<never>): string {
+    return keyIn(this.#session.namespace, nameOf(to));
   }
 
   #put(messages: readonly OutgoingMessage[], recipient: Recipient, timeoutMs: number): Frame {

@@ -120,6 +120,7 @@ function receiptOf(
     messageId: frame.content.messageId(index),
     place: placeOf(places, index, frame.count),
     recallHandle: recallHandle === '' ? undefined : recallHandle,
+    duplicate: places.duplicates?.includes(places.queueIds.length === frame.count ? index : 0) === true,
   };
 }
 

@@ -6,8 +6,10 @@ import type { Room } from './room.ts';
 export type Values<In> = Iterable<In> | AsyncIterable<In>;
 
 interface Sending<In> {
-  /** Sends a value. @returns its bytes */
-  readonly put: (value: In, recipient: Recipient) => number;
+  /** Sends a value. @returns its bytes, through a promise if the codec is asynchronous */
+  readonly put: (value: In, recipient: Recipient) => number | Promise<number>;
+  /** Topic key. */
+  readonly topic: string;
   readonly room: Room;
   readonly signal: AbortSignal | undefined;
   readonly timeoutMs: number;
@@ -39,26 +41,27 @@ export function sendEach<In>(values: Values<In>, sending: Sending<In>): Promise<
 
 async function pump<In>(
   values: Values<In>,
-  { put, room, timeoutMs }: Sending<In>,
+  { put, topic, room, timeoutMs }: Sending<In>,
   tally: Tally,
 ): Promise<number> {
   const whenReady = async (): Promise<void> => {
     while (tally.isAhead) await tally.change();
-    if (!room.isFree) await room.enter({ signal: undefined, timeoutMs });
+    if (!room.isFree(topic)) await room.enter(topic, { signal: undefined, timeoutMs });
   };
-  const isReady = (): boolean => !tally.isAhead && room.isFree;
-  const take = (value: In): void => tally.gave(put(value, tally));
+  const isReady = (): boolean => !tally.isAhead && room.isFree(topic);
   if (Symbol.iterator in values)
     for (const value of values) {
       if (!isReady()) await whenReady();
       if (tally.isOver) break;
-      take(value);
+      const bytes = put(value, tally);
+      tally.gave(typeof bytes === 'number' ? bytes : await bytes);
     }
   else
     for await (const value of values) {
       if (!isReady()) await whenReady();
       if (tally.isOver) break;
-      take(value);
+      const bytes = put(value, tally);
+      tally.gave(typeof bytes === 'number' ? bytes : await bytes);
     }
   while (tally.waiting > 0 && !tally.isGone) await tally.change();
   if (tally.error === undefined) return tally.given;

@@ -49,7 +49,7 @@ export class ProgressKeeper {
 
   #key(): string {
     return this.#positions()
-      .map(({ queueId, offset }) => `${queueId}:${offset}`)
+      .map(({ queueId, offset, history }) => `${queueId}:${offset}:${history}`)
       .join();
   }
 }

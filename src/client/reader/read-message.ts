@@ -1,77 +1,34 @@
 import type { Message } from '../messages/message.ts';
-import type { MessageFields } from '../wire/message-fields.ts';
-import type { MessageRun } from '../wire/message-run.ts';
+import { PlainMessage, type MessagePlace } from '../messages/plain-message.ts';
+import type { Decoder } from '../messages/topic.ts';
 
-/** A message that was read without a consumer group. Its parts are decoded when they are asked for. */
-export class ReadMessage<out Out> implements Message<Out> {
-  readonly topic: string;
-  readonly #run: MessageRun;
-  readonly #index: number;
-  readonly #decode: (body: Buffer) => Out;
-  #fields: MessageFields | undefined;
-  #body: Buffer | undefined;
-  #value: { readonly it: Out } | undefined;
-
-  constructor(
-    { topic, run, index }: { readonly topic: string; readonly run: MessageRun; readonly index: number },
-    decode: (body: Buffer) => Out,
-  ) {
-    this.topic = topic;
-    this.#run = run;
-    this.#index = index;
-    this.#decode = decode;
-  }
-
-  get #read(): MessageFields {
-    return (this.#fields ??= this.#run.fields(this.#index));
-  }
-
-  get queueId(): number {
-    return this.#run.run.queueId;
-  }
-
-  get offset(): number {
-    return this.#run.run.queueOffset + this.#index;
-  }
-
-  get id(): string {
-    return this.#run.packed(this.#index)?.id ?? this.#read.details.id;
-  }
-
-  get body(): Buffer {
-    return (this.#body ??= this.#read.body());
-  }
-
-  /** @throws the error of the codec */
-  get value(): Out {
-    return (this.#value ??= { it: this.#decode(this.body) }).it;
-  }
-
-  get tag(): string | undefined {
-    return this.#read.details.tag;
-  }
-
-  get keys(): readonly string[] {
-    return this.#read.details.keys;
-  }
-
-  get properties(): Readonly<Record<string, string>> {
-    return this.#read.properties();
-  }
-
-  get messageGroup(): string | undefined {
-    return this.#read.messageGroup;
-  }
-
-  get priority(): number | undefined {
-    return this.#read.details.priority;
-  }
-
-  get traceContext(): string | undefined {
-    return this.#read.details.traceContext;
-  }
-
-  get bornAt(): Date {
-    return new Date(this.#run.packed(this.#index)?.bornMs ?? this.#read.details.bornMs);
+/**
+ * Returns a message that was read without a consumer group, or a promise of it if the codec is asynchronous. If the codec fails, reading
+ * `value` throws its error.
+ * @throws FlotillaError INVALID_ARGUMENT if the body cannot be decompressed
+ */
+export function readMessage<Out>(
+  topic: string,
+  place: MessagePlace,
+  decode: Decoder<Out>,
+): Message<Out> | Promise<Message<Out>> {
+  const body = place.fields.body();
+  const withValue = (value: Out): Message<Out> => new PlainMessage(topic, place, body, value);
+  const withError = (error: unknown): Message<Out> => {
+    const { value: _, ...parts } = Object.assign({}, new PlainMessage(topic, place, body, undefined));
+    const message = {
+      ...parts,
+      get value(): Out {
+        throw error;
+      },
+    };
+    return Object.defineProperty(message, 'value', { enumerable: false });
+  };
+  try {
+    if (decode.async === undefined) return withValue(decode.sync(body));
+    const value = decode.async(body);
+    return value instanceof Promise ? value.then(withValue, withError) : withValue(value);
+  } catch (error) {
+    return withError(error);
   }
 }

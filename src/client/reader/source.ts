@@ -2,7 +2,7 @@ import type { Outcome } from '../../errors/outcome.ts';
 import type { TopicStatus } from '../../proto/admin/topics.ts';
 import type { ReadRequest } from '../../proto/read-wire.ts';
 import type { PartialOptions } from '../admin/admin.ts';
-import type { CallOptions } from '../options.ts';
+import type { CallOptions, Hooks } from '../options.ts';
 import type { Session } from '../connect/session.ts';
 import type { AttemptLimits } from '../wire/port.ts';
 import { readMessages, type ReadPage } from '../wire/consume/read-messages.ts';
@@ -15,7 +15,10 @@ export type QueueRange = TopicStatus['queues'][number];
 export type Wanted = Omit<ReadRequest, 'topic'>;
 
 /** Stored messages of a topic. */
-export type MessageSource = Pick<Source, 'topic' | 'signal' | 'queues' | 'read' | typeof Symbol.dispose>;
+export type MessageSource = Pick<
+  Source,
+  'topic' | 'signal' | 'queues' | 'read' | 'hooks' | typeof Symbol.dispose
+>;
 
 /** For so long a server that does not know the call is not asked again. */
 const oldMs = 30_000;
@@ -34,6 +37,10 @@ export class Source implements Disposable {
     this.#admin = admin;
     this.#polled = new PolledQueues(admin);
     this.topic = topic;
+  }
+
+  get hooks(): Hooks {
+    return this.#session.hooks;
   }
 
   /** Aborted when the client is closed. */

@@ -1,4 +1,6 @@
-import { setTimeout } from 'node:timers/promises';
+import { performance } from 'node:perf_hooks';
+import { setImmediate } from 'node:timers';
+import { isDate } from 'node:util/types';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { partOfQueue, topicQueuesMax } from '../../proto/admin/placement.ts';
 import type { QueuePosition } from '../../proto/read-wire.ts';
@@ -7,12 +9,14 @@ import type { Filter } from '../consumer/consumer.ts';
 import { expect } from '../arguments/expect.ts';
 import type { Message, Position } from '../messages/message.ts';
 import type { CallOptions } from '../options.ts';
-import { decoderOf, type Of } from '../messages/topic.ts';
+import { decoderOf, type Decoder, type Of } from '../messages/topic.ts';
 import type { MessageRun } from '../wire/message-run.ts';
 import type { ReadPage } from '../wire/consume/read-messages.ts';
 import { defaultTimeoutMs } from '../wire/repeat.ts';
+import { LinkedSignal, sleep } from '../wire/aborts.ts';
+import { Histories } from './histories.ts';
 import { ProgressKeeper } from './progress-keeper.ts';
-import { ReadMessage } from './read-message.ts';
+import { readMessage } from './read-message.ts';
 import type { PullOptions, Reader, ReaderOptions } from './reader.ts';
 import type { MessageSource, QueueRange } from './source.ts';
 import { startOffsets } from './start.ts';
@@ -40,15 +44,16 @@ const lookEveryMs = 5000;
 const pauseMs = 100;
 /** How long a reader that does not follow waits for a cluster that does not answer. */
 const patienceMs = 60_000;
+/** A loop whose body never waits gives the event loop a turn this often, for example to process signals. */
+const turnMaxMs = 50;
 
 /** A reader over `flotilla.v1.Read`. */
 export class TopicReader<Out> implements Reader<Out> {
   readonly #source: MessageSource;
   readonly #options: ReaderOptions;
-  readonly #decode: (body: Buffer) => Out;
+  readonly #decode: Decoder<Out>;
   readonly #closing = new AbortController();
-  /** Of `close`, of the client and of the user. */
-  readonly #ended: AbortSignal;
+  #histories: Histories;
   /** By queue id; empty before the first loop. */
   readonly #queues = new Map<number, Queue>();
   /** The queues that the last look has found. The others keep their positions: their broker group may come back. */
@@ -58,37 +63,41 @@ export class TopicReader<Out> implements Reader<Out> {
   #turn = 0;
   #lookedMs = 0;
   #isInLoop = false;
+  #turnMs = 0;
 
   constructor(source: MessageSource, topic: Of<Out>, options: ReaderOptions) {
     this.#source = source;
     this.#options = options;
     this.#decode = decoderOf(topic);
-    const signals = [this.#closing.signal, source.signal, options.signal];
-    this.#ended = AbortSignal.any(signals.filter((signal) => signal !== undefined));
+    this.#histories = new Histories(source.topic, []);
+  }
+
+  /** Follows `close`, the end of the client, the reader's signal, and one more. */
+  #link(signal?: AbortSignal): LinkedSignal {
+    return new LinkedSignal(this.#closing.signal, this.#source.signal, this.#options.signal, signal);
   }
 
   get positions(): readonly Position[] {
-    return [...this.#queues.values()].map(({ queueId, offset }) => ({ queueId, offset }));
+    return [...this.#queues.values()].map(({ queueId, offset }) => this.#histories.stamp(queueId, offset));
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Message<Out>, void> {
     if (this.#isInLoop) throw new FlotillaError('INVALID_ARGUMENT', 'the reader is in another loop');
     this.#isInLoop = true;
-    const stop = new AbortController();
-    const signal = AbortSignal.any([stop.signal, this.#ended]);
+    using stop = this.#link();
+    const { signal } = stop;
     const progress = new ProgressKeeper(this.#options.progress, this.#source.topic, () => this.positions);
     try {
       await this.#begin(progress, signal);
       for await (const { runs, positions } of this.#pages(progress, signal)) {
-        for (const run of runs)
-          for (const message of this.#messagesOf(run)) {
-            const queue = this.#queues.get(message.queueId);
-            if (queue === undefined || message.offset >= queue.untilOffset) break;
-            if (signal.aborted) return;
-            yield message;
-            queue.offset = message.offset + 1;
-            if (progress.isDue) await progress.save();
-          }
+        for (const { queue, run, index } of this.#wanted(runs)) {
+          if (signal.aborted) return;
+          const message = this.#read(run, index);
+          if (message !== undefined) yield message;
+          queue.offset = run.run.queueOffset + index + 1;
+          if (progress.isDue) await progress.save();
+          if (performance.now() - this.#turnMs > turnMaxMs) await this.#nextTurn();
+        }
         this.#pass(positions);
       }
     } catch (error) {
@@ -99,6 +108,20 @@ export class TopicReader<Out> implements Reader<Out> {
       this.#isInLoop = false;
       await progress.save();
     }
+  }
+
+  *#wanted(runs: readonly MessageRun[]): Generator<{ queue: Queue; run: MessageRun; index: number }, void> {
+    for (const run of runs) {
+      const queue = this.#queues.get(run.run.queueId);
+      if (queue === undefined) continue;
+      const count = Math.min(run.count, queue.untilOffset - run.run.queueOffset);
+      for (let index = 0; index < count; index += 1) yield { queue, run, index };
+    }
+  }
+
+  async #nextTurn(): Promise<void> {
+    await new Promise((resolve) => setImmediate(resolve));
+    this.#turnMs = performance.now();
   }
 
   /** The page is read: also what its filter has left out. */
@@ -113,18 +136,21 @@ export class TopicReader<Out> implements Reader<Out> {
     expect('from', from, position);
     expect('options', options, pullOptions);
     const { max = pullMessages, waitMs: mostMs = 0, signal, timeoutMs } = options;
-    const limits = {
-      signal: signal === undefined ? this.#ended : AbortSignal.any([signal, this.#ended]),
-      timeoutMs,
-    };
-    const untilMs = Date.now() + mostMs;
+    using linked = this.#link(signal);
+    const limits = { signal: linked.signal, timeoutMs };
+    const untilMs = performance.now() + mostMs;
     let at: QueuePosition = { queueId: from.queueId, queueOffset: from.offset };
     for (;;) {
-      const leftMs = Math.max(0, Math.min(waitMs, Math.ceil(untilMs - Date.now())));
+      const leftMs = Math.max(0, Math.min(waitMs, Math.ceil(untilMs - performance.now())));
       const wanted = { tags: '', sql: '', positions: [at], waitMs: leftMs, maxBytes: page.maxBytes };
-      const { runs, positions } = await this.#source.read({ ...wanted, maxMessages: max }, limits);
-      if (runs.length > 0 || Date.now() >= untilMs) return runs.flatMap((run) => [...this.#messagesOf(run)]);
-      at = positions[0] ?? at;
+      const response = await this.#source.read({ ...wanted, maxMessages: max }, limits);
+      new Histories(this.#source.topic, [from]).verify(response);
+      const read = response.runs.flatMap((run) =>
+        Array.from({ length: run.count }, async (_, index) => this.#read(run, index)),
+      );
+      const messages = (await Promise.all(read)).filter((message) => message !== undefined);
+      if (messages.length > 0 || (read.length === 0 && performance.now() >= untilMs)) return messages;
+      at = response.positions[0] ?? at;
     }
   }
 
@@ -138,10 +164,26 @@ export class TopicReader<Out> implements Reader<Out> {
     return this.close();
   }
 
-  *#messagesOf(run: MessageRun): Generator<Message<Out>, void> {
-    const { topic } = this.#source;
-    for (let index = 0; index < run.count; index += 1)
-      yield new ReadMessage({ topic, run, index }, this.#decode);
+  /** Returns undefined, and calls the hook `failed`, if the body cannot be decompressed. */
+  #read(lot: MessageRun, index: number): Message<Out> | Promise<Message<Out>> | undefined {
+    const { topic, hooks } = this.#source;
+    const fields = lot.fields(index);
+    try {
+      return readMessage(topic, { lot, index, fields }, this.#decode);
+    } catch (error) {
+      hooks.failed?.({ topic, messageId: lot.idOf(index, fields), attempt: 1, error });
+      return undefined;
+    }
+  }
+
+  /** Reads once from each broker group, because a reader whose positions are at the end would not read at all. */
+  async #verify(ranges: readonly QueueRange[], options: CallOptions): Promise<void> {
+    const parts = new Map(
+      ranges.map(({ queueId, maxOffset }) => [partOfQueue(queueId), { queueId, queueOffset: maxOffset }]),
+    );
+    const nothing = { tags: '', sql: '', maxMessages: 1, maxBytes: 1, waitMs: 0 };
+    for (const end of parts.values())
+      this.#histories.verify(await this.#source.read({ ...nothing, positions: [end] }, options));
   }
 
   /** Finds where to begin, or go on, and where to end. */
@@ -150,9 +192,11 @@ export class TopicReader<Out> implements Reader<Out> {
     const from = loaded.length > 0 ? loaded : (this.#options.from ?? 'earliest');
     const untilOf = ({ maxOffset }: QueueRange): number =>
       this.#options.follow === true ? Infinity : maxOffset;
+    this.#histories = new Histories(this.#source.topic, typeof from === 'string' || isDate(from) ? [] : from);
     this.#lookedMs = Date.now();
     await this.#patiently(signal, async (options) => {
       const ranges = await this.#source.queues(options);
+      await this.#verify(ranges, options);
       const offsets = await startOffsets(this.#source, ranges, { from, options });
       for (const [at, range] of ranges.entries()) {
         const { queueId, minOffset } = range;
@@ -180,8 +224,9 @@ export class TopicReader<Out> implements Reader<Out> {
   async #nextPage(signal: AbortSignal): Promise<ReadPage | undefined> {
     for (let empty = 0; ; empty += 1) {
       const response = await this.#patiently(signal, (options) => this.#fetch(empty, options));
+      if (response !== undefined) this.#histories.verify(response);
       if (response === undefined || this.#note(response)) return response;
-      if (this.#options.follow !== true) await setTimeout(pauseMs, undefined, { signal });
+      if (this.#options.follow !== true) await sleep(pauseMs, signal);
     }
   }
 
@@ -256,7 +301,7 @@ export class TopicReader<Out> implements Reader<Out> {
       } catch (error) {
         const isOver = signal.aborted || Date.now() + pauseMs >= untilMs;
         if (isOver || !FlotillaError.is(error) || !error.isPassing) throw error;
-        await setTimeout(pauseMs, undefined, { signal });
+        await sleep(pauseMs, signal);
       }
     }
   }

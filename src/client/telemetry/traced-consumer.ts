@@ -1,5 +1,5 @@
 import { context, trace, type Span } from '@opentelemetry/api';
-import type { Consumer, Delivery, ReceiveOptions } from '../consumer/consumer.ts';
+import type { BatchOptions, Consumer, Delivery, ReceiveOptions } from '../consumer/consumer.ts';
 import type { Consumed } from './telemetry.ts';
 import { contextOf, during, fail, linkTo, startSpan } from './spans.ts';
 
@@ -19,6 +19,23 @@ export class TracedConsumer<Out> implements Consumer<Out> {
       const inSpan = trace.setSpan(contextOf(message), span);
       return during(span, () => context.with(inSpan, () => handler(message)));
     });
+  }
+
+  runBatch(handler: (messages: readonly Delivery<Out>[]) => unknown, options?: BatchOptions): Promise<void> {
+    return this.#inner.runBatch((messages) => {
+      const attributes = { 'messaging.batch.message_count': messages.length };
+      const operation = { ...this.#consumed, name: 'process', type: 'process' } as const;
+      const span = startSpan(operation, { attributes, links: messages.flatMap(linkTo) });
+      return during(span, () => context.with(trace.setSpan(context.active(), span), () => handler(messages)));
+    }, options);
+  }
+
+  pause(): void {
+    this.#inner.pause();
+  }
+
+  resume(): void {
+    this.#inner.resume();
   }
 
   /** A message counts as handled when the loop asks for the next one. */

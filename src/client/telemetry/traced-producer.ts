@@ -3,7 +3,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { keyIn } from '../../proto/resource-key.ts';
 import * as rules from '../arguments/rules.ts';
 import { expect } from '../arguments/expect.ts';
-import type { Producer } from '../flotilla.ts';
+import type { Producer, RoomOptions } from '../flotilla.ts';
 import type { MessageOptions, Receipt } from '../messages/message.ts';
 import type { CallOptions } from '../options.ts';
 import type { Check, Transactions } from '../producer/transactions/transactions.ts';
@@ -78,7 +78,7 @@ export class TracedProducer implements Producer {
     }
   }
 
-  room(options?: CallOptions): Promise<void> {
+  room(options?: RoomOptions): Promise<void> {
     return this.#inner.room(options);
   }
 

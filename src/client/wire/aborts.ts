@@ -43,3 +43,23 @@ export function sleep(ms: number, signal: AbortSignal | undefined): Promise<void
     onAbort(signal, end);
   });
 }
+
+/** Follows several signals until it is disposed. On Node.js 20, `AbortSignal.any` leaves a `WeakRef` in each of them permanently. */
+export class LinkedSignal extends AbortController implements Disposable {
+  readonly #sources: readonly (AbortSignal | undefined)[];
+  readonly #follow = (): void => {
+    const aborted = this.#sources.find((source) => source?.aborted === true);
+    if (aborted !== undefined) this.abort(aborted.reason);
+  };
+
+  constructor(...sources: readonly (AbortSignal | undefined)[]) {
+    super();
+    this.#sources = sources;
+    this.#follow();
+    for (const source of sources) onAbort(source, this.#follow);
+  }
+
+  [Symbol.dispose](): void {
+    for (const source of this.#sources) offAbort(source, this.#follow);
+  }
+}

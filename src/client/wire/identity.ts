@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { credentials, type ChannelCredentials, type Metadata } from '@grpc/grpc-js';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { checkIdsHeader } from '../../proto/check-ids.ts';
 import { plainDialer, signingDialer, type Dialer } from '../../proto/dialer.ts';
 import { credentials as credentialsRule } from '../arguments/rules.ts';
 import type { ConnectOptions, TlsOptions } from '../connect/connect-options.ts';
@@ -36,6 +37,7 @@ export class Identity implements Dialer {
     // RocketMQ servers refuse languages that they do not know.
     metadata.set('x-mq-language', 'OTHER');
     metadata.set('x-mq-protocol', 'v2');
+    metadata.set(checkIdsHeader, '1');
     const { namespace } = this.#options;
     if (namespace !== undefined) metadata.set('x-mq-namespace', namespace);
     return metadata;

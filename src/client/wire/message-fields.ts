@@ -1,4 +1,5 @@
 import { gunzipSync } from 'node:zlib';
+import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import { Reader } from '../../proto/bytes.ts';
 import { messageBytesMax } from '../../proto/channel.ts';
 import { skipField } from '../../proto/frame.ts';
@@ -30,8 +31,7 @@ interface Details {
 }
 
 /**
- * An `apache.rocketmq.v2.Message`, read by hand. Most consumers need no more than the body, so the rest is read when it is
- * asked for.
+ * An `apache.rocketmq.v2.Message`, read by hand. The details and properties are read when they are first needed.
  */
 export class MessageFields {
   readonly #bytes: Buffer;
@@ -39,6 +39,7 @@ export class MessageFields {
   /** Maybe compressed. */
   readonly rawBody: Buffer;
   readonly #isCompressed: boolean;
+  readonly #hasProperties: boolean = false;
   readonly messageGroup: string | undefined;
   #details: Details | undefined;
 
@@ -51,7 +52,10 @@ export class MessageFields {
       const tag = reader.varint();
       if (tag === messageField.body) body = reader.bytes();
       else if (tag === messageField.system) system = reader.bytes();
-      else skipField(reader, tag);
+      else {
+        this.#hasProperties ||= tag === messageField.property;
+        skipField(reader, tag);
+      }
     }
     let encoding = 0;
     let messageGroup: string | undefined;
@@ -69,9 +73,18 @@ export class MessageFields {
     this.messageGroup = messageGroup;
   }
 
-  /** As its sender gave it: some clients compress it on the way. */
+  /** The body as its sender gave it. @throws FlotillaError INVALID_ARGUMENT if it cannot be decompressed */
   body(): Buffer {
-    return this.#isCompressed ? gunzipSync(this.rawBody, { maxOutputLength: messageBytesMax }) : this.rawBody;
+    if (!this.#isCompressed) return this.rawBody;
+    try {
+      return gunzipSync(this.rawBody, { maxOutputLength: messageBytesMax });
+    } catch (cause) {
+      const reason =
+        cause instanceof RangeError ? `it expands beyond ${messageBytesMax} bytes` : toError(cause).message;
+      throw new FlotillaError('INVALID_ARGUMENT', `the gzip body cannot be decompressed: ${reason}`, {
+        cause,
+      });
+    }
   }
 
   get details(): Details {
@@ -79,6 +92,7 @@ export class MessageFields {
   }
 
   properties(): Readonly<Record<string, string>> {
+    if (!this.#hasProperties) return {};
     const entries: [string, string][] = [];
     const reader = new Reader(this.#bytes);
     while (reader.remaining > 0) {
@@ -107,7 +121,7 @@ function readDetails(system: Buffer): Details {
     else if (tag === systemField.priority) numbers.priority = reader.varint();
     else skipField(reader, tag);
   }
-  return { ...numbers, id, tag: messageTag, keys, traceContext };
+  return { id, tag: messageTag, keys, bornMs: numbers.bornMs, priority: numbers.priority, traceContext };
 }
 
 function readEntry(reader: Reader): [string, string] {

@@ -23,13 +23,16 @@ export class MessageRun {
   }
 
   messageId(index: number): string {
-    return this.packed(index)?.id ?? this.fields(index).details.id;
+    return this.idOf(index, this.fields(index));
   }
 
-  /** What the messages of a pack do not say themselves. */
-  packed(index: number): { readonly id: string; readonly bornMs: number } | undefined {
-    const pack = this.#pack;
-    return pack === undefined ? undefined : { id: pack.messageId(index), bornMs: pack.bornMs };
+  idOf(index: number, fields: MessageFields): string {
+    return this.#pack?.messageId(index) ?? fields.details.id;
+  }
+
+  /** The messages of a pack share their creation time. */
+  get packBornMs(): number | undefined {
+    return this.#pack?.bornMs;
   }
 
   /** When the message was stored, ms since 1970. */

@@ -1,4 +1,5 @@
 import { performance } from 'node:perf_hooks';
+import { clearTimeout, setTimeout } from 'node:timers';
 import type { Client, ClientDuplexStream, MethodDefinition, ServiceError } from '@grpc/grpc-js';
 import { status } from '@grpc/grpc-js';
 import { errorCodes } from '../../errors/codes.ts';
@@ -13,6 +14,7 @@ import { errorCodeOf } from '../../proto/error-trailer.ts';
 import type { Hooks } from '../options.ts';
 import { offAbort, onAbort } from './aborts.ts';
 import { ConnectTime } from './connect-time.ts';
+import { LinkWatch } from './link-watch.ts';
 import { SpareBrokers, type NamedBrokers } from './spare-brokers.ts';
 
 export interface PortOptions {
@@ -26,6 +28,8 @@ export interface PortOptions {
 export interface AttemptLimits {
   /** ms since 1970 */
   readonly untilMs: number;
+  /** Ends the attempt after this time already, unless data is still arriving then. @default no such limit */
+  readonly idleMs?: number;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -33,17 +37,18 @@ export interface AttemptLimits {
 export interface Connection {
   readonly address: string;
   readonly client: Client;
+  readonly watch: Pick<LinkWatch, 'isReceiving'>;
 }
 
 /** To get ready at an address that a server has named. */
 const moveMaxMs = 2000;
 /** Whoever has moved stays for so long, or would wander while servers disagree. So does whoever could not move. */
 const stayMs = 30_000;
-/**
- * Notices a peer that is gone without a word after at most the sum of both. The second is longer, because an answer also waits
- * for the user's own code, which may block this process.
- */
-const keepalive = { 'grpc.keepalive_time_ms': 1000, 'grpc.keepalive_timeout_ms': 3000 } as const;
+/** The pings make a live server send bytes, and `LinkWatch` ends a connection on which none arrive. */
+const keepalive = { 'grpc.keepalive_time_ms': 1000, 'grpc.keepalive_timeout_ms': 120_000 } as const;
+/** How much longer than its `idleMs` an attempt may receive. */
+const transferMaxMs = 60_000;
+const transferCheckMs = 1000;
 
 /** The way into the cluster: one connection, to the address that worked last. After a failure the next one takes its turn. */
 export class Port implements Disposable {
@@ -84,16 +89,14 @@ export class Port implements Disposable {
         responseDeserialize,
         request,
         this.#options.identity.metadata(),
-        { deadline: limits.untilMs },
+        { deadline: deadlineOf(limits) },
         (error, answer) => {
-          offAbort(limits.signal, cancel);
+          unwatch();
           if (error === null) resolve(done(answer ?? Buffer.alloc(0)));
           else resolve(this.failure(connection, error, limits.signal));
         },
       );
-      const cancel = (): void => call.cancel();
-      if (limits.signal?.aborted === true) cancel();
-      else onAbort(limits.signal, cancel);
+      const unwatch = cancelAtLimits(call, connection, limits);
     });
   }
 
@@ -113,18 +116,17 @@ export class Port implements Disposable {
         responseDeserialize,
         request,
         this.#options.identity.metadata(),
-        { deadline: limits.untilMs },
+        { deadline: deadlineOf(limits) },
       );
-      const cancel = (): void => stream.cancel();
+      const unwatch = cancelAtLimits(stream, connection, limits);
       const end = (outcome: Outcome<readonly Buffer[]>): void => {
-        offAbort(limits.signal, cancel);
+        unwatch();
         resolve(outcome);
       };
       const answers: Buffer[] = [];
       stream.on('data', (answer: Buffer) => answers.push(answer));
       stream.on('error', (error: ServiceError) => end(this.failure(connection, error, limits.signal)));
       stream.on('end', () => end(done(answers)));
-      onAbort(limits.signal, cancel);
     });
   }
 
@@ -204,7 +206,8 @@ export class Port implements Disposable {
 
   #dial(address: string): Connection {
     const { credentials } = this.#options.identity;
-    return { address, client: openClient(address, credentials, this.#isPinging ? keepalive : {}) };
+    const client = openClient(address, credentials, this.#isPinging ? keepalive : {});
+    return { address, client, watch: new LinkWatch(client, this.#isPinging) };
   }
 
   get #turnOf(): string {
@@ -259,4 +262,28 @@ export class Port implements Disposable {
     this.#connection?.client.close();
     this.#connection = undefined;
   }
+}
+
+function deadlineOf({ untilMs, idleMs = Infinity }: AttemptLimits): number {
+  return Math.min(untilMs, Date.now() + idleMs + transferMaxMs);
+}
+
+/** Cancels the call at its signal or its `idleMs`. Returns the function to call when it has ended. */
+function cancelAtLimits(
+  call: { cancel(): void },
+  { watch }: Connection,
+  { signal, idleMs }: AttemptLimits,
+): () => void {
+  const cancel = (): void => call.cancel();
+  const onIdle = (): void => {
+    if (watch.isReceiving) timer = setTimeout(onIdle, transferCheckMs);
+    else cancel();
+  };
+  let timer = idleMs === undefined ? undefined : setTimeout(onIdle, idleMs);
+  if (signal?.aborted === true) cancel();
+  else onAbort(signal, cancel);
+  return () => {
+    clearTimeout(timer);
+    offAbort(signal, cancel);
+  };
 }

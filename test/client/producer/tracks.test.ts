@@ -25,7 +25,7 @@ test('message groups keep their order, whichever frame is answered first and wha
   const lane = new Lane({
     isOrdered: true,
     room: new Room(1 << 30),
-    open: (isWhole) => new SingleContent('t', { isDelayed: false, isApart: !isWhole }),
+    open: (isWhole) => new SingleContent('t', { type: 'FIFO', isApart: !isWhole }),
     leaders: () => 1,
     owners: () => owners,
     send: (frame) =>

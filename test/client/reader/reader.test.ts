@@ -13,6 +13,7 @@ import { freePort } from '../../support/free-port.ts';
 
 /** A queue of a million messages of which retention deletes the oldest ones. */
 class Shrinking implements MessageSource {
+  readonly hooks = {};
   readonly topic = 't';
   readonly closing = new AbortController();
   readonly signal = this.closing.signal;

@@ -5,77 +5,106 @@ import type { SettledRun } from '../../../proto/consume/responses.ts';
 import type { CallOptions } from '../../options.ts';
 import { defaultTimeoutMs } from '../../wire/repeat.ts';
 import { offAbort, onAbort } from '../../wire/aborts.ts';
-import type { Change, Desk, HeldMessage } from './held-message.ts';
-import { errorOf, type Order, type Settler } from './settler.ts';
+import type { HeldMessage } from './held-message.ts';
+import type { Leases } from './leases.ts';
+import { afterRenewal } from './lot.ts';
+import { errorOf, type Change, type Order, type Settler } from './settler.ts';
+
+/** Gives a message back for its next attempt: after `delayMs`, or else after the delay of the retry policy. */
+export function retryOf({ lot }: HeldMessage, delayMs: number | undefined): Change {
+  const durationMs = Math.ceil(delayMs ?? lot.run.retryDelayMs);
+  return { action: 'giveBack', durationMs, isByPolicy: delayMs === undefined };
+}
+
+/** Returns why the message was not settled. */
+type Conclude = (outcome: Outcome<SettledRun>) => FlotillaError | undefined;
 
 /** Settles messages one by one, for callers that wait for the outcome. */
-export class CallerDesk implements Desk {
+export class CallerDesk {
   readonly #settler: Settler;
-  readonly #onOrder: () => void;
+  readonly #leases: Leases;
   readonly #onOver: (message: HeldMessage) => void;
 
-  /** @param onOver called when a message is not held any more */
-  constructor(settler: Settler, onOrder: () => void, onOver: (message: HeldMessage) => void) {
+  /** @param onOver called when a message is no longer held */
+  constructor(settler: Settler, leases: Leases, onOver: (message: HeldMessage) => void) {
     this.#settler = settler;
-    this.#onOrder = onOrder;
+    this.#leases = leases;
     this.#onOver = onOver;
   }
 
-  async settle(
+  async nack(
     message: HeldMessage,
-    change: Change,
-    { signal, timeoutMs = defaultTimeoutMs }: CallOptions = {},
+    options: CallOptions & { readonly delayMs?: number | undefined },
   ): Promise<void> {
-    if (message.state !== 'held')
-      throw new FlotillaError('RECEIPT_INVALID', 'the message was settled before, or its lease has ended');
-    signal?.throwIfAborted();
-    message.state = 'settling';
-    const untilMs = performance.now() + timeoutMs;
-    const error = await new Promise<FlotillaError | 'not sent' | undefined>((resolve) => {
-      let order: Order | undefined;
-      const abort = (): void => {
-        const isUnsent = order === undefined || this.#settler.cancel(order);
-        message.state = 'held';
-        const cause: unknown = signal?.reason;
-        resolve(
-          isUnsent ? 'not sent' : new FlotillaError('OUTCOME_UNKNOWN', 'the call was aborted', { cause }),
-        );
-      };
-      const onOutcome = (outcome: Outcome<SettledRun>): void => {
-        offAbort(signal, abort);
-        resolve(this.#conclude(message, change, outcome));
-      };
-      onAbort(signal, abort);
-      message.whenNamed(() => {
-        if (signal?.aborted === true) return;
-        order = { ...message.place, ...change, untilMs, onOutcome };
-        this.#settler.add(order);
-        this.#onOrder();
-      });
-    });
-    if (error === 'not sent') signal?.throwIfAborted();
-    else if (error !== undefined) throw error;
+    if (!message.defersNack || message.state !== 'held')
+      return this.settle(message, retryOf(message, options.delayMs), options);
+    message.nacked = { delayMs: options.delayMs };
   }
 
-  /** Answers why the message was not settled. */
-  #conclude(message: HeldMessage, change: Change, outcome: Outcome<SettledRun>): FlotillaError | undefined {
-    if (outcome.kind !== 'done') {
-      if (message.isLeft) message.lose(errorOf(outcome));
+  /** @throws FlotillaError if the message is no longer held, or the cluster does not respond in time */
+  async settle(message: HeldMessage, change: Change, options: CallOptions): Promise<void> {
+    checkHeld(message, options);
+    message.state = 'settling';
+    const conclude: Conclude = (outcome) => {
+      const isSettled = outcome.kind === 'done' && outcome.value.lost.length === 0;
+      if (isSettled) message.state = 'over';
+      else if (outcome.kind === 'done' || message.isLeft) message.lose(errorOf(outcome));
       // The caller may try again.
-      else message.state = 'held';
-      return errorOf(outcome);
-    }
-    const { lost, handles } = outcome.value;
-    const [handle] = handles;
-    if (lost.length === 0 && change.action === 'extend' && handle !== undefined) {
-      message.state = 'held';
-      message.renewed(handle, performance.now() + change.durationMs);
-      return undefined;
-    }
-    const error = lost.length === 0 ? undefined : errorOf(outcome);
-    if (error === undefined) message.state = 'over';
-    else message.lose(error);
-    this.#onOver(message);
-    return error;
+      else if (message.state === 'settling') message.state = 'held';
+      if (message.state === 'over') this.#onOver(message);
+      return isSettled ? undefined : errorOf(outcome);
+    };
+    await this.#request(message, options, conclude, (untilMs, onOutcome) => {
+      const order = { ...message.place, ...change, untilMs, onOutcome };
+      this.#settler.add(order);
+      return order;
+    });
   }
+
+  /** The message stays held meanwhile, so a handler need not await this. */
+  async extend(message: HeldMessage, durationMs: number, options: CallOptions): Promise<void> {
+    checkHeld(message, options);
+    const conclude: Conclude = (outcome) =>
+      outcome.kind === 'done' && outcome.value.lost.length === 0 ? undefined : errorOf(outcome);
+    await this.#request(message, options, conclude, (untilMs, onOutcome) => {
+      this.#leases.extend(message, { durationMs, untilMs, onOutcome });
+      return undefined;
+    });
+  }
+
+  /** @param submit returns its order if that may be canceled before it is sent */
+  #request(
+    message: HeldMessage,
+    { signal, timeoutMs = defaultTimeoutMs }: CallOptions,
+    conclude: Conclude,
+    submit: (untilMs: number, onOutcome: Order['onOutcome']) => Order | undefined,
+  ): Promise<void> {
+    const untilMs = performance.now() + timeoutMs;
+    return new Promise((resolve, reject) => {
+      const fail: (reason: unknown) => void = reject;
+      let cancel = (): boolean => true;
+      const abort = (): void => {
+        const cause: unknown = signal?.reason;
+        fail(cancel() ? cause : new FlotillaError('OUTCOME_UNKNOWN', 'the call was aborted', { cause }));
+        if (message.state === 'settling') message.state = 'held';
+      };
+      onAbort(signal, abort);
+      afterRenewal(message, () => {
+        if (signal?.aborted === true) return;
+        const order = submit(untilMs, (outcome) => {
+          offAbort(signal, abort);
+          const error = conclude(outcome);
+          if (error === undefined) resolve();
+          else fail(error);
+        });
+        cancel = () => order !== undefined && this.#settler.cancel(order);
+      });
+    });
+  }
+}
+
+function checkHeld({ state, nacked }: HeldMessage, { signal }: CallOptions): void {
+  if (state !== 'held' || nacked !== undefined)
+    throw new FlotillaError('RECEIPT_INVALID', 'the message was settled before, or its lease has ended');
+  signal?.throwIfAborted();
 }

@@ -21,7 +21,7 @@ export class Inbox {
       this.#lots = this.#lots.slice(this.#head);
       this.#head = 0;
     }
-    return lot?.isRenewing === true ? undefined : lot;
+    return lot?.renewal === undefined ? lot : undefined;
   }
 
   lots(): readonly Lot[] {

@@ -3,101 +3,150 @@ import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import type { Outcome } from '../../../errors/outcome.ts';
 import type { SettledRun } from '../../../proto/consume/responses.ts';
 import type { HeldMessage } from './held-message.ts';
-import type { Lot } from './lot.ts';
-import type { Order } from './settler.ts';
+import { afterRenewal, type Leased, type Lot } from './lot.ts';
+import type { Order, Settler } from './settler.ts';
 
-/** Of leases that are renewed: so long the cluster may be away before others get the messages. */
-export const renewedLeaseMs = 60_000;
-/** A lease is renewed when no more than this part of its time is left. */
-const restPart = 2 / 3;
-/** A handler that takes longer hangs. */
-const heldMaxMs = 3 * 3_600_000;
+/** A handler that takes longer is considered hung. */
+export const heldMaxMs = 3 * 3_600_000;
+const leaseMaxMs = 12 * 3_600_000;
+/** Added to `leaseMs` for messages that are prefetched, so that they can wait this long and still get all of it. */
+const marginMs = 5000;
 
-/** Renews leases before they end, and says which have ended. */
+/** How the leases of one consumer are kept. */
+export interface LeaseTerms {
+  /** The lease that is requested from the cluster. */
+  readonly leaseMs: number;
+  /** The time that a handler has. */
+  readonly handlerMs: number;
+  /** Whether the lease is renewed while a handler runs. That of a waiting message always is. */
+  readonly isRenewed: boolean;
+  /** A lease is renewed when less than this is left. */
+  readonly renewBelowMs: number;
+  /** A handler starts only this soon after the lease was granted or renewed, because it may block renewals. */
+  readonly startWithinMs: number;
+}
+
+/** @param handlerMs the option `leaseMs` */
+export function leaseTerms(handlerMs: number | undefined, isPrefetched: boolean): LeaseTerms {
+  if (handlerMs === undefined)
+    return {
+      leaseMs: 60_000,
+      handlerMs: heldMaxMs,
+      isRenewed: true,
+      renewBelowMs: 40_000,
+      startWithinMs: 30_000,
+    };
+  const leaseMs = Math.min(leaseMaxMs, Math.ceil(handlerMs) + (isPrefetched ? marginMs : 0));
+  return {
+    leaseMs,
+    handlerMs,
+    isRenewed: false,
+    renewBelowMs: leaseMs - marginMs / 2,
+    startWithinMs: marginMs,
+  };
+}
+
+type Renewal = Pick<Order, 'durationMs' | 'untilMs' | 'onOutcome'>;
+
+/** Renews leases before they end. */
 export class Leases {
-  readonly #isRenewed: boolean;
-  readonly #leaseMs: number;
-  readonly #order: (order: Order) => void;
+  readonly #terms: LeaseTerms;
+  readonly #settler: Settler;
 
-  /** @param leaseMs 0: leases are renewed; else only those of messages that wait here for their next attempt */
-  constructor(leaseMs: number, order: (order: Order) => void) {
-    this.#isRenewed = leaseMs === 0;
-    this.#leaseMs = leaseMs === 0 ? renewedLeaseMs : leaseMs;
-    this.#order = order;
+  constructor(terms: LeaseTerms, settler: Settler) {
+    this.#terms = terms;
+    this.#settler = settler;
   }
 
   /** To be called a few times per second. */
-  tick(held: Iterable<HeldMessage>, lots: readonly Lot[]): void {
-    const nowMs = performance.now();
+  tick(held: Iterable<HeldMessage>, lots: readonly Lot[], nowMs: number): void {
+    const { isRenewed, leaseMs: durationMs } = this.#terms;
     for (const message of held) {
-      if (message.untilMs <= nowMs) message.lose(ended());
-      else if (message.renewal === undefined && this.#isWanted(message, nowMs) && this.#isDue(message, nowMs))
-        this.#renewMessage(message, nowMs);
+      const { state, startedMs, untilMs } = message;
+      if (untilMs <= nowMs) message.lose(leaseEnded());
+      else if (state === 'held' && (isRenewed || startedMs === undefined) && this.#isDue(message, nowMs))
+        this.#renew(message, { durationMs, untilMs, onOutcome: () => undefined });
     }
-    for (const lot of lots)
-      if (!lot.isRenewing && this.#isRenewed && !isHung(lot, nowMs) && this.#isDue(lot, nowMs))
-        this.#renewLot(lot, nowMs);
+    for (const lot of lots) if (this.#isDue(lot, nowMs)) this.#renewLot(lot, nowMs);
   }
 
-  #isWanted(message: HeldMessage, nowMs: number): boolean {
-    return (
-      message.state === 'waiting' || (message.state === 'held' && this.#isRenewed && !isHung(message, nowMs))
-    );
+  /** Renews at the handler's request, which also moves its deadline. */
+  extend(message: HeldMessage, renewal: Renewal): void {
+    const { deadlineMs } = message;
+    const isMoved = !this.#terms.isRenewed;
+    if (isMoved) message.deadlineMs = performance.now() + renewal.durationMs;
+    const onOutcome: Order['onOutcome'] = (outcome) => {
+      if (isMoved && outcome.kind !== 'done') message.deadlineMs = deadlineMs;
+      renewal.onOutcome(outcome);
+    };
+    this.#renew(message, { ...renewal, onOutcome });
   }
 
-  #isDue({ untilMs }: { readonly untilMs: number }, nowMs: number): boolean {
-    const leftMs = untilMs - nowMs;
-    return leftMs > 0 && leftMs < this.#leaseMs * restPart;
+  #isDue({ untilMs, renewal }: Leased, nowMs: number): boolean {
+    return renewal === undefined && untilMs > nowMs && untilMs - nowMs < this.#terms.renewBelowMs;
   }
 
-  #renewMessage(message: HeldMessage, nowMs: number): void {
-    const waiting: (() => void)[] = [];
-    message.renewal = waiting;
-    this.#order({
+  #renew(message: HeldMessage, { durationMs, untilMs, onOutcome }: Renewal): void {
+    const sentMs = performance.now();
+    message.renewal = [];
+    this.#settler.add({
       ...message.place,
       action: 'extend',
-      durationMs: this.#leaseMs,
-      untilMs: message.untilMs,
+      durationMs,
+      untilMs,
       onOutcome: (outcome) => {
-        message.renewal = undefined;
         const [handle = ''] = handlesOf(outcome);
-        if (handle === '') message.lose(ended());
-        else message.renewed(handle, nowMs + this.#leaseMs);
-        for (const settle of waiting) settle();
+        if (handle !== '') {
+          message.handle = handle;
+          renewed(message, sentMs + durationMs);
+        } else if (outcome.kind === 'done') message.lose(leaseEnded());
+        endRenewal(message);
+        onOutcome(outcome);
       },
     });
   }
 
-  /** Of the messages that nobody has taken. */
   #renewLot(lot: Lot, nowMs: number): void {
-    lot.isRenewing = true;
+    const { leaseMs } = this.#terms;
     const handles: string[] = Array.from({ length: lot.count }, () => '');
-    const places = lot.places();
+    const places = lot.places(lot.next);
     let open = places.length;
+    if (open > 0) lot.renewal = [];
     for (const place of places)
-      this.#order({
+      this.#settler.add({
         ...place.run,
         action: 'extend',
-        durationMs: this.#leaseMs,
+        durationMs: leaseMs,
         untilMs: lot.untilMs,
         onOutcome: (outcome) => {
           for (const [at, handle] of handlesOf(outcome).entries()) handles[place.index + at] = handle;
           open -= 1;
-          if (open === 0) lot.renewed(handles, nowMs + this.#leaseMs);
+          if (open > 0) return;
+          lot.handles = handles;
+          renewed(lot, nowMs + leaseMs);
+          endRenewal(lot);
         },
       });
   }
 }
 
-function isHung({ sinceMs }: { readonly sinceMs: number }, nowMs: number): boolean {
-  return nowMs - sinceMs >= heldMaxMs;
+function renewed(leased: Leased, untilMs: number): void {
+  leased.leasedMs = performance.now();
+  leased.untilMs = untilMs;
 }
 
-/** The new ones; none if the leases were lost. */
+function endRenewal(leased: Leased): void {
+  const { renewal = [] } = leased;
+  leased.renewal = undefined;
+  // One of them may start another renewal.
+  for (const waiting of renewal) afterRenewal(leased, waiting);
+}
+
+/** Returns the new handles, or none if the leases were lost. */
 function handlesOf(outcome: Outcome<SettledRun>): readonly string[] {
   return outcome.kind === 'done' ? outcome.value.handles : [];
 }
 
-function ended(): FlotillaError {
+export function leaseEnded(): FlotillaError {
   return new FlotillaError('RECEIPT_INVALID', 'the lease of the message has ended');
 }

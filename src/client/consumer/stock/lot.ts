@@ -9,47 +9,59 @@ export interface Place {
   readonly count: number;
 }
 
-/** Messages of one queue that were leased together. */
-export class Lot extends MessageRun {
-  readonly bytes: number;
-  /** The first message that nobody has taken. */
-  next = 0;
-  /** ms of `performance.now()` */
-  readonly sinceMs: number;
-  /** When the leases end of what nobody has taken. */
+/** What the lots of one receive share. All messages that a consumer holds of a message group normally come from one. */
+export interface LeaseBatch {
+  /** Message groups with a message that will be delivered again. Their later messages must not be handled before it. */
+  droppedGroups?: Set<string>;
+  /** The same for all messages of the batch that have not been taken. */
+  isDropped?: true;
+}
+
+/** The lease of a message, or of the messages of a lot that have not been taken. Times are those of `performance.now()`. */
+export interface Leased {
+  /** When it was granted or last renewed. */
+  leasedMs: number;
   untilMs: number;
-  /** Replaced the handles that follow from that of the run; '' for a message that was lost. */
-  #handles: readonly string[] | undefined;
-  /** The handles are about to change. */
-  isRenewing = false;
+  /** Defined during a renewal, which replaces the handles: the settlements that wait for the new ones. */
+  renewal: (() => void)[] | undefined;
+}
+
+/** Calls back when no renewal is in flight. */
+export function afterRenewal({ renewal }: Leased, then: () => void): void {
+  if (renewal === undefined) then();
+  else renewal.push(then);
+}
+
+/** Messages of one queue that were leased together. */
+export class Lot extends MessageRun implements Leased {
+  readonly bytes: number;
+  readonly batch: LeaseBatch;
+  readonly canRelease: boolean;
+  /** The first message that has not been taken. */
+  next = 0;
+  readonly arrivedMs = performance.now();
+  leasedMs = this.arrivedMs;
+  untilMs: number;
+  renewal: (() => void)[] | undefined;
+  /** Replaces the handles that follow from that of the run; '' for a message that was lost. */
+  handles: readonly string[] | undefined;
 
   /** Throws `DecodeError`. */
-  constructor(run: DeliveredRun, leaseMs: number) {
+  constructor(run: DeliveredRun, leaseMs: number, batch: LeaseBatch) {
     super(run);
     this.bytes = creditBytes(run);
-    this.sinceMs = performance.now();
-    this.untilMs = this.sinceMs + leaseMs;
+    this.batch = batch;
+    this.canRelease = run.canRelease === true;
+    this.untilMs = this.arrivedMs + leaseMs;
   }
 
-  /** The handle that replaced that of the message; undefined: none did. */
-  handle(index: number): string | undefined {
-    return this.#handles?.[index];
-  }
-
-  /** All that nobody has taken, each with the number of its first message. */
-  places(): readonly { readonly index: number; readonly run: Place }[] {
-    const { next, count } = this;
-    const handles = this.#handles;
+  /** The places of the messages from `first` on, each with the index of its first message. */
+  places(first: number): readonly { readonly index: number; readonly run: Place }[] {
+    const { handles, count } = this;
     if (handles === undefined)
-      return [{ index: next, run: { handle: this.run.handle, first: next, count: count - next } }];
+      return [{ index: first, run: { handle: this.run.handle, first, count: count - first } }];
     return handles.flatMap((handle, index) =>
-      index < next || handle === '' ? [] : [{ index, run: { handle, first: 0, count: 1 } }],
+      index < first || handle === '' ? [] : [{ index, run: { handle, first: 0, count: 1 } }],
     );
-  }
-
-  renewed(handles: readonly string[], untilMs: number): void {
-    this.#handles = handles;
-    this.untilMs = untilMs;
-    this.isRenewing = false;
   }
 }

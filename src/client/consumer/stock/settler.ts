@@ -1,18 +1,31 @@
+import { inspect } from 'node:util';
+import { isNativeError } from 'node:util/types';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import { errorCodes } from '../../../errors/codes.ts';
-import { unknown, type Outcome } from '../../../errors/outcome.ts';
-import type { Settlement, SettlementAction } from '../../../proto/consume/requests.ts';
+import { done, unknown, type Outcome } from '../../../errors/outcome.ts';
+import { errorCharsMax, type GiveBackCause, type Settlement } from '../../../proto/consume/requests.ts';
 import type { Settled, SettledRun } from '../../../proto/consume/responses.ts';
 import type { Hooks } from '../../options.ts';
 import type { HeldMessage } from './held-message.ts';
 import type { Lot, Place } from './lot.ts';
 
-/** What is to become of messages of one lot. */
-export interface Order extends Place {
-  /** Neighbours join an acknowledgement that has not left. */
+/** What is to become of messages. */
+export type Change = Pick<Settlement, 'action' | 'durationMs' | keyof GiveBackCause>;
+
+/** Gives back messages that no handler has seen. */
+export const releasing: Change = { action: 'giveBack', durationMs: 0, isUntouched: true };
+
+/** Returns what a dead letter records of an error, or undefined if there is none. */
+export function errorText(error: unknown): string | undefined {
+  if (error === undefined) return undefined;
+  const isError = isNativeError(error) || error instanceof Error;
+  return (isError ? `${error.name}: ${error.message}` : inspect(error, { depth: 1 })).slice(0, errorCharsMax);
+}
+
+/** A change of messages of one lot. */
+export interface Order extends Place, Change {
+  /** Neighbours with the same change join an order that has not been sent. */
   count: number;
-  readonly action: SettlementAction;
-  readonly durationMs: number;
   /** Useless later: ms of `performance.now()`. */
   readonly untilMs: number;
   /** Called once. */
@@ -29,52 +42,61 @@ interface Sent {
 const framesMax = 4;
 /** A server answers within 10 s. */
 const answerMaxMs = 12_000;
+const nothingLost = done({ lost: [], handles: [] });
 
 /** Gathers what was settled, and repeats it until it is answered. */
 export class Settler {
   readonly #hooks: Hooks;
+  readonly #onPending: () => void;
   #pending: Order[] = [];
   /** Repeated at the next tick. */
   #later: Order[] = [];
   readonly #sent = new Map<number, Sent>();
-  /** The newest acknowledgement that has not left: neighbours join it. */
-  #joinable: { readonly order: Order; readonly lot: Lot } | undefined;
+  /** The newest order that neighbours may join. */
+  #joinable: { readonly order: Order; readonly lot: Lot; readonly change: Change | undefined } | undefined;
+  readonly #maybeReturned = new WeakSet<Order>();
   #sequence = 0;
   #frames = 0;
   /** Messages whose outcome is not known yet. */
   open = 0;
   #onIdle: (() => void) | undefined;
 
-  constructor(hooks: Hooks) {
+  /** @param onPending called when there is something to send */
+  constructor(hooks: Hooks, onPending: () => void) {
     this.#hooks = hooks;
+    this.#onPending = onPending;
   }
 
-  /** Does not tell the caller: the hook `lost` hears of a failure. */
-  acknowledge(message: HeldMessage): void {
-    const { lot, index } = message;
+  /** Settles without a caller that waits. Undefined acknowledges, and calls the hook `lost` if that fails. */
+  settle(message: HeldMessage, change: Change | undefined): void {
+    const { lot, index, untilMs } = message;
     const last = this.#joinable;
-    if (last?.lot === lot && message.isInPlace && last.order.first + last.order.count === index) {
+    const isInPlace = message.handle === undefined;
+    if (
+      last?.lot === lot &&
+      last.change === change &&
+      isInPlace &&
+      last.order.first + last.order.count === index
+    ) {
       last.order.count += 1;
       this.open += 1;
       return;
     }
-    const place = message.place;
-    const order = {
-      action: 'acknowledge',
-      ...place,
-      durationMs: 0,
-      untilMs: message.untilMs,
-      onOutcome: (outcome: Outcome<SettledRun>): void =>
-        this.#tellLost(outcome, order, (number) => lot.messageId(number - place.first + index)),
-    } as const;
+    const { place } = message;
+    const onOutcome = (outcome: Outcome<SettledRun>): void => {
+      if (change === undefined)
+        this.#tellLost(outcome, order, (number) => lot.messageId(number - place.first + index));
+    };
+    const order: Order = { action: 'acknowledge', ...place, durationMs: 0, untilMs, onOutcome, ...change };
     this.add(order);
-    if (message.isInPlace) this.#joinable = { order, lot };
+    if (isInPlace) this.#joinable = { order, lot, change };
   }
 
   add(order: Order): void {
     this.open += order.count;
     this.#pending.push(order);
     this.#joinable = undefined;
+    this.#onPending();
   }
 
   /** Takes back an order that has not left. */
@@ -97,8 +119,18 @@ export class Settler {
     return orders.map((order) => {
       this.#sequence += 1;
       this.#sent.set(this.#sequence, { order, frame, sentMs: nowMs });
-      const { action, handle, first, count, durationMs } = order;
-      return { sequence: this.#sequence, action, handle, first, count, durationMs };
+      const { action, handle, first, count, durationMs, isUntouched, isByPolicy, error } = order;
+      return {
+        sequence: this.#sequence,
+        action,
+        handle,
+        first,
+        count,
+        durationMs,
+        isUntouched,
+        isByPolicy,
+        error,
+      };
     });
   }
 
@@ -138,9 +170,9 @@ export class Settler {
   close(): void {
     for (const [sequence] of this.#sent) this.#answer(sequence, unknown('the consumer was closed'));
     this.#repeat();
-    const orders = this.#pending;
-    this.#pending = [];
-    for (const order of orders) this.#end(order, unknown('the consumer was closed'));
+    // The end of a renewal adds the settlements that waited for it.
+    while (this.#pending.length > 0)
+      for (const order of this.#pending.splice(0)) this.#end(order, unknown('the consumer was closed'));
   }
 
   #answer(sequence: number, outcome: Outcome<SettledRun>): void {
@@ -150,8 +182,10 @@ export class Settler {
     this.#sent.delete(sequence);
     frame.open -= 1;
     if (frame.open === 0) this.#frames -= 1;
+    if (outcome.kind === 'unknown' && order.action === 'giveBack') this.#maybeReturned.add(order);
     if (mayPass(outcome)) this.#later.push(order);
-    else this.#end(order, outcome);
+    // The retry of a give-back finds the lease that the first attempt has ended.
+    else this.#end(order, outcome.kind === 'done' && this.#maybeReturned.has(order) ? nothingLost : outcome);
   }
 
   #repeat(): void {

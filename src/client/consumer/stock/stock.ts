@@ -1,78 +1,82 @@
 import { performance } from 'node:perf_hooks';
 import { clearInterval, setImmediate, setInterval } from 'node:timers';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
-import { DecodeError } from '../../../proto/bytes.ts';
 import type { Credit } from '../../../proto/consume/requests.ts';
 import type { ConsumeResponse, DeliveredRun } from '../../../proto/consume/responses.ts';
-import type { Codec } from '../../messages/topic.ts';
-import { MessageFields } from '../../wire/message-fields.ts';
-import { CallerDesk } from './desk.ts';
+import type { Decoder } from '../../messages/topic.ts';
+import { CallerDesk, retryOf } from './desk.ts';
 import { HeldMessage } from './held-message.ts';
 import { Inbox } from './inbox.ts';
-import { Leases, renewedLeaseMs } from './leases.ts';
-import { Lot } from './lot.ts';
-import { Settler, type Order } from './settler.ts';
+import { LeaseChecks } from './lease-checks.ts';
+import { heldMaxMs, Leases, type LeaseTerms } from './leases.ts';
+import { afterRenewal, Lot, type LeaseBatch, type Leased } from './lot.ts';
+import { errorText, releasing, Settler, type Change } from './settler.ts';
 import { Supply, type SupplyOptions } from './supply.ts';
-import { Window } from './window.ts';
+import { Window, type WindowOptions } from './window.ts';
 import { within } from '../../wire/within.ts';
 
 export interface StockOptions<Out> extends SupplyOptions {
-  readonly topic: string;
-  readonly decode: Codec<never, Out>['decode'];
-  readonly concurrency: number;
-  readonly prefetch: number | undefined;
-  /** 0: leases are renewed. */
-  readonly leaseMs: number;
-  /** The user may hold any number of messages: they do not hold back the next ones. */
-  readonly isUnbounded: boolean;
+  readonly decode: Decoder<Out>;
+  readonly terms: LeaseTerms;
+  /** Undefined if the stock requests no messages, and only keeps those that it is given. */
+  readonly window: WindowOptions | undefined;
 }
 
 export interface StockUser {
-  /** There may be something to take. */
+  /** How many messages handlers could take now. */
+  demand(): number;
+  /** There may be a message to take. */
   onReady(): void;
-  /** Nothing will ever come. */
+  /** No message will ever arrive. */
   onFatal(error: Error): void;
 }
 
-const tickMs = 500;
-/** Nothing is taken while so many messages wait to be settled in the cluster. */
+const tickMs = 250;
+/** Nothing is taken while this many settlements are unconfirmed. */
 const unsettledMax = 32_768;
 const stopMaxMs = 1000;
 const noCredit = { messages: 0, bytes: 0 } as const;
 
-/** The messages that this process holds for one consumer: gets them, keeps their leases and settles them. */
+/** The messages of one topic that a consumer holds: prefetches them, renews their leases and settles them. */
 export class Stock<Out> {
+  readonly topic: string;
+  readonly desk: CallerDesk;
   readonly #options: StockOptions<Out>;
   readonly #user: StockUser;
-  readonly #window: Window;
+  readonly #window: Window | undefined;
   readonly #inbox = new Inbox();
   readonly #settler: Settler;
   readonly #leases: Leases;
+  readonly #checks: LeaseChecks;
   readonly #supply: Supply;
   readonly #timer: NodeJS.Timeout;
   /** Taken, and neither settled nor lost. */
   readonly #held = new Set<HeldMessage>();
-  readonly desk: CallerDesk;
+  /** The batch whose responses are arriving. */
+  #batch: LeaseBatch = {};
+  #isPaused = false;
   #isStopping = false;
   #onStopped: (() => void) | undefined;
   #isPlanned = false;
 
   constructor(options: StockOptions<Out>, user: StockUser) {
+    this.topic = options.open.topic;
     this.#options = options;
     this.#user = user;
-    this.#window = new Window(options.concurrency, options.prefetch);
-    this.#settler = new Settler(options.hooks);
-    this.desk = new CallerDesk(
-      this.#settler,
-      () => this.#plan(),
-      (message) => this.#held.delete(message),
-    );
-    this.#leases = new Leases(options.leaseMs, (order) => this.#order(order));
+    this.#window = options.window && new Window(options.window);
+    this.#settler = new Settler(options.hooks, () => this.#plan());
+    this.#leases = new Leases(options.terms, this.#settler);
+    this.#checks = new LeaseChecks(this.#settler, ({ batch }) => this.#dropBatch(batch));
+    this.desk = new CallerDesk(this.#settler, this.#leases, (message) => this.#forget(message));
     this.#supply = new Supply(options, {
-      onOpen: () => this.#onOpen(),
+      onOpen: () => {
+        this.#plan();
+        return this.#grant() ?? noCredit;
+      },
       onResponse: (response) => this.#onResponse(response),
       onBroken: () => {
-        this.#window.broken();
+        this.#batch = {};
+        this.#window?.broken();
         this.#settler.broken();
         this.#onStopped?.();
       },
@@ -81,63 +85,91 @@ export class Stock<Out> {
     this.#timer = setInterval(() => this.#tick(), tickMs);
   }
 
-  /** The next message; undefined: there is none now. */
-  take(): HeldMessage<Out> | undefined {
+  /** Returns the next prefetched message, or undefined if none may start now. */
+  take(nowMs: number): HeldMessage<Out> | undefined {
     if (this.#settler.open >= unsettledMax) return undefined;
-    for (;;) {
-      const lot = this.#inbox.first();
-      if (lot === undefined) return undefined;
-      const index = lot.next;
-      lot.next += 1;
-      this.#window.taken(1, lot.next === lot.count ? lot.bytes : 0);
-      if (lot.untilMs <= performance.now() || lot.handle(index) === '') continue;
-      const message = this.#read(lot, index);
-      this.#held.add(message);
-      this.#plan();
-      return message;
+    for (let lot = this.#inbox.first(); lot !== undefined; lot = this.#inbox.first()) {
+      if (lot.untilMs <= nowMs || lot.handles?.[lot.next] === '') this.#dropBatch(lot.batch);
+      else if (!this.#isFresh(lot, lot, nowMs)) break;
+      else {
+        lot.next += 1;
+        this.#window?.taken(lot.next === lot.count ? lot.bytes : 0);
+        this.#plan();
+        return this.#hold(lot, lot.next - 1);
+      }
     }
+    this.#planIfStarved();
+    return undefined;
   }
 
-  /** Takes in what was received on request. */
-  add(runs: readonly DeliveredRun[]): void {
-    for (const run of runs) this.#receive(run);
+  /** Holds messages that were received on request. */
+  takeAll(runs: readonly DeliveredRun[]): readonly HeldMessage<Out>[] {
+    const lots = runs.map((run) => new Lot(run, this.#options.terms.leaseMs, {}));
+    return lots.flatMap((lot) => Array.from({ length: lot.count }, (_, index) => this.#hold(lot, index)));
   }
 
-  /** Does not tell the caller: the hook `lost` hears of a failure. */
+  /** Whether a message that was taken earlier may start now. If not, `onReady` follows. */
+  mayStart(message: HeldMessage, nowMs: number): boolean {
+    return this.#isFresh(message, message.lot, nowMs);
+  }
+
+  /** Starts an attempt and decodes the message. Returns a promise if the codec is asynchronous. */
+  start(message: HeldMessage, nowMs: number): Promise<void> | undefined {
+    message.isStarted = true;
+    message.startedMs = nowMs;
+    message.deadlineMs = nowMs + this.#options.terms.handlerMs;
+    return message.decode(this.#options.decode);
+  }
+
+  report({ id: messageId, attempt }: HeldMessage, error: unknown): void {
+    this.#options.hooks.failed?.({ topic: this.topic, messageId, attempt, error });
+  }
+
+  /** Its handler has returned. The hook `lost` is called if it cannot be acknowledged. */
   acknowledge(message: HeldMessage): void {
-    this.#held.delete(message);
-    message.state = 'over';
-    if (message.renewal === undefined) this.#settler.acknowledge(message);
-    else message.renewal.push(() => this.#settler.acknowledge(message));
+    const { state, lostFor: error } = message;
+    if (FlotillaError.is(error)) this.#options.hooks.lost?.({ call: 'ack', messageId: message.id, error });
+    else if (state === 'held') this.#settle(message, undefined);
+  }
+
+  /** Gives a message back whose attempt has failed. */
+  retry(message: HeldMessage, error: unknown, delayMs?: number): void {
+    this.#settle(message, { ...retryOf(message, delayMs), error: errorText(error) });
+  }
+
+  reject(message: HeldMessage, error: unknown): void {
+    this.#settle(message, { action: 'reject', durationMs: 0, error: errorText(error) });
+  }
+
+  /** Gives a message back for immediate redelivery. That is not an attempt unless the application has seen it. */
+  release(message: HeldMessage): void {
+    this.#settle(message, message.isStarted ? { action: 'giveBack', durationMs: 0 } : releasing);
+  }
+
+  setPaused(isPaused: boolean): void {
+    this.#isPaused = isPaused;
+    if (isPaused) this.#shed(0);
     this.#plan();
   }
 
-  /** Does not tell the caller: if it fails, the message comes back when its lease ends. */
-  giveBack(message: HeldMessage, delayMs: number): void {
-    if (message.state === 'waiting') message.state = 'held';
-    const timeoutMs = message.untilMs - performance.now();
-    this.desk
-      .settle(message, { action: 'giveBack', durationMs: delayMs }, { timeoutMs })
-      .catch(() => undefined);
-  }
-
-  /** Gets no more messages, and gives back those that nobody has taken. */
+  /** Requests no more messages, and gives back those that have not been taken. */
   async stop(): Promise<void> {
     if (this.#isStopping) return;
     this.#isStopping = true;
-    for (const lot of this.#inbox.lots()) this.#returnLot(lot);
+    for (const lot of this.#inbox.lots()) this.#releaseLot(lot);
     if (!this.#supply.isOpen) return;
     const stopped = new Promise<void>((resolve) => (this.#onStopped = resolve));
     this.#supply.send({ credit: noCredit, settlements: [], stop: true });
     await within(stopMaxMs, stopped);
   }
 
-  /** Gives back what is still held. Waits so long at most until the cluster knows what became of the messages. */
+  /** Gives back what is still held, and waits at most this long for the cluster to confirm all settlements. */
   async close(settleMs: number): Promise<void> {
     const reason = new FlotillaError('CLOSED', 'the consumer was closed');
     for (const message of this.#held) {
-      if (message.state === 'held') this.giveBack(message, 0);
-      message.abort(reason);
+      if (message.state !== 'held') continue;
+      this.release(message);
+      message.abandon(reason);
     }
     this.#flush();
     await within(settleMs, this.#settler.idle());
@@ -148,67 +180,105 @@ export class Stock<Out> {
     this.#settler.close();
   }
 
-  #onOpen(): Credit {
-    this.#plan();
-    return this.#grant() ?? noCredit;
+  #hold(lot: Lot, index: number): HeldMessage<Out> {
+    const message = new HeldMessage<Out>(this, lot, index);
+    this.#held.add(message);
+    return message;
   }
 
-  #onResponse({ deliveries, settled, stopped }: ConsumeResponse): void {
-    const isAwaited = this.#window.isEmpty && this.#held.size < this.#options.concurrency;
-    for (const run of deliveries) this.#receive(run, isAwaited);
+  #forget(message: HeldMessage): void {
+    this.#held.delete(message);
+    this.#window?.handled(message.startedMs);
+  }
+
+  /** Settles without a caller that waits. If that fails, the message is delivered again when its lease ends. Undefined acknowledges. */
+  #settle(message: HeldMessage, change: Change | undefined): void {
+    if (message.state === 'over') return;
+    message.state = 'over';
+    this.#forget(message);
+    if (message.renewal === undefined) this.#settler.settle(message, change);
+    else message.renewal.push(() => this.#settler.settle(message, change));
+  }
+
+  /** Whether the lease is long enough for a handler and known to be valid. Otherwise it is renewed or checked. */
+  #isFresh(leased: Leased, { canRelease }: Lot, nowMs: number): boolean {
+    if (nowMs - leased.leasedMs > this.#options.terms.startWithinMs) return false;
+    if (!canRelease || this.#checks.trusts(leased, nowMs)) return true;
+    this.#checks.run(this.#held, this.#inbox.lots(), nowMs);
+    return false;
+  }
+
+  /** A handler of another topic may have ended, which this stock would otherwise notice only at its next tick. */
+  #planIfStarved(): void {
+    if (this.#window?.isEmpty === true && this.#window.credit <= 0) this.#plan();
+  }
+
+  #onResponse({ deliveries, settled, stopped, batch }: ConsumeResponse): void {
+    const isAwaited = this.#window?.isEmpty === true && this.#user.demand() > 0;
+    for (const run of deliveries) {
+      const lot = new Lot(run, this.#options.terms.leaseMs, this.#batch);
+      this.#window?.arrived(lot.count, lot.bytes, isAwaited);
+      const isUnwanted = this.#isStopping || (this.#isPaused && lot.canRelease);
+      if (isUnwanted || lot.batch.isDropped === true) this.#releaseLot(lot);
+      else this.#inbox.add(lot);
+    }
+    if (batch !== 0) this.#batch = {};
     if (settled.length > 0) this.#settler.answered(settled);
     if (stopped === true) this.#onStopped?.();
     this.#user.onReady();
     this.#plan();
   }
 
-  #receive(run: DeliveredRun, isAwaited = false): void {
-    const { leaseMs } = this.#options;
-    const lot = new Lot(run, leaseMs === 0 ? renewedLeaseMs : leaseMs);
-    this.#window.arrived(lot.count, lot.bytes, isAwaited);
-    if (this.#isStopping) this.#returnLot(lot);
-    else this.#inbox.add(lot);
+  #dropBatch(batch: LeaseBatch): void {
+    for (const lot of this.#inbox.lots()) if (lot.batch === batch) this.#releaseLot(lot);
   }
 
-  #read(lot: Lot, index: number): HeldMessage<Out> {
-    const { topic, decode } = this.#options;
-    const place = { lot, index, topic, desk: this.desk };
-    try {
-      return new HeldMessage(place, lot.fields(index), decode);
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error;
-      return new HeldMessage(place, new MessageFields(Buffer.alloc(0)), () => {
-        throw error;
-      });
-    }
-  }
-
-  #returnLot(lot: Lot): void {
-    for (const { run } of lot.places())
-      this.#order({
-        ...run,
-        action: 'giveBack',
-        durationMs: 0,
-        untilMs: lot.untilMs,
-        onOutcome: () => undefined,
-      });
+  #releaseLot(lot: Lot): void {
+    const first = lot.next;
     lot.next = lot.count;
+    lot.batch.isDropped = true;
+    this.#window?.removed(lot.count - first, lot.bytes);
+    afterRenewal(lot, () => {
+      for (const { run } of lot.places(first))
+        this.#settler.add({ ...run, ...releasing, untilMs: lot.untilMs, onOutcome: () => undefined });
+    });
   }
 
-  #order(order: Order): void {
-    this.#settler.add(order);
-    this.#plan();
+  /** Returns the prefetched messages, and revokes the server's credit if it is above this limit. */
+  #shed(creditMax: number): void {
+    for (const lot of this.#inbox.lots()) if (lot.canRelease) this.#releaseLot(lot);
+    if (!this.#isStopping && (this.#window?.credit ?? 0) > creditMax) this.#supply.restart();
   }
 
   #tick(): void {
-    this.#settler.tick(performance.now());
-    this.#leases.tick(this.#held, this.#inbox.lots());
-    for (const message of this.#held) if (message.state === 'over') this.#held.delete(message);
+    const nowMs = performance.now();
+    this.#settler.tick(nowMs);
+    const [oldest] = this.#inbox.lots();
+    const waitedMs = nowMs - (oldest?.arrivedMs ?? nowMs);
+    if (oldest !== undefined && waitedMs >= heldMaxMs) this.#dropBatch(oldest.batch);
+    if (this.#window?.isHoarding(waitedMs) === true) this.#shed(this.#options.window?.capacity ?? 0);
+    for (const message of this.#held) {
+      if (message.state === 'held' && message.deadlineMs <= nowMs) this.#timeOut(message);
+      if (message.state === 'over') this.#held.delete(message);
+    }
+    this.#leases.tick(this.#held, this.#inbox.lots(), nowMs);
+    if (!this.#isStopping) this.#checks.run(this.#held, this.#inbox.lots(), nowMs);
     this.#user.onReady();
     this.#flush();
   }
 
-  /** What happens in one turn of the event loop leaves together. */
+  #timeOut(message: HeldMessage): void {
+    const tookMs = Math.round(message.deadlineMs - (message.startedMs ?? 0));
+    const error = new FlotillaError(
+      'RECEIPT_INVALID',
+      `the message was not settled within its lease of ${tookMs} ms`,
+    );
+    this.report(message, error);
+    this.retry(message, error, 0);
+    message.abandon(error);
+  }
+
+  /** What happens in one turn of the event loop is sent together. */
   #plan(): void {
     if (this.#isPlanned) return;
     this.#isPlanned = true;
@@ -219,8 +289,8 @@ export class Stock<Out> {
   }
 
   #grant(): Credit | undefined {
-    if (this.#options.isByCalls || this.#isStopping) return undefined;
-    return this.#window.grant(this.#options.isUnbounded ? 0 : this.#held.size, performance.now());
+    if (this.#isStopping || this.#isPaused) return undefined;
+    return this.#window?.grant(this.#user.demand(), performance.now());
   }
 
   #flush(): void {

@@ -17,8 +17,6 @@ import { Arrivals } from './arrivals.ts';
 export interface SupplyOptions {
   readonly port: Port;
   readonly open: ConsumeOpen;
-  /** Not over a stream: nothing comes unasked. */
-  readonly isByCalls: boolean;
   readonly hooks: Hooks;
   /** Asks for credentials again. Answers whether they can have changed. */
   readonly renew: () => Promise<boolean>;
@@ -68,6 +66,11 @@ export class Supply {
 
   send(request: ConsumeRequest): void {
     this.#line?.send(request);
+  }
+
+  /** Replaces the stream, which revokes its credit. */
+  restart(): void {
+    this.#line?.finish?.();
   }
 
   close(): void {
@@ -129,11 +132,9 @@ export class Supply {
 
   /** Servers that do not have the stream have the calls. */
   async #open(limits: AttemptLimits, user: LineUser): Promise<Outcome<ConsumeLine>> {
-    const { port, open, isByCalls } = this.#options;
-    const opened = isByCalls ? undefined : await openConsumeStream(port, limits, user, this.#openTime);
-    if (opened?.kind === 'done' || (opened?.kind === 'refused' && opened.code !== 'UNSUPPORTED'))
-      return opened;
-    if (opened?.kind === 'unknown') return opened;
+    const { port, open } = this.#options;
+    const opened = await openConsumeStream(port, limits, user, this.#openTime);
+    if (opened.kind !== 'refused' || opened.code !== 'UNSUPPORTED') return opened;
     return done(new ConsumeCalls(port, open, user, this.#attempt));
   }
 

@@ -1,33 +1,40 @@
+import { performance } from 'node:perf_hooks';
 import type { Credit } from '../../../proto/consume/requests.ts';
 
 const bytesMax = 32 * 1024 * 1024;
 const messagesMax = 16_384;
-/** Messages that are ready or on their way last for this long. */
+/** The messages that are prefetched or in transit last for this long. */
 const aheadMs = 200;
 const measureMs = 50;
 /** A longer pause says nothing about how fast the handlers are. */
 const idleMs = 1000;
 const growth = 4;
+/** A prefetched message that has waited for this long is returned, because another consumer may be idle. */
+const hoardedMs = 1000;
 
-/**
- * How many messages may be ready or on their way. Without a fixed number, that follows the handlers: slow ones leave the
- * messages to other consumers, fast ones never wait.
- */
+export interface WindowOptions {
+  /** How many messages the handlers work on at a time. */
+  readonly capacity: number;
+  /** A fixed number of messages to prefetch. */
+  readonly prefetch: number | undefined;
+  /** How many to prefetch even for slow handlers. */
+  readonly reserve: number;
+}
+
+/** Decides how many messages are prefetched. Without a fixed number, fast handlers never wait, and slow ones get no prefetch. */
 export class Window {
-  readonly #concurrency: number;
-  readonly #isFixed: boolean;
-  /** Messages beyond those for the handlers. */
+  readonly #options: WindowOptions;
   #ahead: number;
+  #isSlow = false;
   readonly #ready = { messages: 0, bytes: 0 };
-  /** Credit that the server has left. */
+  /** The credit that the server has left. */
   readonly #granted = { messages: 0, bytes: 0 };
   #taken = 0;
   #sinceMs = 0;
 
-  constructor(concurrency: number, prefetch: number | undefined) {
-    this.#concurrency = concurrency;
-    this.#isFixed = prefetch !== undefined;
-    this.#ahead = prefetch ?? concurrency;
+  constructor(options: WindowOptions) {
+    this.#options = options;
+    this.#ahead = options.prefetch ?? options.capacity;
   }
 
   /** @param isAwaited nothing was ready, and handlers were free */
@@ -36,37 +43,63 @@ export class Window {
     this.#granted.bytes -= bytes;
     this.#ready.messages += messages;
     this.#ready.bytes += bytes;
-    // The credit was used up: more would have come.
-    if (isAwaited && !this.#isFixed && this.#granted.messages <= 0)
+    // The credit was used up, so more messages would have come.
+    if (isAwaited && this.#isAdaptive && this.#granted.messages <= 0)
       this.#ahead = Math.min(messagesMax, this.#ahead * growth);
   }
 
-  taken(messages: number, bytes: number): void {
+  taken(bytes: number): void {
+    this.removed(1, bytes);
+    this.#taken += 1;
+  }
+
+  removed(messages: number, bytes: number): void {
     this.#ready.messages -= messages;
     this.#ready.bytes -= bytes;
-    this.#taken += messages;
   }
 
   get isEmpty(): boolean {
     return this.#ready.messages === 0;
   }
 
-  /** The line broke, and its credit with it. */
+  /** How many messages the server may still send. */
+  get credit(): number {
+    return this.#granted.messages;
+  }
+
+  /** Stops prefetching if the oldest prefetched message has waited too long, and returns whether it has. */
+  isHoarding(waitedMs: number): boolean {
+    const { prefetch, reserve } = this.#options;
+    if (prefetch !== undefined || waitedMs < hoardedMs || this.#ready.messages <= reserve) return false;
+    this.#isSlow = true;
+    this.#ahead = reserve;
+    return true;
+  }
+
+  /** A handler that started at this time has finished. */
+  handled(startedMs: number | undefined): void {
+    if (!this.#isSlow || startedMs === undefined || performance.now() - startedMs > hoardedMs / 2) return;
+    this.#isSlow = false;
+    this.#ahead = this.#options.capacity;
+  }
+
+  /** The stream has ended, and its credit with it. */
   broken(): void {
     this.#granted.messages = 0;
     this.#granted.bytes = 0;
   }
 
   /**
-   * What to grant now; undefined: not worth a request yet.
-   * @param active messages that were taken and are not settled
+   * Returns the credit to grant now, or undefined if it is not worth a request yet.
+   * @param demand how many messages handlers could take now
    */
-  grant(active: number, nowMs: number): Credit | undefined {
+  grant(demand: number, nowMs: number): Credit | undefined {
     this.#measure(nowMs);
-    const size = this.#concurrency + this.#ahead;
-    const messages = size - active - this.#ready.messages - this.#granted.messages;
+    const expected = this.#ready.messages + this.#granted.messages;
+    const messages = demand + this.#ahead - expected;
     const bytes = bytesMax - this.#ready.bytes - this.#granted.bytes;
-    const isWorth = messages > 0 && messages * 4 >= size;
+    const isWorth =
+      messages > 0 && (expected <= demand || messages * 4 >= this.#options.capacity + this.#ahead);
     if (!isWorth && bytes * 4 < bytesMax) return undefined;
     const credit = { messages: Math.max(0, messages), bytes: Math.max(0, bytes) };
     this.#granted.messages += credit.messages;
@@ -74,12 +107,19 @@ export class Window {
     return credit;
   }
 
+  get #isAdaptive(): boolean {
+    return this.#options.prefetch === undefined && !this.#isSlow;
+  }
+
   #measure(nowMs: number): void {
     const elapsedMs = nowMs - this.#sinceMs;
-    if (this.#isFixed || elapsedMs < measureMs) return;
-    if (elapsedMs < idleMs) {
+    if (elapsedMs < measureMs) return;
+    if (this.#isAdaptive && elapsedMs < idleMs) {
       const wanted = Math.ceil((this.#taken * aheadMs) / elapsedMs);
-      this.#ahead = Math.min(messagesMax, Math.max(this.#concurrency, wanted, Math.ceil(this.#ahead / 2)));
+      this.#ahead = Math.min(
+        messagesMax,
+        Math.max(this.#options.capacity, wanted, Math.ceil(this.#ahead / 2)),
+      );
     }
     this.#taken = 0;
     this.#sinceMs = nowMs;

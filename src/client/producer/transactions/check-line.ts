@@ -6,6 +6,7 @@ import { keyIn, readResource, resourceField, splitKey } from '../../../proto/res
 import type { Session } from '../../connect/session.ts';
 import { telemetryMethod } from '../../wire/introduction.ts';
 import { MessageFields } from '../../wire/message-fields.ts';
+import type { Verdict } from './transactions.ts';
 
 const commandField = { settings: 0x12, recoverOrphanedTransaction: 0x2a } as const;
 const settingsField = { clientType: 0x08, publishing: 0x2a } as const;
@@ -22,12 +23,18 @@ export interface Question {
   readonly transactionId: string;
 }
 
+/** One `transactions()` object. Neither method may reject. */
+export interface Checker {
+  judge(question: Question): Promise<Verdict>;
+  resolve(question: Question, resolution: 'commit' | 'rollback'): Promise<void>;
+}
+
 /** Listens to what the cluster asks about transactions: one Telemetry stream that names the topics, opened again whenever it breaks. */
 export class CheckLine implements Disposable {
   readonly #session: Session;
   readonly #closed = new AbortController();
   /** By topic key. */
-  readonly #answers = new Map<string, (question: Question) => Promise<void>>();
+  readonly #answers = new Map<string, Set<Checker>>();
   #stream: ClientDuplexStream<Buffer, Buffer> | undefined;
   #isRunning = false;
 
@@ -35,12 +42,18 @@ export class CheckLine implements Disposable {
     this.#session = session;
   }
 
-  /** @param answer must not reject; undefined: the topic is not ours any more */
-  answer(topic: string, answer: ((question: Question) => Promise<void>) | undefined): void {
-    if (answer === undefined) this.#answers.delete(topic);
-    else this.#answers.set(topic, answer);
-    this.#stream?.write(this.#settings());
+  add(topic: string, checker: Checker): void {
+    const known = this.#answers.get(topic);
+    this.#answers.set(topic, (known ?? new Set()).add(checker));
+    if (known === undefined) this.#stream?.write(this.#settings());
     if (!this.#isRunning) void this.#run();
+  }
+
+  remove(topic: string, checker: Checker): void {
+    const checkers = this.#answers.get(topic);
+    if (checkers?.delete(checker) !== true || checkers.size > 0) return;
+    this.#answers.delete(topic);
+    this.#stream?.write(this.#settings());
   }
 
   [Symbol.dispose](): void {
@@ -100,8 +113,8 @@ export class CheckLine implements Disposable {
       else if (tag === checkField.transactionId) transactionId = reader.string();
       else skipField(reader, tag);
     }
-    const answer = this.#answers.get(keyIn(this.#session.namespace, topicOf(message)));
-    void answer?.({ message: new MessageFields(message), transactionId });
+    const checkers = this.#answers.get(keyIn(this.#session.namespace, topicOf(message))) ?? [];
+    void answer([...checkers], { message: new MessageFields(message), transactionId });
   }
 
   #settings(): Buffer {
@@ -112,6 +125,17 @@ export class CheckLine implements Disposable {
     settings.varint(settingsField.publishing).bytes(publishing.finish());
     return new Writer().varint(commandField.settings).bytes(settings.finish()).finish();
   }
+}
+
+/** Each checker may know only its own transactions, so one commit decides, and a rollback needs all of them. */
+async function answer(checkers: readonly Checker[], question: Question): Promise<void> {
+  let isUnknown = false;
+  for (const checker of checkers) {
+    const verdict = await checker.judge(question);
+    if (verdict === 'commit') return checker.resolve(question, verdict);
+    isUnknown ||= verdict === 'unknown';
+  }
+  if (!isUnknown) await checkers[0]?.resolve(question, 'rollback');
 }
 
 /** Topic key of a message. */

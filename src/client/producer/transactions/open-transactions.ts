@@ -3,16 +3,27 @@ import { within } from '../../wire/within.ts';
 
 /** The transactions of one client whose `run` has not ended. */
 export class OpenTransactions {
-  readonly #begun = new Set<{ readonly messageId: string }>();
+  /** The message ids, by topic key and id. */
+  readonly #begun = new Map<string, string>();
   #isClosed = false;
   /** Set when the client closes. */
   #onIdle: (() => void) | undefined;
 
-  /** Answers what to call at its end. @throws FlotillaError CLOSED */
-  begin(messageId: string): () => void {
+  has(topic: string, messageId: string): boolean {
+    return this.#begun.has(`${topic} ${messageId}`);
+  }
+
+  /** Returns the function to call at its end. @throws FlotillaError CLOSED, or INVALID_ARGUMENT if the id is in use */
+  begin(topic: string, messageId: string): () => void {
     if (this.#isClosed) throw new FlotillaError('CLOSED', 'the client is closed');
-    const transaction = { messageId };
-    this.#begun.add(transaction);
+    if (this.has(topic, messageId))
+      throw new FlotillaError(
+        'INVALID_ARGUMENT',
+        `a transaction with the id ${messageId} is still running; wait for it, or use a new id`,
+        { messageId },
+      );
+    const transaction = `${topic} ${messageId}`;
+    this.#begun.set(transaction, messageId);
     return () => {
       this.#begun.delete(transaction);
       this.#tellIdle();
@@ -25,7 +36,7 @@ export class OpenTransactions {
     this.#tellIdle();
     await within(drainMs, idle);
     this.#isClosed = true;
-    return [...this.#begun].map(({ messageId }) => messageId);
+    return [...this.#begun.values()];
   }
 
   #tellIdle(): void {

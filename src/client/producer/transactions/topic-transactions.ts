@@ -11,8 +11,9 @@ import type { MessageFields } from '../../wire/message-fields.ts';
 import { repeat } from '../../wire/repeat.ts';
 import { sendMessages } from '../../wire/produce/send-message.ts';
 import { endTransaction, type TransactionEnd } from '../../wire/produce/sent-calls.ts';
-import type { CheckLine, Question } from './check-line.ts';
+import type { Checker, CheckLine, Question } from './check-line.ts';
 import type { OpenTransactions } from './open-transactions.ts';
+import { bodyOf } from '../encoder.ts';
 import { newMessageId, outgoingMessage } from '../outgoing.ts';
 import { withReason } from '../wrong-type.ts';
 import type { Check, HalfMessage, Transactions, Verdict } from './transactions.ts';
@@ -30,8 +31,10 @@ export class TopicTransactions<In, Out> implements Transactions<In> {
   readonly #topic: Topic<In, Out>;
   readonly #key: string;
   readonly #check: Check<Out>;
-  /** Message ids whose work goes on here: its end is the answer. */
-  readonly #running = new Set<string>();
+  readonly #checker: Checker = {
+    judge: (question) => this.#judge(question),
+    resolve: (question, resolution) => this.#resolve(question, resolution),
+  };
 
   constructor(
     session: Session,
@@ -44,7 +47,7 @@ export class TopicTransactions<In, Out> implements Transactions<In> {
     this.#topic = topic;
     this.#key = keyIn(session.namespace, nameOf(topic));
     this.#check = check;
-    line.answer(this.#key, (asked) => this.#answer(asked));
+    line.add(this.#key, this.#checker);
   }
 
   async run<R>(
@@ -56,13 +59,13 @@ export class TopicTransactions<In, Out> implements Transactions<In> {
     expect('options', options, sendOptions);
     const id = options.id ?? newMessageId();
     const target = { to: this.#topic, session: this.#session };
-    const message = encodeMessage({
-      ...outgoingMessage(target, value, { ...options, id }),
-      isTransactional: true,
-    });
-    const end = this.#open.begin(id);
-    this.#running.add(id);
+    const end = this.#open.begin(this.#key, id);
     try {
+      const body = await bodyOf(this.#topic, value);
+      const message = encodeMessage({
+        ...outgoingMessage(target, body, { ...options, id }),
+        isTransactional: true,
+      });
       const transactionId = await this.#begin(id, message, options);
       const ending = { topic: this.#key, messageId: id, transactionId, source: 'client' } as const;
       const half = { topic: nameOf(this.#topic), messageId: id, place: undefined, recallHandle: undefined };
@@ -79,14 +82,13 @@ export class TopicTransactions<In, Out> implements Transactions<In> {
       });
       return result;
     } finally {
-      this.#running.delete(id);
       end();
     }
   }
 
-  /** The cluster asks other processes from now on. */
+  /** Its `check` is not called from now on. */
   [Symbol.asyncDispose](): Promise<void> {
-    this.#line.answer(this.#key, undefined);
+    this.#line.remove(this.#key, this.#checker);
     return Promise.resolve();
   }
 
@@ -117,21 +119,31 @@ export class TopicTransactions<In, Out> implements Transactions<In> {
     );
   }
 
-  async #answer({ message, transactionId }: Question): Promise<void> {
+  async #judge({ message }: Question): Promise<Verdict> {
     const messageId = message.details.id;
-    if (this.#running.has(messageId)) return;
-    let resolution: Verdict;
+    // Its work still runs in this client, maybe through another object, and its end will be the answer.
+    if (this.#open.has(this.#key, messageId)) return 'unknown';
     try {
-      resolution = await this.#check(this.#half(message));
+      const resolution = await this.#check(await this.#half(message));
       expect('answer of check', resolution, verdict);
+      return resolution;
     } catch (error) {
       const code = FlotillaError.is(error) ? error.code : 'INVALID_ARGUMENT';
-      return this.#tellLost(
+      this.#tellLost(
         messageId,
         new FlotillaError(code, `\`check\` failed: ${toError(error).message}`, { cause: error }),
       );
+      return 'unknown';
     }
-    if (resolution === 'unknown') return;
+  }
+
+  async #resolve(
+    { message, transactionId }: Question,
+    resolution: TransactionEnd['resolution'],
+  ): Promise<void> {
+    const messageId = message.details.id;
+    // The application has started it again while `check` ran.
+    if (this.#open.has(this.#key, messageId)) return;
     const end = { topic: this.#key, messageId, transactionId, resolution, source: 'check' } as const;
     try {
       await this.#end(end, {});
@@ -146,13 +158,14 @@ export class TopicTransactions<In, Out> implements Transactions<In> {
     this.#session.hooks.lost?.({ call: 'check', messageId, error });
   }
 
-  #half(message: MessageFields): HalfMessage<Out> {
+  async #half(message: MessageFields): Promise<HalfMessage<Out>> {
     const { id, tag, keys, bornMs, priority, traceContext } = message.details;
     const body = message.body();
+    const decode = decoderOf<Out>(this.#topic);
     return {
       topic: nameOf(this.#topic),
       id,
-      value: decoderOf<Out>(this.#topic)(body),
+      value: decode.async === undefined ? decode.sync(body) : await decode.async(body),
       body,
       tag,
       keys,

@@ -19,6 +19,7 @@ export interface Transactions<In> extends AsyncDisposable {
    * Stores the message so that nobody sees it, then does the work. Its end commits the message; if it throws, the message is
    * dropped, and the error is thrown on. OUTCOME_UNKNOWN: the work is done, and the cluster will ask whether it was; or it was
    * not begun, since the answer to the message was lost. Do not repeat the call before you know which.
+   * The id of a transaction that has ended is refused with INVALID_ARGUMENT before the work runs.
    */
   run<R>(value: In, work: (half: Receipt) => Promise<R>, options?: MessageOptions & CallOptions): Promise<R>;
 }

@@ -61,7 +61,7 @@ function collectMessages(
   { untilMs, signal }: AttemptLimits,
 ): Promise<Outcome<readonly Buffer[]>> {
   const callMs = Math.max(callMinMs, call.waitMs + slackMs);
-  const limits = { untilMs: Math.min(untilMs, Date.now() + callMs), signal };
+  const limits = { untilMs, idleMs: callMs, signal };
   return port.collect(messagingMethod.receive, receiveRequest(open, call), limits);
 }
 
@@ -164,6 +164,7 @@ export class ConsumeCalls implements ConsumeLine {
   }
 
   async #change({ action, handle, durationMs }: Settlement): Promise<Outcome<SettledRun>> {
+    if (action === 'check') return settledOutcome(done(null), '');
     const [method, request] =
       action === 'reject'
         ? [messagingMethod.reject, rejectRequest(this.#open, handle)]

@@ -5,6 +5,8 @@ import type { ConsumeResponse } from '../../../proto/consume/responses.ts';
 /** Brings messages and takes settlements, in the words of `flotilla.v1.Consume`, until it ends for good. */
 export interface ConsumeLine extends Disposable {
   send(request: ConsumeRequest): void;
+  /** Ends the line without a failure, once what is in flight has arrived. */
+  finish?(): void;
 }
 
 export interface LineUser {

@@ -74,7 +74,8 @@ class ConsumeStream implements ConsumeLine {
     stream.on('error', (error: ServiceError) => this.#end(() => port.failure(connection, error)));
     stream.on('end', () => this.#end(() => this.#left('the server ended the stream')));
     this.#watchdog = setInterval(() => {
-      this.#silentTicks += 1;
+      // A large response takes longer on a slow link.
+      this.#silentTicks = connection.watch.isReceiving ? 0 : this.#silentTicks + 1;
       if (this.#silentTicks > silentTicksMax) this.#end(() => this.#left('the server is silent'));
     }, tickMs);
   }
@@ -107,12 +108,15 @@ class ConsumeStream implements ConsumeLine {
     }
   }
 
-  /** The server still sends what is under way, so that nothing comes again. */
   async #move(leader: string): Promise<void> {
-    const { port, stream } = this.#parts;
-    if (!(await port.move(leader)) || this.#isOver) return;
+    if (await this.#parts.port.move(leader)) this.finish();
+  }
+
+  /** The server still sends what is in flight, so that nothing is delivered twice. */
+  finish(): void {
+    if (this.#isOver || this.#finishing !== undefined) return;
     this.#finishing = setTimeout(() => this.#end(() => this.#left('no end in time')), finishMaxMs);
-    stream.end();
+    this.#parts.stream.end();
   }
 
   #left(reason: string): Failure {

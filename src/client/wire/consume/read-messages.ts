@@ -20,6 +20,8 @@ export interface ReadPage {
   readonly positions: readonly QueuePosition[];
   /** How many the topic has now. */
   readonly queues: number;
+  /** See `ReadResponse`. Absent with brokers of the first release. */
+  readonly histories?: readonly number[];
 }
 
 /** One call of `flotilla.v1.Read`. Refused with UNSUPPORTED if the server does not have it. It never changes anything. */
@@ -28,7 +30,7 @@ export async function readMessages(
   request: ReadRequest,
   { untilMs, signal }: AttemptLimits,
 ): Promise<Outcome<ReadPage>> {
-  const limits = { untilMs: Math.min(untilMs, Date.now() + request.waitMs + slackMs), signal };
+  const limits = { untilMs, idleMs: request.waitMs + slackMs, signal };
   const answer = await port.call(readMethod, encodeReadRequest(request), limits);
   const outcome = readAnswer(answer, (bytes) => {
     const response = decodeReadResponse(bytes);

@@ -21,6 +21,8 @@ export interface OutgoingMessage {
   readonly priority?: number | undefined;
   readonly traceContext?: string | undefined;
   readonly isTransactional?: boolean | undefined;
+  /** The body is compressed with gzip. @default false */
+  readonly isCompressed?: boolean | undefined;
 }
 
 /** Tags of protobuf fields: number * 8, and 2 for what has a length. */
@@ -39,7 +41,7 @@ const systemField = {
   priority: 22 * 8,
 } as const;
 const timestampField = { seconds: 0x08, nanos: 0x10 } as const;
-const encodingIdentity = 1;
+const encoding = { identity: 1, gzip: 2 } as const;
 const messageType = { NORMAL: 1, FIFO: 2, DELAY: 3, TRANSACTION: 4, PRIORITY: 6 } as const;
 export type MessageType = keyof typeof messageType;
 
@@ -87,7 +89,7 @@ function systemProperties(message: OutgoingMessage): Buffer {
   const writer = new Writer({ capacity: 128 });
   if (tag !== undefined) writer.varint(systemField.tag).string(tag);
   for (const key of keys) writer.varint(systemField.key).string(key);
-  writeIdentity(writer, { id, bornMs, type: typeOf(message) });
+  writeIdentity(writer, { id, bornMs, type: typeOf(message), isCompressed: message.isCompressed });
   if (deliverAtMs !== undefined) writer.varint(systemField.deliverAt).bytes(timestamp(deliverAtMs));
   if (messageGroup !== undefined) writer.varint(systemField.messageGroup).string(messageGroup);
   if (traceContext !== undefined) writer.varint(systemField.traceContext).string(traceContext);
@@ -97,10 +99,15 @@ function systemProperties(message: OutgoingMessage): Buffer {
 
 function writeIdentity(
   writer: Writer,
-  { id, type, bornMs }: { readonly id: string; readonly type: MessageType; readonly bornMs: number },
+  {
+    id,
+    type,
+    bornMs,
+    isCompressed,
+  }: { readonly id: string; readonly type: MessageType } & Pick<OutgoingMessage, 'bornMs' | 'isCompressed'>,
 ): void {
   writer.varint(systemField.id).string(id);
-  writer.varint(systemField.encoding).varint(encodingIdentity);
+  writer.varint(systemField.encoding).varint(isCompressed === true ? encoding.gzip : encoding.identity);
   writer.varint(systemField.type).varint(messageType[type]);
   writer.varint(systemField.born).bytes(timestamp(bornMs));
 }

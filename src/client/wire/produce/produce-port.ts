@@ -4,6 +4,7 @@ import { done, mapDone, refused, type Outcome } from '../../../errors/outcome.ts
 import type { Dialer } from '../../../proto/dialer.ts';
 import type { Places } from '../../../proto/produce-wire.ts';
 import { ConnectTime } from '../connect-time.ts';
+import type { MessageType } from './encode-message.ts';
 import { LeaderWays, topicsMax, type Placeable, type Way } from './leader-ways.ts';
 import type { AttemptLimits, Port } from '../port.ts';
 import { SpareBrokers } from '../spare-brokers.ts';
@@ -14,8 +15,7 @@ import { sendMessages } from './send-message.ts';
 export interface FrameBytes extends Placeable {
   /** Undefined: these messages can not be a pack. */
   readonly pack: Buffer | undefined;
-  /** Their sender wants recall handles. */
-  readonly isDelayed: boolean;
+  readonly type: MessageType;
   /** A user chose the id of a message, and may have sent it before. */
   readonly mayBeRepeat: boolean;
   /** The messages need not be stored together. */
@@ -174,8 +174,15 @@ export class ProducePort implements Disposable {
     // Refused before it leaves, so that nobody wonders whether it was stored: its sender halves it.
     if (messages.length > singlesMax)
       return refused('LIMIT_EXCEEDED', `a frame has at most ${singlesMax} single messages`);
+    // A RocketMQ proxy ignores the message group, the delay and the priority in a request with several messages.
+    if (stream === undefined && frame.type !== 'NORMAL' && messages.length > 1)
+      return refused(
+        'LIMIT_EXCEEDED',
+        `a RocketMQ server takes ${frame.type} messages only one by one; use send instead of sendBatch`,
+      );
     // Streams that take no packs tell no recall handles either.
-    if (stream === undefined || (frame.isDelayed && !stream.takesPacks)) return this.#call(messages, limits);
+    if (stream === undefined || (frame.type === 'DELAY' && !stream.takesPacks))
+      return this.#call(messages, limits);
     return this.#stream(stream, { frame, parts: messages }, limits);
   }
 

@@ -1,0 +1,106 @@
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { Session } from '../connect/session.ts';
+import type { CallOptions } from '../options.ts';
+import { LinkedSignal } from '../wire/aborts.ts';
+import { defaultTimeoutMs } from '../wire/repeat.ts';
+import type { AdminClient } from './admin-client.ts';
+
+const discoverMs = 1000;
+const discoveredMax = 9;
+
+/** The limits of one call; they follow its signal and the end of the client until they are disposed. */
+export type CallLimits = Disposable & { readonly signal: AbortSignal; readonly timeoutMs: number };
+
+/** The admin clients of one SDK client. Their schemas are loaded with the first call, because they cost more than the rest of the SDK. */
+export class AdminConnections implements Disposable {
+  readonly #session: Session;
+  readonly #closing = new AbortController();
+  readonly #opened = new Set<AdminClient>();
+  #shared: { readonly key: string; readonly client: Promise<AdminClient>; calls: number } | undefined;
+  #isDiscovering = false;
+
+  constructor(session: Session) {
+    this.#session = session;
+  }
+
+  /** Aborted when the client is closed. */
+  get signal(): AbortSignal {
+    return this.#closing.signal;
+  }
+
+  /** The given addresses, and then the brokers that servers have named. */
+  get addresses(): readonly string[] {
+    return [...this.#session.addresses, ...this.#session.port.brokers.addresses];
+  }
+
+  get fallbacks(): number {
+    return this.#session.port.brokers.addresses.length;
+  }
+
+  limits({ signal, timeoutMs = defaultTimeoutMs }: CallOptions): CallLimits {
+    const linked = new LinkedSignal(this.signal, signal);
+    return { signal: linked.signal, timeoutMs, [Symbol.dispose]: () => linked[Symbol.dispose]() };
+  }
+
+  /** Runs a call with the client that all calls share. It is replaced when other brokers have been named. */
+  async use<T>(call: (client: AdminClient) => Promise<T>): Promise<T> {
+    const { addresses } = this;
+    if (this.#shared?.key !== addresses.join()) {
+      if (this.#shared?.calls === 0) void this.#shared.client.then((client) => this.release(client));
+      this.#shared = { key: addresses.join(), client: this.open(addresses, this.fallbacks), calls: 0 };
+    }
+    const shared = this.#shared;
+    shared.calls += 1;
+    const client = await shared.client;
+    try {
+      const result = await call(client);
+      await this.#discover(client);
+      return result;
+    } finally {
+      shared.calls -= 1;
+      if (shared.calls === 0 && shared !== this.#shared) this.release(client);
+    }
+  }
+
+  /** A client that neither sends nor consumes has no stream on which a server names the brokers. */
+  async #discover(client: AdminClient): Promise<void> {
+    if (this.#isDiscovering || this.#session.port.brokers.addresses.length > 0) return;
+    this.#isDiscovering = true;
+    const view = await client
+      .within({ timeoutMs: discoverMs })
+      .clusterStatus()
+      .catch(() => undefined);
+    const live = view?.groups.flatMap(({ brokers }) => brokers.filter((broker) => broker.live)) ?? [];
+    const others = live
+      .map(({ clientAddress }) => clientAddress)
+      .filter((address) => !this.#session.addresses.includes(address));
+    if (others.length > 0) this.#session.port.brokers.addresses = others.slice(0, discoveredMax);
+  }
+
+  /** Returns a client for some addresses, which lasts until `release` or the end of this object. */
+  async open(addresses: readonly string[], fallbacks = 0): Promise<AdminClient> {
+    const { AdminClient: Client } = await import('./admin-client.ts');
+    const { signal } = this;
+    const client = new Client({
+      addresses,
+      fallbacks,
+      dialer: this.#session.identity,
+      persistent: true,
+      signal,
+      timeoutMs: defaultTimeoutMs,
+    });
+    this.#opened.add(client);
+    if (signal.aborted) this.release(client);
+    return client;
+  }
+
+  release(client: AdminClient): void {
+    this.#opened.delete(client);
+    client[Symbol.dispose]();
+  }
+
+  [Symbol.dispose](): void {
+    this.#closing.abort(new FlotillaError('CLOSED', 'the client is closed'));
+    for (const client of this.#opened) this.release(client);
+  }
+}

@@ -1,0 +1,19 @@
+import type { RetryPolicy } from '../../proto/admin/groups.ts';
+
+/** The delays before the retries, each in ms or as `500ms`, `30s`, `5m` or `2h`. The last one repeats. */
+export type RetryList = readonly (number | string)[];
+
+const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
+
+/** Returns undefined if the value is not a duration of at least 1 ms. */
+export function durationMs(value: unknown): number | undefined {
+  const [, amount, unit = ''] =
+    (typeof value === 'string' ? /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(value) : null) ?? [];
+  const ms = Math.round(typeof value === 'number' ? value : Number(amount) * (unitMs[unit] ?? Number.NaN));
+  return Number.isSafeInteger(ms) && ms >= 1 ? ms : undefined;
+}
+
+export function policyOf(retry: RetryPolicy | RetryList | undefined): RetryPolicy | undefined {
+  if (retry === undefined || 'kind' in retry) return retry;
+  return { kind: 'list', delaysMs: retry.map((delay) => durationMs(delay) ?? 0) };
+}

@@ -1,0 +1,26 @@
+import { expected, shown, type Rule } from './expect.ts';
+
+/** A comparison, an operator word between spaces, or a quote. */
+const condition = /[<>]=?\s*[\d'"-]|\s(=|==|!=|<>|[<>]=?)\s|\s(AND|IS|IN|BETWEEN|LIKE)\s|=\s*['"]/;
+const separator = /\s*[,;]\s*|\s+OR\s+|\s*\|\s*/;
+
+/** Servers accept any text as tags. A mistake then matches nothing, and the consumer group skips every message permanently. */
+export const tagFilter: Rule = (value) => {
+  if (typeof value !== 'string') return expected('tags, or { sql }', () => false)(value);
+  const advice = ['', '*'].includes(value.trim()) ? undefined : adviceFor(value);
+  return advice === undefined
+    ? undefined
+    : `: expected one tag, or some as "a || b", not ${shown(value)}; ${advice}`;
+};
+
+function adviceFor(filter: string): string | undefined {
+  const tags = filter.split('||').map((part) => part.trim());
+  const literally = `a tag that really has these characters is matched by { sql: "TAGS = '...'" }`;
+  if (condition.test(filter)) return `write a condition as { sql: ${JSON.stringify(filter)} }`;
+  if (tags.every((tag) => tag === '') || tags.some((tag) => tag === '*' || tag.includes('&&')))
+    return `conditions are written as { sql: "TAGS = 'a' AND price > 20" }`;
+  if (tags.some((tag) => tag.includes('*'))) return `tags have no wildcards, so list them; ${literally}`;
+  const parts = tags.flatMap((tag) => tag.split(separator));
+  if (parts.length === tags.length) return undefined;
+  return `did you mean "${parts.filter((part) => part !== '').join(' || ')}"? Otherwise, ${literally}`;
+}

@@ -1,0 +1,41 @@
+import { nearest } from '../../errors/nearest.ts';
+
+/** What other clients call our options. */
+const synonyms: Readonly<Record<string, readonly string[]>> = {
+  headers: ['properties'],
+  attributes: ['properties'],
+  fifo: ['messageGroup', 'type'],
+  ordered: ['messageGroup', 'type'],
+  partitionKey: ['messageGroup'],
+  groupId: ['group', 'messageGroup'],
+  consumerGroup: ['group'],
+  messageId: ['id'],
+  tags: ['tag', 'filter'],
+  brokers: ['addresses'],
+  endpoints: ['addresses'],
+  partitions: ['queues'],
+  attempts: ['maxAttempts'],
+  retries: ['maxAttempts'],
+  fromBeginning: ['from'],
+};
+const warningsMax = 1000;
+const warned = new Set<string>();
+
+/** Emits a process warning, once for each key. */
+export function warnOnce(key: string, text: () => string): void {
+  if (warned.has(key) || warned.size >= warningsMax) return;
+  warned.add(key);
+  process.emitWarning(text(), { type: 'FlotillaWarning', code: 'INVALID_ARGUMENT' });
+}
+
+/** An unknown option is not an error, because programs that pass one have always run. */
+export function warnOfUnknownOption(owner: string, name: string, known: readonly string[]): void {
+  warnOnce(`${owner} ${name}`, () => {
+    const meant =
+      (Object.hasOwn(synonyms, name) ? synonyms[name] : undefined)?.find((other) => known.includes(other)) ??
+      known.find((other) => other === `${name}Ms`) ??
+      nearest(name, known);
+    const advice = meant === undefined ? `its options are ${known.join(', ')}` : `did you mean "${meant}"?`;
+    return `${owner} has no option "${name}" and ignores it; ${advice}`;
+  });
+}

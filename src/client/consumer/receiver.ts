@@ -1,0 +1,104 @@
+import { randomUUID } from 'node:crypto';
+import { performance } from 'node:perf_hooks';
+import { unavailableCodes } from '../../errors/codes.ts';
+import { refused, type Outcome, type Refusal } from '../../errors/outcome.ts';
+import type { DeliveredRun } from '../../proto/consume/responses.ts';
+import type { Session } from '../connect/session.ts';
+import { receiveMessages } from '../wire/consume/consume-calls.ts';
+import { receiveMax } from '../wire/messaging-calls.ts';
+import type { AttemptLimits } from '../wire/port.ts';
+import { defaultTimeoutMs, repeat } from '../wire/repeat.ts';
+import type { ConsumerOptions, Delivery, ReceiveOptions } from './consumer.ts';
+import type { HeldMessage } from './stock/held-message.ts';
+import type { Stock } from './stock/stock.ts';
+import type { Subscription } from './subscription.ts';
+import { Unreadable } from './unreadable.ts';
+
+/** The longest wait of one request. With several topics it is short, because the others are not polled meanwhile. */
+const waitMaxMs = { oneTopic: 10_000, severalTopics: 100 } as const;
+const passive = { demand: () => 0, onReady: () => undefined, onFatal: () => undefined } as const;
+
+interface Polled<Out> {
+  readonly subscription: Subscription<Out>;
+  /** Renews and settles what was received. */
+  readonly stock: Stock<Out>;
+}
+
+/** Serves `receive` with ReceiveMessage requests, to one topic after the other. */
+export class Receiver<Out> {
+  readonly #session: Session;
+  readonly #unreadable: ConsumerOptions['unreadable'];
+  readonly #polled: readonly Polled<Out>[];
+  #turn = 0;
+
+  constructor(
+    session: Session,
+    subscriptions: readonly Subscription<Out>[],
+    { unreadable }: ConsumerOptions,
+  ) {
+    this.#session = session;
+    this.#unreadable = unreadable;
+    this.#polled = subscriptions.map((subscription) => ({
+      subscription,
+      stock: subscription.stock(undefined, passive),
+    }));
+  }
+
+  get stocks(): readonly Stock<Out>[] {
+    return this.#polled.map(({ stock }) => stock);
+  }
+
+  async receive(options: ReceiveOptions): Promise<readonly Delivery<Out>[]> {
+    const untilMs = performance.now() + (options.waitMs ?? defaultTimeoutMs);
+    do {
+      const first = this.#turn % this.#polled.length;
+      for (const { subscription, stock } of [...this.#polled.slice(first), ...this.#polled.slice(0, first)]) {
+        this.#turn += 1;
+        const runs = await this.#poll(subscription, untilMs, options);
+        if (runs.length > 0) return this.#deliver(stock.takeAll(runs));
+      }
+    } while (performance.now() < untilMs);
+    return [];
+  }
+
+  #poll(
+    subscription: Subscription<Out>,
+    untilMs: number,
+    options: ReceiveOptions,
+  ): Promise<readonly DeliveredRun[]> {
+    const { max = receiveMax, signal, timeoutMs = defaultTimeoutMs } = options;
+    const { hooks, identity } = this.#session;
+    const leftMs = (): number => Math.max(0, Math.ceil(untilMs - performance.now()));
+    const mostMs = this.#polled.length === 1 ? waitMaxMs.oneTopic : waitMaxMs.severalTopics;
+    const attemptId = randomUUID();
+    let said: Refusal | undefined;
+    const attempt = async (limits: AttemptLimits): Promise<Outcome<readonly DeliveredRun[]>> => {
+      const call = { batchSize: Math.min(receiveMax, max), waitMs: Math.min(mostMs, leftMs()), attemptId };
+      const outcome = await receiveMessages(subscription, call, limits);
+      if (outcome.kind === 'done') return outcome;
+      if (outcome.kind === 'refused') {
+        if (!unavailableCodes.has(outcome.code)) return outcome;
+        // Another server may reach a leader.
+        subscription.port.turn(outcome.message);
+        if (outcome.code !== 'UNREACHABLE') said = outcome;
+      }
+      // The messages of a lost response are delivered again. A server's refusal says more than an unreachable address.
+      return said ?? refused('UNREACHABLE', outcome.message);
+    };
+    const renew = (): Promise<boolean> => identity.renew();
+    return repeat(attempt, { signal, timeoutMs: leftMs() + timeoutMs }, { call: 'receive', hooks, renew });
+  }
+
+  async #deliver(messages: readonly HeldMessage<Out>[]): Promise<readonly Delivery<Out>[]> {
+    const faults: Error[] = [];
+    const unreadable = new Unreadable(this.#unreadable, (error) => faults.push(error));
+    const deliveries = await Promise.all(messages.map((message) => unreadable.deliver(message)));
+    const [fault] = faults;
+    if (fault === undefined) return deliveries.filter((delivery) => delivery !== undefined);
+    for (const message of messages) {
+      message.isStarted = false;
+      message.stock.release(message);
+    }
+    throw fault;
+  }
+}

@@ -1,0 +1,54 @@
+import type { ConsumeOpen } from '../../proto/consume/requests.ts';
+import type { Session } from '../connect/session.ts';
+import { decoderOf, nameOf, type Of } from '../messages/topic.ts';
+import { Introduction } from '../wire/introduction.ts';
+import type { Port } from '../wire/port.ts';
+import type { ConsumerOptions } from './consumer.ts';
+import { leaseTerms } from './stock/leases.ts';
+import { Stock, type StockOptions, type StockUser } from './stock/stock.ts';
+
+/** One topic of a consumer. It has its own connection, which moves to the topic's leader. */
+export class Subscription<Out> implements Disposable {
+  readonly port: Port;
+  /** For `receive`. */
+  readonly open: ConsumeOpen;
+  readonly introduction: Introduction;
+  readonly #session: Session;
+  readonly #topic: Of<Out>;
+  readonly #options: ConsumerOptions;
+
+  constructor(
+    session: Session,
+    port: Port,
+    { topic, options }: { readonly topic: Of<Out>; readonly options: ConsumerOptions },
+  ) {
+    const { group, filter = '' } = options;
+    const [tags, sql] = typeof filter === 'string' ? [filter, ''] : ['', filter.sql];
+    this.#session = session;
+    this.#topic = topic;
+    this.#options = options;
+    this.port = port;
+    this.open = {
+      group,
+      topic: nameOf(topic),
+      tags,
+      sql,
+      leaseMs: leaseTerms(options.leaseMs, false).leaseMs,
+    };
+    this.introduction = new Introduction(port, this.open);
+  }
+
+  /** @param window undefined for `receive`, which requests its messages itself */
+  stock(window: StockOptions<Out>['window'], user: StockUser): Stock<Out> {
+    const { hooks, identity } = this.#session;
+    const terms = leaseTerms(this.#options.leaseMs, window !== undefined);
+    const open = { ...this.open, leaseMs: terms.leaseMs };
+    const supply = { port: this.port, open, hooks, renew: () => identity.renew() };
+    return new Stock({ ...supply, terms, window, decode: decoderOf(this.#topic) }, user);
+  }
+
+  [Symbol.dispose](): void {
+    this.introduction[Symbol.dispose]();
+    this.port[Symbol.dispose]();
+  }
+}

@@ -1,0 +1,42 @@
+import { performance } from 'node:perf_hooks';
+import type { ConsumerOptions, Delivery } from './consumer.ts';
+import type { HeldMessage } from './stock/held-message.ts';
+
+type Action = NonNullable<ConsumerOptions['unreadable']>;
+
+/** Applies the option `unreadable` to messages that the codec cannot decode. */
+export class Unreadable {
+  readonly #action: Action;
+  readonly #fail: (error: Error) => void;
+
+  /** @param fail ends the `run`, loop or `receive` with the error */
+  constructor(action: Action | undefined, fail: (error: Error) => void) {
+    this.#action = action ?? 'reject';
+    this.#fail = fail;
+  }
+
+  settle(
+    message: HeldMessage,
+    fault: Error,
+    retry = (): void => message.stock.retry(message, fault),
+  ): Action {
+    const { stock } = message;
+    if (this.#action === 'throw') {
+      message.isStarted = false;
+      stock.release(message);
+      this.#fail(fault);
+    } else {
+      stock.report(message, fault);
+      if (this.#action === 'reject') stock.reject(message, fault);
+      else retry();
+    }
+    return this.#action;
+  }
+
+  /** Starts the message for a caller that settles it. Resolves to undefined if it cannot be decoded. */
+  async deliver<Out>(message: HeldMessage<Out>): Promise<Delivery<Out> | undefined> {
+    await message.stock.start(message, performance.now());
+    if (message.fault !== undefined) this.settle(message, message.fault);
+    return message.delivery;
+  }
+}

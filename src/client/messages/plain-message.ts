@@ -1,0 +1,44 @@
+import type { MessageFields } from '../wire/message-fields.ts';
+import type { MessageRun } from '../wire/message-run.ts';
+import type { Message } from './message.ts';
+
+/** One message of a run. */
+export interface MessagePlace {
+  readonly lot: MessageRun;
+  readonly index: number;
+  readonly fields: MessageFields;
+}
+
+/** A message whose parts are all own properties, so that `console.log`, spread and `JSON.stringify` show them. */
+export class PlainMessage<out Out> implements Message<Out> {
+  declare readonly topic: string;
+  declare readonly id: string;
+  declare readonly value: Out;
+  declare readonly tag: string | undefined;
+  declare readonly keys: readonly string[];
+  declare readonly properties: Readonly<Record<string, string>>;
+  declare readonly messageGroup: string | undefined;
+  declare readonly priority: number | undefined;
+  declare readonly traceContext: string | undefined;
+  declare readonly bornAt: Date;
+  declare readonly queueId: number;
+  declare readonly offset: number;
+  declare readonly body: Buffer;
+
+  constructor(topic: string, { lot, index, fields }: MessagePlace, body: Buffer, value: Out) {
+    const { details } = fields;
+    this.topic = topic;
+    this.id = lot.idOf(index, fields);
+    this.value = value;
+    this.tag = details.tag;
+    this.keys = details.keys;
+    this.properties = fields.properties();
+    this.messageGroup = fields.messageGroup;
+    this.priority = details.priority;
+    this.traceContext = details.traceContext;
+    this.bornAt = new Date(lot.packBornMs ?? details.bornMs);
+    this.queueId = lot.run.queueId;
+    this.offset = lot.run.queueOffset + index;
+    this.body = body;
+  }
+}
