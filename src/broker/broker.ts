@@ -200,9 +200,10 @@ export class Broker {
       ...presence,
       options: { delayMsMax: config.maxDelayMs, hasTls: security.clientPort !== undefined },
     });
+    const delays = { delayMsMax: config.maxDelayMs, wallMs: () => clock.wallMs() };
     const services = [
       messaging,
-      createProduceService({ backend: router, gate, logger, ...presence, delayMsMax: config.maxDelayMs }),
+      createProduceService({ backend: router, gate, logger, ...presence, ...delays }),
       createConsumeService({ backend: router, gate, logger, messaging, departures, selfName: config.name }),
       createReadService({ backend: router, gate, messaging }),
       createAdminService({

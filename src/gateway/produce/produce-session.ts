@@ -52,6 +52,8 @@ interface SessionDeps {
   readonly stats: ProduceStats;
   /** How far ahead a delivery timestamp may lie. */
   readonly delayMsMax: number;
+  /** The clock against which delivery timestamps are checked. */
+  readonly wallMs: () => number;
   readonly busyClients: BusyClientTable;
   readonly departures: Departures;
   /** Takes note of a failure that nobody foresaw. */
@@ -176,7 +178,7 @@ export class ProduceSession {
   async #storeMessages(frame: Buffer, isApart: boolean, limits: CallLimits): Promise<Answer> {
     const prepared = prepareRequest(frame, {
       namespace: this.#namespace,
-      nowMs: Date.now(),
+      nowMs: this.#deps.wallMs(),
       delayMsMax: this.#deps.delayMsMax,
     });
     if (!prepared.ok) return { outcome: refused('INVALID_ARGUMENT', prepared.message) };

@@ -26,6 +26,8 @@ export function createProduceService(deps: {
   readonly limits?: ProduceLimits;
   /** How far ahead a delivery timestamp may lie. @default 40 days */
   readonly delayMsMax?: number;
+  /** The clock against which delivery timestamps are checked. @default the system clock */
+  readonly wallMs?: () => number;
   /** Takes note of who works through this process. @default one of its own */
   readonly busyClients?: BusyClientTable;
   /** @default nobody is asked to leave */
@@ -33,12 +35,12 @@ export function createProduceService(deps: {
 }): ProduceService {
   const stats: ProduceStats = { streams: 0, frames: 0, malformed: 0 };
   const gate = deps.gate ?? openGate;
-  const { backend, delayMsMax = messageLimits.delayMs } = deps;
+  const { backend, delayMsMax = messageLimits.delayMs, wallMs = () => Date.now() } = deps;
   const limits = deps.limits ?? { frames: 512, bytes: 32 * 1024 * 1024 };
   const unforeseen = (error: unknown): void =>
     deps.logger?.error({ err: error }, 'a produce stream failed unexpectedly');
   const { busyClients = new BusyClientTable(), departures = new Departures() } = deps;
-  const shared = { backend, limits, stats, delayMsMax, busyClients, departures, unforeseen };
+  const shared = { backend, limits, stats, delayMsMax, wallMs, busyClients, departures, unforeseen };
   const stream = (call: ServerDuplexStream<Buffer, Buffer>): void => {
     const entered = gate.enter(headersOf(call.metadata));
     if (entered.kind === 'done') new ProduceSession(call, { ...shared, rights: entered.value }).start();
