@@ -1,4 +1,6 @@
+import { isIPv4 } from 'node:net';
 import { Client, type ChannelCredentials, type ChannelOptions } from '@grpc/grpc-js';
+import { splitAddress } from '../net/address.ts';
 
 /** Largest gRPC message on any port: a batch of maximal messages fits. */
 export const messageBytesMax = 64 * 1024 * 1024;
@@ -24,7 +26,9 @@ export function openClient(
   credentials: ChannelCredentials,
   options: ChannelOptions = {},
 ): Client {
-  return new Client(address, credentials, {
+  // The default resolver of grpc-js waits for the global `setImmediate`, which fake timers replace. The IPv4 resolver does not.
+  const target = isIPv4(splitAddress(address).host) ? `ipv4:///${address}` : address;
+  return new Client(target, credentials, {
     ...channelOptions,
     'grpc.use_local_subchannel_pool': 1,
     'grpc.enable_http_proxy': 0,
