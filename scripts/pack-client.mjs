@@ -16,7 +16,7 @@ function withImports(file, files, packages) {
   if (files.has(file)) return;
   files.add(file);
   const text = readFileSync(join(root, file), 'utf8');
-  for (const [, specifier] of text.matchAll(/\b(?:from|import)\s*\(?\s*'([^']+)'/g)) {
+  for (const [, specifier] of text.matchAll(/\b(?:from|import|require)\s*\(?\s*'([^']+)'/g)) {
     if (specifier.startsWith('node:')) continue;
     if (!specifier.startsWith('.')) packages.add(specifier);
     // Declarations name the sources.
@@ -38,7 +38,7 @@ const packages = new Set();
 for (const entry of entries)
   for (const file of Object.values(whole.exports[entry])) withImports(normalize(file), files, packages);
 
-const { version, license, type, engines, peerDependencies, peerDependenciesMeta } = whole;
+const { version, license, type, engines, main, types, peerDependencies, peerDependenciesMeta } = whole;
 const manifest = {
   name: `${whole.name}-client`,
   version,
@@ -46,6 +46,14 @@ const manifest = {
   license,
   type,
   engines,
+  main,
+  types,
+  typesVersions: {
+    '*': pick(
+      whole.typesVersions['*'],
+      entries.map((entry) => normalize(entry)),
+    ),
+  },
   exports: pick(whole.exports, [...entries, './package.json']),
   dependencies: pick(whole.dependencies, packages),
   peerDependencies,

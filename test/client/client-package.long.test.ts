@@ -50,7 +50,8 @@ test('the package has the client and what it uses, no more', (t) => {
   const files = readdirSync(installed, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name).slice(installed.length + 1));
-  const allowed = /^(dist\/src\/(client|errors|net|proto)\/.*\.(js|d\.ts)|package\.json|README\.md|LICENSE)$/;
+  const allowed =
+    /^(dist\/src\/(client|errors|net|proto)\/.*\.(js|d\.ts)|commonjs\/(index|load|opentelemetry)\.cjs|package\.json|README\.md|LICENSE)$/;
   t.deepEqual(
     files.filter((file) => !allowed.test(file)),
     [],

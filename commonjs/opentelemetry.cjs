@@ -1,0 +1,1 @@
+module.exports = require('./load.cjs').load('../dist/src/client/telemetry/opentelemetry.js');
