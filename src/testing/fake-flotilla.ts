@@ -1,16 +1,9 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { pino } from 'pino';
-import { Broker } from '../broker/broker.ts';
-import { HeldPorts } from '../cli/local/ports.ts';
 import { expect, expected, milliseconds } from '../client/arguments/expect.ts';
-import { connect } from '../client/index.ts';
+import { connectWithClock } from '../client/connect/connect.ts';
 import type { ConnectOptions, ErrorCode, Flotilla, Message, NewTopic, Of } from '../client/index.ts';
-import { resolveBrokerConfig } from '../config/broker-config.ts';
 import { isErrorCode } from '../errors/codes.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import { ShiftedClock } from './shifted-clock.ts';
+import { startFakeBroker } from './fake-broker.ts';
 
 export interface FakeOptions extends Pick<ConnectOptions, 'namespace' | 'hooks' | 'telemetry'> {
   /** Topics to create: a name stands for a topic of the type NORMAL. @default none */
@@ -23,20 +16,22 @@ export interface FakeFlotilla extends Flotilla {
   sent<Out = Buffer>(from: Of<Out>): Promise<readonly Message<Out>[]>;
   /** The next `send`, `sendBatch` or `sendAll` stores nothing and fails with this code. */
   failNext(code: ErrorCode): void;
-  /** Lets time pass for the cluster: soon after, it delivers what is due by then, and ends leases that nobody renews. */
+  /**
+   * Moves the fake's clock forward. The broker then delivers the messages that are due and expires leases that are not renewed.
+   * A later `delayMs` counts from the new time.
+   */
   pass(ms: number): void;
 }
 
 /**
- * For unit tests. It behaves as the real thing because it is: one broker in this process, which keeps its data in a temporary
- * folder and does not sync it.
+ * Creates a client with its own broker, for unit tests. The broker is a real one. It runs in a worker thread, so fake timers do
+ * not affect it, and it writes to a temporary directory without syncing.
  */
 export async function fakeFlotilla({ topics = [], ...options }: FakeOptions = {}): Promise<FakeFlotilla> {
-  const clock = new ShiftedClock();
-  const { address, stop } = await startBroker(clock);
+  const { address, wallMs, pass, stop } = await startFakeBroker();
   let client: Flotilla | undefined;
   try {
-    client = await connect({ ...options, addresses: address });
+    client = await connectWithClock({ ...options, addresses: address }, wallMs);
     for (const topic of topics)
       await client.admin.createTopic(typeof topic === 'string' ? { name: topic } : topic);
   } catch (error) {
@@ -58,7 +53,7 @@ export async function fakeFlotilla({ topics = [], ...options }: FakeOptions = {}
     },
     pass(ms: number): void {
       expect('ms', ms, milliseconds(0));
-      clock.sleep(ms);
+      pass(ms);
     },
     async close(...limits: Parameters<Flotilla['close']>) {
       await closeClient(...limits);
@@ -84,38 +79,4 @@ function failing(client: Flotilla, failures: ErrorCode[]): Flotilla {
       };
     },
   });
-}
-
-const settings = [
-  'commitLog.segmentBytes=4MiB',
-  'commitLog.durability=page-cache',
-  'raft.electionTimeout=100ms',
-  'raft.heartbeatInterval=10ms',
-];
-
-async function startBroker(clock: ShiftedClock): Promise<{ address: string; stop: () => Promise<void> }> {
-  const dataDir = mkdtempSync(join(tmpdir(), 'flotilla-fake-'));
-  const held = new HeldPorts();
-  const ports = [await held.hold(), await held.hold()];
-  const [address = '', peerAddress = ''] = ports.map((port) => `127.0.0.1:${port}`);
-  const members = [{ name: 'fake', clientAddress: address, peerAddress }];
-  const config = resolveBrokerConfig({
-    env: {},
-    flags: { cluster: 'fake', group: 'fake', name: 'fake', dataDir, members },
-    sets: [...settings, `listen=${address}`, `peerListen=${peerAddress}`],
-  });
-  const clean = async (): Promise<void> => {
-    await held[Symbol.asyncDispose]();
-    rmSync(dataDir, { recursive: true, force: true });
-  };
-  try {
-    await held.release(ports);
-    const broker = await Broker.start(config, pino({ level: 'silent' }), { clock });
-    let stopping: Promise<void> | undefined;
-    const stop = (): Promise<void> => (stopping ??= broker.close().then(clean));
-    return { address, stop };
-  } catch (error) {
-    await clean();
-    throw error;
-  }
 }

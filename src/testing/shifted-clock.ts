@@ -1,18 +1,19 @@
 import { systemClock, type Clock, type Scheduled } from '../runtime/clock.ts';
 
-/** The clock of a machine that slept for a while whenever a test says so. */
+/** The system clock, moved forward as if the machine had been suspended. Timers keep their real duration. */
 export class ShiftedClock implements Clock {
-  #sleptMs = 0;
+  readonly #shift: BigInt64Array;
 
-  sleep(ms: number): void {
-    this.#sleptMs += ms;
+  /** @param shift one element in shared memory, to which the test's thread writes the shift in milliseconds */
+  constructor(shift: BigInt64Array) {
+    this.#shift = shift;
   }
 
   wallMs(): number {
-    return systemClock.wallMs() + this.#sleptMs;
+    return systemClock.wallMs() + this.#shiftMs();
   }
   bootMs(): number {
-    return systemClock.bootMs() + this.#sleptMs;
+    return systemClock.bootMs() + this.#shiftMs();
   }
   monotonicMs(): number {
     return systemClock.monotonicMs();
@@ -25,5 +26,9 @@ export class ShiftedClock implements Clock {
   }
   every(ms: number, run: () => void): Scheduled {
     return systemClock.every(ms, run);
+  }
+
+  #shiftMs(): number {
+    return Number(Atomics.load(this.#shift, 0));
   }
 }

@@ -1,0 +1,75 @@
+import { tmpdir } from 'node:os';
+import { performance } from 'node:perf_hooks';
+import { MessageChannel, Worker, type MessagePort } from 'node:worker_threads';
+import { FlotillaError } from '../errors/flotilla-error.ts';
+import type { Report, StartRequest } from './broker-thread.ts';
+
+/** A broker in a worker thread, with a clock that a test can move forward. */
+export interface FakeBroker {
+  readonly address: string;
+  /** Returns the time on the broker's clock, even if the test has replaced `Date`. */
+  readonly wallMs: () => number;
+  /** Moves the broker's clock forward, synchronously. */
+  readonly pass: (ms: number) => void;
+  /** Stops the broker and deletes its data. */
+  readonly stop: () => Promise<void>;
+}
+
+let thread: Worker | undefined;
+
+/** All fakes share one thread, because loading the broker's modules takes longer than starting a broker. */
+function brokerThread(): Worker {
+  if (thread !== undefined) return thread;
+  // Some flags of the test process, such as --input-type, would prevent the thread from starting.
+  thread = new Worker(new URL('./broker-thread.js', import.meta.url), {
+    name: 'flotilla-fake',
+    execArgv: [],
+  });
+  thread.once('exit', () => {
+    thread = undefined;
+  });
+  // The port of each running broker keeps the process alive, so the idle thread does not have to.
+  thread.unref();
+  return thread;
+}
+
+/** Resolves with the first report of the given kind. Rejects if the broker fails or its thread exits first. */
+function reported<Kind extends Report['kind']>(
+  port: MessagePort,
+  kind: Kind,
+): Promise<Extract<Report, { kind: Kind }>> {
+  const isAwaited = (report: Report): report is Extract<Report, { kind: Kind }> => report.kind === kind;
+  return new Promise((resolve, reject) => {
+    port.on('message', (report: Report) => {
+      if (report.kind === 'failed') reject(new FlotillaError(report.code, report.message));
+      else if (isAwaited(report)) resolve(report);
+    });
+    port.once('close', () =>
+      reject(new FlotillaError('INTERNAL', "the fake's broker thread exited; create a new fake")),
+    );
+  });
+}
+
+export async function startFakeBroker(): Promise<FakeBroker> {
+  const { port1: port, port2: threadPort } = new MessageChannel();
+  const shift = new BigInt64Array(new SharedArrayBuffer(BigInt64Array.BYTES_PER_ELEMENT));
+  const request: StartRequest = { port: threadPort, shift, tempDir: tmpdir() };
+  brokerThread().postMessage(request, [threadPort]);
+  const stopped = reported(port, 'stopped');
+  // The failure surfaces when the broker starts or when `stop` is called.
+  stopped.catch(() => undefined);
+  const { address } = await reported(port, 'started');
+  let shiftMs = 0;
+  return {
+    address,
+    wallMs: () => performance.timeOrigin + performance.now() + shiftMs,
+    pass(ms) {
+      shiftMs += ms;
+      Atomics.store(shift, 0, BigInt(Math.ceil(shiftMs)));
+    },
+    async stop() {
+      port.postMessage('stop', []);
+      await stopped;
+    },
+  };
+}
