@@ -27,7 +27,8 @@ const scenario = `
   });
   await flotilla.send('reminders', 'your cart', { delayMs: 3_600_000 });
   const reminders = flotilla.consumer('reminders', { group: 'mail' });
-  console.log((await reminders.receive({ waitMs: 0 })).length);
+  console.log((await reminders.receive({ waitMs: 300 })).length);
+  console.log((await flotilla.reader('orders').pull({ queueId: 0, offset: 1 }, { waitMs: 300 })).length);
   flotilla.pass(3_600_000);
   const [message] = await reminders.receive();
   console.log(message.value.toString());
@@ -42,7 +43,7 @@ for (const [title, now] of Object.entries({ 1970: 0, 2100: Date.UTC(2100, 0) }))
       import { fakeFlotilla } from 'flotilla/testing';
       mock.timers.enable({ now: ${now} });
       ${scenario}`;
-    t.is(await run(program), '1\nfake\nhello\n0\nyour cart\n');
+    t.is(await run(program), '1\nfake\nhello\n0\n0\nyour cart\n');
   });
 
 test.serial('a closed fake leaves no files and does not keep the process alive', async (t) => {
