@@ -256,13 +256,13 @@ export class Stock<Out> {
     const [oldest] = this.#inbox.lots();
     const waitedMs = nowMs - (oldest?.arrivedMs ?? nowMs);
     if (oldest !== undefined && waitedMs >= heldMaxMs) this.#dropBatch(oldest.batch);
-    if (this.#window?.isHoarding(waitedMs) === true) this.#shed(this.#options.window?.capacity ?? 0);
+    if (this.#window?.isHoarding(waitedMs) === true) this.#shed(this.#user.demand());
     for (const message of this.#held) {
       if (message.state === 'held' && message.deadlineMs <= nowMs) this.#timeOut(message);
       if (message.state === 'over') this.#held.delete(message);
     }
     this.#leases.tick(this.#held, this.#inbox.lots(), nowMs);
-    if (!this.#isStopping) this.#checks.run(this.#held, this.#inbox.lots(), nowMs);
+    this.#checks.run(this.#held, this.#inbox.lots(), nowMs);
     this.#user.onReady();
     this.#flush();
   }
