@@ -12,6 +12,8 @@ export interface Receipt {
   readonly time: number;
   /** Length of its lease; undefined if the history does not say. */
   readonly hidden: number | undefined;
+  /** What the handler was told; undefined if the history does not say. */
+  readonly attempt: number | undefined;
   readonly event: number;
 }
 
@@ -53,6 +55,7 @@ export class Consumption {
         askedAt: begin.t,
         time,
         hidden: begin.hidden,
+        attempt: end.r?.attempts,
         event,
       });
     });

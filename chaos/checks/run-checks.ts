@@ -29,6 +29,7 @@ import { transactions } from './c26-transactions.ts';
 import { messageIndex } from './c27-message-index.ts';
 import { sliceOwner } from './c28-slice-owner.ts';
 import { retiredEmpty } from './c29-retired-empty.ts';
+import { attemptCounts } from './c30-attempt-counts.ts';
 import type { HistoryCheck, CheckLimits, HistoryCheckResult } from './check.ts';
 import { factsOf, type Facts } from './facts.ts';
 
@@ -62,6 +63,7 @@ export const checks: readonly HistoryCheck[] = [
   messageIndex,
   sliceOwner,
   retiredEmpty,
+  attemptCounts,
 ];
 
 /** What a run must contain to be valid. */

@@ -51,7 +51,7 @@ const result = z.object({
   end: z.int().optional(),
   /** Next offset of a consumer group. */
   next: z.int().optional(),
-  /** Number of attempts of a send. */
+  /** Number of attempts of a send, or the attempt that a poll of one value delivered to a handler. */
   attempts: z.int().optional(),
   /** Length of a CommitLog up to the compared batch, in bytes. */
   bytes: z.int().optional(),

@@ -3,8 +3,32 @@ import { judgeHistory } from '../../chaos/checks/run-checks.ts';
 import { nodes, type HistoryBuilder } from './support/builder.ts';
 import { limits, start, testCases, type Case } from './support/cases.ts';
 
+/** A handler gets the only message with these attempts. */
+const handled = (history: HistoryBuilder, ...attempts: readonly number[]): HistoryBuilder =>
+  attempts
+    .reduce(
+      (before, attempt) =>
+        before
+          .add({ p: 'g', ph: 'inv', f: 'poll', g: 'g' })
+          .add({ p: 'g', ph: 'ok', f: 'poll', g: 'g', r: { k: [0], off: [0], v: ['a'], attempts: attempt } }),
+      history.sent('p1', 'a', [0, 0]),
+    )
+    .drain(nodes, 0, ['a']);
+
 /** What delayed and FIFO messages, filters and answers of consumers have beside plain messages. */
 const cases: readonly Case[] = [
+  {
+    id: 'C30',
+    name: 'a handler call is not counted',
+    bad: handled(start(), 1, 1),
+    nearMiss: handled(start(), 1, 2),
+  },
+  {
+    id: 'C30',
+    name: 'an attempt is used up without a handler call or a fault',
+    bad: handled(start(), 1, 3),
+    nearMiss: handled(start().add({ p: 'nemesis', ph: 'inv', f: 'nemesis', v: ['kill'] }), 1, 3),
+  },
   {
     id: 'C1',
     name: 'a delayed value is gone',

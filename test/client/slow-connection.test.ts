@@ -4,6 +4,7 @@ import test from 'ava';
 import { connect } from '../../src/client/index.ts';
 import { splitAddress } from '../../src/net/address.ts';
 import { startGateway } from '../gateway/harness.ts';
+import { Proxy } from '../support/proxy.ts';
 
 /** More than a client waits for its first connection. */
 const delayMs = 3000;
@@ -33,4 +34,33 @@ test('a client gets through though every connection takes long to get ready', as
     await message.ack();
     break;
   }
+});
+
+test('large messages arrive over a link on which pings wait behind data', async (t) => {
+  t.timeout(120_000);
+  await using gateway = await startGateway();
+  gateway.backend.addTopic('orders');
+  await using direct = await connect({ addresses: gateway.address });
+  for (let sent = 0; sent < 10; sent += 1) await direct.send('orders', Buffer.alloc(200_000));
+  await using link = await Proxy.listen(gateway.address);
+  link.bytesPerMs = 250;
+  await using flotilla = await connect({ addresses: link.address });
+  const consumer = flotilla.consumer('orders', { group: 'workers' });
+  const attempts: number[] = [];
+  await consumer.run(({ attempt }) => {
+    if (attempts.push(attempt) === 10) void consumer.close();
+  });
+  t.deepEqual(new Set(attempts), new Set([1]));
+});
+
+test('a client leaves a server that has gone silent, before its call times out', async (t) => {
+  t.timeout(120_000);
+  await using gateway = await startGateway();
+  gateway.backend.addTopic('orders');
+  await using one = await Proxy.listen(gateway.address);
+  await using other = await Proxy.listen(gateway.address);
+  await using flotilla = await connect({ addresses: [one.address, other.address] });
+  await flotilla.send('orders', Buffer.alloc(100_000));
+  (one.sent > other.sent ? one : other).freeze();
+  await t.notThrowsAsync(flotilla.send('orders', 'second', { timeoutMs: 20_000 }));
 });

@@ -173,7 +173,7 @@ export interface CallOptions {
 
 /** Calls a unary RPC; rejects with the gRPC error, if any. */
 export function call<K extends keyof Rpcs>(
-  gateway: TestGateway,
+  gateway: Pick<TestGateway, 'client'>,
   rpc: K,
   request: Rpcs[K][0],
   options: CallOptions = {},

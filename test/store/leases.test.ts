@@ -1,4 +1,5 @@
 import test from 'ava';
+import { dataFormats } from '../../src/proto/data-formats.ts';
 import type { Delivery } from '../../src/store/api.ts';
 import { leaseLimits } from '../../src/store/lease-limits.ts';
 import { bodyOf, plain, receiveRequest, sendGroup, World } from './support.ts';
@@ -325,3 +326,16 @@ test('what is given back beside the deletion of its topic does not begin the con
   const outcome = await world.ask((reply) => world.session.giveBacks.giveBack(run, reply));
   t.like(outcome, { kind: 'refused', code: 'RECEIPT_INVALID' });
 });
+
+for (const [format, attempt] of [
+  [dataFormats.releases, 1],
+  [dataFormats.growth, 2],
+] as const)
+  test(`in data format ${format}, a message that was returned untouched comes again as attempt ${attempt}`, async (t) => {
+    await using world = await open();
+    world.format = format;
+    const [got] = await take(world);
+    const run = { group: 'workers', topic: one.name, handle: got?.handle ?? '', count: 1, invisibleMs: 0 };
+    await world.value((reply) => world.session.giveBacks.giveBack({ ...run, isUntouched: true }, reply));
+    t.deepEqual(await byOther(world), [attempt]);
+  });

@@ -11,7 +11,7 @@ export function matches(record: Buffer, filter: FilterExpression): boolean {
 export function readStored(
   stored: readonly Buffer[],
   { positions, maxMessages, filter }: ReadMessagesRequest,
-): Omit<ReadMessagesResult, 'queues' | 'histories'> {
+): Omit<ReadMessagesResult, 'queues'> {
   const next = new Map(positions.map(({ queueId, queueOffset }) => [queueId, queueOffset]));
   const isWanted = (record: Buffer): boolean =>
     messageView.queueOffset(record, 0) >= (next.get(messageView.queueId(record, 0)) ?? Infinity);
@@ -19,6 +19,7 @@ export function readStored(
   for (const record of records)
     next.set(messageView.queueId(record, 0), messageView.queueOffset(record, 0) + 1);
   return {
+    histories: [],
     records: records.filter((record) => matches(record, filter)),
     positions: [...next].map(([queueId, queueOffset]) => ({ queueId, queueOffset })),
   };

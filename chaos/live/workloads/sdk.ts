@@ -1,4 +1,5 @@
-import { setMaxListeners } from 'node:events';
+import { once, setMaxListeners } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { connectWith } from '../../../src/client/connect/cluster-client.ts';
 import { FlotillaError, type Delivery, type Flotilla, type Receipt } from '../../../src/client/index.ts';
 import { plainDialer } from '../../../src/proto/dialer.ts';
@@ -28,8 +29,14 @@ const ownIdPercent = 30;
 const messageGroups = 12;
 /** Of a group at each broker: more than keep up with the load, since each waits for every acknowledgement. */
 const consumersPerClient = 4;
-/** Handlers that fail: their messages come again. */
-const failPercent = 1;
+/** How many of 1,000 handler calls throw, hang until their lease ends, are slow, and block the event loop. */
+const perMille = { throws: 10, hangs: 1, slow: 10, blocks: 2 } as const;
+const slowMaxMs = 1500;
+/** The harness shares the event loop, so this is far below what its checks tolerate. */
+const blockMaxMs = 100;
+const leaseMs = 10_000;
+
+type Behavior = keyof typeof perMille | 'fast';
 
 const topicsOf = (run: string): readonly WorkloadTopic[] => [
   { name: nameIn(run, 'sdk-normal'), type: 'NORMAL', queues: 4, firstQueue: 500, ofAllGroups: true },
@@ -38,7 +45,8 @@ const topicsOf = (run: string): readonly WorkloadTopic[] => [
 
 export const sdk: WorkloadKind = {
   name: 'sdk',
-  summary: 'normal and FIFO messages through the TypeScript SDK at a fixed rate, with handlers that fail',
+  summary:
+    'normal and FIFO messages through the TypeScript SDK at a fixed rate, with handlers that are slow, block, throw and hang',
   topics: topicsOf,
   rate: 200,
   create: (deps) => new SdkWorkload(deps),
@@ -148,27 +156,55 @@ export class SdkWorkload implements Workload {
     const clients = this.#clients.flatMap((client) =>
       Array.from({ length: consumersPerClient }, () => client),
     );
-    return clients.map((client) => {
+    return clients.map((client, at) => {
       const process = recorder.process('c');
       // One message at a time: a process of the history has one open operation.
-      const consumer = client.consumer(topic.name, { group, concurrency: 1, signal: this.#stop.signal });
-      return consumer.run((message) => this.#handle(process, { topic, group, message }));
+      const isLimited = at % 2 === 0;
+      const options = {
+        group,
+        concurrency: 1,
+        leaseMs: isLimited ? leaseMs : undefined,
+        signal: this.#stop.signal,
+      };
+      return client
+        .consumer(topic.name, options)
+        .run((message) => this.#handle(process, { topic, group, message }, this.#behavior(isLimited)));
     });
+  }
+
+  /** @param mayHang the consumer limits how long a handler runs */
+  #behavior(mayHang: boolean): Behavior {
+    let draw = this.#loadEnds.signal.aborted ? Infinity : this.#random.below(1000);
+    for (const behavior of ['throws', 'hangs', 'slow', 'blocks'] as const) {
+      draw -= perMille[behavior];
+      if (draw < 0) return behavior === 'hangs' && !mayHang ? 'slow' : behavior;
+    }
+    return 'fast';
   }
 
   async #handle(
     process: HistoryProcess,
     { topic, group, message }: { topic: WorkloadTopic; group: string; message: Delivery },
+    behavior: Behavior,
   ): Promise<void> {
     const value = message.body.toString('latin1', 0, idBytes);
     process.begin('poll', { g: group });
-    process.ok({ k: [topic.firstQueue + message.queueId], off: [message.offset], v: [value] });
+    process.ok({
+      k: [topic.firstQueue + message.queueId],
+      off: [message.offset],
+      v: [value],
+      attempts: message.attempt,
+    });
     this.#deps.ledger.received(group, [value]);
-    if (!this.#loadEnds.signal.aborted && this.#random.chance(failPercent)) {
+    if (behavior === 'throws' || behavior === 'hangs') {
       process.begin('return', { g: group, v: [value] });
-      process.info('the handler fails');
-      throw new Error('a handler that fails');
+      process.info(`the handler ${behavior}`);
+      if (behavior === 'hangs' && !message.signal.aborted) await once(message.signal, 'abort');
+      throw new Error(`the handler ${behavior}`);
     }
+    if (behavior === 'slow') await sleep(this.#random.below(slowMaxMs));
+    if (behavior === 'blocks')
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, this.#random.below(blockMaxMs));
     process.begin('ack', { g: group, v: [value] });
     try {
       await message.ack({ timeoutMs: ackMs });

@@ -8,6 +8,16 @@ const silenceNs = 61e9;
 /** Breaks what has to do with order, waiting and unknown outcomes. */
 export const corruptorsOfKinds: readonly Corruptor[] = [
   {
+    name: 'a handler call does not count as an attempt',
+    id: 'C30',
+    corrupt: (events) => {
+      const poll = events.find(({ f, ph, r }) => f === 'poll' && ph === 'ok' && r?.v?.[0] !== undefined);
+      if (poll?.r === undefined) return false;
+      poll.r = { ...poll.r, attempts: 0 };
+      return true;
+    },
+  },
+  {
     name: 'an offset is missing in a queue',
     id: 'C7',
     corrupt: (events) =>

@@ -27,7 +27,7 @@ export function contract(
   flotillaTest('a message is stored once, however often it is sent', async (t) => {
     const first = await flotilla.send(orders, { id: 1 }, { id: 'order-1', tag: 'new', keys: ['a', 'b'] });
     t.is(first.messageId, 'order-1');
-    t.deepEqual(await flotilla.send(orders, { id: 1 }, { id: 'order-1' }), first);
+    t.deepEqual(await flotilla.send(orders, { id: 1 }, { id: 'order-1' }), { ...first, duplicate: true });
     const found = [];
     for await (const { id, value, tag, keys } of flotilla.reader(orders))
       found.push({ id, value, tag, keys });

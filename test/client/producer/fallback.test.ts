@@ -97,3 +97,20 @@ test('a server without the produce stream is sent to with SendMessage', async (t
   t.deepEqual(repeated, ['OUTCOME_UNKNOWN']);
   await t.throwsAsync(client.send('t', 'c'), { code: 'TOPIC_NOT_FOUND' });
 });
+
+test('a server without the produce stream gets FIFO and delayed messages one per request', async (t) => {
+  const counts: number[] = [];
+  const { server, address } = await otherServer((messages) => {
+    counts.push(messages);
+    const answer = new Writer().varint(0x0a).bytes(status(20000, ''));
+    for (let at = 0; at < messages; at += 1) answer.varint(0x12).bytes(Buffer.alloc(0));
+    return answer.finish();
+  });
+  t.teardown(() => server.forceShutdown());
+  await using client = await connect({ addresses: address });
+  for (const options of [{ messageGroup: 'a' }, { delayMs: 60_000 }])
+    await Promise.all(['1', '2', '3'].map((value) => client.send('t', value, options)));
+  t.deepEqual(counts, [1, 1, 1, 1, 1, 1]);
+  const batch = ['1', '2'].map((value) => ({ value, messageGroup: 'a' }));
+  await t.throwsAsync(client.sendBatch('t', batch), { code: 'LIMIT_EXCEEDED', message: /one by one/ });
+});

@@ -1,4 +1,5 @@
 import test from 'ava';
+import { formatQueryId, readEntries } from '../../../src/gateway/forward/frames.ts';
 import { ForwardLink } from '../../../src/gateway/forward/link.ts';
 import { defaultForwardLimits } from '../../../src/gateway/forward/service-deps.ts';
 import type { Channel } from '../../../src/gateway/forward/streams.ts';
@@ -8,6 +9,7 @@ import { dataFormats } from '../../../src/proto/data-formats.ts';
 import { systemClock } from '../../../src/runtime/clock.ts';
 import type { AckRequest, ReceiveRequest } from '../../../src/store/api.ts';
 import { message } from '../../store/support.ts';
+import { replyOfFirstRelease } from '../forward/first-release.ts';
 
 const entries = [
   { handle: '1.g0.0.z.1.z', messageId: '', count: 3 },
@@ -55,7 +57,14 @@ test('messages that reach nobody are given back in one piece', (t) => {
   const record = Buffer.concat(['a', 'b'].map((id) => message({ id })));
   const delivery = { record, attempt: 1, handle: '1.g0.0.z.1.z', invisibleMs: 0 };
   t.deepEqual(receive.giveBack?.(wanted, [delivery]), [
-    { group: 'workers', topic: 'orders', handle: delivery.handle, count: 2, invisibleMs: 0 },
+    {
+      group: 'workers',
+      topic: 'orders',
+      handle: delivery.handle,
+      count: 2,
+      invisibleMs: 0,
+      isUntouched: true,
+    },
   ]);
 });
 
@@ -80,11 +89,16 @@ test('more messages than a pack has were never leased together', (t) => {
 });
 
 test('a leader of the first release is not asked for what it does not know', async (t) => {
-  const written: Buffer[] = [];
+  const written: number[] = [];
   const channel: Channel = {
     open(events) {
       setImmediate(() => events.opened(dataFormats.first));
-      return { write: (frame) => written.push(frame) > 0, cancel: () => undefined };
+      const write = (frame: Buffer): boolean => {
+        readEntries(frame, (_group, { id }) => void written.push(id));
+        setImmediate(() => events.frame(replyOfFirstRelease()));
+        return true;
+      };
+      return { write, cancel: () => undefined };
     },
     close: () => undefined,
   };
@@ -94,6 +108,6 @@ test('a leader of the first release is not asked for what it does not know', asy
     link.request(giveBackLeases, run, resolve);
   });
   t.like(outcome, { kind: 'refused', code: 'UNSUPPORTED' });
-  t.deepEqual(written, []);
+  t.deepEqual(written, [formatQueryId]);
   link.close();
 });

@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { credentials } from '@grpc/grpc-js';
 import { systemLeaves } from '../../../src/gateway/forward/grpc-streams.ts';
-import { formatQueryId, FramePacker, readEntries, replyCode } from '../../../src/gateway/forward/frames.ts';
+import { formatQueryId, readEntries } from '../../../src/gateway/forward/frames.ts';
 import { ForwardLink } from '../../../src/gateway/forward/link.ts';
 import { defaultForwardLimits } from '../../../src/gateway/forward/service-deps.ts';
 import type { Channel } from '../../../src/gateway/forward/streams.ts';
@@ -12,6 +12,7 @@ import { PackWriter } from '../../../src/proto/pack/pack-writer.ts';
 import { systemClock } from '../../../src/runtime/clock.ts';
 import { isPack } from '../../../src/store/packed-message.ts';
 import { FakeLeader } from './fake-leader.ts';
+import { replyOfFirstRelease } from './first-release.ts';
 import { FakeBroker } from './harness.ts';
 
 /**
@@ -57,14 +58,9 @@ test('a pack stays a pack if corruption removed the data format from the respons
 
 test('a leader that reports no data format in its reply either receives single messages', async (t) => {
   const asFirstRelease = (frame: Buffer): Buffer => {
-    const packer = new FramePacker('g0');
-    readEntries(frame, (_group, { id }) => {
-      if (id !== formatQueryId) return;
-      const entry = packer.begin(replyCode.leader, id);
-      entry.writer.string('a').u64(1);
-      packer.end(entry);
-    });
-    return packer.take() ?? frame;
+    const ids: number[] = [];
+    readEntries(frame, (_group, { id }) => void ids.push(id));
+    return ids.includes(formatQueryId) ? replyOfFirstRelease() : frame;
   };
   t.false(isPack(await forwardPack(t, asFirstRelease)));
 });

@@ -2,6 +2,7 @@ import { credentials, Metadata, type ServerDuplexStream } from '@grpc/grpc-js';
 import test from 'ava';
 import { acceptGrpc, forwardMethod, systemLeaves } from '../../../src/gateway/forward/grpc-streams.ts';
 import { ForwardLink } from '../../../src/gateway/forward/link.ts';
+import { dataFormats } from '../../../src/proto/data-formats.ts';
 import { defaultForwardLimits } from '../../../src/gateway/forward/service-deps.ts';
 import type { AcceptedStream, Channel, Dial, OpenedEvents } from '../../../src/gateway/forward/streams.ts';
 import { send } from '../../../src/gateway/operations/send.ts';
@@ -78,7 +79,7 @@ test('a link is given up when nothing moves, not while a large request does', (t
   const link = new ForwardLink(channel, { group: 'g', limits: defaultForwardLimits, clock });
   const outcomes: string[] = [];
   link.request(undefined, undefined, ({ kind }) => outcomes.push(kind));
-  events?.opened(1);
+  events?.opened(dataFormats.newest);
   for (let second = 0; second < 60; second++) {
     clock.advance(1000);
     if (second % 9 === 0) events?.moved();

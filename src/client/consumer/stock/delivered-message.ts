@@ -1,15 +1,29 @@
 import { callOptions, leaseTime, nackOptions, rejectOptions } from '../../arguments/rules.ts';
 import { expect } from '../../arguments/expect.ts';
-import { PlainMessage } from '../../messages/plain-message.ts';
+import { PlainMessage, type MessagePlace } from '../../messages/plain-message.ts';
+import type { CallOptions } from '../../options.ts';
 import type { Delivery } from '../consumer.ts';
-import type { HeldMessage } from './held-message.ts';
+
+/** Carries out what the application asks for. */
+export interface Desk<Message> {
+  ack(message: Message, options: CallOptions): Promise<void>;
+  nack(message: Message, options: CallOptions & { readonly delayMs?: number | undefined }): Promise<void>;
+  extend(message: Message, ms: number, options: CallOptions): Promise<void>;
+  reject(message: Message, options: CallOptions & { readonly reason?: string | undefined }): Promise<void>;
+}
+
+interface Held extends MessagePlace {
+  readonly attempt: number;
+  readonly signal: AbortSignal;
+  readonly stock: { readonly topic: string; readonly desk: Desk<Held> };
+}
 
 /** What a handler gets: plain data, and functions that also work when they are destructured. */
 export class DeliveredMessage<out Out> extends PlainMessage<Out> implements Delivery<Out> {
   readonly attempt: number;
-  readonly #held: HeldMessage;
+  readonly #held: Held;
 
-  constructor(held: HeldMessage, body: Buffer, value: Out) {
+  constructor(held: Held, body: Buffer, value: Out) {
     super(held.stock.topic, held, body, value);
     this.attempt = held.attempt;
     this.#held = held;
@@ -21,7 +35,7 @@ export class DeliveredMessage<out Out> extends PlainMessage<Out> implements Deli
 
   ack: Delivery['ack'] = async (options = {}) => {
     expect('options', options, callOptions);
-    await this.#held.stock.desk.settle(this.#held, { action: 'acknowledge', durationMs: 0 }, options);
+    await this.#held.stock.desk.ack(this.#held, options);
   };
 
   nack: Delivery['nack'] = async (options = {}) => {
@@ -37,7 +51,6 @@ export class DeliveredMessage<out Out> extends PlainMessage<Out> implements Deli
 
   reject: Delivery['reject'] = async (options = {}) => {
     expect('options', options, rejectOptions);
-    const change = { action: 'reject', durationMs: 0, error: options.reason } as const;
-    await this.#held.stock.desk.settle(this.#held, change, options);
+    await this.#held.stock.desk.reject(this.#held, options);
   };
 }

@@ -5,6 +5,7 @@ import type { SettledRun } from '../../../proto/consume/responses.ts';
 import type { CallOptions } from '../../options.ts';
 import { defaultTimeoutMs } from '../../wire/repeat.ts';
 import { offAbort, onAbort } from '../../wire/aborts.ts';
+import type { Desk } from './delivered-message.ts';
 import type { HeldMessage } from './held-message.ts';
 import type { Leases } from './leases.ts';
 import { afterRenewal } from './lot.ts';
@@ -20,7 +21,7 @@ export function retryOf({ lot }: HeldMessage, delayMs: number | undefined): Chan
 type Conclude = (outcome: Outcome<SettledRun>) => FlotillaError | undefined;
 
 /** Settles messages one by one, for callers that wait for the outcome. */
-export class CallerDesk {
+export class CallerDesk implements Desk<HeldMessage> {
   readonly #settler: Settler;
   readonly #leases: Leases;
   readonly #onOver: (message: HeldMessage) => void;
@@ -32,17 +33,28 @@ export class CallerDesk {
     this.#onOver = onOver;
   }
 
+  ack(message: HeldMessage, options: CallOptions): Promise<void> {
+    return this.#settle(message, { action: 'acknowledge', durationMs: 0 }, options);
+  }
+
+  reject(
+    message: HeldMessage,
+    options: CallOptions & { readonly reason?: string | undefined },
+  ): Promise<void> {
+    return this.#settle(message, { action: 'reject', durationMs: 0, error: options.reason }, options);
+  }
+
   async nack(
     message: HeldMessage,
     options: CallOptions & { readonly delayMs?: number | undefined },
   ): Promise<void> {
     if (!message.defersNack || message.state !== 'held')
-      return this.settle(message, retryOf(message, options.delayMs), options);
+      return this.#settle(message, retryOf(message, options.delayMs), options);
     message.nacked = { delayMs: options.delayMs };
   }
 
   /** @throws FlotillaError if the message is no longer held, or the cluster does not respond in time */
-  async settle(message: HeldMessage, change: Change, options: CallOptions): Promise<void> {
+  async #settle(message: HeldMessage, change: Change, options: CallOptions): Promise<void> {
     checkHeld(message, options);
     message.state = 'settling';
     const conclude: Conclude = (outcome) => {

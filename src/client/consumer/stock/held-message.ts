@@ -1,15 +1,27 @@
 import { toError } from '../../../errors/flotilla-error.ts';
 import type { Decoder } from '../../messages/topic.ts';
 import { MessageFields } from '../../wire/message-fields.ts';
-import { DeliveredMessage } from './delivered-message.ts';
+import { DeliveredMessage, type Desk } from './delivered-message.ts';
 import type { Leased, Lot, Place } from './lot.ts';
-import type { Stock } from './stock.ts';
 
 const noFields = new MessageFields(Buffer.alloc(0));
 
+/** The stock that holds a message. `Stock` documents the methods. */
+interface Holder {
+  readonly topic: string;
+  readonly desk: Desk<HeldMessage>;
+  mayStart(message: HeldMessage, nowMs: number): boolean;
+  start(message: HeldMessage, nowMs: number): Promise<void> | undefined;
+  report(message: HeldMessage, error: unknown): void;
+  acknowledge(message: HeldMessage): void;
+  retry(message: HeldMessage, error: unknown, delayMs?: number): void;
+  reject(message: HeldMessage, error: unknown): void;
+  release(message: HeldMessage): void;
+}
+
 /** The state of a message that was taken from its lot for a handler or a caller. */
 export class HeldMessage<Out = unknown> implements Leased {
-  readonly stock: Omit<Stock<unknown>, 'take' | 'takeAll'>;
+  readonly stock: Holder;
   readonly lot: Lot;
   readonly index: number;
   readonly fields: MessageFields = noFields;
@@ -43,7 +55,7 @@ export class HeldMessage<Out = unknown> implements Leased {
   /** Called when other consumers may have the message, though it was not settled. */
   onLost: { lost(message: HeldMessage<Out>): void }['lost'] | undefined;
 
-  constructor(stock: HeldMessage['stock'], lot: Lot, index: number) {
+  constructor(stock: Holder, lot: Lot, index: number) {
     this.stock = stock;
     this.lot = lot;
     this.index = index;

@@ -41,7 +41,9 @@ export function stepsToOne(before: GroupConfig, self: Member, format: number): r
   const voter: Member = { ...self, role: 'voter' };
   const others = before.members.filter(({ id }) => id !== self.id);
   const left = others.map((_, at) => [voter, ...others.slice(at + 1)]);
-  const lists = self.role === 'voter' ? left : [[voter, ...others], ...left];
+  // The only member of a restored group has nobody to remove, but its name must be bound to the new disk.
+  const isRebound = others.length === 0 && before.members[0]?.diskId !== self.diskId;
+  const lists = self.role === 'voter' && !isRebound ? left : [[voter, ...others], ...left];
   return lists.map((members, at) => ({
     ...before,
     version: before.version + 1 + at,
