@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import test from 'ava';
 import { z } from 'zod';
 import { json, topic, type StandardSchema, type Verdict } from '../../src/client/index.ts';
+import { fakeFlotilla } from '../../src/testing/index.ts';
 import { until } from '../gateway/forward/harness.ts';
 import { brokerWith, firstDeadLetter, numbers, warningsOf } from './support.ts';
 
@@ -103,13 +104,30 @@ test('an unknown option causes one warning that names the nearest real one', asy
   const typos: object = { delay: 5, headers: {}, fifo: true };
   const warnings = await warningsOf(/has no option/, async () => {
     for (const _ of numbers(2)) await flotilla.send('orders', 'x', typos);
-    flotilla.consumer('orders', { group: 'g', ...{ concurency: 2 } });
-    await flotilla.admin.updateGroup({ name: 'g', ...{ maxAttemps: 2 } });
+    const consumerOptions = { group: 'g', concurency: 2 };
+    flotilla.consumer('orders', consumerOptions);
+    const update = { name: 'g', maxAttemps: 2 };
+    await flotilla.admin.updateGroup(update);
   });
   t.deepEqual(
     warnings.map((warning) => /did you mean "(\w+)"/.exec(warning)?.[1]),
     ['delayMs', 'properties', 'messageGroup', 'concurrency', 'maxAttempts'],
   );
+});
+
+test('a misspelled dryRun is refused', async (t) => {
+  const { flotilla } = await brokerWith(t, 'orders');
+  const reset = { group: 'g', topic: 'orders', to: 'latest', create: true, dryrun: true } as const;
+  await t.throwsAsync(flotilla.admin.resetGroup(reset), { ...invalid, message: /write dryRun/ });
+});
+
+test('an asynchronous hook that fails causes a warning, not an unhandled rejection', async (t) => {
+  const hooks: object = { connected: () => Promise.reject(new Error('the logger is down')) };
+  const warnings = await warningsOf(/the logger is down/, async () => {
+    await using flotilla = await fakeFlotilla({ topics: ['orders'], hooks });
+    await flotilla.send('orders', 'x');
+  });
+  t.is(warnings.length, 1);
 });
 
 test('a tag with surrounding whitespace is trimmed with a warning, so that filters match it', async (t) => {
@@ -127,11 +145,9 @@ test('an asynchronous schema works at both ends and keeps the order of the calls
   const schema: StandardSchema<unknown, number> = { '~standard': { version: 1, validate } };
   const accounts = topic('accounts', json(schema));
   const options = { messageGroup: 'a' };
-  await Promise.all([
-    flotilla.send(accounts, 0, options),
-    flotilla.post(accounts, 1, options),
-    flotilla.sendBatch(accounts, [{ value: 2, ...options }]),
-  ]);
+  const first = flotilla.send(accounts, 0, options);
+  flotilla.post(accounts, 1, options);
+  await Promise.all([first, flotilla.sendBatch(accounts, [{ value: 2, ...options }])]);
   await flotilla.sendAll(accounts, [3], { each: () => options });
   await t.throwsAsync(flotilla.send(accounts, null, options), { ...invalid, message: 'not a number' });
   const handled: number[] = [];

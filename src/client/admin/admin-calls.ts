@@ -129,7 +129,7 @@ export class AdminCalls implements Disposable {
   async *#turns(progress: Progress): AsyncGenerator<Turn> {
     const { preferred: first, clients } = this.#connections;
     const { length } = clients;
-    const { timeoutMs = 10_000, persistent = false, fallbacks = 0 } = this.#options;
+    const { timeoutMs = 10_000, persistent = false } = this.#options;
     const roundsMax = persistent ? Infinity : attemptsPerAddress;
     const deadlineMs = Date.now() + timeoutMs;
     for (let round = 0; round < roundsMax; round += 1) {
@@ -139,15 +139,18 @@ export class AdminCalls implements Disposable {
         const leftMs = deadlineMs - Date.now();
         if (round + turn > 0 && leftMs < attemptMinMs) return;
         // The last address of a round may use all the time that is left; the others leave some to the next.
-        const later = Array.from(
-          { length: length - turn - 1 },
-          (_, step) => (first + turn + 1 + step) % length,
-        );
-        const untilMs = Date.now() + leftMs / (1 + later.filter((at) => at < length - fallbacks).length);
+        const untilMs = Date.now() + leftMs / (1 + this.#givenAfter(first, turn));
         const isLast = round === roundsMax - 1 && turn === length - 1;
         yield { at: (first + turn) % length, untilMs, isLast };
       }
     }
+  }
+
+  /** How many of the given addresses, without the fallbacks, follow this turn in a round that begins at `first`. */
+  #givenAfter(first: number, turn: number): number {
+    const { length } = this.#connections.clients;
+    const later = Array.from({ length: length - turn - 1 }, (_, step) => (first + turn + 1 + step) % length);
+    return later.filter((at) => at < length - (this.#options.fallbacks ?? 0)).length;
   }
 
   async #pause(round: number, { refusal }: Progress): Promise<void> {

@@ -93,11 +93,21 @@ export function options<T>(owner: string, rules: Rules<T>): Rule {
   const known = new Set(names);
   return (value) => {
     if (isObject(value))
-      for (const name in value)
-        if (!known.has(name) && value[name] !== undefined && value.constructor?.name === 'Object')
-          warnOfUnknownOption(owner, name, names);
+      for (const name in value) {
+        if (known.has(name) || value[name] === undefined || !isPlain(value)) continue;
+        // Ignoring this one would make a change that the caller only wanted to preview.
+        if (value[name] === true && known.has('dryRun') && /^dry[-_]?run$/i.test(name))
+          return `.${name}: write dryRun`;
+        warnOfUnknownOption(owner, name, names);
+      }
     return rule(value);
   };
+}
+
+/** Also recognizes the plain objects of another realm, such as a Jest sandbox. */
+function isPlain(value: object): boolean {
+  const prototype: unknown = Object.getPrototypeOf(value);
+  return prototype === null || Object.getPrototypeOf(prototype) === null;
 }
 
 /** An object with any names, whose values follow one rule. */
@@ -127,6 +137,7 @@ export function shown(value: unknown): string {
   if (typeof value === 'string') return value.length > shownMax ? 'a long text' : JSON.stringify(value);
   if (typeof value === 'function') return 'a function';
   if (isDate(value)) return 'another Date';
+  if (value instanceof Promise) return 'a promise; is an await missing?';
   if (typeof value === 'object' && value !== null) return Array.isArray(value) ? 'an array' : 'an object';
   return String(value);
 }

@@ -11,13 +11,13 @@ export interface Delivery<out Out = Buffer> extends Message<Out> {
   /** Aborted when other consumers may get the message: its lease ended, its group was reset, or `close` waits no longer. */
   readonly signal: AbortSignal;
   /** The group never gets the message again. @throws FlotillaError RECEIPT_INVALID if it was settled or lost before */
-  ack(options?: CallOptions): Promise<void>;
+  readonly ack: (options?: CallOptions) => Promise<void>;
   /** Gives the message back: it comes again after `delayMs`. @default the delay of the group's retry policy */
-  nack(options?: CallOptions & { readonly delayMs?: number | undefined }): Promise<void>;
+  readonly nack: (options?: CallOptions & { readonly delayMs?: number | undefined }) => Promise<void>;
   /** Holds the message for `ms` from now on. Needed with `leaseMs` only. */
-  extend(ms: number, options?: CallOptions): Promise<void>;
+  readonly extend: (ms: number, options?: CallOptions) => Promise<void>;
   /** Moves the message to the dead letters of the group. The reason becomes its property `DLQ_ERROR`. */
-  reject(options?: CallOptions & { readonly reason?: string | undefined }): Promise<void>;
+  readonly reject: (options?: CallOptions & { readonly reason?: string | undefined }) => Promise<void>;
 }
 
 export interface ConsumerOptions {

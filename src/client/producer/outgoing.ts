@@ -22,17 +22,16 @@ export function outgoingMessage(
   plain: Plain,
   options: MessageOptions,
 ): OutgoingMessage {
-  const { keys, properties, messageGroup, priority, deliverAt, delayMs, traceContext } = options;
+  const { keys, properties, messageGroup, priority, traceContext } = options;
   const bornMs = Date.now();
   if (plain.length > bodyBytesMax)
     throw new FlotillaError('LIMIT_EXCEEDED', `the body is larger than ${bodyBytesMax} bytes`);
   const isCompressed = options.compress === true;
   const body = isCompressed ? gzipSync(plain) : plain;
   const tag = options.tag === undefined ? undefined : trimmed(options.tag);
-  const isOfType = (messageGroup ?? priority ?? deliverAt ?? delayMs) !== undefined;
+  const deliverAtMs = deliverAtOf(options, wallMs);
+  const isOfType = (messageGroup ?? priority ?? deliverAtMs) !== undefined;
   if (isOfType) checkOneType(options);
-  const deliverAtMs =
-    deliverAt?.getTime() ?? (delayMs === undefined ? undefined : Math.ceil(wallMs() + delayMs));
   const isPlain = !isOfType && !isCompressed && body.length < packLimits.fullBytes;
   const id = options.id ?? (isPlain ? undefined : newMessageId());
   const topic = keyIn(namespace, nameOf(to));
@@ -47,6 +46,10 @@ export function outgoingMessage(
     isCompressed,
   };
   return { topic, id, mayBeRepeat: options.id !== undefined, body, bornMs, ...described };
+}
+
+function deliverAtOf({ deliverAt, delayMs }: MessageOptions, wallMs: () => number): number | undefined {
+  return deliverAt?.getTime() ?? (delayMs === undefined ? undefined : Math.ceil(wallMs() + delayMs));
 }
 
 /** A topic has one type. */

@@ -63,6 +63,11 @@ async function pump<In>(
       const bytes = put(value, tally);
       tally.gave(typeof bytes === 'number' ? bytes : await bytes);
     }
+  return resultOf(tally);
+}
+
+/** Waits for all outcomes. Returns the number of values, or throws the first failure. */
+async function resultOf(tally: Tally): Promise<number> {
   while (tally.waiting > 0 && !tally.isGone) await tally.change();
   if (tally.error === undefined) return tally.given;
   const { code, message, messageId } = tally.error;

@@ -1,5 +1,6 @@
 import { channel } from 'node:diagnostics_channel';
 import { toError } from '../../errors/flotilla-error.ts';
+import { warnOnce } from '../arguments/warnings.ts';
 import type { Hooks } from '../options.ts';
 
 /** For the hooks of all clients in this process. */
@@ -14,13 +15,14 @@ const channels = {
 /** Tells the hooks of the user and the channels; what a hook throws must not stop the client. */
 export function guarded(hooks: Hooks = {}): Hooks {
   const both =
-    <Event>(name: keyof Hooks, hook: ((event: Event) => void) | undefined) =>
+    <Event>(name: keyof Hooks, hook: ((event: Event) => unknown) | undefined) =>
     (event: Event): void => {
       if (channels[name].hasSubscribers) channels[name].publish(event);
       try {
-        hook?.(event);
-      } catch {
-        // The user's own code failed while it was told: there is nobody else to tell.
+        const result = hook?.(event);
+        if (result instanceof Promise) result.catch((error: unknown) => warnOfHook(name, error));
+      } catch (error) {
+        warnOfHook(name, error);
       }
     };
   return {
@@ -30,6 +32,13 @@ export function guarded(hooks: Hooks = {}): Hooks {
     failed: both('failed', hooks.failed ?? warnOfFailed()),
     lost: both('lost', hooks.lost ?? warnOfLost()),
   };
+}
+
+function warnOfHook(name: keyof Hooks, error: unknown): void {
+  warnOnce(
+    `hook ${name}`,
+    () => `the hook "${name}" threw an error, which the client ignores: ${toError(error).stack ?? ''}`,
+  );
 }
 
 /** Without a hook the first failure must still be seen. */

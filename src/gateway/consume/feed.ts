@@ -2,12 +2,14 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { errorCodes, unavailableCodes } from '../../errors/codes.ts';
 import type { Outcome, Refusal } from '../../errors/outcome.ts';
 import type { Credit, Resume } from '../../proto/consume/requests.ts';
+import { dataFormats } from '../../proto/data-formats.ts';
 import type { Delivery, ReceiveRequest } from '../../store/api.ts';
 import { messagesIn } from '../../store/runs.ts';
 import type { ClusterBackend } from '../backend.ts';
 import { BatchNumbers } from './batch-numbers.ts';
 import { limits } from '../limits.ts';
 import { receive } from '../operations/receive.ts';
+import { formatOf } from '../view/formats.ts';
 import type { Subscription } from './subscription.ts';
 
 type Failure = Exclude<Outcome<never>, { kind: 'done' }>;
@@ -125,8 +127,10 @@ export class Feed {
     this.#whenIdle(then);
   }
 
-  /** The same, but what comes within a moment is still delivered: before data format 6, giving it back counts as an attempt. */
+  /** Like `close`, but before data format 6 what comes within a moment is still delivered, because giving it back would count as an attempt. */
   finish(then: () => void): void {
+    if (this.#backend.view.groups.every((group) => formatOf(group) >= dataFormats.releases))
+      return this.close(then);
     this.#isFinishing = true;
     setTimeout(() => this.#closed.abort(), finishMaxMs).unref();
     this.#whenIdle(then);

@@ -104,16 +104,7 @@ const settlementTag = {
 
 export function encodeConsumeRequest({ open, credit, settlements, stop = false }: ConsumeRequest): Buffer {
   const writer = new Writer({ capacity: 64 + settlements.length * 80 });
-  if (open !== undefined) {
-    const at = writer.varint(requestTag.open).lengthRoom();
-    writer.varint(openTag.group).string(open.group).varint(openTag.topic).string(open.topic);
-    writer.varint(openTag.tags).string(open.tags).varint(openTag.sql).string(open.sql);
-    writer.varint(openTag.leaseMs).varint(open.leaseMs);
-    const { id = '', arrived = [] } = open.resume ?? {};
-    if (id !== '') writer.varint(openTag.resumeId).string(id);
-    if (arrived.length > 0) writePacked(writer.varint(openTag.arrived), arrived);
-    writer.patchLength(at);
-  }
+  if (open !== undefined) writeOpen(writer.varint(requestTag.open), open);
   if (credit.messages > 0) writer.varint(requestTag.creditMessages).varint(credit.messages);
   if (credit.bytes > 0) writer.varint(requestTag.creditBytes).varint(credit.bytes);
   for (const settlement of settlements)
@@ -123,6 +114,17 @@ export function encodeConsumeRequest({ open, credit, settlements, stop = false }
     );
   if (stop) writer.varint(requestTag.stop).varint(1);
   return writer.finish();
+}
+
+function writeOpen(writer: Writer, open: NonNullable<ConsumeRequest['open']>): void {
+  const at = writer.lengthRoom();
+  writer.varint(openTag.group).string(open.group).varint(openTag.topic).string(open.topic);
+  writer.varint(openTag.tags).string(open.tags).varint(openTag.sql).string(open.sql);
+  writer.varint(openTag.leaseMs).varint(open.leaseMs);
+  const { id = '', arrived = [] } = open.resume ?? {};
+  if (id !== '') writer.varint(openTag.resumeId).string(id);
+  if (arrived.length > 0) writePacked(writer.varint(openTag.arrived), arrived);
+  writer.patchLength(at);
 }
 
 function writeSettlement(writer: Writer, settlement: Settlement): void {
@@ -188,8 +190,17 @@ function readOpen(reader: Reader): ConsumeOpen {
   return id === '' ? open : { ...open, resume: { id, arrived } };
 }
 
+type Cause = { isUntouched?: boolean; isByPolicy?: boolean; error?: string };
+
+function readCause(reader: Reader, tag: number, cause: Cause): void {
+  if (tag === settlementTag.untouched) cause.isUntouched = reader.varint() !== 0;
+  else if (tag === settlementTag.byPolicy) cause.isByPolicy = reader.varint() !== 0;
+  else if (tag === settlementTag.error) cause.error = reader.string().slice(0, errorCharsMax);
+  else skipField(reader, tag);
+}
+
 function readSettlement(reader: Reader, implied?: 'check'): Settlement {
-  const cause: { isUntouched?: boolean; isByPolicy?: boolean; error?: string } = {};
+  const cause: Cause = {};
   const numbers = { sequence: 0, first: 0, count: 0, durationMs: 0 };
   let number = 0;
   let handle = '';
@@ -201,10 +212,7 @@ function readSettlement(reader: Reader, implied?: 'check'): Settlement {
     else if (tag === settlementTag.first) numbers.first = reader.varint();
     else if (tag === settlementTag.count) numbers.count = reader.varint();
     else if (tag === settlementTag.durationMs) numbers.durationMs = reader.varint();
-    else if (tag === settlementTag.untouched) cause.isUntouched = reader.varint() !== 0;
-    else if (tag === settlementTag.byPolicy) cause.isByPolicy = reader.varint() !== 0;
-    else if (tag === settlementTag.error) cause.error = reader.string().slice(0, errorCharsMax);
-    else skipField(reader, tag);
+    else readCause(reader, tag, cause);
   }
   const action = implied ?? actions[number - 1];
   if (action === undefined) throw new DecodeError(`settlement ${numbers.sequence} has no known action`);

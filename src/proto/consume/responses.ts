@@ -164,6 +164,11 @@ export function decodeConsumeResponse(frame: Buffer): ConsumeResponse {
   return { deliveries, settled, stopped, batch, leader };
 }
 
+const runNumberNames = ['attempt', 'retryDelayMs', 'maxAttempts', 'queueId', 'queueOffset'] as const;
+const runNumbers = new Map<number, (typeof runNumberNames)[number]>(
+  runNumberNames.map((name) => [deliveryTag[name], name]),
+);
+
 /** Messages are views. Throws `DecodeError`. */
 export function readRun(reader: Reader): DeliveredRun {
   const run = { attempt: 0, retryDelayMs: 0, maxAttempts: 0, queueId: 0, queueOffset: 0 };
@@ -175,13 +180,10 @@ export function readRun(reader: Reader): DeliveredRun {
   let canRelease = false;
   while (reader.remaining > 0) {
     const tag = reader.varint();
-    if (tag === deliveryTag.handle) handle = reader.string();
-    else if (tag === deliveryTag.attempt) run.attempt = reader.varint();
-    else if (tag === deliveryTag.maxAttempts) run.maxAttempts = reader.varint();
+    const name = runNumbers.get(tag);
+    if (name !== undefined) run[name] = reader.varint();
+    else if (tag === deliveryTag.handle) handle = reader.string();
     else if (tag === deliveryTag.canRelease) canRelease = reader.varint() !== 0;
-    else if (tag === deliveryTag.retryDelayMs) run.retryDelayMs = reader.varint();
-    else if (tag === deliveryTag.queueId) run.queueId = reader.varint();
-    else if (tag === deliveryTag.queueOffset) run.queueOffset = reader.varint();
     else if (tag === deliveryTag.message) messages.push(reader.bytes());
     else if (tag === deliveryTag.storedMs) readPacked(reader, times);
     else if (tag === deliveryTag.bodyMd5s) md5s = reader.bytes();

@@ -69,8 +69,7 @@ export class CommandSteps {
       this.#attempts.set(group, attempt);
       return isSame ? { step: 'givenBack', ...lease } : { step: 'delivered', ...lease, attempt };
     }
-    const [from, to] = [Math.min(fromNext, next), Math.max(fromNext, next)];
-    if (queueOffset < from || queueOffset >= to) return undefined;
+    if (!isBetween(queueOffset, fromNext, next)) return undefined;
     const fresh = freshness(command, queueOffset);
     if (fresh === 'waits') return undefined;
     if (fresh === 'passed') return { step: clientId === '' ? 'reset' : 'filtered', group };
@@ -109,4 +108,9 @@ function isReset(entry: BatchInfo, { group, topic, queueId }: QueueRef): boolean
     found = isSame && command.clientId === '' && command.fresh.length + command.again.length === 0;
   });
   return found;
+}
+
+/** The ends come in either order, because a reset may move a group back. The higher one is excluded. */
+function isBetween(offset: number, one: number, other: number): boolean {
+  return offset >= Math.min(one, other) && offset < Math.max(one, other);
 }

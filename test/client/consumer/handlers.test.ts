@@ -2,6 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import test from 'ava';
 import type { Delivery } from '../../../src/client/index.ts';
+import { fakeFlotilla } from '../../../src/testing/index.ts';
 import { until } from '../../gateway/forward/harness.ts';
 import { brokerWith, fill, firstDeadLetter, numbers } from '../support.ts';
 
@@ -132,6 +133,24 @@ test('a paused consumer starts nothing until it resumes', async (t) => {
   consumer.resume();
   await until(() => calls.length === 3, 'the rest is handled');
   t.deepEqual(calls, ['0 1', '1 1', '2 1']);
+});
+
+test('pausing does not disconnect the client', async (t) => {
+  const reasons: string[] = [];
+  await using flotilla = await fakeFlotilla({
+    topics: ['jobs'],
+    hooks: { disconnected: ({ reason }) => reasons.push(reason) },
+  });
+  const consumer = flotilla.consumer('jobs', { group: 'workers' });
+  let handled = 0;
+  void consumer.run(() => (handled += 1));
+  for (const round of numbers(5)) {
+    await flotilla.send('jobs', 'x');
+    await until(() => handled > round, 'the message is handled');
+    consumer.pause();
+    consumer.resume();
+  }
+  t.deepEqual(reasons, []);
 });
 
 test('one consumer reads several topics, with one limit on its handlers', async (t) => {

@@ -155,7 +155,7 @@ export class Ledger {
       );
       if (state === 'exhausted') assert.equal(letter?.['DLQ_ATTEMPTS'], String(allCalls));
       if (state === 'exhausted' || isUnreadable)
-        assert.ok(letter?.['DLQ_ERROR'], `the dead letter of ${body} has no error`);
+        assert.notEqual(letter?.['DLQ_ERROR'] ?? '', '', `the dead letter of ${body} has no error`);
     }
   }
 

@@ -9,6 +9,7 @@ import type { VirtualTime } from './virtual-time.ts';
 
 const group = 'workers';
 const stepMs = 500;
+const limitedLeaseMs = 10_000;
 const endMaxMs = 30 * 60_000;
 const jobs = topic('jobs', {
   encode: (value: string) => value,
@@ -114,21 +115,21 @@ class Scenario {
     if (action === 'send') await this.#send(flotilla);
     else if (action === 'join' && this.#members.size < 3) this.#join(flotilla);
     else if (action === 'close' && member !== undefined) this.#close(member);
-    else if (action === 'pause' && member !== undefined) {
-      Object.assign(member, { isPaused: !member.isPaused, idleSinceMs: performance.now() });
-      member.consumer[member.isPaused ? 'pause' : 'resume']();
-    } else if (action === 'reset' && this.#resets) {
-      const to = this.#random.pick(['earliest', 'latest'] as const);
-      const queueOffset = to === 'earliest' ? 0 : Number.MAX_SAFE_INTEGER;
-      const positions = Array.from({ length: this.#config.queues }, (_, queueId) => ({
-        queueId,
-        queueOffset,
-      }));
-      const reset = { group, topic: jobs.name, positions, dryRun: false };
-      await this.#ledger.reset(to, () =>
-        broker.call((reply) => this.#world.session.resets.reset(reset, reply)),
-      );
-    }
+    else if (action === 'pause' && member !== undefined) togglePause(member);
+    else if (action === 'reset' && this.#resets) await this.#reset(broker);
+  }
+
+  async #reset(broker: MemoryBroker): Promise<void> {
+    const to = this.#random.pick(['earliest', 'latest'] as const);
+    const queueOffset = to === 'earliest' ? 0 : Number.MAX_SAFE_INTEGER;
+    const positions = Array.from({ length: this.#config.queues }, (_, queueId) => ({
+      queueId,
+      queueOffset,
+    }));
+    const reset = { group, topic: jobs.name, positions, dryRun: false };
+    await this.#ledger.reset(to, () =>
+      broker.call((reply) => this.#world.session.resets.reset(reset, reply)),
+    );
   }
 
   async #send(flotilla: Flotilla): Promise<void> {
@@ -151,7 +152,7 @@ class Scenario {
 
   #join(flotilla: Flotilla): void {
     const concurrency = this.#random.pick([1, 2, 4]);
-    const leaseMs = this.#random.chance(50) ? 10_000 : undefined;
+    const leaseMs = this.#random.chance(50) ? limitedLeaseMs : undefined;
     const consumer = flotilla.consumer(jobs, { group, concurrency, leaseMs });
     const member: Member = {
       consumer,
@@ -180,39 +181,36 @@ class Scenario {
       const message = this.#guard(() => this.#ledger.started(delivery));
       return message === undefined ? [] : [{ message, delivery }];
     });
-    const kind = this.#random.pick([
-      'fast',
-      'fast',
-      'fast',
-      'fast',
-      'slow',
-      'slow',
-      'very slow',
-      'blocks',
-      'hangs',
-    ] as const);
-    const end = this.#random.pick([
-      'handled',
-      'handled',
-      'handled',
-      'handled',
-      'handled',
-      'threw',
-      'threw',
-      'rejected',
-    ] as const);
+    const end = this.#random.chance(60)
+      ? 'handled'
+      : this.#random.pick(['threw', 'threw', 'rejected'] as const);
+    const startedMs = performance.now();
     member.running += 1;
-    if (kind === 'slow') await this.#time.sleep(this.#random.below(1500));
-    else if (kind === 'very slow') await this.#time.sleep(6000);
-    else if (kind === 'hangs' && mayHang) await this.#time.sleep(14_000);
-    else if (kind === 'blocks' && !this.#resets) this.#block(this.#random.below(2500));
-    const isLate = kind !== 'hangs' && !this.#resets && deliveries.some(({ signal }) => signal.aborted);
-    this.#guard(() => assert.ok(!isLate || kind === 'very slow', 'a handler lost its lease early'));
+    const work = this.#work(mayHang);
+    if (work !== undefined) await work;
+    const mayBeLost = this.#resets || (mayHang && performance.now() - startedMs >= limitedLeaseMs);
+    this.#guard(() =>
+      assert.ok(
+        mayBeLost || !deliveries.some(({ signal }) => signal.aborted),
+        'a handler lost its lease early',
+      ),
+    );
     for (const { message, delivery } of started) this.#ledger.ended(message, delivery, end);
     if (end === 'rejected') await Promise.allSettled(deliveries.map(({ reject }) => reject()));
     if (member.running === member.concurrency) member.idleSinceMs = performance.now();
     member.running -= 1;
     if (end === 'threw') throw new Error('the handler fails');
+  }
+
+  /** Returns nothing if the handler is synchronous. */
+  #work(mayHang: boolean): Promise<void> | undefined {
+    if (this.#random.chance(45)) return undefined;
+    const kind = this.#random.pick(['slow', 'slow', 'very slow', 'blocks', 'hangs'] as const);
+    if (kind === 'slow') return this.#time.sleep(this.#random.below(1500));
+    if (kind === 'very slow') return this.#time.sleep(6000);
+    if (kind === 'hangs' && mayHang) return this.#time.sleep(limitedLeaseMs + 4000);
+    if (kind === 'blocks' && !this.#resets) this.#block(this.#random.below(2500));
+    return undefined;
   }
 
   /** All consumers share the event loop, so none of them is idle meanwhile. */
@@ -230,4 +228,9 @@ class Scenario {
       return undefined;
     }
   }
+}
+
+function togglePause(member: Member): void {
+  Object.assign(member, { isPaused: !member.isPaused, idleSinceMs: performance.now() });
+  member.consumer[member.isPaused ? 'pause' : 'resume']();
 }

@@ -9,7 +9,7 @@ import type { Desk } from './delivered-message.ts';
 import type { HeldMessage } from './held-message.ts';
 import type { Leases } from './leases.ts';
 import { afterRenewal } from './lot.ts';
-import { errorOf, type Change, type Order, type Settler } from './settler.ts';
+import { errorOf, errorText, type Change, type Order, type Settler } from './settler.ts';
 
 /** Gives a message back for its next attempt: after `delayMs`, or else after the delay of the retry policy. */
 export function retryOf({ lot }: HeldMessage, delayMs: number | undefined): Change {
@@ -41,7 +41,8 @@ export class CallerDesk implements Desk<HeldMessage> {
     message: HeldMessage,
     options: CallOptions & { readonly reason?: string | undefined },
   ): Promise<void> {
-    return this.#settle(message, { action: 'reject', durationMs: 0, error: options.reason }, options);
+    const error = options instanceof Error ? errorText(options) : options.reason;
+    return this.#settle(message, { action: 'reject', durationMs: 0, error }, options);
   }
 
   async nack(

@@ -215,18 +215,20 @@ export class Stock<Out> {
 
   #onResponse({ deliveries, settled, stopped, batch }: ConsumeResponse): void {
     const isAwaited = this.#window?.isEmpty === true && this.#user.demand() > 0;
-    for (const run of deliveries) {
-      const lot = new Lot(run, this.#options.terms.leaseMs, this.#batch);
-      this.#window?.arrived(lot.count, lot.bytes, isAwaited);
-      const isUnwanted = this.#isStopping || (this.#isPaused && lot.canRelease);
-      if (isUnwanted || lot.batch.isDropped === true) this.#releaseLot(lot);
-      else this.#inbox.add(lot);
-    }
+    for (const run of deliveries)
+      this.#admit(new Lot(run, this.#options.terms.leaseMs, this.#batch), isAwaited);
     if (batch !== 0) this.#batch = {};
     if (settled.length > 0) this.#settler.answered(settled);
     if (stopped === true) this.#onStopped?.();
     this.#user.onReady();
     this.#plan();
+  }
+
+  #admit(lot: Lot, isAwaited: boolean): void {
+    this.#window?.arrived(lot.count, lot.bytes, isAwaited);
+    const isUnwanted = this.#isStopping || (this.#isPaused && lot.canRelease);
+    if (isUnwanted || lot.batch.isDropped === true) this.#releaseLot(lot);
+    else this.#inbox.add(lot);
   }
 
   #dropBatch(batch: LeaseBatch): void {

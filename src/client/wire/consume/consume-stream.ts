@@ -63,7 +63,7 @@ class ConsumeStream implements ConsumeLine {
   readonly #watchdog: NodeJS.Timeout;
   /** Counted, not measured: a handler that blocks this process must not make the server look silent. */
   #silentTicks = 0;
-  /** The client goes on elsewhere. */
+  /** The client continues with another stream. */
   #finishing: NodeJS.Timeout | undefined;
   #isOver = false;
 
@@ -128,7 +128,7 @@ class ConsumeStream implements ConsumeLine {
   #end(reason: () => Failure): void {
     if (this.#isOver) return;
     this[Symbol.dispose]();
-    const failure = reason();
-    this.#parts.user.onEnd(this.#finishing === undefined ? failure : undefined);
+    // A stream that this client has finished says nothing against its connection, which `reason` would abandon.
+    this.#parts.user.onEnd(this.#finishing === undefined ? reason() : undefined);
   }
 }

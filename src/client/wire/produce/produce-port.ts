@@ -170,6 +170,14 @@ export class ProducePort implements Disposable {
     }
     // It may be stored as a pack, which nobody recognizes in single messages.
     if (this.#packed.has(frame)) return refused('UNREACHABLE', 'the server takes no packs');
+    return this.#attemptSingles(frame, stream, limits);
+  }
+
+  async #attemptSingles(
+    frame: FrameBytes,
+    stream: Way['stream'],
+    limits: AttemptLimits,
+  ): Promise<Outcome<Places>> {
     const messages = frame.singles();
     // Refused before it leaves, so that nobody wonders whether it was stored: its sender halves it.
     if (messages.length > singlesMax)
