@@ -50,6 +50,9 @@ export class HeldMessage<Out = unknown> implements Leased {
   isLeft = false;
   /** Why the consumer lost it without settling it. */
   lostFor: Error | undefined;
+  /** Its neighbors in the `HeldList`. */
+  previous: HeldMessage | undefined;
+  following: HeldMessage | undefined;
   #abort: AbortController | undefined;
 
   /** Called when other consumers may have the message, though it was not settled. */

@@ -32,10 +32,14 @@ export class LeaseChecks {
     return this.#ageOf(leased, nowMs) < verifiedForMs || nowMs - (this.#sentMs ?? nowMs) >= verifiedForMs;
   }
 
+  get isRunning(): boolean {
+    return this.#sentMs !== undefined;
+  }
+
   /** Checks all leases, if one of them is due. */
-  run(held: ReadonlySet<HeldMessage>, lots: readonly Lot[], nowMs: number): void {
-    if (this.#sentMs !== undefined) return;
-    const messages = [...held]
+  run(held: readonly HeldMessage[], lots: readonly Lot[], nowMs: number): void {
+    if (this.isRunning) return;
+    const messages = held
       .filter((message) => message.lot.canRelease && isSteady(message))
       .slice(-messagesMax);
     const waiting = lots.filter((lot) => lot.canRelease && lot.renewal === undefined);

@@ -5,6 +5,7 @@ import type { Credit } from '../../../proto/consume/requests.ts';
 import type { ConsumeResponse, DeliveredRun } from '../../../proto/consume/responses.ts';
 import type { Decoder } from '../../messages/topic.ts';
 import { CallerDesk, retryOf } from './desk.ts';
+import { HeldList } from './held-list.ts';
 import { HeldMessage } from './held-message.ts';
 import { Inbox } from './inbox.ts';
 import { LeaseChecks } from './lease-checks.ts';
@@ -51,7 +52,7 @@ export class Stock<Out> {
   readonly #supply: Supply;
   readonly #timer: NodeJS.Timeout;
   /** Taken, and neither settled nor lost. */
-  readonly #held = new Set<HeldMessage>();
+  readonly #held = new HeldList();
   /** The batch whose responses are arriving. */
   #batch: LeaseBatch = {};
   #isPaused = false;
@@ -166,7 +167,7 @@ export class Stock<Out> {
   /** Gives back what is still held, and waits at most this long for the cluster to confirm all settlements. */
   async close(settleMs: number): Promise<void> {
     const reason = new FlotillaError('CLOSED', 'the consumer was closed');
-    for (const message of this.#held) {
+    for (const message of this.#held.all()) {
       if (message.state !== 'held') continue;
       this.release(message);
       message.abandon(reason);
@@ -175,8 +176,10 @@ export class Stock<Out> {
     await within(settleMs, this.#settler.idle());
     clearInterval(this.#timer);
     this.#supply.close();
-    for (const message of this.#held) message.lose(reason);
-    this.#held.clear();
+    for (const message of this.#held.all()) {
+      message.lose(reason);
+      this.#held.delete(message);
+    }
     this.#settler.close();
   }
 
@@ -204,7 +207,7 @@ export class Stock<Out> {
   #isFresh(leased: Leased, { canRelease }: Lot, nowMs: number): boolean {
     if (nowMs - leased.leasedMs > this.#options.terms.startWithinMs) return false;
     if (!canRelease || this.#checks.trusts(leased, nowMs)) return true;
-    this.#checks.run(this.#held, this.#inbox.lots(), nowMs);
+    if (!this.#checks.isRunning) this.#checks.run(this.#held.all(), this.#inbox.lots(), nowMs);
     return false;
   }
 
@@ -259,12 +262,12 @@ export class Stock<Out> {
     const waitedMs = nowMs - (oldest?.arrivedMs ?? nowMs);
     if (oldest !== undefined && waitedMs >= heldMaxMs) this.#dropBatch(oldest.batch);
     if (this.#window?.isHoarding(waitedMs) === true) this.#shed(this.#user.demand());
-    for (const message of this.#held) {
+    for (const message of this.#held.all()) {
       if (message.state === 'held' && message.deadlineMs <= nowMs) this.#timeOut(message);
       if (message.state === 'over') this.#held.delete(message);
     }
-    this.#leases.tick(this.#held, this.#inbox.lots(), nowMs);
-    this.#checks.run(this.#held, this.#inbox.lots(), nowMs);
+    this.#leases.tick(this.#held.all(), this.#inbox.lots(), nowMs);
+    this.#checks.run(this.#held.all(), this.#inbox.lots(), nowMs);
     this.#user.onReady();
     this.#flush();
   }

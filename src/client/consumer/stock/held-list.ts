@@ -1,0 +1,34 @@
+import type { HeldMessage } from './held-message.ts';
+
+/** A set of messages in the order of their arrival. A `Set` costs several times as much per message, because it hashes and shrinks. */
+export class HeldList {
+  #first: HeldMessage | undefined;
+  #last: HeldMessage | undefined;
+
+  add(message: HeldMessage): void {
+    message.previous = this.#last;
+    if (this.#last === undefined) this.#first = message;
+    else this.#last.following = message;
+    this.#last = message;
+  }
+
+  /** Does nothing if the message was deleted before. */
+  delete(message: HeldMessage): void {
+    const { previous, following } = message;
+    if (previous !== undefined) previous.following = following;
+    else if (this.#first === message) this.#first = following;
+    else return;
+    if (following === undefined) this.#last = previous;
+    else following.previous = previous;
+    message.previous = undefined;
+    message.following = undefined;
+  }
+
+  /** Returns a copy, so that the caller may delete messages. */
+  all(): readonly HeldMessage[] {
+    const messages = [];
+    for (let message = this.#first; message !== undefined; message = message.following)
+      messages.push(message);
+    return messages;
+  }
+}
