@@ -35,6 +35,8 @@ interface Details {
  */
 export class MessageFields {
   readonly #bytes: Buffer;
+  readonly #start: number;
+  readonly #end: number;
   readonly #system: Buffer;
   /** Maybe compressed. */
   readonly rawBody: Buffer;
@@ -43,11 +45,11 @@ export class MessageFields {
   readonly messageGroup: string | undefined;
   #details: Details | undefined;
 
-  /** Throws `DecodeError`. */
-  constructor(bytes: Buffer) {
+  /** Takes a range, because a view would cost as much as the parsing. Throws `DecodeError`. */
+  constructor(bytes: Buffer, start = 0, end = bytes.length) {
     let system = nothing;
     let body = nothing;
-    const reader = new Reader(bytes);
+    const reader = new Reader(bytes, start, Math.min(end, bytes.length));
     while (reader.remaining > 0) {
       const tag = reader.varint();
       if (tag === messageField.body) body = reader.bytes();
@@ -67,6 +69,8 @@ export class MessageFields {
       else skipField(systemReader, tag);
     }
     this.#bytes = bytes;
+    this.#start = start;
+    this.#end = reader.position;
     this.#system = system;
     this.rawBody = body;
     this.#isCompressed = encoding === encodingGzip;
@@ -94,7 +98,7 @@ export class MessageFields {
   properties(): Readonly<Record<string, string>> {
     if (!this.#hasProperties) return {};
     const entries: [string, string][] = [];
-    const reader = new Reader(this.#bytes);
+    const reader = new Reader(this.#bytes, this.#start, this.#end);
     while (reader.remaining > 0) {
       const tag = reader.varint();
       if (tag === messageField.property) entries.push(readEntry(reader.sub(reader.varint())));

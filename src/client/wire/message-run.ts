@@ -19,7 +19,8 @@ export class MessageRun {
 
   /** Throws `DecodeError`. */
   fields(index: number): MessageFields {
-    return new MessageFields(this.#pack?.message(index) ?? this.run.singles[index]?.message ?? nothing);
+    const bytes = this.run.pack ?? this.run.singles[index]?.message ?? nothing;
+    return new MessageFields(bytes, this.#pack?.startOf(index), this.#pack?.startOf(index + 1));
   }
 
   messageId(index: number): string {

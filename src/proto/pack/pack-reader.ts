@@ -54,9 +54,14 @@ export class PackReader {
 
   /** A protobuf `Message` without topic, message id and born timestamp; a view. */
   message(index: number): Buffer {
-    const endAt = this.#ends + index * packColumn.end;
-    const from = index === 0 ? 0 : this.#pack.readUInt32LE(endAt - packColumn.end);
-    return this.#pack.subarray(this.#messages + from, this.#messages + this.#pack.readUInt32LE(endAt));
+    return this.#pack.subarray(this.startOf(index), this.startOf(index + 1));
+  }
+
+  /** Where a message starts in the pack, which is where the one before it ends. */
+  startOf(index: number): number {
+    return (
+      this.#messages + (index === 0 ? 0 : this.#pack.readUInt32LE(this.#ends + (index - 1) * packColumn.end))
+    );
   }
 
   messageId(index: number): string {

@@ -79,10 +79,10 @@ export class MemoryBroker implements AsyncDisposable {
   }
 }
 
+const closed = new WeakSet<object>();
 const later = (run: () => void): void => void setTimeout(run, latencyMs);
 
 function connectClients(handlerOf: (path: string) => unknown): void {
-  const closed = new WeakSet<object>();
   Object.assign(Client.prototype, {
     getChannel(this: Client) {
       return {

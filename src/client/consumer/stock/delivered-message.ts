@@ -18,9 +18,9 @@ interface Held extends MessagePlace {
   readonly stock: { readonly topic: string; readonly desk: Desk<Held> };
 }
 
-/** What a handler gets: plain data, and functions that also work when they are destructured. */
+/** What a handler gets: plain data, and functions that also work when they are destructured. Most handlers use none, so getters create them. */
 export class DeliveredMessage<out Out> extends PlainMessage<Out> implements Delivery<Out> {
-  readonly attempt: number;
+  declare readonly attempt: number;
   readonly #held: Held;
 
   constructor(held: Held, body: Buffer, value: Out) {
@@ -33,24 +33,32 @@ export class DeliveredMessage<out Out> extends PlainMessage<Out> implements Deli
     return this.#held.signal;
   }
 
-  ack: Delivery['ack'] = async (options = {}) => {
-    expect('options', options, callOptions);
-    await this.#held.stock.desk.ack(this.#held, options);
-  };
+  get ack(): Delivery['ack'] {
+    return async (options = {}) => {
+      expect('options', options, callOptions);
+      await this.#held.stock.desk.ack(this.#held, options);
+    };
+  }
 
-  nack: Delivery['nack'] = async (options = {}) => {
-    expect('options', options, nackOptions);
-    await this.#held.stock.desk.nack(this.#held, options);
-  };
+  get nack(): Delivery['nack'] {
+    return async (options = {}) => {
+      expect('options', options, nackOptions);
+      await this.#held.stock.desk.nack(this.#held, options);
+    };
+  }
 
-  extend: Delivery['extend'] = async (ms, options = {}) => {
-    expect('ms', ms, leaseTime);
-    expect('options', options, callOptions);
-    await this.#held.stock.desk.extend(this.#held, Math.ceil(ms), options);
-  };
+  get extend(): Delivery['extend'] {
+    return async (ms, options = {}) => {
+      expect('ms', ms, leaseTime);
+      expect('options', options, callOptions);
+      await this.#held.stock.desk.extend(this.#held, Math.ceil(ms), options);
+    };
+  }
 
-  reject: Delivery['reject'] = async (options = {}) => {
-    expect('options', options, rejectOptions);
-    await this.#held.stock.desk.reject(this.#held, options);
-  };
+  get reject(): Delivery['reject'] {
+    return async (options = {}) => {
+      expect('options', options, rejectOptions);
+      await this.#held.stock.desk.reject(this.#held, options);
+    };
+  }
 }
