@@ -3,6 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import test from 'ava';
 import { FlotillaError } from '../../../src/errors/flotilla-error.ts';
 import { guarded } from '../../../src/client/telemetry/hooks.ts';
+import { warningsOf } from '../support.ts';
 
 test('each event goes to its hook and to its channel', (t) => {
   const heard: unknown[] = [];
@@ -33,13 +34,14 @@ test('each event goes to its hook and to its channel', (t) => {
   );
 });
 
-test('a hook that throws does not stop the client', (t) => {
+test.serial('a hook that throws causes a warning, and does not stop the client', async (t) => {
   const hooks = guarded({
     connected: () => {
       throw new Error('no');
     },
   });
-  t.notThrows(() => hooks.connected?.({ address: 'a:1' }));
+  const call = (): Promise<void> => Promise.resolve(hooks.connected?.({ address: 'a:1' }));
+  t.is((await warningsOf(/the hook "connected" threw/, call)).length, 1);
 });
 
 test('without a hook, the first loss of each kind and code is a warning; what comes again is none', async (t) => {
