@@ -128,7 +128,7 @@ class ConsumeStream implements ConsumeLine {
   #end(reason: () => Failure): void {
     if (this.#isOver) return;
     this[Symbol.dispose]();
-    // A stream that this client has finished says nothing against its connection, which `reason` would abandon.
+    // The connection is healthy if this client finished the stream itself, and `reason` would close it.
     this.#parts.user.onEnd(this.#finishing === undefined ? reason() : undefined);
   }
 }

@@ -41,7 +41,7 @@ export function stepsToOne(before: GroupConfig, self: Member, format: number): r
   const voter: Member = { ...self, role: 'voter' };
   const others = before.members.filter(({ id }) => id !== self.id);
   const left = others.map((_, at) => [voter, ...others.slice(at + 1)]);
-  // The only member of a restored group has nobody to remove, but its name must be bound to the new disk.
+  // A restored group of one removes no other member, but still needs a step that binds its name to the new disk.
   const isRebound = others.length === 0 && before.members[0]?.diskId !== self.diskId;
   const lists = self.role === 'voter' && !isRebound ? left : [[voter, ...others], ...left];
   return lists.map((members, at) => ({
