@@ -11,7 +11,7 @@ outliveTerminal();
 let outputFailed = false;
 process.stdout.on('error', (error: Error) => {
   const failure = outputFailure(error);
-  // Another program may close the stdout pipe early, as in `flotilla errors ls | head`. A closed pipe is not a failure.
+  // The program that reads stdout may close the pipe early, as in `flotilla errors ls | head`. That is not a failure.
   if (failure instanceof ReaderLeft || outputFailed) return;
   outputFailed = true;
   process.exitCode = reportFailure(failure, false);
@@ -19,14 +19,14 @@ process.stdout.on('error', (error: Error) => {
 // Ignore write errors on stderr, because there is nowhere left to report them.
 process.stderr.on('error', () => undefined);
 
-/** Adds a suggestion to an error about an unknown name. */
+/** Adds a "did you mean" suggestion to an error about an unknown topic, consumer group, user or broker. */
 async function explained(error: unknown): Promise<unknown> {
   if (!(error instanceof FlotillaError && error.code.endsWith('_NOT_FOUND'))) return error;
   const { withSuggestion } = await import('./shared/suggestion.ts');
   return withSuggestion(error, running);
 }
 
-/** Returns the most specific command that the arguments name, such as `flotilla cluster add`. */
+/** Returns the full name of the subcommand that the arguments select, such as `flotilla cluster add`. */
 function commandOf(program: Command, args: readonly string[]): string {
   let path = program.name();
   let at: Command | undefined = program;

@@ -1,23 +1,32 @@
 import { z } from 'zod';
 import { formatDuration, parseDuration } from './units.ts';
 
-/** After a commit that took `latencyMs` or longer, new messages go to other broker groups for `avoidMs`. */
+/**
+ * One rule for avoiding a slow broker group. If the group takes `latencyMs` or longer to commit a send, new messages go to other
+ * broker groups for the next `avoidMs`.
+ */
 interface AvoidStep {
   readonly latencyMs: number;
   readonly avoidMs: number;
 }
 
-/** Steps in increasing order of both `latencyMs` and `avoidMs`. An empty table means that slow commits are ignored. */
+/**
+ * The rules that say how long to avoid a slow broker group, in increasing order of both `latencyMs` and `avoidMs`. If the table
+ * is empty, slow broker groups are not avoided.
+ */
 export type AvoidTable = readonly AvoidStep[];
 
 const off = 'off';
-/** Presets that match the latency tables that RocketMQ 5 and RocketMQ 4 producers use to avoid slow brokers. */
+/**
+ * Presets for `sends.avoid`. They copy the latency tables with which the producers of RocketMQ 5 and RocketMQ 4 avoid slow
+ * brokers.
+ */
 const named = {
   'rocketmq-5': '550ms=2s,1800ms=5s,3s=6s,5s=10s,15s=30s',
   'rocketmq-4': '550ms=30s,1s=1m,2s=2m,3s=3m,15s=10m',
 } as const;
 
-/** Parses a preset name or a list of steps. */
+/** The schema of the `sends.avoid` key, which accepts `off`, a preset name, or a list of steps such as `550ms=2s,3s=10s`. */
 export const avoidTable: z.ZodType<AvoidTable> = z.string().transform((text, context) => {
   const table = parseAvoidTable(text);
   if (table === undefined)
@@ -25,7 +34,7 @@ export const avoidTable: z.ZodType<AvoidTable> = z.string().transform((text, con
   return table ?? [];
 });
 
-/** Parses `off`, a preset name or a list of steps. Returns undefined if the text is malformed. */
+/** Parses `off`, a preset name, or a list of steps such as `550ms=2s,3s=10s`. Returns undefined if the text is malformed. */
 function parseAvoidTable(text: string): AvoidTable | undefined {
   if (text === off) return [];
   const list = Object.entries(named).find(([name]) => name === text)?.[1] ?? text;

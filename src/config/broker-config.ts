@@ -34,8 +34,8 @@ function checkMembers(values: BrokerValues): void {
 }
 
 /**
- * Yields warnings about addresses that clients or other brokers probably cannot reach. These are not errors, because ports may be
- * mapped, and a wildcard address works on a single machine.
+ * Yields warnings about configured addresses that clients or other brokers probably cannot reach. Such a configuration is not an
+ * error, because port forwarding may make it work, and a wildcard address works on a single machine.
  */
 function* reachabilityWarnings({
   name,

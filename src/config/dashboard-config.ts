@@ -6,8 +6,8 @@ import type { DashboardAccess } from './types.ts';
 const dashboardModes = ['auto', 'off', 'read', 'change'] as const;
 
 /**
- * The schema of `dashboardUrl`. Its path must not start with the name of a dashboard page. Such a path would be ambiguous,
- * because a reverse proxy may forward requests with or without the base path.
+ * The schema of `dashboardUrl`. The URL's path must not start with the name of a dashboard page, such as /topics. A reverse proxy
+ * may forward requests with or without the base path, so the dashboard could not distinguish that base path from the page.
  */
 const publicUrl = z
   .string()
@@ -38,7 +38,10 @@ interface DashboardValues {
   readonly 'auth.enabled': boolean;
 }
 
-/** Resolves the dashboard mode. `auto` enables the dashboard if users must log in or if only this machine can reach it. */
+/**
+ * Determines the dashboard's access mode. `auto` enables the dashboard if users must log in, or if the admin port accepts
+ * connections only from this machine.
+ */
 export function readDashboard(values: DashboardValues): DashboardAccess {
   const { dashboard, adminListen } = values;
   if (adminListen === undefined) return 'off';

@@ -4,8 +4,8 @@ import { join, resolve } from 'node:path';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 
 /**
- * Replaces a leading `~` with the home directory. A path that exists with a literal `~` is returned unchanged, because earlier
- * releases did not expand `~`.
+ * Replaces a leading `~` with the home directory. If the path exists as written, in a directory that is really named `~`, returns
+ * the path unchanged, because earlier releases did not expand `~`.
  * @throws FlotillaError CONFIG_INVALID for `~user`
  */
 export function expandHome(path: string, onWarning?: (warning: string) => void): string {

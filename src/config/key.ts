@@ -1,15 +1,18 @@
 import type { z } from 'zod';
 
-/** A configuration key. `schema` parses the text or YAML value, converting durations to ms and sizes to bytes. */
+/**
+ * The definition of a configuration key. `schema` parses the key's value from text or YAML, and converts durations to
+ * milliseconds and sizes to bytes.
+ */
 export interface Key<T> {
   readonly schema: z.ZodType<T>;
-  /** The default, which applies if no source sets the key. */
+  /** The default value as text. It applies if neither the file, the environment nor a flag sets the key. */
   readonly fallback: string | undefined;
   readonly required: boolean;
-  /** A human-readable name for the type. */
+  /** A human-readable name for the value's type, such as `duration` or `host:port`. */
   readonly type: string;
   readonly about: string;
-  /** Formats a value as it would be written in a file. */
+  /** Formats a value in the syntax of the configuration file. */
   show(value: T): string;
 }
 

@@ -41,7 +41,10 @@ export function isName(text: string): boolean {
   return NAME.safeParse(text).success;
 }
 
-/** Splits a string, or each string in an array, because every occurrence of a repeated flag may itself contain a list. */
+/**
+ * Returns a preprocessor that splits a string into a list at the separators. In an array, it splits every string, because each
+ * occurrence of a repeated flag may itself contain a list.
+ */
 function wordsOf(separators: RegExp): (value: unknown) => unknown {
   const split = (value: unknown): unknown[] =>
     typeof value === 'string' ? value.split(separators).filter((word) => word !== '') : [value];
@@ -49,7 +52,7 @@ function wordsOf(separators: RegExp): (value: unknown) => unknown {
     Array.isArray(value) ? value.flatMap(split) : typeof value === 'string' ? split(value) : value;
 }
 
-/** Parses `NAME=PEER,CLIENT`, the format used in flags and environment variables. */
+/** Parses a broker group member written as `NAME=PEER_ADDRESS,CLIENT_ADDRESS`, the format of flags and environment variables. */
 function parseMember(value: unknown): unknown {
   if (typeof value !== 'string') return value;
   const match = /^([^=]+)=([^,]+),([^,]+)$/.exec(value);

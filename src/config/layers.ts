@@ -5,7 +5,10 @@ import { nearest, typoOf } from '../errors/nearest.ts';
 import type { KeyTable } from './keys.ts';
 import { decodeText } from './text-file.ts';
 
-/** The values from one source, by dotted key such as `raft.readMode`. Later layers override earlier ones. */
+/**
+ * The configuration values from one source: the file, the environment or the flags. Values are indexed by dotted key, such as
+ * `raft.readMode`. A later layer overrides an earlier layer.
+ */
 export interface Layer {
   /** The name of the source, as shown in errors and by `config print`. */
   readonly origin: string;
@@ -53,7 +56,7 @@ function readYaml(path: string): unknown {
   }
   const text = decodeText(bytes, path);
   try {
-    // Keep numbers as strings, so that a broker can be named 007.
+    // Keep YAML numbers as strings, so that a broker name such as 007 is not converted to 7.
     return parse(text, { customTags: (tags) => tags.filter((tag) => !isNumeric(tag)) }) ?? {};
   } catch (error) {
     const reason = error instanceof Error ? (error.message.split('\n')[0] ?? '') : String(error);
@@ -73,7 +76,7 @@ export function fileLayer(path: string, table: KeyTable): Layer {
   const keys = Object.keys(table);
   const entries: [string, unknown, string][] = [];
   for (const [key, raw] of flatten(document, '')) {
-    // Skip a section whose keys are all commented out.
+    // Skip an empty section. YAML parses a section as null if all of its keys are commented out.
     if (raw === null && keys.some((known) => known.startsWith(`${key}.`))) continue;
     if (!(key in table)) throw unknownKey(key, origin, keys);
     entries.push([key, raw, origin]);
@@ -88,9 +91,11 @@ export function envName(key: string): string {
 }
 
 /**
- * Loads the `FLOTILLA_*` variables. Empty variables are skipped, because Compose files often pass them. A broker skips
- * NameServer-only keys, and vice versa. A name that looks like a misspelled key causes an error. Other unknown names are only
- * reported to `onUnknown`, because Kubernetes creates `FLOTILLA_*` variables for a Service named flotilla.
+ * Loads configuration values from the `FLOTILLA_*` environment variables.
+ * - Empty variables are skipped, because Compose files often pass them.
+ * - A broker skips the keys that apply only to NameServers, and vice versa.
+ * - A name that looks like a misspelled key causes an error.
+ * - Other unknown names are only passed to `onUnknown`, because Kubernetes creates such variables for a Service named flotilla.
  * @param known the keys of both brokers and NameServers
  */
 export function envLayer(
@@ -116,7 +121,10 @@ export function envLayer(
   return layerOf('environment', entries);
 }
 
-/** Loads the command-line flags and the `KEY=VALUE` arguments of `--set`, which override the flags. */
+/**
+ * Loads configuration values from the command-line flags and from the `KEY=VALUE` arguments of `--set`. If both set the same key,
+ * `--set` wins.
+ */
 export function flagLayer(
   flags: Readonly<Record<string, unknown>>,
   sets: readonly string[],

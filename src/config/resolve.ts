@@ -9,7 +9,7 @@ import { envLayer, fileLayer, flagLayer, type Layer } from './layers.ts';
 export interface Sources {
   readonly file?: string | undefined;
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Flag values by configuration key. */
+  /** The values of command-line flags, indexed by the configuration key that each flag sets. */
   readonly flags?: Readonly<Record<string, unknown>>;
   /** The `KEY=VALUE` arguments of `--set`. */
   readonly sets?: readonly string[];
@@ -18,7 +18,7 @@ export interface Sources {
 
 export interface Resolved<T extends KeyTable> {
   readonly values: Values<T>;
-  /** The source of each value, or `default`. */
+  /** Maps each configuration key to the source that set its value, or to `default`. */
   readonly origins: ReadonlyMap<string, string>;
 }
 
@@ -49,8 +49,8 @@ function layersOf(table: KeyTable, sources: Sources): readonly Layer[] {
 }
 
 /**
- * Merges the sources and parses every value. An empty value selects the default, because templates often produce `adminListen:
- * ""`.
+ * Merges the configuration sources and parses every value. An empty value selects the key's default, because configuration
+ * templates often produce lines such as `adminListen: ""`.
  * @throws FlotillaError CONFIG_INVALID
  */
 export function resolve<T extends KeyTable>(table: T, sources: Sources): Resolved<T> {
@@ -81,7 +81,7 @@ export function resolve<T extends KeyTable>(table: T, sources: Sources): Resolve
   return { values: values as Values<T>, origins };
 }
 
-/** Returns every key in the table with its value and origin. */
+/** Returns every configuration key in the table, with its formatted value and the source that set the value. */
 export function settingsOf(table: KeyTable, { values, origins }: Resolved<KeyTable>): readonly Setting[] {
   return Object.entries(table).map(([name, key]) => ({
     key: name,

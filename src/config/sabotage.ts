@@ -11,7 +11,10 @@ export const sabotageKinds: readonly Sabotage[] = [
   'pack-count-off-by-one',
 ];
 
-/** Reads `FLOTILLA_TEST_SABOTAGE`. There is no equivalent configuration key or flag, so faults cannot be enabled by accident. */
+/**
+ * Reads the deliberate bugs that a test has enabled through `FLOTILLA_TEST_SABOTAGE`. There is no equivalent configuration key or
+ * flag, so that an operator cannot enable these bugs by accident.
+ */
 export function readSabotage(env: Readonly<Record<string, string | undefined>>): readonly Sabotage[] {
   const words = (env['FLOTILLA_TEST_SABOTAGE'] ?? '').split(',').filter((word) => word !== '');
   return words.map((word) => {

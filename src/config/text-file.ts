@@ -4,8 +4,9 @@ const notUtf8 = (origin: string): FlotillaError =>
   new FlotillaError('CONFIG_INVALID', `${origin}: not UTF-8 text: save the file as UTF-8`);
 
 /**
- * Decodes UTF-8, or UTF-16 with a byte order mark as saved by Windows editors, and converts all line endings to LF.
- * @throws FlotillaError CONFIG_INVALID, which names the origin but omits the text because it may be secret
+ * Decodes a text file and converts all line endings to LF. Accepts UTF-8, and also UTF-16 with a byte order mark, which Windows
+ * editors write.
+ * @throws FlotillaError CONFIG_INVALID; the message names `origin` but never quotes the text, which may be secret
  */
 export function decodeText(bytes: Uint8Array, origin: string): string {
   const [first, second] = bytes;

@@ -6,7 +6,8 @@ const isoTime = /^\d{4}-\d\d-\d\d(?:T\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:
 export function parseTime(text: string, nowMs: number): Date | undefined {
   const agoMs = parseDuration(text);
   if (agoMs !== undefined) return new Date(nowMs - agoMs);
-  // Treat a date without a time as local midnight, since a time without a zone is also local.
+  // Treat a date without a time as midnight in the local time zone, for consistency with a timestamp without a zone. `Date.parse`
+  // alone would use UTC.
   const time = isoTime.test(text) ? Date.parse(text.includes('T') ? text : `${text}T00:00`) : Number.NaN;
   return Number.isNaN(time) ? undefined : new Date(time);
 }

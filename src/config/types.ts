@@ -2,55 +2,77 @@ import type { AvoidTable } from './avoid-table.ts';
 
 export interface MemberAddress {
   readonly name: string;
-  /** The host:port for Raft and forwarding. */
+  /** The host:port that other brokers connect to, for Raft replication and for forwarding client requests. */
   readonly peerAddress: string;
   /** The host:port that clients connect to. */
   readonly clientAddress: string;
 }
 
 export interface RaftSettings {
-  /** Minimum election timeout. @default 1000 */
+  /**
+   * How long a follower waits without a heartbeat before it starts an election. The actual timeout is randomized between this
+   * value and twice this value.
+   * @default 1000
+   */
   readonly electionTimeoutMs: number;
-  /** @default 100 */
+  /** The interval between the leader's heartbeats. @default 100 */
   readonly heartbeatIntervalMs: number;
-  /** If the disk is empty, wait to be added to a broker group instead of bootstrapping a new one. @default false */
+  /**
+   * Whether a broker with an empty disk waits to be added to an existing broker group, instead of bootstrapping a new group.
+   * @default false
+   */
   readonly join: boolean;
-  /** How a leader confirms its leadership before serving a read. Must be the same across the broker group. @default 'readIndex' */
+  /**
+   * How a leader confirms that it is still the leader before it serves a read. Must be the same on all brokers of the broker
+   * group.
+   * @default 'readIndex'
+   */
   readonly readMode: 'readIndex' | 'lease';
   /** The broker that should be the leader whenever possible. Undefined means no preference. */
   readonly preferredLeader: string | undefined;
 }
 
 interface CommitLogSettings {
-  /** Size of a segment file. Must be the same across the broker group. @default 1 GiB */
+  /** The size of a CommitLog segment file. Must be the same on all brokers of the broker group. @default 1 GiB */
   readonly segmentBytes: number;
-  /** Size of the in-memory cache of recent batches. @default 64 MiB */
+  /** The size of the in-memory cache of recent log batches, which serves reads by consumers and followers. @default 64 MiB */
   readonly cacheBytes: number;
-  /** `fsync` acknowledges a message after a majority has synced it. `page-cache` does not wait for the sync. @default 'fsync' */
+  /**
+   * With `fsync`, the leader acknowledges a message after a majority of the brokers has synced it to disk. With `page-cache`, the
+   * leader does not wait for the sync.
+   * @default 'fsync'
+   */
   readonly durability: 'fsync' | 'page-cache';
-  /** Rate at which sealed segments are checked for damage. 0 disables scrubbing. @default 2 MiB */
+  /**
+   * The rate at which the background scrubber reads sealed log segments to find damaged data. 0 disables scrubbing.
+   * @default 2 MiB
+   */
   readonly scrubBytesPerSecond: number;
   readonly retention: RetentionSettings;
   readonly disk: DiskSettings;
 }
 
-/** The retention settings, which must be the same across the broker group. */
+/** Controls when old log segments are deleted. The settings must be the same on all brokers of the broker group. */
 export interface RetentionSettings {
-  /** Segments older than this are deleted. @default 72 h */
+  /** Retention deletes a log segment when all of its messages are older than this. @default 72 h */
   readonly maxAgeMs: number;
-  /** The oldest segments are deleted while the log exceeds this size. @default Number.MAX_SAFE_INTEGER (no limit) */
+  /** Retention deletes the oldest segments while the log is larger than this. @default Number.MAX_SAFE_INTEGER (no limit) */
   readonly maxBytes: number;
-  /** Minimum number of sealed segments to keep. @default 2 */
+  /** The minimum number of sealed (completely written) segments that retention keeps. @default 2 */
   readonly minSegments: number;
 }
 
 /** Usage limits for the file system that holds the data directory. */
 export interface DiskSettings {
-  /** Disk usage at which messages are refused and the oldest segments are deleted regardless of age. @default 90 */
+  /** The disk usage at which the broker refuses new messages and deletes its oldest segments regardless of their age. @default 90 */
   readonly softLimitPercent: number;
   /** Disk usage at which the broker transfers its leadership. @default 95 */
   readonly hardLimitPercent: number;
-  /** Reserved space that is freed at the hard limit. @default 64 MiB */
+  /**
+   * The disk space that the broker reserves in advance and frees at the hard limit, so that it can still vote and truncate its
+   * log.
+   * @default 64 MiB
+   */
   readonly ballastBytes: number;
 }
 
@@ -63,15 +85,15 @@ export interface Setting {
   readonly origin: string;
 }
 
-/** What the dashboard on the admin port allows. */
+/** What visitors may do in the dashboard on the admin port: nothing (`off`), only view (`read`), or also make changes (`change`). */
 export type DashboardAccess = 'off' | 'read' | 'change';
 
 export interface SecuritySettings {
-  /** Undefined disables authentication, so every client has full access. */
+  /** The authentication settings. If undefined, authentication is disabled and every client has full access. */
   readonly auth: AuthSettings | undefined;
   /** TLS for the client port. Undefined means plaintext only. */
   readonly tls: TlsSettings | undefined;
-  /** CA certificates for connections to NameServers. Undefined means plaintext. */
+  /** The file of CA certificates for verifying NameServers. If undefined, connections to NameServers use plaintext. */
   readonly namesrvCaFile: string | undefined;
   /** TLS for incoming and outgoing peer connections. Undefined means plaintext. */
   readonly peerTls: PeerTlsSettings | undefined;
@@ -99,21 +121,24 @@ export interface PeerTlsSettings {
   readonly caFile: string;
 }
 
-/** Deliberate bugs that tests enable to prove that the checks detect them. */
+/** Deliberate bugs that a test can enable in a broker, to prove that the test's correctness checks detect them. */
 export type Sabotage =
-  /** Sends are acknowledged before anything is stored or replicated. */
+  /** The broker acknowledges a send before it has stored or replicated the message. */
   | 'ack-early'
-  /** Nothing is synced, but everything is reported as synced. */
+  /** The broker never syncs its log to disk, but reports the log as synced. */
   | 'no-fsync'
   /** The leader commits entries that are stored only on its own disk. */
   | 'quorum-1'
   /** Followers treat every entry that they receive as committed. */
   | 'commit-early'
-  /** Brokers remember only the newest message id, so almost every retry is stored as a duplicate. */
+  /** The deduplication window holds only the newest message id, so brokers store almost every retried message twice. */
   | 'no-dedup'
-  /** Brokers do not remember packs, so every retried pack is stored as a duplicate. */
+  /** Brokers do not deduplicate packs (producer batches), so they store every retried pack twice. */
   | 'forget-pack-key'
-  /** The leader undercounts a pack by one, so the next message reuses the queue offset of the pack's last message. */
+  /**
+   * The leader counts one message too few in a pack (a producer batch), so the next message reuses the queue offset of the pack's
+   * last message.
+   */
   | 'pack-count-off-by-one';
 
 export interface BrokerConfig {
@@ -127,11 +152,11 @@ export interface BrokerConfig {
   readonly peerListen: string;
   /** HTTP address for /livez, /readyz, /metrics and the dashboard. Undefined disables the admin port. */
   readonly adminListen: string | undefined;
-  /** @default 'off' */
+  /** What visitors may do in the dashboard. @default 'off' */
   readonly dashboard?: DashboardAccess;
   /** The URL at which a reverse proxy publishes the dashboard. */
   readonly dashboardUrl?: string | undefined;
-  /** All configuration keys, for display. @default none */
+  /** All configuration keys with their values and origins, which the dashboard displays. @default none */
   readonly settings?: readonly Setting[];
   readonly namesrv: readonly string[];
   /** The broker group's initial members, including this broker. A broker that joins an existing broker group may list just itself. */
@@ -141,22 +166,28 @@ export interface BrokerConfig {
   readonly security: SecuritySettings;
   /** Maximum delay of a delayed message. @default 40 days */
   readonly maxDelayMs: number;
-  /** How long new messages go to other broker groups after a slow commit. @default the RocketMQ 5 preset */
+  /** How long to send new messages to other broker groups after a broker group was slow to commit. @default the RocketMQ 5 preset */
   readonly avoid?: AvoidTable;
   readonly transactions: TransactionSettings;
-  /** Maximum number of topics with their own time series. Also limits (topic, consumer group) pairs. @default 200 */
+  /**
+   * The maximum number of topics that get their own metric series. The same limit applies to pairs of topic and consumer group.
+   * @default 200
+   */
   readonly maxSeries: number;
   readonly sabotage: readonly Sabotage[];
   readonly logLevel: string;
 }
 
-/** Controls when open transactions are checked with their producers, and when they expire. */
+/** Controls when the broker asks a producer for the outcome of an open transaction, and when such a transaction expires. */
 export interface TransactionSettings {
-  /** Delay before the first check, unless the message sets its own delay. @default 6 s */
+  /**
+   * How long the broker waits before it first asks the producer about an open transaction, unless the message sets its own delay.
+   * @default 6 s
+   */
   readonly firstCheckMs: number;
-  /** @default 30 s */
+  /** The interval at which the broker asks again about a transaction that is still open. @default 30 s */
   readonly checkIntervalMs: number;
-  /** Age at which a transaction expires. @default 24 h */
+  /** The age at which a transaction expires if it is still open. @default 24 h */
   readonly maxTransactionAgeMs: number;
 }
 
@@ -165,11 +196,11 @@ export interface NamesrvConfig {
   /** The host:port that serves clients, brokers and admin requests. */
   readonly listen: string;
   readonly adminListen: string | undefined;
-  /** @default 'off' */
+  /** What visitors may do in the dashboard. @default 'off' */
   readonly dashboard?: DashboardAccess;
   /** The URL at which a reverse proxy publishes the dashboard. */
   readonly dashboardUrl?: string | undefined;
-  /** All configuration keys, for display. @default none */
+  /** All configuration keys with their values and origins, which the dashboard displays. @default none */
   readonly settings?: readonly Setting[];
   readonly security: SecuritySettings;
   /** Maximum delay of a delayed message. @default 40 days */

@@ -25,16 +25,19 @@ import { sections } from './sections.ts';
 import type { OwnProcess, Visit } from './visit.ts';
 
 export interface DashboardDeps {
-  /** The process that serves the pages. */
+  /** The broker or NameServer that serves the dashboard. */
   readonly process: OwnProcess;
   readonly clock: Clock;
   readonly view: () => ClusterView;
   readonly events: ClusterEvents;
-  /** Addresses of client ports that can serve the whole cluster, in order of preference. */
+  /**
+   * Returns the addresses to which the dashboard sends its cluster requests, in order of preference. Each is a client port that
+   * can serve the whole cluster.
+   */
   readonly addresses: () => readonly string[];
-  /** Creates a dialer that authenticates with the given user's keys. */
+  /** Creates a dialer whose connections authenticate with the given user's access key and secret key. */
   readonly dialer: (keys: KeyPair | undefined) => Dialer;
-  /** Undefined if authentication is disabled. */
+  /** Verifies a user's access key and secret key. Undefined if authentication is disabled. */
   readonly identify: Identify | undefined;
   /** Lower-case host names under which users reach this process. */
   readonly hosts: ReadonlySet<string>;
@@ -50,7 +53,7 @@ interface Place {
   readonly path: readonly string[];
 }
 
-/** Serves the dashboard of one process. It holds no connections or timers while it has no visitors. */
+/** Serves the web dashboard of one broker or NameServer. While no one visits the dashboard, it holds no connections or timers. */
 export class Dashboard implements AsyncDisposable {
   readonly #deps: DashboardDeps;
   readonly #publicUrl: URL | undefined;
@@ -85,7 +88,10 @@ export class Dashboard implements AsyncDisposable {
     await this.#links[Symbol.asyncDispose]();
   }
 
-  /** Dispatches a request. Returns the response to send, or undefined if the response has already been streamed. */
+  /**
+   * Dispatches an HTTP request. Returns the response to send, or undefined if this method has already responded with an event
+   * stream.
+   */
   async #route(request: IncomingMessage, response: ServerResponse): Promise<HttpResponse | undefined> {
     const place = placeOf(this.#basePath.strip(request.url ?? '/'));
     if (place === undefined) return text(400, 'malformed path');
@@ -129,9 +135,9 @@ export class Dashboard implements AsyncDisposable {
   }
 
   /**
-   * Returns the render function for a live (self-updating) page. The page stays unchanged after one or two consecutive transient
-   * errors. From the third error on, the page shows the error, followed by the last complete content if the page sets
-   * `interruption`.
+   * Returns the function that renders a live (self-updating) page for each refresh. The function tolerates two consecutive
+   * transient errors by returning the previous content. From the third error on, it renders the error. If the error page has an
+   * `interruption` notice, the function renders that notice above the last successful content instead.
    */
   #partsOf(request: IncomingMessage, place: Place): () => Promise<LiveParts | undefined> {
     let shown: LiveParts = {};
@@ -250,7 +256,7 @@ function placeOf(target: string): Place | undefined {
   }
 }
 
-/** Restricts a redirect target to this site, which prevents open redirects. */
+/** Returns the redirect target if it is a path on this site, and /cluster otherwise. This prevents open redirects. */
 function localPath(path: string | null): string {
   if (path === null || !path.startsWith('/') || !URL.canParse(path, base)) return '/cluster';
   const url = new URL(path, base);

@@ -11,8 +11,10 @@ import type { Placement } from '../model/placement.ts';
 import type { TopicConfig } from '../model/topics.ts';
 
 /*
- * One point of a time series. The modules in `read/` produce the types in this file, and the modules in `pages/` render them. A
- * value of undefined means unknown, never zero.
+ * One point of a time series.
+ *
+ * The modules in `read/` produce the types in this file, and the modules in `pages/` render them. In all of these types,
+ * undefined means that a value is unknown, not that it is zero.
  */
 
 export interface Sample {
@@ -36,11 +38,11 @@ export interface BrokerPicture {
   readonly live: boolean;
   readonly leads: boolean;
   readonly status: BrokerStatus | undefined;
-  /** Whether the latest status request to the broker timed out, in which case the values come from an earlier response. */
+  /** Whether the latest status request to the broker timed out. If so, `status` holds the broker's previous response. */
   readonly isLate: boolean;
-  /** The leader's view of this broker. */
+  /** The broker's membership and replication state, as the leader of its broker group reports them. */
   readonly member: GroupMember | undefined;
-  /** Recent replication lag, in entries. */
+  /** Recent samples of how many log entries the broker is behind its leader. */
   readonly behind: readonly Sample[];
 }
 
@@ -56,13 +58,13 @@ export interface BrokerGroupPicture {
 /** Message counts of one topic, summed over its queues. */
 export interface TopicTraffic {
   readonly stored: number;
-  /** Messages sent per second. Undefined until the topic has been observed for long enough. */
+  /** The number of messages that producers send to the topic per second. Undefined until the dashboard has polled the topic twice. */
   readonly inRate: number | undefined;
-  /** Sorted by lag, largest first. */
+  /** The consumer groups of the topic, with the largest lag first. */
   readonly groups: readonly GroupTraffic[];
 }
 
-/** The consumption of one consumer group, on one topic or on all topics. */
+/** The lag and consumption rate of one consumer group, either for one topic or summed over all topics. */
 export interface GroupTraffic {
   readonly group: string;
   readonly lag: number;
@@ -70,22 +72,25 @@ export interface GroupTraffic {
   readonly outRate: number | undefined;
 }
 
-/** The topic settings that are part of the routes. The other settings must be fetched from a leader that hosts the topic. */
+/**
+ * The topic settings that the cluster's routing data includes. The dashboard must fetch the other settings from the leader of a
+ * broker group that hosts the topic.
+ */
 export type RoutedTopic = Pick<TopicConfig, 'name' | 'type' | 'queues' | 'permission' | 'placement'>;
 
 export interface TopicPicture {
   readonly config: RoutedTopic;
   /** The broker groups that host the topic. */
   readonly brokerGroups: readonly string[];
-  /** The broker groups that host the topic but whose leader did not respond. `traffic` excludes their share. */
+  /** The topic's broker groups whose leader did not respond. `traffic` does not count the messages in those broker groups. */
   readonly silent: readonly string[];
-  /** Undefined if none of the topic's broker groups responded. */
+  /** The topic's message counts and rates. Undefined if none of the topic's broker groups responded. */
   readonly traffic: TopicTraffic | undefined;
 }
 
 export interface TopicList {
   readonly topics: readonly TopicPicture[];
-  /** Broker groups that have not reported their topics, so the list may be incomplete. */
+  /** The broker groups that have not reported their topics. If there are any, `topics` may be incomplete. */
   readonly silent: readonly string[];
 }
 
@@ -95,7 +100,7 @@ export interface QueuePicture {
   readonly queueId: number;
   readonly minOffset: number;
   readonly maxOffset: number;
-  /** When the oldest message was stored, as Unix time in milliseconds. */
+  /** The time at which the queue's oldest message was stored, as Unix time in milliseconds. */
   readonly oldestAtMs: number | undefined;
 }
 
@@ -104,7 +109,10 @@ export interface PartPicture {
   readonly brokerGroup: string;
   readonly mode: BrokerGroupMode | undefined;
   readonly slices: number;
-  /** The slice count before the current move. Equal to `slices` if no move is in progress. */
+  /**
+   * The number of slices (hash slots) that the broker group owned before the current reassignment. Equal to `slices` if no
+   * reassignment is in progress.
+   */
   readonly slicesBefore: number;
 }
 
@@ -112,30 +120,33 @@ export interface PartPicture {
 export interface PlacementPicture extends Pick<Placement, 'goal'> {
   readonly home: string;
   readonly slices: number;
-  /** The number of slices that are currently changing owner. */
+  /** The number of the topic's slices (hash slots) that are currently being reassigned to another broker group. */
   readonly moving: number;
   readonly parts: readonly PartPicture[];
 }
 
-/** A topic whose slices are currently changing owner. */
+/** A topic whose slices (hash slots) are currently being reassigned between broker groups. */
 export interface MovePicture extends PlacementPicture {
   readonly topic: string;
 }
 
 export interface MoveList {
-  /** The first few moves, sorted by topic name. */
+  /** The first few topics, in order of name, whose slices are being reassigned. `total` counts all such topics. */
   readonly first: readonly MovePicture[];
   readonly total: number;
 }
 
-/** Everything known about a topic. Data from unresponsive broker groups is missing. */
+/** The data for a topic's detail page. It omits the data of broker groups that did not respond. */
 export interface TopicDetails extends TopicPicture {
-  /** The full settings, as reported by a leader. */
+  /** All settings of the topic. Undefined if no leader that hosts the topic responded. */
   readonly settings: TopicConfig | undefined;
-  /** Undefined if a single broker group hosts the topic. */
+  /** How the topic's new messages are distributed across broker groups. Undefined if a single broker group hosts the topic. */
   readonly placement: PlacementPicture | undefined;
   readonly queues: readonly QueuePicture[] | undefined;
-  /** Whether the timestamps of the oldest messages are hidden because the visitor lacks permission to consume the topic. */
+  /**
+   * Whether the visitor lacks permission to consume the topic. If so, the page cannot show when each queue's oldest message was
+   * stored.
+   */
   readonly isOldestForbidden?: boolean;
   readonly pending: number | undefined;
 }
@@ -149,11 +160,17 @@ export interface TopicPlan {
   readonly after: TopicConfig;
 }
 
-/** A row in the consumer group list. The lag is undefined if the consumer group was seen earlier but no leader reports it now. */
+/**
+ * A row in the list of consumer groups. `lag` is undefined if the dashboard saw the consumer group earlier but no leader reports
+ * it now.
+ */
 export interface ConsumerGroupPicture extends Pick<GroupTraffic, 'group' | 'outRate'> {
   readonly lag: number | undefined;
   readonly topics: number | undefined;
-  /** Age of the oldest unacknowledged message: 0 if there is none, undefined if unknown. */
+  /**
+   * The age of the consumer group's oldest unacknowledged message. 0 if there is no such message, and undefined if the age is
+   * unknown.
+   */
   readonly lagMs: number | undefined;
   /** Growth of the lag in messages per second. Negative if the lag is shrinking. */
   readonly lagGrowth: number | undefined;
@@ -161,7 +178,7 @@ export interface ConsumerGroupPicture extends Pick<GroupTraffic, 'group' | 'outR
 
 export interface ConsumerGroupList {
   readonly groups: readonly ConsumerGroupPicture[];
-  /** Broker groups whose leader did not respond. Their topics are not counted. */
+  /** The broker groups whose leader did not respond. The figures in `groups` do not include the topics of those broker groups. */
   readonly silent: readonly string[];
 }
 
@@ -179,57 +196,57 @@ export interface GroupQueuePicture {
   readonly waitsSinceMs: number | undefined;
 }
 
-/** The last known state of a consumer group's queues that are currently unavailable. */
+/** The last known state of a consumer group. The dashboard shows this state for queues whose current state is unavailable. */
 export interface EarlierGroup {
   readonly ageMs: number;
   readonly lag: number;
-  /** Undefined if the current settings are available, or if they were never read. */
+  /** The consumer group's last known settings. Undefined if the current settings are available, or if the dashboard never read any. */
   readonly settings: GroupSettings | undefined;
   readonly queues: GroupStatus['queues'];
 }
 
 export interface ConsumerGroupDetails {
   readonly group: string;
-  /** Undefined if no leader responded. */
+  /** The consumer group's settings and subscriptions. Undefined if no leader responded. */
   readonly status: Pick<GroupStatus, 'settings' | 'subscriptions'> | undefined;
   /** Broker groups whose leader did not respond. Their queues are missing from `queues`. */
   readonly silent: readonly string[];
   readonly queues: readonly GroupQueuePicture[];
   /** The last known state of the unavailable queues. Undefined if all queues are available or no earlier state was recorded. */
   readonly earlier: EarlierGroup | undefined;
-  /** The number of unresolved dead letters. Undefined if a leader did not respond. */
+  /** The number of the consumer group's dead letters that have not been redriven. Undefined if any leader did not respond. */
   readonly deadLetters: number | undefined;
   /** Lag samples from the last 15 minutes. */
   readonly lag: readonly Sample[];
 }
 
-/** One metric sample from this process. */
+/** The current value of one metric series of the process that serves the dashboard. */
 export interface Reading {
   readonly name: string;
-  /** For example `topic="orders"`. Empty if the sample has no labels. */
+  /** The labels in Prometheus syntax, for example `topic="orders"`. Empty if the series has no labels. */
   readonly labels: string;
   readonly value: number;
 }
 
-/** One log line from this process. */
+/** One log line of the process that serves the dashboard. */
 export interface LogLine {
   readonly atMs: number;
   readonly level: string;
   readonly message: string;
-  /** The remaining fields as JSON, or empty if there are none. */
+  /** The log line's other fields as JSON, or an empty string if it has none. */
   readonly details: string;
 }
 
-/** The process that serves the pages. */
+/** The state of the broker or NameServer that serves the dashboard, as shown on the "This process" page. */
 export interface NodePicture {
   readonly name: string;
   readonly checks: readonly CheckResult[];
   readonly readings: readonly Reading[];
-  /** Undefined unless the visitor is an administrator. */
+  /** The process's configuration. Undefined unless the visitor is an administrator. */
   readonly settings: readonly Setting[] | undefined;
-  /** Newest first. Undefined if the visitor is not an administrator or the process does not retain log lines. */
+  /** The recent log lines, newest first. Undefined if the visitor is not an administrator or the process does not retain log lines. */
   readonly logLines: readonly LogLine[] | undefined;
-  /** Recent mean disk sync latency, in milliseconds. Undefined if the process performs no syncs. */
+  /** Recent samples of the mean disk sync latency, in milliseconds. Undefined if the process does not sync a log. */
   readonly syncTimes: readonly Sample[] | undefined;
 }
 
@@ -240,13 +257,13 @@ export interface MessageQuery {
   readonly tag: string;
   readonly from: string;
   readonly to: string;
-  /** The cursor at which the previous search ended. */
+  /** The cursor that the previous page of results returned. The search continues after this position. */
   readonly after: string;
 }
 
 export interface MessageDetails {
   readonly message: FoundMessage;
-  /** Undefined if the trace is unavailable. */
+  /** The message's history of storage and deliveries. Undefined if the trace could not be read. */
   readonly trace: MessageTrace | undefined;
 }
 
@@ -255,7 +272,7 @@ export interface Listing<T> {
   readonly rows: readonly T[];
   /** The number of rows across all pages. */
   readonly total: number;
-  /** Starts at 1. */
+  /** The number of this page, starting at 1. */
   readonly page: number;
   readonly pages: number;
 }
@@ -263,14 +280,14 @@ export interface Listing<T> {
 export interface ClusterPicture {
   readonly clusterName: string;
   readonly groups: readonly BrokerGroupPicture[];
-  /** Critical findings first. */
+  /** The cluster's health problems, with the critical ones first. */
   readonly findings: readonly Finding[];
   readonly moves: MoveList;
-  /** Newest first. */
+  /** Recent events, such as elections and broker failures, newest first. */
   readonly events: readonly ClusterEvent[];
-  /** Recent messages per second across the cluster. No samples are recorded while a leader is unresponsive. */
+  /** Recent samples of the cluster's send rate, in messages per second. No samples are recorded while any leader is unresponsive. */
   readonly sent: readonly Sample[];
   readonly consumed: readonly Sample[];
-  /** False if the visitor is not an administrator and therefore cannot see broker status. */
+  /** Whether the data includes the status of each broker. Only administrators may see that status. */
   readonly isWhole: boolean;
 }

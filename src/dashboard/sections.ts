@@ -23,7 +23,7 @@ import { changeTopic, createTopic, deleteTopic, planNewTopic, planTopic } from '
 import { readTopic, readTopics } from './read/topics.ts';
 import type { Visit } from './visit.ts';
 
-/** Limits the topic suggestions in the search field, to keep the page small. */
+/** The maximum number of topic names that the message search form suggests. The limit keeps the page small. */
 const suggestionsMax = 1000;
 
 function textOf(query: URLSearchParams, name: string): string {
@@ -137,7 +137,7 @@ const node: Section = {
   },
 };
 
-/** The dashboard's sections, keyed by the first path segment. */
+/** The handlers of the dashboard's pages, keyed by the first segment of the URL path. */
 export const sections: ReadonlyMap<string, Section> = new Map(
   Object.entries({ cluster, topics, groups, messages, node }),
 );

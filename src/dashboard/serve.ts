@@ -15,8 +15,8 @@ type ServedDashboard = Omit<DashboardDeps, 'events' | 'hosts' | 'mayChange'> &
   };
 
 /**
- * Serves the dashboard on the admin port. The dashboard code is loaded on the first visit. Until then, only cluster events are
- * recorded.
+ * Serves the dashboard on the admin port. The dashboard's code is loaded on the first visit. Until then, the process only records
+ * cluster events, such as elections, for the dashboard to show later.
  */
 export function serveDashboard(
   http: AdminHttp | undefined,

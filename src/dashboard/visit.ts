@@ -8,16 +8,16 @@ import type { Trends } from './read/trends.ts';
 
 /** A user of the dashboard. */
 export interface Visitor {
-  /** The access key, or undefined if authentication is disabled. */
+  /** The visitor's user name (access key), or undefined if authentication is disabled. */
   readonly user: string | undefined;
   readonly isAdministrator: boolean;
-  /** Whether the dashboard allows changes at all. Each change also requires the visitor's permission. */
+  /** Whether the dashboard is configured to allow changes. The cluster still checks the visitor's permissions for each change. */
   readonly mayChange: boolean;
 }
 
-/** The local state of the serving process. */
+/** Provides the local state of the broker or NameServer that serves the dashboard. */
 export interface OwnProcess {
-  /** The display name. */
+  /** The name under which the dashboard shows this process. */
   readonly name: string;
   readonly checks: HealthChecks;
   readonly settings: readonly Setting[];
@@ -27,9 +27,9 @@ export interface OwnProcess {
   readonly logLines: (() => readonly string[]) | undefined;
 }
 
-/** One request for a page. */
+/** One request for a dashboard page, together with the data sources that its handler may use. */
 export interface Visit {
-  /** The decoded path segments after the section. */
+  /** The decoded segments of the URL path after the first segment. For `/topics/orders`, this is `['orders']`. */
   readonly path: readonly string[];
   readonly query: URLSearchParams;
   readonly visitor: Visitor;

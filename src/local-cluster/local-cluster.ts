@@ -15,7 +15,7 @@ import type { TopicConfig } from '../model/topics.ts';
 
 export interface LocalBroker {
   readonly name: string;
-  /** The name of the broker's broker group. */
+  /** The name of the broker group that this broker belongs to. */
   readonly group: string;
   readonly clientAddress: string;
   readonly peerAddress: string;
@@ -38,13 +38,16 @@ export interface LocalNamesrv {
 
 const READY_DEADLINE_MS = 60_000;
 const READY_POLL_MS = 40;
-/** How long to wait before killing a process that does not stop. This is longer than the process's own `stopTimeout`. */
+/**
+ * How long to wait for a child process to stop before killing it with SIGKILL. This exceeds the child's own `stopTimeout`, so
+ * that the child normally exits by itself.
+ */
 const STOP_DEADLINE_MS = 20_000;
 const STATUS_TIMEOUT_MS = 1000;
 const LEADER_DEADLINE_MS = 60_000;
 const FIRST_GROUP = 'g0';
 
-/** A cluster on this machine. Its NameServers and brokers are child processes, which also exit if the parent dies. */
+/** A cluster on this machine, whose NameServers and brokers run as child processes. The child processes exit if this process dies. */
 export class LocalCluster implements AsyncDisposable {
   readonly clusterName: string;
   readonly dataDir: string;
@@ -123,7 +126,7 @@ export class LocalCluster implements AsyncDisposable {
 
   /**
    * Restarts an exited process with the same data and ports. Does not wait until the process is ready.
-   * @param program the entry point of another build
+   * @param program the path of another Flotilla build's entry point, to run instead of the current build
    */
   restart(name: string, program?: string): void {
     this.#process(name).start(program);
@@ -149,7 +152,7 @@ export class LocalCluster implements AsyncDisposable {
     return this.#broker(plan.spec.name);
   }
 
-  /** Deletes a stopped broker's data. After a restart, the broker waits to be added to its broker group. */
+  /** Deletes a stopped broker's data directory. When the broker restarts, it waits to be added to its broker group again. */
   wipe(name: string): void {
     const { running, dataDir } = this.#broker(name);
     if (running) throw new FlotillaError('USAGE', `cannot remove the data of ${name} while it is running`);
@@ -159,7 +162,10 @@ export class LocalCluster implements AsyncDisposable {
     if (plan !== undefined) this.#processes.set(name, new LocalProcess(plan.spec));
   }
 
-  /** Waits until all processes, or the named one, are ready. On timeout, throws UNREACHABLE with the reasons. */
+  /**
+   * Waits until all processes are ready, or only the process that `name` specifies. On timeout, throws UNREACHABLE with the
+   * reason why each process is not ready.
+   */
   async waitReady(
     options: { name?: string; timeoutMs?: number; signal?: AbortSignal | undefined } = {},
   ): Promise<void> {
@@ -188,8 +194,8 @@ export class LocalCluster implements AsyncDisposable {
   }
 
   /**
-   * Waits until the broker group (g0 by default) has a leader, and returns the leader's name. If several brokers claim to lead,
-   * the highest term wins. Throws NO_LEADER on timeout.
+   * Waits until the broker group (g0 by default) has a leader, and returns the leader's name. If several brokers report that they
+   * are the leader, returns the broker with the highest term. Throws NO_LEADER on timeout.
    */
   async leader(options: { group?: string; timeoutMs?: number } = {}): Promise<string> {
     const { group = FIRST_GROUP } = options;
@@ -214,8 +220,9 @@ export class LocalCluster implements AsyncDisposable {
   }
 
   /**
-   * Creates a topic unless it exists. `type` is NORMAL by default.
-   * @param brokerGroups the same values as for `flotilla topic create --groups`. @default the broker group with the fewest topics
+   * Creates a topic unless it exists. The default type is NORMAL.
+   * @param brokerGroups the broker groups that host the topic, in the syntax of `flotilla topic create --groups`.
+   * By default, the broker group with the fewest topics hosts the topic.
    */
   async createTopic(
     topic: Pick<TopicConfig, 'name' | 'queues'> & Partial<TopicConfig>,
@@ -238,7 +245,7 @@ export class LocalCluster implements AsyncDisposable {
     for (const admin of this.#admins.values()) admin[Symbol.dispose]();
     this.#admins.clear();
     const running = [...this.#processes.values()].filter((child) => child.running);
-    // Resume paused processes first, because they cannot handle SIGTERM.
+    // Resume processes that were paused with SIGSTOP, because a paused process cannot handle SIGTERM.
     for (const child of running) await child.signal('SIGCONT', STOP_DEADLINE_MS);
     const ends = await Promise.allSettled(running.map((child) => child.signal('SIGTERM', STOP_DEADLINE_MS)));
     await this.#ports[Symbol.asyncDispose]();
@@ -276,7 +283,10 @@ export class LocalCluster implements AsyncDisposable {
   }
 }
 
-/** Polls until the cluster view meets the condition. Broker groups discover each other and new topics within a few hundred ms. */
+/**
+ * Polls until the cluster view meets the condition. The wait is normally short, because broker groups discover each other and new
+ * topics within a few hundred milliseconds.
+ */
 async function waitForView(admin: AdminClient, condition: (view: ClusterView) => boolean): Promise<void> {
   const deadline = performance.now() + LEADER_DEADLINE_MS;
   while (!condition(await admin.clusterStatus())) {

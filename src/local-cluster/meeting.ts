@@ -8,16 +8,16 @@ const timeoutMs = 5000;
 const checkIntervalMs = 40;
 
 /**
- * Returns whether the broker group can host part of a multi-group topic of this type. It needs a leader and a recent enough data
- * format.
+ * Returns whether the broker group can host part of a topic that spans several broker groups. The group needs a leader, and a
+ * data format that supports such topics for the given message type.
  */
 export function canShare({ leader, format = 0 }: BrokerGroupInfo, type: TopicType = 'NORMAL'): boolean {
   return leader !== undefined && format >= formatToShare(type);
 }
 
 /**
- * Waits until the process at each address has discovered the given number of broker groups that can share topics. Discovery takes
- * about a second. Gives up after 5 s, because broker groups with an older data format never qualify.
+ * Waits until the server at each address has discovered `groups` broker groups that satisfy `canShare`. Discovery takes about a
+ * second. Returns without an error after 5 s, because a broker group with an older data format never satisfies `canShare`.
  */
 export async function haveMet(
   addresses: readonly string[],

@@ -1,50 +1,56 @@
 /** A small segment size for development. Larger segments would delay startup, because brokers fill new segments with zeros. */
 export const smallSegmentBytes: number = 64 << 20;
 
-/** Per-process overrides of where and how a process runs. */
+/** Settings for one process of a local cluster, which override the cluster-wide options. */
 export interface LocalPlace {
   /** IP address to listen on. @default the cluster's `host` */
   readonly host?: string | undefined;
   /** A broker's data directory. @default a subdirectory of the cluster's data directory, named after the broker */
   readonly dataDir?: string | undefined;
-  /** A wrapper command that starts the process. The wrapper must `exec` the process, because signals are sent to the wrapper's pid. */
+  /**
+   * A wrapper command that starts the broker or NameServer. The wrapper must replace itself with the server through `exec`,
+   * because the cluster sends its signals to the wrapper's pid.
+   */
   readonly launch?: readonly string[] | undefined;
   /** Additional environment variables. */
   readonly env?: Readonly<Record<string, string>> | undefined;
 }
 
-/** The layout of a local cluster. */
+/** The size and settings of a local cluster. */
 export interface LocalClusterOptions {
   /** Number of brokers per broker group. */
   readonly brokers: 1 | 3 | 5;
   /** Number of broker groups. @default 1 */
   readonly groups?: number | undefined;
-  /** Entry point of the build that the processes start with. @default the current build */
+  /** The path of the entry point of the Flotilla build that the processes run. @default the current build */
   readonly program?: string | undefined;
   /** Local IP address for all ports. @default 127.0.0.1 */
   readonly host?: string | undefined;
-  /** A data directory that is kept after `stop`. If undefined, a temporary directory is used and then deleted. */
+  /**
+   * The directory for the cluster's data, which is kept after `stop`. If undefined, the cluster uses a temporary directory and
+   * deletes it on `stop`.
+   */
   readonly dataDir?: string | undefined;
   readonly segmentBytes?: number | undefined;
   /** Additional environment variables for every process. */
   readonly env?: Readonly<Record<string, string>> | undefined;
   readonly durability?: 'fsync' | 'page-cache' | undefined;
-  /** @default 1 */
+  /** The number of NameServers. @default 1 */
   readonly namesrvCount?: number | undefined;
   /** Directory for the log files, one per process. @default the data directory */
   readonly logDir?: string | undefined;
   /** Additional `KEY=VALUE` settings for every broker. */
   readonly sets?: readonly string[] | undefined;
-  /** @default 'info' */
+  /** The log level of every process. @default 'info' */
   readonly logLevel?: string | undefined;
-  /** Use the well-known ports (9876, 10911, ...) if they are free. @default false */
+  /** Whether to use the default ports (9876, 10911, ...) if they are free, instead of random ports. @default false */
   readonly wellKnownPorts?: boolean | undefined;
   /** Keep the temporary data directory after `stop`. @default false */
   readonly keepData?: boolean | undefined;
-  /** Wait until every process is ready. @default true */
+  /** Whether `start` waits until every process is ready. @default true */
   readonly waitReady?: boolean | undefined;
   /** Aborts the startup. All processes are stopped, and `start` rejects with the abort reason. */
   readonly signal?: AbortSignal | undefined;
-  /** Returns the overrides for the named process. @default no overrides */
+  /** Returns the settings, such as the host or the data directory, to override for the named process. @default no overrides */
   readonly place?: ((name: string) => LocalPlace) | undefined;
 }

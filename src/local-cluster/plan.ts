@@ -11,7 +11,7 @@ interface NamesrvPlan {
 }
 export interface BrokerPlan {
   readonly spec: ProcessSpec;
-  /** The name of the broker's broker group. */
+  /** The name of the broker group that this broker belongs to. */
   readonly group: string;
   readonly clientAddress: string;
   readonly peerAddress: string;
@@ -20,7 +20,7 @@ export interface BrokerPlan {
 }
 export interface ClusterPlan {
   readonly clusterName: string;
-  /** The `--namesrv` arguments for brokers. */
+  /** The `--namesrv` command-line arguments that make a broker register with the cluster's NameServers. */
   readonly registration: readonly string[];
   readonly dataDir: string;
   readonly namesrvs: readonly NamesrvPlan[];
@@ -45,8 +45,8 @@ function brokerName(number: number): string {
 }
 
 /**
- * Returns the name of a broker's broker group. Brokers are numbered across the whole cluster: with three brokers per broker
- * group, g1 starts with broker-3.
+ * Returns the name of the broker group for the broker with the given number. Brokers are numbered across the whole cluster, so
+ * with three brokers per broker group, g1 starts with broker-3.
  */
 function groupOf({ brokers }: LocalClusterOptions, number: number): string {
   return `g${Math.floor(number / brokers)}`;
@@ -95,7 +95,10 @@ function namesrvPlan(
   return { spec, address, ports: place.ports };
 }
 
-/** Keeps the ballast file, which reserves emergency disk space, small, because several brokers and other programs share the disk. */
+/**
+ * Shrinks each broker's ballast file (its reserve of emergency disk space), because several brokers and other programs share the
+ * disk.
+ */
 const smallBallast = 'commitLog.disk.ballastBytes=1MiB';
 
 function settings(options: LocalClusterOptions): readonly string[] {
@@ -109,7 +112,7 @@ interface BrokerPlace {
   readonly number: number;
   readonly group: string;
   readonly ports: readonly number[];
-  /** The `--member` and `--namesrv` arguments. */
+  /** The `--member` and `--namesrv` arguments, which are the same for all initial brokers of a broker group. */
   readonly shared: readonly string[];
 }
 
@@ -146,7 +149,10 @@ function memberOf(
   return `${name}=${addressOf(where, peer)},${addressOf(where, client)}`;
 }
 
-/** Plans the names, ports and command lines of all processes. `held` reserves the ports until they are released. */
+/**
+ * Plans the names, ports and command lines of all processes. Reserves the ports in `held`; the caller must release a process's
+ * ports before it starts that process.
+ */
 export async function planCluster(
   options: LocalClusterOptions,
   dataDir: string,

@@ -3,15 +3,16 @@ import { createServer, isIPv6, type Server } from 'node:net';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { HostPort } from '../net/address.ts';
 
-// Ports are chosen below the operating system's ephemeral range, so that a port stays free while its process restarts.
+// The lowest port to choose. All chosen ports lie below the operating system's ephemeral range, so that no outgoing connection
+// takes a port while its process restarts.
 const FIRST = 10_240;
 const COUNT = 20_000;
 const ATTEMPTS = 200;
 
 function tryBind(place: HostPort): Promise<Server | undefined> {
   return new Promise((resolve) => {
-    // A client may connect to a reserved port. Discard the client's data, because otherwise the socket never ends and `close`
-    // hangs.
+    // A client may connect while this placeholder server holds the port. Read and discard the client's data, because otherwise
+    // the socket never ends and closing the server hangs.
     const server = createServer((socket) => socket.on('error', () => undefined).resume());
     server.once('error', () => {
       resolve(undefined);
@@ -23,8 +24,8 @@ function tryBind(place: HostPort): Promise<Server | undefined> {
 }
 
 /**
- * Binds the UDP port that has the same number as the TCP port. Brokers do not use UDP, so this socket serves as a lock. It keeps
- * other local clusters from choosing the TCP port while a broker restarts.
+ * Locks a TCP port number by binding the UDP port with the same number, which brokers do not use. Other local clusters skip a
+ * locked number, so they cannot take the TCP port while a broker restarts.
  */
 function tryReserve({ host, port }: HostPort): Promise<Socket | undefined> {
   return new Promise((resolve, reject) => {
@@ -40,13 +41,13 @@ function tryReserve({ host, port }: HostPort): Promise<Socket | undefined> {
   });
 }
 
-/** Reserves ports on one address, so that no other local cluster takes them. */
+/** Reserves TCP ports on one IP address, so that no other local cluster on this machine takes them. */
 export class HeldPorts implements AsyncDisposable {
   readonly #servers = new Map<number, Server>();
   readonly #reservations: Socket[] = [];
   readonly #host: string;
 
-  /** @param host IP address */
+  /** @param host the local IP address on which to reserve ports */
   constructor(host = '127.0.0.1') {
     this.#host = host;
   }
@@ -74,8 +75,8 @@ export class HeldPorts implements AsyncDisposable {
   }
 
   /**
-   * Unbinds the TCP ports so that a process can listen on them, but keeps the ports reserved. The caller should start the process
-   * right afterwards.
+   * Unbinds the TCP ports so that a broker or NameServer can listen on them. The ports stay reserved against other local
+   * clusters, but not against other programs, so the caller should start the process immediately.
    */
   async release(ports: readonly number[]): Promise<void> {
     for (const port of ports) {

@@ -9,8 +9,9 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
 
 const MAIN = fileURLToPath(new URL('../cli/main.js', import.meta.url));
 /**
- * A small V8 young generation saves memory and costs no throughput. Source maps stay off, because with source maps the first
- * connection error blocks a broker for 35 ms, which delays the leader election.
+ * The Node.js flags for brokers and NameServers. A small V8 young generation saves memory and costs no throughput. Source maps
+ * are deliberately not enabled. With them, the first connection error blocks a broker for 35 ms, which delays the leader
+ * election.
  */
 export const nodeFlags = ['--max-semi-space-size=4'];
 const LOG_TAIL_LINES = 5;
@@ -20,7 +21,10 @@ export interface ProcessSpec {
   /** Command-line arguments for `flotilla`. */
   readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
-  /** A wrapper command that starts the process. The wrapper must `exec` the process. @default none */
+  /**
+   * A wrapper command that starts the broker or NameServer. The wrapper must replace itself with the server through `exec`.
+   * @default none
+   */
   readonly launch?: readonly string[] | undefined;
   /** File that receives stdout and stderr. Restarts append to it. */
   readonly logFile: string;
@@ -63,7 +67,10 @@ export class LocalProcess {
     return child !== undefined && child.exitCode === null && child.signalCode === null;
   }
 
-  /** @param program the entry point of the build to run; defaults to the current build */
+  /**
+   * Starts the child process.
+   * @param program the path of the entry point of the Flotilla build to run; defaults to the current build
+   */
   start(program: string = MAIN): void {
     if (this.running) throw new FlotillaError('USAGE', `${this.spec.name} is already running`);
     const log = openSync(this.spec.logFile, 'a');
@@ -121,7 +128,10 @@ export class LocalProcess {
     }
   }
 
-  /** Builds the error for an exited process. Uses the error code and message from the last log line, if that line has them. */
+  /**
+   * Builds the error to throw when the child process has exited. If the process's last log line contains an error code and
+   * message, the error uses them.
+   */
   #failure(end: string): FlotillaError {
     const { name, logFile } = this.spec;
     const last = lastLine.safeParse(this.logTail().split('\n').at(-1));

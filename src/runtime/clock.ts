@@ -4,33 +4,39 @@ import { TimerGrid } from './timer-grid.ts';
 /** A scheduled callback. Disposing this object cancels the callback. */
 export type Scheduled = Disposable;
 
-/** The time source and timers of a process. Raft, the log and the store use only this interface, so a simulation can control time. */
+/**
+ * The time source and timers of a process. Raft, the log and the message store access time only through this interface, so that a
+ * simulation can control time.
+ */
 export interface Clock {
-  /** Monotonic milliseconds, possibly fractional. The value is meaningless outside this process. */
+  /** Returns the monotonic time in milliseconds, possibly with a fraction. The value is meaningless outside this process. */
   monotonicMs(): number;
-  /** Milliseconds since 1970. May jump in both directions. */
+  /** Returns the wall-clock time in milliseconds since 1970. The value may jump forward or backward. */
   wallMs(): number;
-  /** Milliseconds since the machine booted, including time spent suspended. */
+  /** Returns the milliseconds since the machine booted, including the time that the machine was suspended. */
   bootMs(): number;
   /** Runs the callback once, after all callbacks that are already pending. */
   soon(run: () => void): void;
   /** Runs the callback once, after at least `ms`. */
   after(ms: number, run: () => void): Scheduled;
-  /** Runs the callback periodically. Missed runs are skipped. */
+  /** Runs the callback every `ms` milliseconds. If the process falls behind, it skips the missed runs instead of catching up. */
   every(ms: number, run: () => void): Scheduled;
 }
 
 const gridStepMs = 50;
 const grid = new TimerGrid(gridStepMs);
 
-/** The real clock. Periods of 50 ms or more are rounded to multiples of 50 ms, so that their timers fire together. */
+/**
+ * The real clock. `every` rounds a period of 50 ms or more to a multiple of 50 ms, so that periodic timers fire together and wake
+ * the process less often.
+ */
 export const systemClock: Clock = {
   monotonicMs: () => performance.now(),
   wallMs: () => Date.now(),
   bootMs: () => uptime() * 1000,
   soon: (run) => void setImmediate(run),
   after(ms, run) {
-    // Clamp the delay, because a deadline in the past yields a negative value, which makes Node.js 24 print a warning.
+    // Never pass a negative delay, which results from a deadline in the past, because Node.js 24 would print a warning.
     const timer = setTimeout(run, Math.max(0, ms));
     return { [Symbol.dispose]: () => clearTimeout(timer) };
   },
@@ -41,7 +47,7 @@ export const systemClock: Clock = {
   },
 };
 
-/** Resolves after `ms`, or at once when the signal is or becomes aborted. Never rejects. */
+/** Resolves after `ms` milliseconds, or as soon as the signal is aborted. Never rejects. */
 export function delay(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
   if (signal.aborted) return Promise.resolve();
   return new Promise((resolve) => {

@@ -9,7 +9,10 @@ export function isDiskError(error: unknown): error is Error {
   return typeof code === 'string' && /^E[A-Z0-9]+$/.test(code);
 }
 
-/** Whether the error indicates a bad sector. Rewriting the data makes it readable again, because the disk remaps the sector. */
+/**
+ * Whether the error is EIO, which indicates a bad sector. Writing the data again repairs such a sector, because the disk remaps
+ * it.
+ */
 export function isLostSector(error: unknown): boolean {
   return isDiskError(error) && 'code' in error && error.code === 'EIO';
 }
@@ -24,7 +27,10 @@ export function unlessRefusedSync<T>(action: () => T, otherwise: T): T {
   }
 }
 
-/** Resolves to undefined if the action fails with a disk error. Use it for actions that are retried later. */
+/**
+ * Returns the action's result, or undefined if the action fails with a disk error. Use this function only for actions that the
+ * caller retries later.
+ */
 export async function unlessRefused<T>(action: Promise<T>): Promise<T | undefined> {
   try {
     return await action;
@@ -34,7 +40,7 @@ export async function unlessRefused<T>(action: Promise<T>): Promise<T | undefine
   }
 }
 
-/** Wraps a disk error in STORAGE_FAILED, prefixed with `what`. Returns any other error unchanged. */
+/** Converts a disk error to a STORAGE_FAILED error whose message starts with `what`. Returns any other error unchanged. */
 export function storageError(error: unknown, what: string): unknown {
   if (!isDiskError(error)) return error;
   return new FlotillaError('STORAGE_FAILED', `${what}: ${error.message}`, { cause: error });

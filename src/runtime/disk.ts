@@ -20,17 +20,17 @@ import { fileSystemSpace, type FileSystemSpace } from './file-system-space.ts';
 import { openFiles } from './open-files.ts';
 
 /**
- * `read` and `write` require an existing file. `create` creates or truncates the file, and `createNew` fails if it exists. Every
- * mode allows reading.
+ * How to open a file. `read` and `write` require an existing file. `create` creates or truncates the file, and `createNew` fails
+ * if the file exists. Every mode allows reading.
  */
 export type OpenMode = 'read' | 'write' | 'create' | 'createNew';
 
 /** An open file. Positions and lengths are in bytes. All methods throw on failure. */
 export interface DiskFile {
   readonly size: number;
-  /** Returns fewer bytes than requested only at the end of the file. */
+  /** Reads `length` bytes. The result is shorter only if the read reaches the end of the file. */
   read(position: number, length: number): Buffer;
-  /** Writes all bytes. */
+  /** Writes all of the bytes at the position, and never returns after a partial write. */
   write(bytes: Uint8Array, position: number): void;
   /** Makes the file's content and size durable. */
   sync(): void;
@@ -46,13 +46,16 @@ export interface AsyncDiskFile {
   close(): Promise<void>;
 }
 
-/** File system access. The log and the store use only this interface, so a simulation can replace the disk. Paths are absolute. */
+/**
+ * Access to the file system. The log and the message store access files only through this interface, so that a simulation can
+ * replace the disk. Paths are absolute.
+ */
 export interface Disk {
   /** The maximum number of files that may be open at once. */
   readonly openFilesMax: number;
   open(path: string, mode: OpenMode): DiskFile;
   openAsync(path: string, mode: OpenMode): Promise<AsyncDiskFile>;
-  /** Returns whether the path exists. Throws if that cannot be determined. */
+  /** Returns whether the path exists. Throws if the check itself fails, for example for lack of permission. */
   exists(path: string): boolean;
   /** Returns the size of a file in bytes. */
   size(path: string): number;
@@ -66,7 +69,7 @@ export interface Disk {
   /** Removes a file, or a directory recursively. Succeeds if the path does not exist. */
   removeTree(path: string): Promise<void>;
   copy(from: string, to: string): void;
-  /** Makes the creation, renaming and removal of the directory's entries durable. */
+  /** Syncs a directory, so that earlier creations, renames and removals of its files survive a power failure. */
   syncDirectory(path: string): void;
   /** The non-blocking counterpart of `syncDirectory`. */
   syncDirectoryAsync(path: string): Promise<void>;
@@ -148,7 +151,7 @@ class NodeAsyncFile implements AsyncDiskFile {
   }
 }
 
-/** On Windows, syncing a directory fails with EPERM. */
+/** Whether this platform can sync a directory. On Windows, the sync fails with EPERM. */
 const canSyncDirectories = process.platform !== 'win32';
 
 /** The real file system. */
@@ -158,11 +161,12 @@ export const systemDisk: Disk = {
   },
   open: (path, mode) => new NodeFile(path, mode),
   openAsync: async (path, mode) => new NodeAsyncFile(await open(path, flags[mode])),
-  // Avoid `existsSync`, which returns false for an inaccessible file. Callers would then try to recreate the file.
+  // Avoid `existsSync`, because it also returns false for a file that exists but is inaccessible. Callers would then try to
+  // recreate the file.
   exists: (path) => statSync(path, { throwIfNoEntry: false }) !== undefined,
   size(path) {
     const stats = statSync(path);
-    // Throw for a directory, because callers would mistake its size for the size of a truncated file.
+    // Throw if the path is a directory, because callers would mistake the directory's size for the size of a truncated file.
     if (stats.isDirectory())
       throw Object.assign(new Error(`EISDIR: ${path} is a directory`), { code: 'EISDIR' });
     return stats.size;
@@ -194,7 +198,7 @@ export const systemDisk: Disk = {
   space: fileSystemSpace,
 };
 
-/** Opens a file for as long as `use` runs. */
+/** Opens a file, passes it to `use`, and closes it afterwards. */
 export function withFile<T>(
   disk: Pick<Disk, 'open'>,
   path: string,
@@ -229,7 +233,10 @@ export function readWhole(disk: Pick<Disk, 'open'>, path: string): Buffer {
   return withFile(disk, path, 'read', (file) => file.read(0, file.size));
 }
 
-/** Creates or replaces a small file and syncs its content. The caller must sync the directory to make the name durable. */
+/**
+ * Creates or replaces a small file and syncs its content. The caller must also sync the directory, or a new file may disappear
+ * after a power failure.
+ */
 export function writeWholeDurably(disk: Disk, path: string, content: Uint8Array): void {
   withFile(disk, path, 'create', (file) => {
     file.write(content, 0);

@@ -1,19 +1,22 @@
 import { execFileSync } from 'node:child_process';
 import { statfsSync, type StatsFs } from 'node:fs';
 
-/** The space of a file system, excluding blocks reserved for root, so that the used percentage matches that of `df`. */
+/**
+ * The free and total space of a file system. Both exclude the blocks reserved for root, so that the used percentage matches what
+ * `df` shows.
+ */
 export interface FileSystemSpace {
   readonly freeBytes: number;
   readonly totalBytes: number;
 }
 
-/** The result of `statfs`. Blocks are counted in units of `frsize`, which some Node.js versions do not expose. */
+/** The result of `statfs`. The block counts are in units of `frsize` bytes, but some Node.js versions do not expose `frsize`. */
 type BlockCounts = Pick<StatsFs, 'bavail' | 'blocks' | 'bsize'> & { readonly frsize?: number };
 
 /** The timeout for `df`, which can hang on an unresponsive network mount. */
 const dfTimeoutMs = 2000;
 
-/** Caches block sizes by path, because they never change and running `df` is expensive. */
+/** Caches the block size that `df` yielded for each path, because a block size never changes and running `df` is expensive. */
 const blockBytesByDf = new Map<string, number>();
 
 /** Returns the space of the file system that contains the path. */
@@ -25,9 +28,9 @@ export function fileSystemSpace(path: string): FileSystemSpace {
 }
 
 /**
- * Returns the size in bytes of the blocks that `statfs` counts, which is `frsize`. If Node.js does not expose `frsize` on Linux,
- * the size is derived from `df`. `bsize` is unreliable there, because it is only the preferred I/O size: FUSE, virtiofs and
- * network file systems can report 1 MiB although their blocks are 4 KiB.
+ * Returns the size in bytes of the blocks that `statfs` counts. That size is `frsize`. If Node.js does not expose `frsize` on
+ * Linux, this function derives the size from `df`. It cannot rely on `bsize`, which on Linux is only the preferred I/O size:
+ * FUSE, virtiofs and network file systems can report 1 MiB although their blocks are 4 KiB.
  */
 export function blockBytes(counts: BlockCounts, path: string): number {
   if (counts.frsize !== undefined) return counts.frsize;

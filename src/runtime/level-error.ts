@@ -1,4 +1,4 @@
-/** A classified LevelDB error with its original message. */
+/** The kind of a LevelDB error, together with the error's original message. */
 interface LevelFailure {
   /**
    * - `held`: another process has the database open.
@@ -9,9 +9,12 @@ interface LevelFailure {
   readonly reason: string;
 }
 
-/** Matches the messages for a lock held by another process. LevelDB uses the same error code for a file system without locks. */
+/**
+ * Matches the LevelDB error messages that mean that another process holds the database's lock. The error code alone is ambiguous,
+ * because LevelDB also returns it if the file system does not support locks.
+ */
 const held = /already held by process|Resource temporarily unavailable|Permission denied/;
-/** Matches the messages for a database that refers to a file that is missing or is not a regular file. */
+/** Matches the LevelDB error messages that mean that one of the database's files is missing or is not a regular file. */
 const misnamed = /No such file or directory|Not a directory|Is a directory|File name too long/;
 
 export function levelFailure(error: unknown): LevelFailure {
@@ -22,7 +25,7 @@ export function levelFailure(error: unknown): LevelFailure {
   return { kind: 'disk', reason };
 }
 
-/** Returns the root cause, because the `level` package wraps LevelDB's errors in its own. */
+/** Returns the code and message of the innermost cause, because the `level` package wraps LevelDB's errors in errors of its own. */
 function rootCause(error: unknown): { readonly code: unknown; readonly reason: string } {
   if (!(error instanceof Error)) return { code: undefined, reason: String(error) };
   if (error.cause !== undefined) return rootCause(error.cause);

@@ -4,19 +4,31 @@ import type { Socket } from 'node:net';
 /** The kind of traffic that a port serves. Connections from brokers to a NameServer count as `client`. */
 export type PortKind = 'client' | 'peer' | 'admin';
 
-/** The recommended open file limit. A process warns at startup about a lower limit, which a few thousand clients would exhaust. */
+/**
+ * The recommended open file limit. A server warns at startup if its limit is lower, because a few thousand clients would exhaust
+ * it.
+ */
 export const openFilesWanted = 4096;
-/** Descriptors reserved for files and outgoing connections: 1/`part` of the limit, but at most `most`. */
+/**
+ * How many file descriptors are reserved for files and outgoing connections: the open file limit divided by `part`, but no more
+ * than `most`.
+ */
 const kept = { most: 512, part: 4 };
-/** Further descriptors reserved for the admin port, so that health probes work when the other ports are full. */
+/**
+ * How many additional file descriptors are reserved for the admin port, so that health probes still work when the other ports
+ * have used up their descriptors.
+ */
 const keptForAdmin = { most: 32, part: 16 };
-/** Further descriptors reserved for peers, so that replication works when the client port is full. */
+/**
+ * How many additional file descriptors are reserved for the peer port, so that replication still works when clients have used up
+ * their descriptors.
+ */
 const keptForPeers = { most: 128, part: 8 };
 
 /**
- * Partitions the process's file descriptors, so that inbound connections cannot use up the descriptors that the log needs. The
- * kernel always assigns the lowest free number, so a high number means that few descriptors are left. A new connection with a
- * high number is therefore closed immediately. If the open file limit is unknown, every connection is accepted.
+ * Limits inbound connections, so that they cannot use up the file descriptors that the log needs. The kernel always assigns the
+ * lowest free descriptor number, so a high number means that few descriptors are left. This class therefore closes a new
+ * connection immediately if its descriptor number is too high. If the open file limit is unknown, it accepts every connection.
  */
 export class OpenFiles {
   /** Counts the rejected connections per port. */
@@ -39,7 +51,10 @@ export class OpenFiles {
     return shareOf(this.limit, kept);
   }
 
-  /** Returns the lowest descriptor number at which a new connection to the port is rejected. */
+  /**
+   * Returns the lowest descriptor number at which the port rejects a new connection. Descriptors with this number or higher are
+   * reserved for other uses.
+   */
   endOf(port: PortKind): number {
     const { limit } = this;
     let end = limit - shareOf(limit, kept);
@@ -48,12 +63,18 @@ export class OpenFiles {
     return end;
   }
 
-  /** The connection limit of the admin port, which ensures that a health probe always gets a descriptor. */
+  /**
+   * The maximum number of connections to the admin port. The limit is below the port's reserve of file descriptors, so that a
+   * health probe always gets a descriptor.
+   */
   get adminConnectionsMax(): number {
     return Math.max(1, shareOf(this.limit, keptForAdmin) - 1);
   }
 
-  /** Returns whether to accept a new connection. Closes the connection if its descriptor number is in the reserved range. */
+  /**
+   * Returns whether to accept a new connection. If the connection's file descriptor number is in the range reserved for other
+   * uses, closes the connection and returns false.
+   */
   admit(socket: Socket, port: PortKind): boolean {
     if (descriptorOf(socket) < this.endOf(port)) return true;
     this.rejected[port]++;
@@ -62,7 +83,7 @@ export class OpenFiles {
   }
 }
 
-/** The descriptor budget of this process. */
+/** The single instance that limits the inbound connections of this process. */
 export const openFiles = new OpenFiles();
 
 function shareOf(limit: number, { most, part }: typeof kept): number {
@@ -76,7 +97,7 @@ function descriptorOf(socket: Socket): number {
   return isHandle && typeof handle.fd === 'number' ? handle.fd : -1;
 }
 
-/** Reads the limit from procfs, which is cheap but works only on Linux. */
+/** Reads the open file limit from /proc, which is cheap but works only on Linux. */
 function limitOfProcess(): number | undefined {
   try {
     const limit = /^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'latin1'))?.[1];
@@ -86,7 +107,7 @@ function limitOfProcess(): number | undefined {
   }
 }
 
-/** Reads the limit from a diagnostic report, which is slow but the only source on macOS. */
+/** Reads the open file limit from a Node.js diagnostic report. This is slow, but it is the only way on macOS. */
 function limitOfReport(): number | undefined {
   const limit = /"open_files":\{"soft":(\d+)/.exec(JSON.stringify(process.report.getReport()))?.[1];
   return limit === undefined ? undefined : Number(limit);

@@ -1,10 +1,10 @@
 import { randomFillSync, randomUUID } from 'node:crypto';
 
-/** A source of randomness for election jitter and for disk and stream ids. Do not use it for secrets. */
+/** A source of randomness for Raft election timeouts and for the ids of disks and streams. Do not use it for secrets. */
 export interface Random {
-  /** Uniform 32-bit number. */
+  /** Returns a uniformly distributed unsigned 32-bit integer. */
   nextU32(): number;
-  /** A new UUID, version 4. */
+  /** Returns a new version 4 UUID. */
   uuid(): string;
 }
 

@@ -1,26 +1,32 @@
 import type { Clock, Scheduled } from './clock.ts';
 
-/** The wall clock counts as having stepped if it jumps by more than this relative to the monotonic clock. */
+/** A jump of the wall clock counts as a clock step if it exceeds this many milliseconds, measured against the monotonic clock. */
 const stepMsMin = 10_000;
-/** How long after a clock step the new time is accepted. */
+/** How long `SteadyClock` ignores a forward step of the wall clock before it adopts the new time. */
 const acceptAfterMs = 600_000;
 const watchMs = 1_000;
-/** Differences smaller than this are treated as measurement noise. */
+/** Differences between clocks that are smaller than this are treated as measurement noise. */
 const noiseMs = 1_000;
 
 /**
- * A clock that ignores a forward step of the wall clock for ten minutes, if the step exceeds ten seconds. This prevents delayed
- * messages from being delivered early when an operator or a hypervisor briefly sets the leader's clock wrong. A backward step
- * takes effect immediately, because it cannot cause an early delivery and may be a correction. Time that the machine spent
- * suspended does not count as a step.
+ * A clock that protects against sudden jumps (steps) of the wall clock. If the wall clock jumps forward by more than ten seconds,
+ * this clock ignores the jump for ten minutes. This prevents the early delivery of delayed messages when an operator or a
+ * hypervisor briefly sets the leader's clock to a wrong time. A backward jump takes effect immediately, because it cannot cause
+ * an early delivery and may be a correction. Time that the machine spent suspended does not count as a jump.
  */
 export class SteadyClock implements Clock {
   readonly #clock: Clock;
   readonly #onStep: (stepMs: number) => void;
-  /** The last measured offsets of the wall clock and the boot clock from the monotonic clock. */
+  /**
+   * The wall clock minus the monotonic clock, as last measured. `#asleepMs` is the same difference for the boot clock, and grows
+   * while the machine is suspended.
+   */
   #wallAheadMs: number;
   #asleepMs: number;
-  /** The size of the step that is not accepted yet (negative if backward), and when it occurred. */
+  /**
+   * The size of the wall clock step that this clock has not adopted yet, which is negative for a backward step. `#pendingSinceMs`
+   * is the monotonic time of that step.
+   */
   #pendingStepMs = 0;
   #pendingSinceMs = 0;
 
@@ -43,7 +49,7 @@ export class SteadyClock implements Clock {
     return wallMs - Math.max(0, this.#pendingStepMs);
   }
 
-  /** Reads the clock once a second, so that steps are detected when they occur. */
+  /** Reads the clock once a second until disposed, so that a clock step is detected promptly even if no other code reads the time. */
   watch(): Disposable {
     return this.every(watchMs, () => this.wallMs());
   }

@@ -4,13 +4,17 @@ interface GridTimer {
   dueStep: number;
 }
 
-/** How early `setTimeout` may fire. A timer that is due within this margin runs immediately. */
+/**
+ * How many milliseconds early `setTimeout` may fire. A timer that is due within this margin runs immediately instead of needing
+ * another wake-up.
+ */
 const earlyMs = 2;
 
 /**
- * Coalesces periodic timers, because waking an idle process costs far more than running its timers. Periods are rounded to
- * multiples of `stepMs`. Each timer fires when the clock reaches a multiple of its period, so slow timers fire together with fast
- * ones. As a result, a timer's first run may come early. Missed runs are skipped.
+ * Makes periodic timers fire together, because waking an idle process costs far more than running its timers. Each period is
+ * rounded to a multiple of `stepMs`. A timer fires whenever the monotonic time reaches a multiple of its period, so timers with
+ * long periods coincide with timers with short periods. As a result, a timer's first run may come before a full period has
+ * passed. Missed runs are skipped.
  */
 export class TimerGrid {
   readonly #stepMs: number;
@@ -37,7 +41,7 @@ export class TimerGrid {
     return Math.floor((performance.now() + earlyMs) / this.#stepMs);
   }
 
-  /** Schedules the single underlying timeout for the timer that is due first. */
+  /** Sets the one `setTimeout` that all timers share, so that it fires when the next timer is due. */
   #scheduleWakeup(): void {
     clearTimeout(this.#wakeup);
     if (this.#timers.size === 0) return;
@@ -51,7 +55,8 @@ export class TimerGrid {
     const step = this.#step();
     const due = [...this.#timers].filter(({ dueStep }) => dueStep <= step);
     for (const timer of due) timer.dueStep = nextMultiple(timer.periodSteps, step);
-    // Schedule the next wake-up first, so that a callback that throws cannot stop the other timers permanently.
+    // Schedule the next wake-up before running the callbacks, so that an exception in a callback cannot stop all timers
+    // permanently.
     this.#scheduleWakeup();
     for (const timer of due) if (this.#timers.has(timer)) timer.run();
   }

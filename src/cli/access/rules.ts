@@ -58,7 +58,10 @@ function parseActions(texts: readonly string[]): readonly Action[] {
     });
 }
 
-/** Returns the command that sets a rule. The new rule replaces any rule with the same effect on the same resource. */
+/**
+ * Returns the handler of `flotilla acl allow` or `flotilla acl deny`. If the user already has a rule with the same effect on the
+ * same resource, the new rule replaces it.
+ */
 function setRule(effect: Effect) {
   return async (
     user: string,

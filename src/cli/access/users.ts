@@ -10,7 +10,10 @@ import { writeNow } from '../shared/stdout.ts';
 import type { UserInfo } from '../../model/access.ts';
 
 interface SetUserOptions extends ClusterOptions {
-  /** If an option is omitted, an existing user keeps that setting. By default, a new user is enabled and is not an administrator. */
+  /**
+   * Whether the user is an administrator. If this or another option is omitted, an existing user keeps the current setting. By
+   * default, a new user is enabled and is not an administrator.
+   */
   readonly admin?: boolean | undefined;
   readonly enable?: boolean | undefined;
   readonly disable?: boolean | undefined;
@@ -88,7 +91,10 @@ function showSecret(name: string, secret: string): void {
   }
 }
 
-/** Builds the error for a generated secret key that may have been stored but was never shown. */
+/**
+ * Builds the error for the case in which the cluster may have stored a newly generated secret key that the command could not
+ * print.
+ */
 function secretLost(name: string, cause: unknown): FlotillaError {
   const code = cause instanceof FlotillaError ? cause.code : 'OUTPUT_FAILED';
   const message = `the new secret key of "${name}" could not be shown: create another one with --new-secret`;
@@ -97,7 +103,7 @@ function secretLost(name: string, cause: unknown): FlotillaError {
 
 const newUser = { administrator: false, enabled: true };
 
-/** Returns whether to enable the user, or undefined if neither flag was given. */
+/** Returns true for --enable, false for --disable, and undefined if neither flag was given. */
 function enablement({ enable = false, disable = false }: SetUserOptions): boolean | undefined {
   if (enable && disable) throw new FlotillaError('USAGE', 'specify either --enable or --disable, not both');
   return enable || disable ? enable : undefined;

@@ -11,7 +11,7 @@ import { bytes } from '../shared/table.ts';
 import { LogSource } from './log-source.ts';
 import { privateDisk } from './private-files.ts';
 
-/** Copies the log entries that the backup does not have yet, starting after its last complete entry. */
+/** Creates or extends a backup of a broker group. An existing backup continues after its last complete log entry. */
 export async function createBackup(path: string, options: BrokerGroupOptions & OutputOptions): Promise<void> {
   const dir = resolve(expandHome(path));
   await copyInto(dir, options).catch((error: unknown) => {
@@ -36,7 +36,8 @@ async function copyInto(dir: string, options: BrokerGroupOptions & OutputOptions
       progress.show(() => `copied ${bytes(done)}, entry ${backup.last.index} of ${extent.endIndex}`);
     };
     await copyLog(backup, source, onCopied).catch(async (error: unknown) => {
-      // Retention may have deleted entries before they were copied. If so, report the gap instead of the read error.
+      // The read may have failed because retention deleted log entries before they were copied. If so, report the missing entries
+      // instead of the read error.
       checkContinuity(backup, await group.logExtent());
       throw error;
     });

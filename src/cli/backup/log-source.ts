@@ -9,8 +9,8 @@ const requestTimeoutMs = 5000;
 const pauseMs = 200;
 
 /**
- * Reads a broker group's log. All brokers hold the same bytes, so reads go to the followers first, and to the leader only if they
- * fail.
+ * Reads a broker group's log for a backup. All brokers of the group hold the same bytes, so this class reads from the followers,
+ * and uses the leader only if the followers fail.
  */
 export class LogSource implements Disposable {
   readonly #group: string;
@@ -38,7 +38,7 @@ export class LogSource implements Disposable {
   }
 
   /**
-   * Reads part of the log, and retries on the next broker if a broker fails or is behind.
+   * Reads part of the log. If a broker fails or does not have that part yet, retries on the next broker.
    * @throws the last broker's error if no read succeeds before the timeout
    */
   async read(part: LogPart): Promise<Buffer> {

@@ -1,7 +1,10 @@
 import { chmodSync } from 'node:fs';
 import { systemDisk, type Disk } from '../../runtime/disk.ts';
 
-/** Returns a `Disk` that creates files without world access, because backups contain every message. Changes the process's umask. */
+/**
+ * Returns a `Disk` whose new files are inaccessible to other users, except the owner's Unix group, because a backup contains
+ * every message. As a side effect, this function changes the process's umask.
+ */
 export function privateDisk(): Disk {
   const umask = process.umask(0o027) | 0o027;
   process.umask(umask);
@@ -9,7 +12,7 @@ export function privateDisk(): Disk {
     ...systemDisk,
     copy(from, to) {
       systemDisk.copy(from, to);
-      // A copy inherits the mode of its source, which may be write-protected or world-readable.
+      // Reset the permissions, because a copy inherits them from the source file, which may be read-only or world-readable.
       chmodSync(to, 0o666 & ~umask);
     },
   };

@@ -22,7 +22,7 @@ interface Verified {
   readonly group: string;
   readonly segmentBytes: number;
   readonly lastIndex: number;
-  /** When the last entry was stored, or null if the backup has no entries. */
+  /** The time at which the broker stored the backup's last log entry, in ISO 8601 format. Null if the backup has no entries. */
   readonly storedUntil: string | null;
   readonly bytes: number;
 }

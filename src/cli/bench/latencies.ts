@@ -1,6 +1,6 @@
 import { createHistogram } from 'node:perf_hooks';
 
-/** Latency percentiles of a run, in milliseconds. */
+/** The latency percentiles of one benchmark run, in milliseconds. */
 export interface LatencyFigures {
   readonly p50Ms: number;
   readonly p90Ms: number;
@@ -11,7 +11,10 @@ export interface LatencyFigures {
 
 const micros = 1000;
 
-/** The number of lines printed for each halving of the distance to the 100th percentile, as in HdrHistogram. */
+/**
+ * The resolution of the .hgrm output, as in HdrHistogram. This many lines cover the percentiles from 0 to 50, as many again cover
+ * 50 to 75, then 75 to 87.5, and so on.
+ */
 const ticksPerHalf = 5;
 
 /** Records latencies with a precision of three significant digits. */

@@ -10,7 +10,7 @@ export interface LoadPlan {
   readonly topic: string;
   readonly sizeBytes: number;
   readonly durationMs: number;
-  /** Total messages per second across all clients. Undefined means unlimited. */
+  /** The total send rate of all clients, in messages per second. If undefined, the clients send as fast as they can. */
   readonly rate: number | undefined;
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
@@ -19,10 +19,13 @@ export interface LoadPlan {
 /** Number of messages that each client keeps in flight when no rate is set. */
 const windowMax = 1024;
 const tickMs = 1;
-/** Layout of the start of each body: the run id, followed by the scheduled send time from `performance.now()`. */
+/**
+ * The layout of the header in each message body: a random id of the benchmark run, followed by the message's scheduled send time
+ * as a `performance.now()` value.
+ */
 const bodyHeader = { runBytes: 8, dueAt: 8, bytes: 16 } as const;
 
-/** Generates load from several clients and records the results. */
+/** Sends the benchmark's messages from several clients, and records the latencies and failures. */
 export class Load {
   readonly latencies: Latencies = new Latencies();
   readonly #plan: LoadPlan;
@@ -30,7 +33,7 @@ export class Load {
   failed = 0;
   /** The error of the first failed send. */
   failure: Error | undefined;
-  /** Time from the first send until the last send finished. */
+  /** The time from the start of the first send until the end of the last send. */
   elapsedMs = 0;
 
   constructor(plan: LoadPlan) {
@@ -58,8 +61,8 @@ export class Load {
   }
 
   /**
-   * Sends each message at its scheduled time, or as soon after as possible. Latency is measured from the scheduled time, so a
-   * stall cannot improve the results by delaying later sends (coordinated omission).
+   * Sends each message at its scheduled time, or as soon afterwards as possible. Latency is measured from the scheduled time, so
+   * it includes the time that a message waited during a stall. This avoids coordinated omission.
    */
   async #sendAtRate(
     client: Sender,

@@ -16,7 +16,7 @@ interface BenchOptions extends ClusterOptions, OutputOptions {
   readonly duration: number;
   readonly rate?: number | undefined;
   readonly topic?: string | undefined;
-  /** File to write the latency distribution to. */
+  /** The path of the file that receives the full latency distribution, in HdrHistogram format. */
   readonly hdr?: string | undefined;
 }
 
@@ -28,7 +28,7 @@ interface Bench {
   readonly signal: AbortSignal;
 }
 
-/** Consumers stop waiting for missing messages after being idle for this long. */
+/** If the consumers receive no message for this long, the benchmark stops waiting for the messages that are still missing. */
 const idleTimeoutMs = 10_000;
 const checkIntervalMs = 20;
 
@@ -59,7 +59,7 @@ export async function benchConsume(options: BenchOptions): Promise<void> {
   });
 }
 
-/** Measures the latency from a message's scheduled send time until its handler is called. */
+/** Measures end-to-end latency: the time from a message's scheduled send until a consumer's handler receives the message. */
 export async function benchEndToEnd(options: BenchOptions): Promise<void> {
   await withBench(options, async (bench) => {
     const { clients, load } = bench;
@@ -101,7 +101,7 @@ async function skipOld({ clients: [main], topic, group }: Bench): Promise<void> 
   await main?.admin.resetGroup({ group, topic, to: 'latest', create: true });
 }
 
-/** Runs one consumer per client, all in the same consumer group. */
+/** Consumes the benchmark's messages and records their latencies. Runs one consumer per client, all in the same consumer group. */
 class Receiving {
   messages = 0;
   lastMs: number = performance.now();
@@ -131,7 +131,7 @@ class Receiving {
   }
 
   /**
-   * Resolves when all stored messages have been received or the consumers have been idle for too long.
+   * Waits until the consumers have received all stored messages or have been idle for `idleTimeoutMs`, and then closes them.
    * @throws the error that stopped a consumer
    */
   async end(load: Load): Promise<void> {
@@ -149,7 +149,10 @@ class Receiving {
 
 const rounded = (value: number): number => Math.round(value * 1000) / 1000;
 
-/** Prints the result. @throws the first send error if no message was stored */
+/**
+ * Prints the benchmark's result.
+ * @throws the first send error if no message was stored
+ */
 async function report(
   options: BenchOptions,
   load: Load,

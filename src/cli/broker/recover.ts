@@ -20,7 +20,10 @@ interface Row extends Survivor {
   readonly clientAddress: string;
 }
 
-/** Queries every surviving broker, and makes the broker with the most complete log the only member of the broker group. */
+/**
+ * Recovers a broker group that has lost its majority. Queries every surviving broker, and makes the broker with the most complete
+ * log the group's only member.
+ */
 export async function recoverGroup(options: RecoverOptions): Promise<void> {
   const { groups } = await withAdmin(options, (admin) => admin.clusterStatus());
   const name = groupName(groups, options.group);
@@ -56,8 +59,9 @@ export async function recoverGroup(options: RecoverOptions): Promise<void> {
 }
 
 /**
- * Returns an error message if a majority of the voters is still alive. A voter that responded to this command counts as alive
- * even if the chosen broker cannot reach it, unless its log is empty, which means that it lost its disk.
+ * Returns a reason to refuse the recovery if a majority of the voters is still alive. A voter is alive if the broker chosen for
+ * the recovery can reach it. A voter is also alive if it responded to this command and its log is not empty (an empty log means
+ * that the voter lost its disk).
  */
 function respondingMajority({ voters }: Survivor, survivors: readonly Survivor[]): string | undefined {
   const responding = voters.filter(
@@ -75,8 +79,8 @@ function absentUnlessDenied(error: unknown): undefined {
 }
 
 /**
- * Returns the surviving brokers, with the most complete log first. The first broker holds every committed entry that any survivor
- * holds (R61).
+ * Returns the surviving brokers, ordered from the most to the least complete log. If any survivor holds a committed entry, the
+ * first broker in the list also holds that entry (R61).
  */
 async function survivorsOf(
   group: BrokerGroupInfo | undefined,
@@ -121,7 +125,7 @@ function timeOf({ newestMs }: Survivor): string {
   return newestMs === undefined ? '-' : new Date(newestMs).toISOString();
 }
 
-/** Returns the warnings that the operator must see before confirming. */
+/** Returns the data loss warnings that the operator must see before confirming the recovery. */
 function consequences(chosen: Survivor): readonly string[] {
   const { broker, lastIndex, announcedIndex, voters } = chosen;
   const silent = voters.filter(({ answers }) => !answers).map(({ name }) => name);

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { constants } from 'node:os';
 import { fileURLToPath } from 'node:url';
 
-// The harness runs as a separate process, because the product must not import its test code.
+// The path of the chaos harness. The CLI runs the harness as a child process, because production code must not import test code.
 const harness = fileURLToPath(new URL('../../../chaos/main.js', import.meta.url));
 const forwardedSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 

@@ -5,7 +5,7 @@ import type { ClusterOptions } from '../shared/options.ts';
 
 const QUERY_TIMEOUT_MS = 2000;
 
-/** Creates a function that queries one broker, and that returns undefined if the query fails or takes longer than 2 s. */
+/** Creates a function that sends a query to one broker. The function returns undefined if the query fails or takes longer than 2 s. */
 export function askerOf(options: ClusterOptions): QueryBroker {
   const clientOptions = {
     timeoutMs: Math.min(options.timeout, QUERY_TIMEOUT_MS),

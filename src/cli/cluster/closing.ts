@@ -4,7 +4,8 @@ import { hasOtherOpen, type ClusterView } from '../../model/cluster.ts';
 import { lastOpen } from '../../store/leader/refusals.ts';
 
 /**
- * Checks that the broker group can be drained, without draining it. Used for dry runs and before asking for confirmation.
+ * Checks that the broker group can be drained, without draining it. Commands call this for a dry run and before they ask for
+ * confirmation.
  * @throws FlotillaError the error that the cluster would return for the drain
  */
 export function requireDrainable(view: ClusterView, name: string): void {

@@ -11,7 +11,7 @@ function withWait(command: CliCommand): CliCommand {
   );
 }
 
-/** Adds the safety options of commands that remove a member. */
+/** Adds the --yes and --force options to a command that removes a broker or a broker group. */
 function withConfirmation(command: CliCommand): CliCommand {
   return command
     .option('--yes', 'do not ask for confirmation', false)

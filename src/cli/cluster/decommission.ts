@@ -15,9 +15,9 @@ import { leftLines, type RemainsSample } from './remains.ts';
 import { subjectOf } from './subject.ts';
 
 const recheckMs = 1000;
-/** Minimum interval between reports of the remaining work. */
+/** The minimum interval between two progress reports, which list what still blocks the decommission. */
 const reportIntervalMs = 10_000;
-/** Default time to wait for a broker's clients to move to other brokers. */
+/** How long to wait for a broker's clients to move to other brokers, unless --wait is given. */
 const drainMs = 600_000;
 
 interface DecommissionOptions extends ChangeOptions {
@@ -75,7 +75,7 @@ async function decommissionGroup(wanted: string, options: DecommissionOptions): 
   if (options.dryRun) {
     for (const line of leftLines(first)) note(line);
     note(`would empty broker group "${group}" and remove it from the cluster`);
-    // Omit `held` and `backlogs` from table output, because the lines printed above already describe them.
+    // Omit `held` (topics that have not moved yet) and `backlogs` from the table, because the notes above already list them.
     const { held: _held, backlogs: _backlogs, ...figures } = first.remains;
     return printObject(
       options,
@@ -122,8 +122,8 @@ async function watch(group: string, first: RemainsSample, options: DecommissionO
 }
 
 /**
- * Fetches the broker group's remains. Returns 'silent' if its leader is unreachable, or undefined if the broker group has left
- * the cluster.
+ * Fetches the broker group's remains (whatever still blocks its decommissioning). Returns 'silent' if the group's leader is
+ * unreachable, or undefined if the group has left the cluster.
  */
 async function pollRemains(
   group: string,
@@ -132,14 +132,14 @@ async function pollRemains(
   try {
     const { groups } = await withAdmin(options, (admin) => admin.clusterStatus());
     const known = groups.find(({ name }) => name === group);
-    // A missing broker group has left the cluster only if another broker group has a leader. Otherwise, the response may come
-    // from a NameServer that has just started and has no registrations yet.
+    // If the broker group is not listed, conclude that it has left the cluster only if another broker group has a leader.
+    // Otherwise, the list may come from a NameServer that has just started and has no registrations yet.
     if (known === undefined && groups.some(({ leader }) => leader !== undefined)) return undefined;
     if (known?.leader === undefined) return 'silent';
     const now = await sampleRemains(group, options);
     if (now.remains.mode === 'leaving' || now.remains.mode === 'retired') return now;
   } catch (error) {
-    // INVALID_ARGUMENT means that the broker group left the cluster between the two requests.
+    // INVALID_ARGUMENT means that the broker group left the cluster between the status request and the remains request.
     if (FlotillaError.is(error, 'UNREACHABLE', 'NO_LEADER', 'INVALID_ARGUMENT')) return 'silent';
     throw error;
   }

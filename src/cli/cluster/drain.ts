@@ -12,10 +12,10 @@ import { drainGroup, undrainGroup } from './drain-group.ts';
 import { groupOf, subjectOf } from './subject.ts';
 
 const RECHECK_MS = 1000;
-/** Minimum interval between reports of the remaining work. */
+/** The minimum interval between two progress reports, which list the reasons why the broker cannot stop yet. */
 const REPORT_INTERVAL_MS = 10_000;
 
-/** Returns the options with `group` set to the broker group that contains `broker`, unless `group` is already set. */
+/** Returns the options with `group` set to the name of the broker's broker group. If --group was given, the options are unchanged. */
 export async function withGroupOf<T extends ChangeOptions>(broker: string, options: T): Promise<T> {
   if (options.group !== undefined) return options;
   const { groups } = await withAdmin(options, (admin) => admin.clusterStatus());

@@ -13,7 +13,7 @@ interface ExecuteOptions {
 }
 
 const POLL_MS = 200;
-/** Progress is reported less often if stderr is not a terminal, to avoid filling a log file. */
+/** The interval between progress reports. It is longer if stderr is not a terminal, so that the reports do not fill a log file. */
 const PROGRESS_MS = process.stderr.isTTY ? 1000 : 10_000;
 
 interface Work {
@@ -81,7 +81,10 @@ export function describe(step: Step): string {
   return workOf(step).text;
 }
 
-/** Runs the steps in order and returns the resulting membership. A failure does not undo earlier steps. */
+/**
+ * Runs the steps of a membership change in order, and returns the broker group's resulting members. If a step fails, the earlier
+ * steps stay in effect.
+ */
 export async function execute(
   group: BrokerGroupClient,
   steps: readonly Step[],
@@ -95,7 +98,7 @@ export async function execute(
   return group.members();
 }
 
-/** Retries a change until the broker group is ready for it or the deadline passes. */
+/** Runs a membership change, and retries it while the broker group responds with CHANGE_PENDING and the deadline has not passed. */
 async function whenReady(deadline: number, change: () => Promise<unknown>): Promise<void> {
   for (;;) {
     try {
@@ -109,7 +112,10 @@ async function whenReady(deadline: number, change: () => Promise<unknown>): Prom
   }
 }
 
-/** Waits until a broker is less than one replication window behind, and reports its progress. */
+/**
+ * Waits until the leader reports that the broker has caught up, and prints the progress meanwhile. A broker has caught up when
+ * its lag is less than one replication window (the data that the leader may have in flight to it).
+ */
 async function catchUp(group: BrokerGroupClient, name: string, deadline: number): Promise<void> {
   const report = new CatchUpReport(performance.now(), PROGRESS_MS);
   for (;;) {
@@ -130,14 +136,17 @@ async function catchUp(group: BrokerGroupClient, name: string, deadline: number)
   }
 }
 
-/** Produces periodic progress messages while a broker catches up. An unresponsive broker is reported only once. */
+/**
+ * Produces periodic progress messages while a broker catches up with the leader's log. If the broker does not respond, the class
+ * reports that only once.
+ */
 export class CatchUpReport {
   readonly #everyMs: number;
   #shownAtMs: number;
   #before: { readonly lagBytes: number; readonly atMs: number } | undefined;
   /**
-   * The last message printed about an unresponsive broker, kept to avoid repeating it. It is not reset when the broker responds,
-   * because a broker that starts slowly responds intermittently.
+   * The last "does not respond" message, which is kept so that it is not printed twice. The field is not cleared when the broker
+   * responds, because a broker that starts slowly responds intermittently.
    */
   #silence = '';
 
@@ -146,7 +155,7 @@ export class CatchUpReport {
     this.#everyMs = everyMs;
   }
 
-  /** Returns the next message, or undefined if there is nothing new or the interval has not elapsed. */
+  /** Returns the next progress message, or undefined if there is nothing new to report or the reporting interval has not elapsed. */
   news(member: GroupMember, nowMs: number): string | undefined {
     if (nowMs - this.#shownAtMs < this.#everyMs) return undefined;
     this.#shownAtMs = nowMs;

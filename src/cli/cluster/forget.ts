@@ -8,7 +8,10 @@ import { groupName } from './broker-group.ts';
 
 const namesMax = 10;
 
-/** Describes the data that is lost with a broker group: the topics that exist only there, and the number of shared topics. */
+/**
+ * Describes the data that is lost with a broker group. Names the topics that exist only on that group, and counts the topics that
+ * also exist on other broker groups.
+ */
 function lossLines(
   group: string,
   { topics, lost }: { readonly topics: number; readonly lost: readonly string[] },

@@ -54,7 +54,7 @@ export async function checkHealth(
   return { view: { ...view, groups }, findings, notices: [...new Set(notices)] };
 }
 
-/** Fetches diagnostics from the NameServers among the command's addresses. Broker addresses are skipped. */
+/** Fetches diagnostics from each NameServer that the command was given as a cluster address. Addresses of brokers are skipped. */
 async function nameServerDiagnostics(
   options: HealthOptions,
 ): Promise<readonly (readonly [string, Diagnostics])[]> {
@@ -66,7 +66,7 @@ async function nameServerDiagnostics(
   return (await Promise.all(responses)).flat();
 }
 
-/** Repeats the check until it finds no problems or the deadline passes. An unreachable cluster counts as a problem. */
+/** Repeats the health check until it finds no problems or the deadline passes. An unreachable cluster counts as a problem. */
 async function checkUntil(deadline: number, options: HealthOptions): ReturnType<typeof checkHealth> {
   for (;;) {
     try {
@@ -82,8 +82,8 @@ async function checkUntil(deadline: number, options: HealthOptions): ReturnType<
 }
 
 /**
- * Returns the broker groups that receive no messages, or an empty list if rebalancing would change nothing. Broker groups are
- * idle if they were added after the topics were created.
+ * Returns the broker groups that receive no new messages, typically because they were added after the topics were created.
+ * Returns an empty list if `flotilla cluster balance` would change nothing.
  */
 export function idleGroups(view: ClusterView): readonly string[] {
   if (planBalance(view).length === 0) return [];

@@ -102,16 +102,19 @@ async function runningGroups(
 
 interface Plan {
   readonly steps: (group: GroupMembers) => readonly Step[];
-  /** Returns the message to print if there are no steps. */
+  /** Returns the message to print if the plan has no steps because there is nothing to change. */
   readonly nothing: (group: GroupMembers) => string;
-  /** The action that the user must confirm. Undefined if no confirmation is needed. */
+  /** Describes the action for the confirmation prompt. Undefined if the plan needs no confirmation. */
   readonly danger?: {
     readonly what: string;
     /** The name that the user must type to confirm. @default the broker group's name */ readonly name?: string;
   };
 }
 
-/** Runs the steps of a plan and prints the resulting membership. */
+/**
+ * Plans a change to a broker group, asks for confirmation if needed, runs the steps, and prints the resulting members. A dry run
+ * only prints the steps.
+ */
 export async function change(options: ChangeOptions, plan: Plan): Promise<void> {
   using client = await openBrokerGroup(options);
   const members = await client.members();
@@ -177,7 +180,7 @@ export async function removeMember(name: string, options: ChangeOptions): Promis
   });
 }
 
-/** Replaces a member. If an earlier run was interrupted, resumes where it stopped. */
+/** Replaces a member of a broker group with a new broker. If an earlier run of the command was interrupted, this run resumes it. */
 export async function replaceMember(
   old: string,
   fresh: string,
@@ -195,7 +198,7 @@ export async function replaceMember(
   });
 }
 
-/** Switches to the newest data format. This is the last step of an upgrade, after all brokers run the new release. */
+/** Switches a broker group to the newest data format. This is the last step of an upgrade, after all brokers run the new release. */
 export async function finalizeUpgrade(options: ChangeOptions): Promise<void> {
   await change(options, {
     steps: (group) => planFinalize(group, newest),
@@ -204,7 +207,7 @@ export async function finalizeUpgrade(options: ChangeOptions): Promise<void> {
   });
 }
 
-/** Transfers leadership and prints the new leader. */
+/** Transfers a broker group's leadership to another voter, and prints the new leader. */
 export async function transferLeader(
   options: BrokerGroupOptions & OutputOptions & { readonly to?: string; readonly dryRun: boolean },
 ): Promise<void> {

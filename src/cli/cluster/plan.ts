@@ -3,18 +3,21 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { formatObstacle } from '../../gateway/admin/format-obstacle.ts';
 import type { GroupMember, GroupMembers, MemberMode, RemoveOptions } from '../../model/members.ts';
 
-/** One change to a broker group, or a wait between changes. */
+/** One step of a plan that changes a broker group: either a request to the group's leader, or a wait. */
 export type Step =
   | { readonly action: 'add'; readonly member: string; readonly address: string }
-  /** Tries a new address for a member that does not respond. */
+  /** Makes the leader try a new address for a member that does not respond at its recorded address. */
   | { readonly action: 'look'; readonly member: string; readonly address: string }
-  /** Waits until the member is less than one replication window behind. */
+  /** Waits until the member lags by less than one replication window (the data that the leader may have in flight to it). */
   | { readonly action: 'catch-up'; readonly member: string }
   | { readonly action: 'promote'; readonly member: string }
   /** Transfers leadership to another voter. */
   | { readonly action: 'transfer'; readonly member: string }
   | { readonly action: 'remove'; readonly member: string }
-  /** Moves clients and leadership to other brokers, or undoes a drain. */
+  /**
+   * Drains the member, which moves its clients and leadership to other brokers. `turn-away` also refuses clients that still
+   * connect, and `undrain` returns the member to service.
+   */
   | { readonly action: 'drain' | 'turn-away' | 'undrain'; readonly member: string }
   /** Switches permanently to a newer data format. */
   | { readonly action: 'finalize'; readonly format: number };
@@ -33,14 +36,17 @@ function required(group: GroupMembers, name: string): GroupMember {
   );
 }
 
-/** Returns the steps that remain until the broker is a caught-up learner or, with `promote`, a voter. */
+/**
+ * Returns the steps that add a broker as a learner and wait for it to catch up. With `promote`, a last step makes the broker a
+ * voter. Steps that an earlier run completed are omitted.
+ */
 export function planAdd(
   group: GroupMembers,
   { name, address }: { name: string; address: string },
   options: { promote: boolean },
 ): readonly Step[] {
   const known = find(group, name);
-  // A learner has no vote, so it is safe to add it again with its new disk.
+  // This learner has a new disk. A learner has no vote, so it is safe to remove it and add it again.
   if (isEmptiedLearner(known))
     return [
       { action: 'remove', member: name },
@@ -79,7 +85,10 @@ function planRemove(group: GroupMembers, name: string): readonly Step[] {
   ];
 }
 
-/** Plans the removal of a member that is not being replaced. Throws before any step runs if the leader would refuse the removal. */
+/**
+ * Plans the removal of a member without a replacement. If the leader would refuse the removal, throws CHANGE_REFUSED, so that no
+ * step runs.
+ */
 export function planShrink(
   group: GroupMembers,
   name: string,
@@ -90,7 +99,7 @@ export function planShrink(
   return planRemove(group, name);
 }
 
-/** Whether the broker reports a different disk id than the one recorded for that member. */
+/** Whether the member's disk was replaced: the broker reports a disk id other than the id that the broker group recorded for it. */
 function isForeign({ diskId, seenDiskId }: GroupMember): boolean {
   return seenDiskId !== undefined && diskId !== undefined && seenDiskId !== diskId;
 }
@@ -99,7 +108,10 @@ function isEmptiedLearner(member: GroupMember | undefined): boolean {
   return member?.role === 'learner' && isForeign(member);
 }
 
-/** Plans the replacement of a member's disk. Membership is bound to a disk, so the broker is removed and then added again. */
+/**
+ * Plans the steps for a member whose disk was replaced. Membership is bound to a disk, so the plan removes the broker and then
+ * adds it again.
+ */
 function planNewDisk(group: GroupMembers, name: string, address: string): readonly Step[] {
   const known = find(group, name);
   const grow = planAdd({ ...group, members: [] }, { name, address }, { promote: true });
@@ -110,7 +122,10 @@ function planNewDisk(group: GroupMembers, name: string, address: string): readon
   return [...planRemove(group, name), ...grow];
 }
 
-/** Returns the steps that remain until `fresh` has replaced `old` as a voter: add, then promote, then remove. */
+/**
+ * Returns the steps that replace the member `old` with the broker `fresh`: add `fresh`, promote it to voter, and remove `old`.
+ * Steps that an earlier run completed are omitted.
+ */
 export function planReplace(
   group: GroupMembers,
   { old, fresh, address }: { old: string; fresh: string; address: string },

@@ -7,7 +7,7 @@ export interface RemainsSample {
   readonly atMs: number;
 }
 
-/** Maximum number of backlogs that are listed individually. */
+/** The maximum number of consumer group backlogs that a progress report lists. The report only counts the others. */
 const listedMax = 10;
 
 function timeLeft(left: number, before: number | undefined, passedMs: number): string {
@@ -18,9 +18,9 @@ function timeLeft(left: number, before: number | undefined, passedMs: number): s
 }
 
 /**
- * Returns one line for each thing that blocks a decommission, with advice if it needs the operator's intervention. The result is
- * empty if nothing remains.
- * @param first the sample taken when the command started, which is used to estimate the remaining time
+ * Returns a line of text for each item that blocks a decommission, with advice if the operator must intervene. Returns an empty
+ * list if nothing blocks the decommission.
+ * @param first the sample from when the command started; comparing it with `now` gives an estimate of the remaining time
  */
 export function leftLines(now: RemainsSample, first?: RemainsSample): readonly string[] {
   return [...topicLines(now.remains), ...waitingLines(now, first), ...backlogLines(now, first)];

@@ -8,33 +8,39 @@ import { count } from '../shared/table.ts';
 import { askerOf } from './ask-broker.ts';
 import type { BrokerStatus, SeedingStatus } from '../../model/brokers.ts';
 
-/** Combines a broker's NameServer registration with the broker's own status. Status fields are null if the broker did not respond. */
+/**
+ * One row of `flotilla cluster status`, which combines a broker's NameServer registration with the status that the broker itself
+ * reports. The status fields are null if the broker did not respond.
+ */
 interface BrokerRow {
   readonly group: string;
-  /** One of open, draining, leaving or retired. */
+  /** The mode of the broker's broker group: open, draining, leaving or retired. */
   readonly groupMode: BrokerGroupMode;
   readonly name: string;
-  /** Empty if the broker is not registered. */
+  /** The address that clients connect to. Empty if the broker is not registered with a NameServer. */
   readonly clientAddress: string;
   readonly peerAddress: string;
   readonly registered: boolean;
   readonly reachable: boolean;
-  /** The error code if the status request failed. */
+  /** The error code of the status request to this broker, or null if the request succeeded. */
   readonly error: string | null;
   readonly role: string | null;
   readonly membership: string | null;
-  /** The member's mode, such as open or drained. Null if the leader did not report it. */
+  /** The broker's mode, such as open or drained. Null if the broker group's leader did not report the mode. */
   readonly mode: string | null;
   readonly term: number | null;
   readonly lastIndex: number | null;
   readonly durableIndex: number | null;
   readonly commitIndex: number | null;
   readonly appliedIndex: number | null;
-  /** Index just before the first retained entry. */
+  /** The index of the last log entry that retention has deleted. The broker's log starts with the next entry. */
   readonly floorIndex: number | null;
   readonly seeding: SeedingStatus | null;
   readonly durability: string | null;
-  /** `damaged` means that some stored entries cannot be read or are being fetched from other replicas. */
+  /**
+   * The state of the broker's log. `damaged` means that some entries are unreadable or are being fetched again from other
+   * replicas.
+   */
   readonly log: 'whole' | 'damaged' | null;
   readonly ready: boolean;
   /** The broker's software version. Brokers on early releases do not report their version, start time or disk usage. */

@@ -14,7 +14,8 @@ interface Subject {
 }
 
 /**
- * Resolves a name to a broker or a broker group. The prefix `broker:` or `group:` selects the kind explicitly.
+ * Determines whether a name on the command line refers to a broker or to a broker group. The prefix `broker:` or `group:` selects
+ * the kind explicitly.
  * @throws FlotillaError USAGE if the name is ambiguous or the broker group has left the cluster
  */
 export async function subjectOf(text: string, options: BrokerGroupOptions): Promise<Subject> {
@@ -35,8 +36,8 @@ export async function subjectOf(text: string, options: BrokerGroupOptions): Prom
 }
 
 /**
- * Returns the options with `group` set by `groupOf`. The options are unchanged if `group` is already set or the cluster has only
- * one broker group.
+ * Returns the options with `group` set to the broker group of the first known broker in `brokers`. The options are unchanged if
+ * --group was given or the cluster has only one broker group.
  */
 export async function inGroupOf<T extends BrokerGroupOptions>(
   brokers: readonly [string, ...string[]],
@@ -48,8 +49,8 @@ export async function inGroupOf<T extends BrokerGroupOptions>(
 }
 
 /**
- * Finds the first of `brokers` that exists in the cluster, and returns the name of its broker group.
- * @throws FlotillaError see `homeOf`
+ * Finds the first broker in `brokers` that exists in the cluster, and returns the name of its broker group.
+ * @throws FlotillaError MEMBER_NOT_FOUND, or INVALID_ARGUMENT if several broker groups have a broker with that name
  */
 export async function groupOf(
   brokers: readonly [string, ...string[]],
@@ -62,8 +63,8 @@ export async function groupOf(
 }
 
 /**
- * Whether `name` is a broker group that has left the cluster. The name of such a broker group remains in the placements of its
- * former topics.
+ * Whether `name` is a broker group that has left the cluster. Such a group is recognizable because the placements of its former
+ * topics still list its name.
  */
 function hasLeft(groups: readonly BrokerGroupInfo[], name: string): boolean {
   if (groups.some(({ brokers }) => brokers.some((broker) => broker.name === name))) return false;

@@ -9,7 +9,10 @@ import { clusterStatus } from './status.ts';
 
 const clearScreen = '\u001B[2J\u001B[H';
 
-/** Prints the status and problems at every interval. If the cluster does not respond, prints the error and keeps polling. */
+/**
+ * Prints the cluster's status and problems periodically, until Ctrl-C. If the cluster does not respond, prints the error and
+ * keeps polling.
+ */
 export async function watchCluster(options: ClusterOptions & { readonly interval: number }): Promise<void> {
   const signal = interruption();
   const shown = { ...options, output: 'table' };

@@ -6,7 +6,7 @@ export interface Word {
   readonly about: string;
 }
 
-/** The completion candidates that can follow one command. */
+/** The words that the shell can offer after one command: its subcommands, its options and the values of its first argument. */
 export interface Place {
   /** The command path, such as `topic create`. Empty for the top level. */
   readonly path: string;

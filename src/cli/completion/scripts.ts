@@ -1,7 +1,10 @@
 import type { Place } from './places.ts';
 import type { Shell } from './shells.ts';
 
-/** Generators of the completion script for each shell. All scripts fall back to file names if no candidate matches. */
+/**
+ * The function that generates the completion script for each shell. Every script completes file names if no other candidate
+ * matches.
+ */
 export const scripts: Readonly<Record<Shell, (program: string, places: readonly Place[]) => string>> = {
   bash,
   zsh,
@@ -15,7 +18,10 @@ function quoted(text: string): string {
 /** Returns the `case` pattern that matches a command path. */
 const patternOf = ({ path }: Place): string => quoted(path);
 
-/** Returns shell code that derives the command path from the words before the cursor, ignoring options and arguments. */
+/**
+ * Returns shell code that determines which subcommand is being completed, such as `topic create`. The code scans the words before
+ * the cursor and ignores options and arguments.
+ */
 function walk(places: readonly Place[], words: string): string {
   const paths = places.filter(({ path }) => path !== '').map(patternOf);
   return `  local word place=''
@@ -24,7 +30,7 @@ function walk(places: readonly Place[], words: string): string {
   done`;
 }
 
-/** Returns the `case` branches that complete options with a fixed list of values. */
+/** Returns a shell `case` branch for each option that has a fixed list of values. The branch offers those values as completions. */
 function valueCases(places: readonly Place[], line: (values: readonly string[]) => string): string {
   return places
     .flatMap(({ path, options }) =>

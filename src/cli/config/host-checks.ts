@@ -13,7 +13,7 @@ import { Listener } from '../../net/listener.ts';
 import { parseCertificates } from '../../net/pem.ts';
 import { systemDisk } from '../../runtime/disk.ts';
 
-/** Loads the key and certificate files as the process does at startup, and also rejects expired certificates. */
+/** Loads the key and certificate files in the same way as a server does at startup. In addition, rejects expired certificates. */
 export async function checkSecurity(settings: SecuritySettings): Promise<void> {
   await using stack = new ResourceStack();
   const security = await Security.open(settings, { stack });
@@ -51,7 +51,7 @@ export function* peerCertificateWarnings({
 /**
  * Checks that this host can listen on the addresses. Does not check whether the ports are free, because the broker or NameServer
  * is usually already running.
- * @param addresses the listen addresses by configuration key
+ * @param addresses maps each configuration key to its listen address
  */
 export async function checkAddresses(addresses: Readonly<Record<string, string | undefined>>): Promise<void> {
   const seen: (readonly [string, string])[] = [];
@@ -81,7 +81,7 @@ function overlap(one: string, other: string): boolean {
   return a.port === b.port && a.port !== 0 && (a.host === b.host || isWildcard || isLocalhost);
 }
 
-/** Checks the data directory without creating or locking it. */
+/** Checks that the data directory is writable and does not belong to another broker. Does not create or lock the directory. */
 export function checkDataDir({ dataDir, clusterName, group, name, commitLog }: BrokerConfig): void {
   let existing = resolve(dataDir);
   while (!existsSync(existing)) existing = dirname(existing);

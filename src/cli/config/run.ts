@@ -33,7 +33,10 @@ export function tableOf(kind: string): KeyTable {
   throw new FlotillaError('USAGE', `unknown process "${kind}", expected broker or namesrv`);
 }
 
-/** Prints every key, including unset ones. Required keys without a value are marked as missing. */
+/**
+ * Prints every configuration key with its value and origin, including unset keys. A required key without a value is marked as
+ * missing.
+ */
 export function printConfig(kind: string, options: ConfigOptions & OutputOptions): void {
   const table = tableOf(kind);
   const optional = Object.fromEntries(

@@ -10,7 +10,7 @@ import { redriveAll, type RedriveCounts } from '../../client/admin/redrive.ts';
 import type { DeadLetterQueue } from '../../model/dead-letters.ts';
 
 interface RedriveOptions extends ClusterOptions, OutputOptions {
-  /** Messages per second. */
+  /** The maximum number of dead letters to redrive per second. */
   readonly rate?: number | undefined;
   readonly limit?: number | undefined;
   readonly to?: string | undefined;
@@ -48,8 +48,8 @@ function progressNotes(total: number): (counts: RedriveCounts) => void {
 }
 
 /**
- * Redrives dead letters and prints the counts, even after an interruption or a failure. The next run resumes where this one
- * stopped.
+ * Redrives a consumer group's dead letters. Prints how many were moved and skipped, even if the command is interrupted or fails.
+ * Running the command again resumes the redrive.
  */
 export async function redrive(group: string, options: RedriveOptions): Promise<void> {
   const { rate = Number.POSITIVE_INFINITY, limit = Number.POSITIVE_INFINITY, to = '', dryRun } = options;

@@ -1,4 +1,4 @@
-/** The result of one check. If `next` is set, the check found a problem and `next` says how to fix it. */
+/** The result of one check of `flotilla doctor`. The field `next` is set only if the check found a problem, and says how to fix it. */
 export interface Check {
   readonly check: string;
   readonly found: string;

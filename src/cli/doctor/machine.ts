@@ -9,7 +9,7 @@ import type { Check } from './check.ts';
 
 /** The recommended memory per broker. With the default settings, a broker under load uses about a third of this amount. */
 const memoryWantedBytes = 1024 ** 3;
-/** The disk usage that triggers a warning. It is below 90 %, at which brokers refuse messages by default. */
+/** The disk usage at which `flotilla doctor` reports a problem. By default, brokers refuse messages at 90 %, so this warns earlier. */
 const maxDiskUsedPercent = 85;
 const maxSyncMs = 20;
 const syncs = 100;

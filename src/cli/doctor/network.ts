@@ -17,9 +17,12 @@ import {
 import type { Dialer } from '../../net/dialer.ts';
 import type { Check } from './check.ts';
 
-/** Maximum tolerated clock skew. Delayed delivery and retention both depend on the leader's clock. */
+/** The maximum tolerated clock skew between brokers. Skew matters because delayed delivery and retention use the leader's clock. */
 const maxClockSkewMs = 1000;
-/** How often each request is sent. One request is not enough, because the first round trip includes connection setup. */
+/**
+ * The number of times that each probe request is sent. The first round trip includes connection setup, so it would overstate the
+ * latency.
+ */
 const rounds = 3;
 
 interface ProbeOptions {
@@ -30,7 +33,7 @@ interface ProbeOptions {
 /** A broker's clock relative to this machine's clock. */
 export interface ClockReading {
   readonly name: string;
-  /** Positive if the broker's clock is ahead. */
+  /** The broker's time minus this machine's time. The value is positive if the broker's clock is ahead. */
   readonly offsetMs: number;
   /** Maximum measurement error of `offsetMs`. */
   readonly errorMs: number;
@@ -42,7 +45,7 @@ interface TimedResponse<T> {
   readonly atMs: number;
 }
 
-/** Checks each given address, and then every broker that those servers report. */
+/** Checks that this machine can reach the servers at the given addresses, and every broker that those servers list. */
 export async function checkNetwork(
   addresses: readonly string[],
   probeOptions: ProbeOptions,
@@ -98,7 +101,7 @@ async function probeBroker(
   return { checks: [check, ...checkProcess(name, value.diagnostics)], clock };
 }
 
-/** Lists every certificate with its expiry, and the other problems that the process reports. */
+/** Turns a server's diagnostics into check results: one for each certificate, with its expiry date, and one for each other problem. */
 function checkProcess(name: string, diagnostics: Diagnostics | undefined): readonly Check[] {
   if (diagnostics === undefined) return [];
   const nowMs = Date.now();
@@ -114,8 +117,8 @@ function checkProcess(name: string, diagnostics: Diagnostics | undefined): reado
 }
 
 /**
- * Reports members that are down or not registered with a NameServer. Uses the leader's member list, because NameServers drop a
- * broker that is down.
+ * Reports the members of a broker group that are down or not registered with a NameServer. The member list comes from the group's
+ * leader, because NameServers stop listing a broker that is down.
  */
 async function checkMembers(info: BrokerGroupInfo, probeOptions: ProbeOptions): Promise<readonly Check[]> {
   const { name: group, brokers } = info;
@@ -149,7 +152,10 @@ async function checkMembers(info: BrokerGroupInfo, probeOptions: ProbeOptions): 
   return [...down, ...unlisted.map(({ name }) => unregistered(name, registrationAdvice))];
 }
 
-/** Sends a request several times and returns the fastest response, which gives the most accurate clock reading. */
+/**
+ * Sends a request several times and returns the response with the shortest round trip, because that response gives the most
+ * accurate reading of the server's clock.
+ */
 async function probe<T>(
   address: string,
   { timeoutMs, dialer }: ProbeOptions,

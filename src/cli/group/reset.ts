@@ -19,7 +19,10 @@ interface ResetOptions extends ClusterOptions, OutputOptions {
   readonly dryRun: boolean;
 }
 
-/** Resets a consumer group's offsets. Prints each queue's old and new offset first, and then applies exactly the printed offsets. */
+/**
+ * Resets a consumer group's offsets. First prints each queue's old and new offset as a preview, and then applies exactly the new
+ * offsets that it printed.
+ */
 export async function resetGroup(group: string, options: ResetOptions): Promise<void> {
   const { topic, queue, create, dryRun } = options;
   const limits = { timeoutMs: options.timeout };

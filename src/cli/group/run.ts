@@ -15,7 +15,7 @@ import {
 } from '../../model/groups.ts';
 
 interface SetGroupOptions extends ClusterOptions, OutputOptions {
-  /** Omitted settings stay unchanged unless `defaults` is set. */
+  /** The maximum number of delivery attempts. If this or another setting is omitted, it stays unchanged unless `defaults` is set. */
   readonly maxAttempts?: number | undefined;
   readonly retry?: string | undefined;
   readonly consumeFrom?: ConsumeFrom | undefined;

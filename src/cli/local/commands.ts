@@ -12,7 +12,7 @@ function brokerCount(...allowed: readonly number[]): (text: string) => number {
   };
 }
 
-/** Parses an IP address that clients can connect to, with or without brackets. */
+/** Parses the value of --host: an IP address that clients can connect to. An IPv6 address may be enclosed in brackets. */
 function ownHost(text: string): string {
   const host = text.replace(/^\[(.*)\]$/, '$1');
   if (isIP(host) === 0) throw new InvalidArgumentError('expected an IP address, for example ::1');
@@ -22,7 +22,7 @@ function ownHost(text: string): string {
   return host;
 }
 
-/** The maximum number of local broker groups, which is low because each broker uses about 150 MiB of memory. */
+/** The maximum number of broker groups in a local cluster. The limit is low because each broker uses about 150 MiB of memory. */
 const groupsMax = 8;
 const groupsHelp = `number of broker groups, 1 to ${groupsMax}; each has its own brokers and topics`;
 

@@ -2,8 +2,8 @@ import { count } from '../shared/table.ts';
 import type { LocalCluster } from '../../local-cluster/local-cluster.ts';
 
 /**
- * Returns one line per process with its address, followed by the dashboard URL. A broker's line also shows its role, and its
- * broker group if the cluster has several.
+ * Returns an overview of the local cluster: one line per process with its address, and then the dashboard URL. A broker's line
+ * also shows the broker's role and, if the cluster has several broker groups, its group.
  */
 export async function clusterLines(cluster: LocalCluster): Promise<readonly string[]> {
   const statuses = await cluster.statuses();
@@ -22,7 +22,7 @@ export async function clusterLines(cluster: LocalCluster): Promise<readonly stri
         : `lag ${count(commitOf(broker.group) - status.appliedIndex)}`;
     return `${place} ${status.role.padEnd(9)} ${detail}`;
   });
-  // Link to a NameServer's dashboard, because it stays available when a broker is killed.
+  // Link to the dashboard of a NameServer, which stays available when a broker is killed.
   const pages = cluster.namesrvs.slice(0, 1).map(({ adminAddress }) => `  dashboard  http://${adminAddress}`);
   return [...namesrvs, ...brokers, ...pages];
 }

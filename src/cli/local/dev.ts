@@ -28,8 +28,8 @@ const WATCH_MS = 1000;
 const localContext = 'local';
 
 /**
- * Reports processes that exit, and restarts them on SIGUSR2. They are not restarted automatically, so that users can experiment
- * with outages.
+ * Reports brokers and NameServers that exit, and restarts them when this process receives SIGUSR2. The restart is not automatic,
+ * so that users can experiment with outages.
  */
 function watchProcesses(cluster: LocalCluster): Disposable {
   const reported = new Set<string>();
@@ -49,7 +49,7 @@ function watchProcesses(cluster: LocalCluster): Disposable {
     reported.clear();
   };
   let isWatching = true;
-  // Never remove this listener. Without one, SIGUSR2 would kill this process while it is stopping the cluster.
+  // Never remove this listener. Without a listener, SIGUSR2 would kill this process while it is stopping the cluster.
   process.on('SIGUSR2', () => isWatching && restart());
   return {
     [Symbol.dispose]: () => {
@@ -59,7 +59,7 @@ function watchProcesses(cluster: LocalCluster): Disposable {
   };
 }
 
-/** Returns the number of members of each broker group that has data in the directory, keyed by broker group name. */
+/** Finds the broker groups that have data in the directory. Returns a map from each group's name to its number of members. */
 function groupsIn(dataDir: string): ReadonlyMap<string, number> {
   const sizes = new Map<string, number>();
   for (let number = 0; ; number += 1) {
@@ -71,14 +71,15 @@ function groupsIn(dataDir: string): ReadonlyMap<string, number> {
 }
 
 /**
- * Checks that the requested cluster size matches the existing data. Every existing broker group must be started, with at least a
- * majority of its members and no additional brokers.
+ * Checks that --brokers and --groups fit the data in an existing data directory. Every existing broker group must start with at
+ * least a majority of its members, and without additional brokers.
  * @throws FlotillaError USAGE
  */
 function checkSize({ dataDir, brokers, groups }: DevOptions): void {
   const sizes = dataDir === undefined ? [] : [...groupsIn(dataDir).values()];
   const [members = brokers] = sizes;
-  // Brokers are numbered consecutively across broker groups, so omitting brokers is possible only with a single broker group.
+  // Starting fewer brokers works only with a single broker group. Brokers are numbered consecutively across groups, so with
+  // several groups a different count would assign brokers to the wrong group.
   const fits = groups === 1 ? 2 * brokers > members && brokers <= members : brokers === members;
   if (fits && sizes.length <= groups) return;
   const isAlone = sizes.length === 1;
@@ -87,7 +88,7 @@ function checkSize({ dataDir, brokers, groups }: DevOptions): void {
   throw new FlotillaError('USAGE', `the data in ${dataDir} belongs to ${owner}: ${next}`);
 }
 
-/** Makes this cluster the current context, so that other commands use it by default. */
+/** Saves the local cluster's addresses as the current CLI context, so that other commands connect to this cluster by default. */
 function useCluster({ namesrvAddresses }: LocalCluster): void {
   try {
     const before = chosenContext();

@@ -8,7 +8,7 @@ export function stopRequested(): AbortSignal {
   const controller = new AbortController();
   const stop = (signal: NodeJS.Signals): void => {
     if (!controller.signal.aborted) controller.abort();
-    // A closed terminal and its shell may both send SIGHUP, so SIGHUP never counts as the second signal.
+    // When a terminal closes, both the terminal and its shell may send SIGHUP. A second SIGHUP therefore does not force an exit.
     // oxlint-disable-next-line unicorn/no-process-exit -- the user asked to exit immediately, even with open resources
     else if (signal !== 'SIGHUP') process.exit(exitCodes.interrupted);
   };

@@ -21,7 +21,10 @@ interface DumpFlags {
   readonly topic?: string;
 }
 
-/** Reads a data directory, and reports I/O errors as storage failures rather than as damaged data. */
+/**
+ * Calls `read` on a broker's data directory. Reports an I/O error as a storage failure, so that it is not mistaken for damaged
+ * data.
+ */
 function reading<T>(dir: string, read: (home: DataDir) => T): T {
   try {
     return read(dataDir(dir));
@@ -41,7 +44,7 @@ function dataDir(dir: string): DataDir {
   return { disk: systemDisk, dir };
 }
 
-/** Returns a copy of the value in which Buffers are hex strings. */
+/** Returns a deep copy of the value, with every Buffer replaced by a hex string. */
 function plain(value: unknown): unknown {
   return JSON.parse(
     JSON.stringify(value, (_key, field: unknown) =>
@@ -50,7 +53,10 @@ function plain(value: unknown): unknown {
   );
 }
 
-/** Whether the value is a serialized Buffer. A replacer sees only this form, because `JSON.stringify` calls `Buffer.toJSON` first. */
+/**
+ * Whether the value is the result of `Buffer.toJSON`. `JSON.stringify` calls `toJSON` before its replacer function, so the
+ * replacer never receives the Buffer itself.
+ */
 function isBufferJson(value: unknown): value is { data: readonly number[] } {
   return (
     typeof value === 'object' &&

@@ -3,7 +3,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 
 /**
  * Returns the raw bytes of a command-line argument. Node.js decodes arguments as UTF-8 and replaces invalid bytes with U+FFFD, so
- * on Linux the original bytes are read from /proc.
+ * on Linux this function reads the original bytes from /proc.
  */
 export function argumentBytes(text: string): Buffer {
   const bytes = Buffer.from(text);
@@ -14,7 +14,7 @@ export function argumentBytes(text: string): Buffer {
   } catch {
     return bytes;
   }
-  // Match the end of the argument, because it may start with the option name (`--key=value`).
+  // Compare only the end of each argument, because an option's value may follow its name in the same argument (`--key=value`).
   const given = line.split('\0').map((each) => Buffer.from(each, 'latin1'));
   const word = given.find((each) => each.toString().endsWith(text));
   if (word === undefined) return bytes;

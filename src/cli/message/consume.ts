@@ -17,10 +17,13 @@ interface ConsumeOptions extends ClusterOptions, OutputOptions {
   readonly follow: boolean;
 }
 
-/** Maximum number of messages per pull. */
+/** The maximum number of messages per request when the command reads without a consumer group. */
 const pageMax = 1024;
 
-/** Reads the queues one after another without a consumer group, which changes nothing in the cluster. Returns the message count. */
+/**
+ * Prints the messages of the topic's queues, one queue after another, and returns the number of messages. Uses no consumer group,
+ * so it changes nothing in the cluster.
+ */
 async function readAll(topic: string, options: ConsumeOptions): Promise<number> {
   const show = messagePrinter(options);
   const { timeout: timeoutMs, max: most = Infinity } = options;
@@ -33,7 +36,7 @@ async function readAll(topic: string, options: ConsumeOptions): Promise<number> 
     let offset = Math.max(minOffset, start);
     while (offset < maxOffset) {
       const page = await reader.pull({ queueId, offset }, { max: pageMax, timeoutMs });
-      // Retention has deleted the remaining messages.
+      // An empty page means that retention has deleted the queue's remaining messages.
       if (page.length === 0) break;
       for (const message of page) {
         if (count >= most) return count;
@@ -49,8 +52,8 @@ async function readAll(topic: string, options: ConsumeOptions): Promise<number> 
 }
 
 /**
- * Prints the message counts.
- * @param failed whether the command failed, in which case "0 received" is omitted because it would suggest an empty topic
+ * Prints how many messages were acknowledged, were given back, or will be redelivered.
+ * @param failed whether the command failed; if so, "0 received" is omitted, because it would suggest that the topic is empty
  */
 function summary({ acknowledged, returned, again }: ConsumeCounts, group: string, failed: boolean): void {
   if (acknowledged > 0 || !failed)
@@ -63,7 +66,7 @@ function summary({ acknowledged, returned, again }: ConsumeCounts, group: string
 async function missingGroups({ admin }: Flotilla, topic: string, timeoutMs: number): Promise<MissingGroups> {
   const missing = new MissingGroups();
   const view = await admin.cluster({ timeoutMs }).catch((error: unknown) => {
-    // Other RocketMQ servers do not report broker groups.
+    // The server may be a RocketMQ server other than Flotilla, which cannot list broker groups.
     if (FlotillaError.is(error, 'UNSUPPORTED')) return undefined;
     throw error;
   });

@@ -5,8 +5,8 @@ export interface ConsumePlan {
   /** Maximum number of messages to receive. */
   readonly max: number;
   /**
-   * Whether to keep waiting for messages until the signal is aborted. If true, transient errors are retried once a receive call
-   * has succeeded.
+   * Whether to keep waiting for new messages until the signal is aborted. In this mode, transient errors are retried, provided
+   * that at least one receive request has succeeded.
    */
   readonly follow: boolean;
   /** Timeout for each request. */
@@ -15,9 +15,9 @@ export interface ConsumePlan {
 
 export interface ConsumeCounts {
   acknowledged: number;
-  /** Messages that were given back because they were not written to the output. */
+  /** The number of messages that were given back to the broker because they were not written to the output. */
   returned: number;
-  /** Messages that were written but probably not acknowledged, and so will be redelivered. */
+  /** The number of messages that were written to the output but probably not acknowledged, so that the broker will redeliver them. */
   again: number;
 }
 
@@ -33,9 +33,9 @@ const waitMs = 2000;
 const followWaitMs = 5000;
 
 /**
- * Receives, writes and then acknowledges messages, one batch at a time. Stops when there are no more messages, the maximum is
- * reached, or the signal is aborted. Errors from `write` are rethrown.
- * @param counts updated in place, so the caller has correct counts even if this function throws
+ * Receives messages, writes them to the output, and then acknowledges them, one batch at a time. Stops when the topic has no more
+ * messages, `max` is reached, or the signal is aborted. Rethrows errors from `write`.
+ * @param counts updated in place, so that the caller has correct counts even if this function throws
  */
 export async function consumeMessages(
   { max, follow, timeoutMs }: ConsumePlan,
@@ -85,7 +85,7 @@ async function deliver(
   }
 }
 
-/** Acknowledges the first `written` messages and gives back the rest. */
+/** Acknowledges the messages that were written to the output, which are the first `written` in the list. Gives back the others. */
 async function settle(
   messages: readonly Delivery[],
   written: number,
@@ -107,7 +107,10 @@ async function settle(
   if (failure?.status === 'rejected') throw failure.reason;
 }
 
-/** Waits for the write, and returns false if the signal is aborted first. A blocked stdout therefore cannot delay the exit. */
+/**
+ * Waits for a write to the output, and returns true when it completes. Returns false if the signal is aborted first, so that a
+ * blocked stdout cannot delay the exit.
+ */
 async function finishes(writing: Promise<void>, signal: AbortSignal): Promise<boolean> {
   let abort = (): void => undefined;
   const aborted = new Promise<false>((resolve) => (abort = () => resolve(false)));

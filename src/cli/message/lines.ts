@@ -1,17 +1,20 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { limits } from '../../gateway/validate/limits.ts';
 
-/** Statistics about the input, for the summary. */
+/** Statistics about the input of `flotilla produce`, which the command reports when it finishes. */
 export interface InputFacts {
   lines: number;
   /** Number of empty lines, which are skipped. */
   blank: number;
-  /** Number of bodies that contain a carriage return, which the user may have expected to end the line. */
+  /**
+   * The number of message bodies that contain a carriage return. The command warns about them, because the user may have expected
+   * a carriage return to end a line.
+   */
   returns: number;
   encoding: Encoding['name'];
 }
 
-/** A batch of message bodies, one for each consecutive non-blank input line. */
+/** A batch of message bodies from consecutive input lines, with one body for each non-blank line. */
 export interface LineFrame {
   /** The 1-based line number of the first body. */
   readonly firstLine: number;
@@ -41,8 +44,8 @@ const bytes: Encoding = {
 };
 
 /**
- * UTF-8 with a byte order mark, as Windows programs write it. The mark stays in the first message, so that a file that is
- * produced and then consumed is unchanged.
+ * UTF-8 with a byte order mark, as Windows programs write it. The byte order mark stays in the first message, so that producing a
+ * file and then consuming it yields the same bytes.
  */
 const markedUtf8: Encoding = { ...bytes, name: 'UTF-8 with a byte order mark' };
 
@@ -71,8 +74,8 @@ function encodingOf(start: Buffer): Encoding {
 }
 
 /**
- * The size limits of a frame, which are far below the request limits and typical quotas. A line that exceeds `frameBytesMax` gets
- * its own frame.
+ * The maximum number of messages and bytes in a frame (a batch of input lines). Both are far below the request limits and typical
+ * quotas. A line that exceeds `frameBytesMax` gets its own frame.
  */
 const frameMessagesMax = 256;
 const frameBytesMax = 1024 * 1024;
@@ -82,7 +85,7 @@ class Lines {
   readonly #facts: InputFacts;
   readonly #encoding: Encoding;
   readonly #frameMax: number;
-  /** The chunks of the current, incomplete line. */
+  /** The input chunks of the current line, whose line feed has not been read yet. */
   #open: Buffer[] = [];
   #openBytes = 0;
   #bodies: Buffer[] = [];
@@ -99,7 +102,8 @@ class Lines {
   *read(chunk: Buffer): Generator<LineFrame> {
     const { lineFeed } = this.#encoding;
     let data = chunk;
-    // A two-byte line feed may be split across chunks, so search the incomplete line again.
+    // In UTF-16, a line feed has two bytes, which may be in different chunks. Therefore, search the incomplete line again
+    // together with the new chunk.
     if (lineFeed.length > 1 && this.#openBytes > 0) {
       data = Buffer.concat([...this.#open, chunk]);
       [this.#open, this.#openBytes] = [[], 0];
@@ -115,13 +119,16 @@ class Lines {
     yield* this.#flush();
   }
 
-  /** Flushes the last line, even if it has no trailing line feed. */
+  /** Yields the remaining lines at the end of the input, including a last line that has no line feed. */
   *end(): Generator<LineFrame> {
     if (this.#openBytes > 0) yield* this.#line(Buffer.alloc(0), false);
     yield* this.#flush();
   }
 
-  /** Returns the position of the next line feed, or -1 if there is none. Skips matches that start in the middle of a character. */
+  /**
+   * Returns the position of the next line feed, or -1 if there is none. In UTF-16, skips matches that start in the middle of a
+   * character.
+   */
   #lineEnd(data: Buffer, start: number): number {
     const { lineFeed } = this.#encoding;
     let at = data.indexOf(lineFeed, start);
@@ -158,7 +165,7 @@ class Lines {
     yield frame;
   }
 
-  /** Yields the lines before the invalid line, then throws. */
+  /** Yields the buffered valid lines, and then throws an error for the current line. */
   *#fail(problem: string): Generator<LineFrame, never> {
     yield* this.#flush();
     throw new FlotillaError('INVALID_ARGUMENT', `line ${this.#facts.lines + 1} ${problem}`);
@@ -167,7 +174,7 @@ class Lines {
 
 const tooLong = `is longer than ${limits.bodyBytes} bytes, the maximum size of a message body`;
 
-/** Merges the initial chunks until the result is long enough to contain a byte order mark, and passes later chunks through. */
+/** Passes the input through, but merges its first chunks so that a byte order mark is never split across two chunks. */
 async function* withWholeMark(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   let start: Buffer | undefined = Buffer.alloc(0);
   for await (const chunk of input) {
@@ -183,9 +190,9 @@ async function* withWholeMark(input: AsyncIterable<Buffer>): AsyncGenerator<Buff
 }
 
 /**
- * Splits the input into lines and yields them in frames (batches). Each body is the unchanged line without its trailing LF or
- * CRLF. UTF-16 input with a byte order mark is converted to UTF-8. A frame is yielded without waiting for more lines, so that
- * `tail -f` works.
+ * Splits the input into lines and yields them as message bodies, in frames (batches). Each body is the unchanged line without its
+ * trailing LF or CRLF. UTF-16 input with a byte order mark is converted to UTF-8. The function never waits for more input to fill
+ * a frame, so that it works with `tail -f`.
  * @param frameMax lowers the maximum number of messages per frame
  * @throws FlotillaError INVALID_ARGUMENT with the number of an invalid line, after all earlier lines have been yielded
  */

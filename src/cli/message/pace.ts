@@ -1,9 +1,15 @@
 import { setTimeout } from 'node:timers/promises';
 
-/** Number of batches per second. Fewer batches would make the traffic bursty, and sending messages one by one would cost more. */
+/**
+ * The number of batches per second under a rate limit. Fewer batches would make the traffic bursty, and sending each message
+ * separately would add overhead.
+ */
 const turnsPerSecond = 10;
 
-/** A rate limiter that spreads messages evenly over time. It does not send a burst to catch up after a delay. */
+/**
+ * A rate limiter that spreads messages evenly over time. If the sender falls behind, the limiter does not allow a burst to catch
+ * up.
+ */
 export class Pace {
   readonly #gapMs: number;
   /** Maximum number of messages per batch. */

@@ -7,9 +7,12 @@ import { count } from '../shared/table.ts';
 import { linesOf, newFacts, type InputFacts } from './lines.ts';
 import type { Pace } from './pace.ts';
 
-/** Reads the file or standard input. Throws when interrupted, so that an incomplete last line is not sent. */
+/**
+ * Reads the file, or standard input if no file is given. Throws on Ctrl-C instead of ending normally, so that the caller does not
+ * send an incomplete last line.
+ */
 async function* inputOf(file: string | undefined, signal: AbortSignal): AsyncGenerator<Buffer> {
-  // Check explicitly, because Node.js would read a directory as empty input.
+  // Check for a directory explicitly, because Node.js would treat it as empty input.
   if (file === undefined && fstatSync(0).isDirectory())
     throw new FlotillaError('USAGE', 'standard input is a directory');
   const input = file === undefined ? process.stdin : createReadStream(file);
@@ -24,7 +27,7 @@ async function* inputOf(file: string | undefined, signal: AbortSignal): AsyncGen
   if (signal.aborted) throw new FlotillaError('CLOSED', 'interrupted');
 }
 
-/** Prints notes about properties of the input that may surprise the user. */
+/** Prints notes about anything in the input that may surprise the user: blank lines, the encoding, and carriage returns. */
 function remarks({ blank, returns, encoding }: InputFacts): void {
   if (blank > 0) note(`${count(blank)} blank ${blank === 1 ? 'line' : 'lines'} skipped`);
   if (encoding === 'UTF-16') note('the input is UTF-16; its messages are stored as UTF-8');
@@ -34,7 +37,7 @@ function remarks({ blank, returns, encoding }: InputFacts): void {
     note(`messages that contain carriage returns: ${count(returns)}; only a line feed ends a message`);
 }
 
-/** Adds the input line number to an error's message, and states which lines were stored. */
+/** Returns a copy of the error whose message also names the input line that failed and says which lines were stored. */
 function located(error: unknown, line: number): unknown {
   if (!(error instanceof FlotillaError)) return error;
   const { code, message, details, cause } = error;
@@ -70,8 +73,8 @@ interface LinesInput {
 }
 
 /**
- * Sends each line of the input as a message. Only one batch is in flight at a time, so a failure leaves no gaps in the stored
- * lines.
+ * Sends each line of the input as a message. Only one batch is in flight at a time, so that no later batch can be stored after a
+ * batch has failed.
  */
 export async function produceLines(
   send: (bodies: readonly Buffer[]) => Promise<void>,

@@ -23,15 +23,18 @@ interface ProduceOptions extends ClusterOptions, OutputOptions {
   readonly delay?: number | undefined;
   readonly priority?: number | undefined;
   readonly count: number;
-  /** File to read the lines from. */
+  /** The file whose lines are sent as messages, instead of standard input. */
   readonly file?: string | undefined;
-  /** Messages per second. */
+  /** The maximum send rate in messages per second. */
   readonly rate?: number | undefined;
 }
 
 const BATCH_MESSAGES = 32;
 const BATCH_BYTES = 1024 * 1024;
-/** Maximum number of pending batches. The SDK decides how many of them to send concurrently. */
+/**
+ * The maximum number of unacknowledged batches that the command passes to the SDK. The SDK decides how many of them to send
+ * concurrently.
+ */
 const BATCHES_MAX = 16;
 
 function parseProperties(texts: readonly string[]): Readonly<Record<string, string>> {
@@ -87,7 +90,8 @@ async function sendAll(sending: Sending, batches: AsyncIterable<readonly Buffer[
     for await (const bodies of batches) {
       const sent = sendBatch(sending, bodies).finally(() => pending.delete(sent));
       pending.add(sent);
-      // A failed batch ends the command, but only after the other batches have finished (see the finally block).
+      // Avoid an unhandled rejection. A failed batch ends the command, but only after the other batches have finished (see the
+      // finally block).
       sent.catch(() => undefined);
       if (pending.size >= BATCHES_MAX) await Promise.race(pending);
     }
@@ -116,10 +120,10 @@ function printer(options: OutputOptions): (message: Stored & { readonly topic: s
   });
 }
 
-/** Counts and prints stored messages. A message is counted even if it cannot be printed. */
+/** Counts and prints the messages that the broker has stored. If printing fails, the class keeps counting. */
 class Report {
   stored = 0;
-  /** The error that stopped the printing. */
+  /** The output error that stopped the printing. The command throws this error after it has sent all messages. */
   failure: Error | undefined;
   readonly #topic: string;
   #show: ReturnType<typeof printer> | undefined;
@@ -141,7 +145,7 @@ class Report {
   }
 }
 
-/** Returns a hook that prints a single "retrying" note after every address has failed to respond. */
+/** Returns an SDK retry hook that prints a "retrying" note once, when none of the cluster's addresses has responded. */
 function retryNote(options: ProduceOptions, { addresses = [] }: ConnectOptions): Hooks['repeated'] {
   let isReported = false;
   return ({ code, reason, attempt }) => {
@@ -197,7 +201,7 @@ export async function produce(
   if (report.failure !== undefined) throw report.failure;
 }
 
-/** Replaces the SDK's hint for a wrong message type, which names SDK options, with one that names this command's flags. */
+/** Rewrites the hint in a TOPIC_TYPE_MISMATCH error, so that the hint names this command's flags instead of the SDK's options. */
 function withFlagHint(error: unknown): unknown {
   if (!FlotillaError.is(error, 'TOPIC_TYPE_MISMATCH') || !(error.cause instanceof Error)) return error;
   const hint =

@@ -8,14 +8,14 @@ function end(): void {
 }
 
 /**
- * Handles stop signals while the service's code is loading, which can take a second. Without a handler, a process that runs as
- * PID 1 in a container would ignore those signals.
+ * Makes SIGTERM and SIGINT exit the process while the code of the broker or NameServer is loading, which can take a second.
+ * Without a handler, a process that runs as PID 1 in a container would ignore these signals.
  */
 export function handleEarlyStops(): void {
   for (const signal of stopSignals) process.on(signal, end);
 }
 
-/** Removes the early signal handlers. The caller must install the service's own handlers first. */
+/** Removes the signal handlers that `handleEarlyStops` installed. The caller must first install the server's own handlers. */
 export function leaveStopsToService(): void {
   for (const signal of stopSignals) process.off(signal, end);
 }

@@ -1,7 +1,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
-/** Percentage by which the heap may grow after a garbage collection before the next one starts. */
+/** How much the heap may grow after a full garbage collection before V8 starts the next one, in percent. */
 const growthPercent = 400;
 
 /**
@@ -13,7 +13,10 @@ export function relaxHeapGrowth(): void {
   setFlagsFromString(`--heap-growing-percent=${growthPercent}`);
 }
 
-/** Collects the garbage left by startup and recovery, which an idle broker would otherwise never free. Blocks for about 30 ms. */
+/**
+ * Collects the garbage left by startup and log recovery. An idle broker would otherwise never free that memory. Blocks for about
+ * 30 ms.
+ */
 export function collectStartGarbage(): void {
   setFlagsFromString('--expose-gc');
   runInNewContext('gc()');

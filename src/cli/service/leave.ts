@@ -1,11 +1,12 @@
 import { spawn } from 'node:child_process';
 
-/** How long blocked threads may delay the exit before the process is killed. */
+/** How long threads that are blocked in a system call may delay the exit. After this time, a helper process sends SIGKILL. */
 const THREADS_DEADLINE_MS = 2000;
 
 /**
- * Exits the process immediately. No log lines are lost, because they are written synchronously. `process.exit` alone would wait
- * for threads that are blocked in a system call, which may never return if a disk or DNS lookup hangs.
+ * Exits the process immediately. `process.exit` alone is not enough, because it waits for threads that are blocked in a system
+ * call, and a hung disk or DNS lookup can block a thread indefinitely. No log lines are lost, because the logger writes
+ * synchronously.
  */
 export function leave(code: number): never {
   replaceProcess(code);
@@ -15,8 +16,8 @@ export function leave(code: number): never {
 }
 
 /**
- * Replaces this process with a program that just exits with the code, so that the kernel terminates the old threads. Does nothing
- * on Windows or before Node.js 22.15.
+ * Uses `execve` to replace this process with a program that only exits with the given code. The kernel then terminates the old
+ * threads, even blocked ones. Does nothing on Windows or before Node.js 22.15.
  */
 function replaceProcess(code: number): void {
   const execve: unknown = Reflect.get(process, 'execve');
@@ -36,6 +37,6 @@ function killLater(): void {
   try {
     spawn(process.execPath, ['-e', helper], { detached: true, stdio: 'ignore' }).on('error', () => undefined);
   } catch {
-    // The system is out of memory or processes, so rely on the supervisor's own timeout.
+    // The helper could not start because the system is out of memory or processes. Rely on the supervisor's stop timeout instead.
   }
 }

@@ -1,7 +1,10 @@
 import { constants, openSync, writeSync } from 'node:fs';
 import { isatty } from 'node:tty';
 
-/** Maximum number of characters to buffer while the output is blocked. Beyond this, the oldest lines are dropped. */
+/**
+ * The maximum number of characters to buffer while the log output is blocked. When the buffer is full, the oldest lines are
+ * dropped.
+ */
 const WAITING_MAX = 256 * 1024;
 const RETRY_MS = 250;
 /** How long an exiting process waits for a blocked output to accept the last lines. */
@@ -30,15 +33,15 @@ export function writerOf(stream: NodeJS.WriteStream & { fd: 1 | 2 }): Write {
 
 interface LogOutputOptions {
   readonly write: Write;
-  /** Returns the line that reports how many lines were dropped. */
+  /** Builds the log line that reports how many lines were dropped while the output was blocked. */
   readonly lostLine: (lost: number) => string;
-  /** The writer to use for the final, fatal log line if the main output is blocked. */
+  /** A fallback output, such as stderr, that receives the process's last, fatal log line if the main output is blocked. */
   readonly lastWords: Write;
 }
 
 /**
- * Writes log lines to an output that may be blocked or closed, without blocking the process. Lines that cannot be written are
- * buffered. If the buffer overflows, the oldest lines are dropped and a line reports how many.
+ * Writes log lines without ever blocking the process, even if the output is blocked or closed. Buffers the lines that it cannot
+ * write yet. If the buffer overflows, drops the oldest lines and later logs how many were dropped.
  */
 export class LogOutput {
   readonly #options: LogOutputOptions;
@@ -54,7 +57,7 @@ export class LogOutput {
     this.#options = options;
   }
 
-  /** Writes or buffers a line, which must include its line feed. */
+  /** Writes a log line, or buffers the line if the output is blocked. The line must end with a line feed. */
   write(line: string): void {
     this.#newest = line;
     this.#waiting.push(line);
@@ -81,13 +84,16 @@ export class LogOutput {
     return true;
   }
 
-  /** Flushes the buffered lines. Pino calls this method after a fatal line, which is the last line that a process logs. */
+  /**
+   * Flushes the buffered lines. Pino calls this method after it logs a fatal error, just before the process exits. If the output
+   * is blocked, the fatal line goes to the fallback output.
+   */
   flushSync(): void {
     if (this.end()) return;
     try {
       this.#options.lastWords(Buffer.from(this.#newest));
     } catch {
-      // Both outputs have failed, so only the exit code reports the error.
+      // The main output and the fallback output have both failed, so only the exit code reports the fatal error.
     }
   }
 

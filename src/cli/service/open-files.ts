@@ -5,7 +5,10 @@ const checkIntervalMs = 10_000;
 const raise =
   'raise the hard limit with LimitNOFILE= in systemd, --ulimit nofile= in Docker, or ulimit -n in a shell';
 
-/** Logs a warning if the open file limit is low, and whenever connections have been refused because of the limit. */
+/**
+ * Logs a warning at startup if the open file limit is low. Afterwards, logs a warning whenever the process has refused
+ * connections because of that limit.
+ */
 export function watchOpenFiles(logger: Logger): void {
   const { limit } = openFiles;
   if (limit < openFilesWanted) {

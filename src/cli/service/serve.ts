@@ -11,7 +11,7 @@ import { watchOpenFiles } from './open-files.ts';
 /** A running broker or NameServer. */
 export interface Service {
   close(): Promise<void>;
-  /** Resolves with the error if the service cannot continue, because a write or sync failed or an invariant was violated. */
+  /** Resolves with an error when the server cannot continue, because a disk write or sync failed or an invariant was violated. */
   readonly failed?: Promise<Error>;
 }
 
@@ -51,7 +51,10 @@ async function stopService(service: Service, options: Serve): Promise<never> {
   leave(exitCodes.done);
 }
 
-/** Resolves with the reason for the first stop request. A second request exits the process immediately. */
+/**
+ * Resolves with the reason when the process is first asked to stop, by a signal or by the end of stdin. A second request exits
+ * the process immediately.
+ */
 function stopRequested(options: Serve): Promise<string> {
   return new Promise((resolve) => {
     let asked = false;
@@ -84,7 +87,7 @@ function standAlone({ logger, what }: Serve): void {
   process.on('warning', (warning) => logger.warn({ err: warning }, 'Node.js warning'));
 }
 
-/** Runs a service until it fails or is asked to stop, then exits the process. */
+/** Runs a broker or NameServer until it fails or is asked to stop, and then exits the process. */
 export async function serve(options: Serve): Promise<void> {
   const { logger, what } = options;
   relaxHeapGrowth();
@@ -102,7 +105,8 @@ export async function serve(options: Serve): Promise<void> {
   const started = options.start().catch((error: unknown) => fatal(logger, `${what} could not start`, error));
   const service = await Promise.race([started, stop.then(() => undefined)]);
   if (service === undefined) {
-    // Exit without waiting for recovery, which can take a long time and is safe to interrupt at any point.
+    // Exit without waiting for the startup to finish. Log recovery can take a long time, and it is safe to interrupt at any
+    // point.
     logger.info({ reason: await stop }, `${what} stopped while it was starting`);
     return leave(exitCodes.done);
   }

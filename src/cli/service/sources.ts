@@ -7,7 +7,7 @@ const OPTIONS = z.looseObject({
   untilStdinEnds: z.boolean(),
 });
 
-/** Maps each option, as Commander names it, to the configuration key that it sets. */
+/** Maps each command-line option, by its camel-case name in Commander, to the configuration key that the option sets. */
 const KEYS: ReadonlyMap<string, string> = new Map([
   ['cluster', 'cluster'],
   ['adminListen', 'adminListen'],
@@ -24,7 +24,10 @@ const KEYS: ReadonlyMap<string, string> = new Map([
 export function serviceSources(options: Record<string, unknown>): {
   sources: Sources;
   untilStdinEnds: boolean;
-  /** Collects warnings while the configuration is resolved, because the logger does not exist yet. */
+  /**
+   * Receives the warnings that arise while the configuration is resolved. The caller logs them later, once it has created the
+   * logger.
+   */
   warnings: readonly string[];
 } {
   const { config, set, untilStdinEnds, ...rest } = OPTIONS.parse(options);

@@ -40,8 +40,8 @@ export function clusterAddresses(options: Target): readonly string[] {
 }
 
 /**
- * Returns the context named by `--context`, or the current context. The current context is ignored if addresses were given, so
- * that its credentials are not sent to another cluster.
+ * Returns the context (saved connection settings) that `--context` names, or else the current context. If the user gave explicit
+ * addresses, the current context is ignored, so that its credentials are not sent to another cluster.
  */
 function contextOf(options: Target): Context | undefined {
   if (options.context !== undefined) return readContext(options.context);
@@ -52,14 +52,20 @@ function areAddressesGiven(options: Target): boolean {
   return options.namesrv !== undefined || variable('FLOTILLA_NAMESRV', options) !== undefined;
 }
 
-/** Whether an option, an environment variable or a context specifies the cluster. */
+/**
+ * Whether the user specified a cluster through an option, an environment variable or a context, instead of relying on the default
+ * address.
+ */
 export function isClusterNamed(options: Target): boolean {
   return areAddressesGiven(options) || contextOf(options) !== undefined;
 }
 
 type SecurityOptions = Pick<ClusterOptions, 'credentials' | 'ca'> & Target;
 
-/** Returns a dialer that uses the configured CA and credentials. @throws FlotillaError CONFIG_INVALID */
+/**
+ * Returns a dialer that opens connections with the configured CA certificates and credentials.
+ * @throws FlotillaError CONFIG_INVALID
+ */
 export function clusterDialer(options: SecurityOptions): Dialer {
   const authorities = authoritiesOf(options);
   const keys = keysOf(options);
@@ -68,7 +74,10 @@ export function clusterDialer(options: SecurityOptions): Dialer {
   return keys === undefined ? dialer : signingDialer(dialer, keys);
 }
 
-/** Converts the connection flags to SDK options. The SDK then connects lazily. @throws FlotillaError CONFIG_INVALID or USAGE */
+/**
+ * Converts the connection flags to options for the SDK's `connect`. With these options, `connect` does not wait for a connection.
+ * @throws FlotillaError CONFIG_INVALID or USAGE
+ */
 export function clusterConnection(options: ClusterOptions): ConnectOptions {
   const ca = authoritiesOf(options);
   const keys = keysOf(options);
@@ -92,7 +101,10 @@ function authoritiesOf(options: SecurityOptions): Buffer | undefined {
   return path === undefined ? undefined : pemOf(parseFile(path, readFile(path), parseCertificates));
 }
 
-/** Reads an environment variable. Returns undefined if it is unset or empty, or if `--context` overrides the environment. */
+/**
+ * Reads an environment variable. Returns undefined if the variable is unset or empty, or if `--context` was given, because that
+ * flag overrides the environment.
+ */
 function variable(name: string, { context }: Target): string | undefined {
   const value = process.env[name];
   return value === '' || context !== undefined ? undefined : value;
@@ -110,7 +122,10 @@ export function stillTrying({ timeout }: ClusterOptions, reason: string): string
   return `no response yet, retrying for up to ${formatDuration(timeout)}: ${reason}`;
 }
 
-/** Calls `use` with an admin client that keeps trying all addresses until the timeout. */
+/**
+ * Calls `use` with an admin client, and closes the client afterwards. The client retries each request on all of the cluster's
+ * addresses until --timeout expires.
+ */
 export async function withAdmin<T>(
   options: ClusterOptions,
   use: (admin: AdminClient) => Promise<T>,

@@ -11,7 +11,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 /** Saved connection settings for a cluster. Commands use the current context unless another cluster is specified. */
 export interface Context {
   readonly namesrv: readonly string[];
-  /** `credentials` and `ca` are file paths, as for `--credentials` and `--ca`. */
+  /** The path of the credentials file, as for `--credentials`. Likewise, `ca` is the path of the file for `--ca`. */
   readonly credentials?: string | undefined;
   readonly ca?: string | undefined;
 }
@@ -46,7 +46,10 @@ function codeOf(error: unknown): unknown {
   return error instanceof Error && 'code' in error ? error.code : undefined;
 }
 
-/** Runs the file operation `take`. Returns undefined if the file does not exist. @throws FlotillaError CONFIG_INVALID */
+/**
+ * Calls `take`, which reads the file or directory at `path`. Returns undefined if the path does not exist.
+ * @throws FlotillaError CONFIG_INVALID
+ */
 function read<T>(path: string, take: () => T): T | undefined {
   try {
     return take();

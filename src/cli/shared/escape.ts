@@ -1,7 +1,10 @@
 /** Matches bidirectional text controls, and control characters other than tabs and line endings. */
 const unsafe = /(?![\t\n]|\r\n)[\p{Cc}\u202A-\u202E\u2066-\u2069]/gu;
 
-/** Makes text safe to print on a terminal. Uses JSON escape sequences, so JSON output stays valid. */
+/**
+ * Escapes control characters, so that the text is safe to print on a terminal. Uses JSON escape sequences, so JSON output stays
+ * valid.
+ */
 export function escapeControls(text: string): string {
   return text.replaceAll(unsafe, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }

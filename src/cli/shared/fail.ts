@@ -27,7 +27,10 @@ function usageFailure(error: CommanderError): Failure {
   };
 }
 
-/** Unwraps the original error from a SuppressedError, which `await using` throws if disposing of a resource also fails. */
+/**
+ * Returns the error that occurred first. If a block throws and then the disposal of an `await using` resource also throws,
+ * JavaScript wraps both errors in a SuppressedError.
+ */
 function original(error: unknown): unknown {
   if (!(error instanceof Error) || error.name !== 'SuppressedError') return error;
   return 'suppressed' in error ? original(error.suppressed) : error;
@@ -58,7 +61,7 @@ function isHelp(error: unknown): boolean {
 
 /**
  * Writes an error to stderr (message, cause, next step and code) and returns the exit code.
- * @param command the command whose help to suggest for a usage error
+ * @param command the name of the failed command; a usage error refers the user to that command's --help
  */
 export function reportFailure(error: unknown, debug: boolean, command = 'flotilla'): number {
   const first = original(error);

@@ -23,7 +23,10 @@ export function formatOf(options: OutputOptions): Format {
   return format;
 }
 
-/** A list to print. JSON and YAML ignore the columns and print the rows with all fields and unformatted numbers. */
+/**
+ * A list to print. Table and CSV output use the columns. JSON and YAML output contain every field of each row, with unformatted
+ * numbers.
+ */
 interface Listing<T> {
   readonly rows: readonly T[];
   readonly columns: readonly Column<T>[];
@@ -31,8 +34,8 @@ interface Listing<T> {
 }
 
 /**
- * Matches signed numbers and a lone dash. CSV formula escaping skips these cells, because they are harmless in a spreadsheet and
- * scripts need to parse them.
+ * Matches CSV cells that need no escaping against spreadsheet formula injection: signed numbers and a lone dash. These cells are
+ * harmless in a spreadsheet, and scripts need to parse them.
  */
 const numberOrDash = /^[-+][\d.,]*$/;
 
@@ -126,7 +129,10 @@ export function printObject(
   return print(rows.map(({ key, text }) => `${key.padEnd(width)}  ${text}`).join('\n'));
 }
 
-/** Writes a line of data to stdout. If the write fails, the command continues and then exits with an error (see main.ts). */
+/**
+ * Writes a line of data to stdout. If the write fails, the command keeps running, but its exit code reports the failure (see
+ * main.ts).
+ */
 export function print(text: string): void {
   try {
     writeNow(`${safeFor(process.stdout, text)}\n`);

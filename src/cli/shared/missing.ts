@@ -1,24 +1,27 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 
-/** Tracks broker groups that have no leader. A command prints the results from the other broker groups and then fails. */
+/**
+ * Collects the broker groups that a command could not query because they have no leader. The command prints the results from the
+ * other broker groups and then fails.
+ */
 export class MissingGroups {
   readonly names: string[] = [];
 
   readonly note = (brokerGroups: readonly string[]): void => void this.names.push(...brokerGroups);
 
-  /** Marks a total as a lower bound if any broker group is missing. */
+  /** Prefixes a total with "≥" if a broker group could not be queried, because the total is then only a lower bound. */
   atLeast(sum: string): string {
     return this.names.length === 0 ? sum : `≥ ${sum}`;
   }
 
-  /** The `missing` field to add to machine-readable output. */
+  /** The `missing` field for JSON and YAML output, which names the broker groups that could not be queried. Empty if all responded. */
   get shown(): { readonly missing?: readonly string[] } {
     return this.names.length === 0 ? {} : { missing: this.names };
   }
 
   /**
-   * Throws if any broker group is missing, so that scripts do not mistake partial results for complete ones. The caller must
-   * print its results first.
+   * Throws if a broker group could not be queried, so that scripts do not mistake partial results for complete results. The
+   * caller must print its results first.
    * @throws FlotillaError NO_LEADER
    */
   demandNone(): void {

@@ -8,7 +8,7 @@ export function withOutput<T extends Command>(command: T, formats = 'table, json
 
 export interface ClusterOptions {
   readonly namesrv?: readonly string[] | undefined;
-  /** Name of a context that overrides both the environment variables and the current context. */
+  /** The name of the context (saved connection settings) to use. It overrides the environment variables and the current context. */
   readonly context?: string | undefined;
   readonly timeout: number;
   readonly credentials?: string | undefined;
@@ -62,7 +62,7 @@ function readDuration(text: string): number {
   return value;
 }
 
-/** Creates an option whose value is parsed as a duration in milliseconds. */
+/** Creates an option that accepts a duration such as `10s` and converts it to milliseconds. */
 export function durationOption(flags: string, description: string, fallback?: string): Option {
   const option = new Option(flags, description).argParser(readDuration);
   return fallback === undefined ? option : option.default(readDuration(fallback), fallback);

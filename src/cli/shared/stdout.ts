@@ -29,7 +29,7 @@ export function outputFailure(error: unknown): Error {
  */
 export function writeNow(data: string | Uint8Array): void {
   const bytes = typeof data === 'string' ? Buffer.from(data) : data;
-  // Loop until everything is written. When the disk fills up, the first write is partial and only the next write reports the
+  // Loop until all bytes are written. If the disk fills up, one write succeeds partially, and only the next write reports the
   // error.
   for (let at = 0; at < bytes.length;) {
     try {

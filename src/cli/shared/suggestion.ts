@@ -8,9 +8,9 @@ import type { ClusterOptions } from './options.ts';
 
 const lookUpMs = 2000;
 
-/** Ignores unavailable broker groups, because a partial list of names is still useful. */
+/** Ignores broker groups that have no leader, because a partial list of names is good enough for a suggestion. */
 const onMissing = (): void => undefined;
-/** For each not-found error code, a function that lists the existing names. */
+/** Maps each not-found error code to a function that lists the existing names, which are the candidates for a suggestion. */
 const known: Partial<Record<ErrorCode, (admin: AdminClient) => Promise<readonly string[]>>> = {
   TOPIC_NOT_FOUND: async (admin) => (await admin.listTopics(onMissing)).map(({ name }) => name),
   GROUP_NOT_FOUND: async (admin) => (await admin.listGroups(onMissing)).map(({ group }) => group),

@@ -11,7 +11,7 @@ export interface Column<T> {
   readonly isProse?: boolean;
 }
 
-/** Maximum column width, which is enough for the longest topic name. */
+/** The maximum width of a table column in characters. The longest valid topic name fits. */
 const widthMax = 128;
 
 /** Returns the lines of a borderless table with an uppercase header. On a terminal, each cell is truncated to a single line. */

@@ -2,8 +2,9 @@ import { closeSync, openSync } from 'node:fs';
 import { isatty } from 'node:tty';
 
 /**
- * Preserves the exit code if the terminal has been closed. At exit, Node.js resets the terminal's mode, and versions before 24
- * abort if the terminal is gone. Replacing the descriptor with /dev/null avoids the abort.
+ * Keeps the process from crashing at exit if its terminal has been closed, which would change the exit code. At exit, Node.js
+ * resets the terminal's mode, and versions before 24 abort if the terminal is gone. This function therefore replaces the closed
+ * terminal's file descriptors with /dev/null at exit.
  */
 export function outliveTerminal(): void {
   const terminals = [0, 1, 2].filter((fd) => isatty(fd));

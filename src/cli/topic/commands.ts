@@ -16,7 +16,10 @@ function groupNames(text: string): readonly string[] {
   return text.split(',').map((name) => name.trim());
 }
 
-/** Adds the options for mutable topic settings. An omitted option without a default leaves its setting unchanged. */
+/**
+ * Adds the options for the topic settings that can be changed after creation. If an option has no value in `defaults`, omitting
+ * the option leaves the setting unchanged.
+ */
 function withSettings(command: CliCommand, defaults: Partial<TopicConfig>): CliCommand {
   const quota = wholeNumber(0, Number.MAX_SAFE_INTEGER);
   return command

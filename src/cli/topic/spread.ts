@@ -15,8 +15,8 @@ interface SpreadOptions extends ClusterOptions, OutputOptions {
 const pollMs = 200;
 
 /**
- * Changes the broker groups that a topic is spread across, and prints each one's share of new messages. Then waits until all of
- * them have applied the new placement.
+ * Changes the broker groups that a topic is spread across, and prints each group's share of new messages. Then waits until all of
+ * those groups have applied the new placement.
  */
 export async function spreadTopic(name: string, options: SpreadOptions): Promise<void> {
   const { spread, dryRun, timeout } = options;
@@ -40,7 +40,8 @@ function printShares(name: string, config: TopicConfig, options: SpreadOptions):
   if (format === 'json' || format === 'yaml' || format === 'name')
     return printObject(options, { ...config }, name);
   const { placement } = config;
-  // Skip broker groups without a share, because a placement still lists broker groups that have left the cluster.
+  // List only broker groups that have a share of the messages before or after the change. A placement also names broker groups
+  // that have left the cluster.
   const hasShare = (part: number): boolean =>
     [placement, before(placement)].some((each) => each !== undefined && shareOf(each, part) > 0);
   const rows = (placement?.groups ?? []).flatMap((group, part) => (hasShare(part) ? [{ group, part }] : []));
@@ -64,7 +65,10 @@ function percent(placement: Placement | undefined, part: number): string {
   return placement === undefined ? '' : `${Math.round(shareOf(placement, part) * 100)} %`;
 }
 
-/** Waits until every broker group in the placement has applied it. If the wait times out, the cluster still completes the change. */
+/**
+ * Waits until every broker group of the topic has applied the new placement. If the wait times out, the cluster still completes
+ * the change.
+ */
 async function waitForPlacement(admin: AdminClient, config: TopicConfig, deadlineMs: number): Promise<void> {
   const { name, placement } = config;
   for (;;) {

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { asset } from '../../proto/loader.ts';
 import type { HttpResponse } from './response.ts';
 
-/** The static assets, with their media types and their paths in the package. */
+/** Maps the name of each static asset to its media type and its path in the npm package. */
 const files: Readonly<Record<string, readonly [type: string, path: string]>> = {
   'style.css': ['text/css; charset=utf-8', 'web/style.css'],
   'icon.svg': ['image/svg+xml', 'web/icon.svg'],

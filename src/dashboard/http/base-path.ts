@@ -1,8 +1,8 @@
 import type { HttpResponse } from './response.ts';
 
 /**
- * The path under which a reverse proxy publishes the dashboard. Pages are rendered with root-relative links, and this class adds
- * the prefix.
+ * Handles the path prefix under which a reverse proxy publishes the dashboard. Pages are rendered with root-relative links, and
+ * this class adds the prefix to those links.
  */
 export class BasePath {
   /** The base path without a trailing slash. Empty if the dashboard is at the root. */
@@ -12,14 +12,20 @@ export class BasePath {
     this.path = publicUrl?.pathname.replace(/\/+$/, '') ?? '';
   }
 
-  /** Removes the base path from a request URL if it is present. Some proxies remove it themselves and others do not. */
+  /**
+   * Removes the base path from the start of a request URL. The base path may be absent, because some reverse proxies remove it
+   * before they forward the request.
+   */
   strip(target: string): string {
     const rest = target.slice(this.path.length);
     if (!target.startsWith(this.path) || !/^($|[/?])/.test(rest)) return target;
     return rest.startsWith('/') ? rest : `/${rest}`;
   }
 
-  /** Adds the base path to the links in the HTML. The pattern matches only real attributes, because quotes in text are escaped. */
+  /**
+   * Adds the base path to the links in the HTML. The regular expression cannot match page text by mistake, because quotes in text
+   * are escaped.
+   */
   inMarkup(html: string): string {
     return this.path === '' ? html : html.replaceAll(/ (href|src|action)="\//g, ` $1="${this.path}/`);
   }

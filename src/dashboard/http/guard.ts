@@ -3,9 +3,9 @@ import { isIP } from 'node:net';
 import { isLoopback, splitAddress } from '../../net/address.ts';
 
 /**
- * Whether the `Host` header names this process. The check prevents DNS rebinding, in which an attacker points a host name at this
- * process so that the attacker's site can read the dashboard. With authentication the check is unnecessary, because the session
- * cookie is bound to the real host name.
+ * Whether the request's `Host` header is an IP address or one of this process's host names. The check prevents DNS rebinding, in
+ * which an attacker points a host name at this process so that the attacker's site can read the dashboard. If authentication is
+ * enabled, the check is unnecessary, because the browser sends the session cookie only to the real host name.
  * @param names the host names of this process
  */
 export function isOwnHost(host: string | undefined, names: ReadonlySet<string>): boolean {
@@ -17,9 +17,9 @@ export function isOwnHost(host: string | undefined, names: ReadonlySet<string>):
 }
 
 /**
- * Whether the form was submitted from the dashboard itself, which prevents cross-site request forgery. A reverse proxy may
- * rewrite `Host`, so the check also accepts `Sec-Fetch-Site`, `X-Forwarded-Host` and the public URL. Another site cannot forge
- * those headers.
+ * Whether a form was submitted from one of the dashboard's own pages. The check prevents cross-site request forgery. It compares
+ * `Origin` with `Host`, but a reverse proxy may rewrite `Host`. The check therefore also accepts an `Origin` that matches
+ * `X-Forwarded-Host` or the public URL, and `Sec-Fetch-Site: same-origin`. Another site cannot forge these headers.
  */
 export function isOwnForm({ headers }: IncomingMessage, publicUrl?: URL): boolean {
   const { origin, host } = headers;

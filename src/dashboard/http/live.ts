@@ -7,7 +7,10 @@ const everyMs = 2000;
 /** The interval between keepalive events. It must be shorter than the idle timeout of the admin port. */
 const keepaliveMs = 10_000;
 
-/** The parts of a live page, keyed by event name. */
+/**
+ * The parts of a self-updating page, such as its title and its main content, keyed by the name of the server-sent event that
+ * carries each part.
+ */
 export type LiveParts = Readonly<Record<string, string>>;
 
 /** Streams page updates to browsers as server-sent events. */
@@ -30,8 +33,9 @@ export class LiveStreams {
   }
 
   /**
-   * Sends each part of the page whenever it changes, until the browser disconnects.
-   * @param render returns undefined if the visitor may no longer see the page
+   * Streams one page to a browser until the browser disconnects. Renders the page periodically and sends the parts that have
+   * changed.
+   * @param render renders the page, or returns undefined if the visitor may no longer see it
    */
   async serve(response: ServerResponse, render: () => Promise<LiveParts | undefined>): Promise<void> {
     const gone = new AbortController();
@@ -75,7 +79,7 @@ export class LiveStreams {
   }
 }
 
-/** Formats one event for each part that has changed. */
+/** Formats a server-sent event for each part of the page that differs from what the browser already shows. */
 function eventsOf(now: LiveParts, shown: LiveParts): string {
   const changed = Object.entries(now).filter(([part, text]) => text !== shown[part]);
   return changed.map(([part, text]) => `event: ${part}\ndata: ${JSON.stringify(text)}\n\n`).join('');

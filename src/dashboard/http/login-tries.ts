@@ -7,9 +7,9 @@ interface Failures {
   readonly sinceMs: number;
 }
 
-/** Limits each caller to 10 failed logins in 10 minutes. */
+/** Limits each caller, identified by client address and access key, to 10 failed logins in 10 minutes. */
 export class LoginTries {
-  /** Ordered by the time of the first failure, oldest first. */
+  /** The recent failed logins of each caller. The map is ordered by the time of the caller's first failure, oldest first. */
   readonly #failures = new Map<string, Failures>();
   readonly #now: () => number;
 
@@ -18,7 +18,7 @@ export class LoginTries {
     this.#now = now;
   }
 
-  /** Returns how many milliseconds the caller must wait, or 0 if it may try now. */
+  /** Returns how many milliseconds the caller must wait before its next login attempt, or 0 if it may try now. */
   waitOf(caller: string): number {
     const failures = this.#failures.get(caller);
     if (failures === undefined || failures.count < triesMax) return 0;

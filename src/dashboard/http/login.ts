@@ -8,15 +8,18 @@ import type { Visitor } from '../visit.ts';
 import { LoginTries } from './login-tries.ts';
 import { isEncrypted, Sessions } from './sessions.ts';
 
-/** Authenticates a key pair and reports whether it belongs to an administrator. */
+/** Authenticates an access key and secret key, and reports whether they belong to an administrator. */
 export type Identify = (keys: KeyPair) => Outcome<{ readonly administrator: boolean }>;
 
-/** A logged-in visitor and their keys. */
+/**
+ * A dashboard visitor who is logged in, with the access key and secret key used for the login. `keys` is undefined if
+ * authentication is disabled.
+ */
 export interface Identified extends Omit<Visitor, 'mayChange'> {
   readonly keys: KeyPair | undefined;
 }
 
-/** Authenticates cluster users. Without `identify`, every visitor is accepted. */
+/** Logs cluster users in to the dashboard. If `identify` is undefined, authentication is disabled and every visitor is accepted. */
 export class Login {
   readonly #identify: Identify | undefined;
   readonly #sessions: Sessions;
@@ -32,8 +35,8 @@ export class Login {
   }
 
   /**
-   * Returns the logged-in visitor, or undefined if the request has no valid session. The keys are checked on every request, so a
-   * disabled user loses access immediately.
+   * Returns the logged-in visitor, or undefined if the request has no valid session. The user's credentials are verified again on
+   * every request, so a disabled user loses access immediately.
    */
   visitorOf(request: IncomingMessage): Identified | undefined {
     if (this.#identify === undefined) return { user: undefined, isAdministrator: true, keys: undefined };
@@ -43,19 +46,22 @@ export class Login {
     return { user: keys.accessKey, isAdministrator: authenticated.value.administrator, keys };
   }
 
-  /** Returns an error message if this connection would expose a secret key, or undefined if logging in is safe. */
+  /**
+   * Returns an error message if a login on this connection would send the secret key over the network unencrypted. Returns
+   * undefined if logging in is safe.
+   */
   obstacleOf(request: IncomingMessage): string | undefined {
     if (isEncrypted(request) || isLocal(request)) return undefined;
     return 'Login is disabled on this connection because it would send your secret key unencrypted. Open this page over HTTPS (requires tls.certFile) or through a tunnel such as ssh -L or kubectl port-forward.';
   }
 
   /**
-   * Starts a session and returns its cookie.
-   * @throws FlotillaError UNAUTHORIZED, or the error that prevented the keys from being checked
+   * Verifies the credentials in the login form, starts a session, and returns the session's `Set-Cookie` value.
+   * @throws FlotillaError UNAUTHORIZED, or the error that prevented the credentials from being verified
    */
   begin(request: IncomingMessage, form: URLSearchParams): string {
-    // Limit attempts per address and access key. Users behind a proxy may share one address, and one user must not lock out the
-    // rest.
+    // Count failed logins for each combination of address and access key. Users behind a proxy may share one address, and one
+    // user's failures must not lock out the other users.
     const caller = `${clientAddressOf(request)} ${form.get('accessKey')?.trim()}`.slice(0, callerCharsMax);
     const waitMs = this.#tries.waitOf(caller);
     if (waitMs > 0)
@@ -91,8 +97,8 @@ function isLocal({ socket }: IncomingMessage): boolean {
 }
 
 /**
- * Returns the client's IP address. For a request from this machine, uses the address that a local proxy appended to
- * `X-Forwarded-For`.
+ * Returns the client's IP address. A request from this machine may come through a local reverse proxy, so for such a request the
+ * last address in `X-Forwarded-For` takes precedence.
  */
 function clientAddressOf(request: IncomingMessage): string {
   const forwarded =

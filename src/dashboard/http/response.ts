@@ -8,8 +8,9 @@ export interface HttpResponse {
 }
 
 /**
- * Security headers. Pages can load files only from this process, and other sites cannot frame them. The referrer policy is
- * `same-origin` because `no-referrer` would hide the `Origin` of form posts.
+ * The security headers of every response. They allow pages to load resources only from this server, and forbid other sites to
+ * embed the pages in a frame. The referrer policy is `same-origin`, because with `no-referrer` browsers would hide the `Origin`
+ * header of form posts.
  */
 const protections: OutgoingHttpHeaders = {
   'content-security-policy':

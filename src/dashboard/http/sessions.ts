@@ -13,9 +13,9 @@ interface Session {
   usedMs: number;
 }
 
-/** Login sessions. They are kept in memory, so restarting the process ends all of them. */
+/** The dashboard's login sessions. They are kept only in memory, so restarting the process logs out all users. */
 export class Sessions {
-  /** Least recently used first. */
+  /** The sessions by id. The map is ordered by last use, so the least recently used session comes first and is evicted first. */
   readonly #sessions = new Map<string, Session>();
   readonly #now: () => number;
   readonly #cookieRules: string;
@@ -33,12 +33,13 @@ export class Sessions {
     this.#sessions.set(id, { keys, begunMs: nowMs, usedMs: nowMs });
     const [oldest] = this.#sessions.keys();
     if (this.#sessions.size > sessionsMax && oldest !== undefined) this.#sessions.delete(oldest);
-    // Behind a proxy, only the `Origin` header of the login request shows whether the browser uses HTTPS.
+    // Decide whether the cookie is `Secure` from the login request's `Origin` header. Behind a reverse proxy, only that header
+    // shows whether the browser uses HTTPS.
     const isHttps = request.headers.origin?.startsWith('https:') ?? isEncrypted(request);
     return `${cookieName(request)}=${id}; ${this.#cookieRules}${isHttps ? '; Secure' : ''}`;
   }
 
-  /** Returns the keys of the request's session, or undefined if the request has no valid session. */
+  /** Returns the access key and secret key of the user who is logged in, or undefined if the request has no valid session. */
   keysOf(request: IncomingMessage): KeyPair | undefined {
     const id = cookieOf(request);
     const session = this.#sessions.get(id);
@@ -63,7 +64,10 @@ export function isEncrypted({ socket }: IncomingMessage): boolean {
   return 'encrypted' in socket && socket.encrypted === true;
 }
 
-/** Returns a cookie name that includes the port, because browsers share cookies among all ports of a host. */
+/**
+ * Returns the name of the session cookie. The name includes the port, because browsers share cookies among all ports of a host,
+ * and several brokers may run on one host.
+ */
 function cookieName({ socket }: IncomingMessage): string {
   return `flotilla-${socket.localPort}`;
 }

@@ -1,4 +1,4 @@
-/** Longer bodies are truncated, because a page with several MiB of text is slow. */
+/** The maximum number of characters of a message body that a page shows. A page with several MiB of text would be slow. */
 const charactersMax = 100_000;
 const previewMax = 80;
 const bytesPerLine = 16;
@@ -6,7 +6,7 @@ const bytesPerLine = 16;
 interface ShownBody {
   readonly kind: 'JSON' | 'text' | 'binary';
   readonly text: string;
-  /** A single-line preview. */
+  /** The start of the body on a single line, for the list of search results. */
   readonly preview: string;
 }
 
@@ -40,7 +40,7 @@ function indented(text: string): string | undefined {
   return isShort && /^\s*[[{]/.test(text) && isJson(text) ? laidOut(text) : undefined;
 }
 
-/** Indents JSON token by token, because parsing it would round large numbers. */
+/** Indents JSON text token by token. `JSON.parse` followed by `JSON.stringify` would round large numbers. */
 function laidOut(json: string): string {
   let depth = 0;
   let [written, before] = ['', ''];

@@ -11,7 +11,10 @@ interface Frame {
   readonly height: number;
 }
 
-/** A chart line has a gap where samples are further apart than this, which happens if the page was closed or no data was available. */
+/**
+ * If two samples are further apart than this, the chart leaves a gap between them. Samples are missing for periods in which no
+ * one had the page open or the cluster did not respond.
+ */
 const gapMs = 20_000;
 
 /** Returns the SVG path through the samples. */
@@ -29,7 +32,7 @@ function path(samples: readonly Sample[], { fromMs, untilMs, max, width, height 
 
 /**
  * Renders a small line chart without axes. The chart is empty until there are two samples.
- * @param top the lowest allowed maximum of the y-axis, so that noise does not look like large swings
+ * @param top the y-axis extends at least to this value, so that noise does not look like large swings
  */
 export function sparkline(samples: readonly Sample[], meaning: string, top: number): Markup {
   const [first, last] = [samples[0], samples.at(-1)];
@@ -42,7 +45,7 @@ export function sparkline(samples: readonly Sample[], meaning: string, top: numb
 }
 
 interface Line {
-  /** Used as both the CSS class and the legend label. */
+  /** The name of the chart line, which serves as both its CSS class and its legend label. */
   readonly name: string;
   readonly samples: readonly Sample[];
 }
@@ -58,7 +61,7 @@ const rowsMax = 30;
 
 /** The unit and number format of a chart. */
 interface Scale {
-  /** Displayed after the name of each line. */
+  /** The unit, such as "per second", which the legend shows after the name of each line. */
   readonly unit: string;
   readonly show: (value: number) => string;
 }

@@ -12,12 +12,12 @@ import { known, moment, prose, several } from './words.ts';
 
 const eventsShown = 12;
 /**
- * The minimum y-axis range of the replication lag sparkline, in entries. It keeps a follower's normal small lag from looking
- * large.
+ * The y-axis of the replication lag chart extends to at least this many log entries, so that a follower's normal, small lag does
+ * not look large.
  */
 const behindTop = 200;
 
-/** Shows cluster health with its findings, each broker group with its brokers, and recent events. */
+/** Renders the cluster page, which shows the cluster's health and problems, each broker group with its brokers, and recent events. */
 export function clusterPage(picture: ClusterPicture): Page {
   const { groups, isWhole } = picture;
   return {
@@ -53,7 +53,7 @@ ${table(first, {
 })}${total > first.length && markup`<p class="move">And ${count(total - first.length)} more, marked in the <a href="/topics">topic list</a>.</p>`}</section>`;
 }
 
-/** Shows the message rates next to the recent events. */
+/** Renders a chart of the cluster's send and consumption rates, next to the list of recent events. */
 function recentActivity({ sent, consumed, events }: ClusterPicture): Markup {
   const lines = [
     { name: 'sent', samples: sent },

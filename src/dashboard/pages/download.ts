@@ -1,7 +1,7 @@
-/** A file that is downloaded instead of a page. */
+/** A file that the dashboard returns for download instead of an HTML page. */
 export interface Download {
   readonly fileName: string;
-  /** Media type. */
+  /** The media type, such as `text/csv`. */
   readonly type: string;
   readonly body: string;
 }

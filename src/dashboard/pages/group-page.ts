@@ -49,7 +49,7 @@ ${mayChange && queues.length > 0 && resetSection(group, [...new Set(queues.map((
   };
 }
 
-/** Renders the placeholder that is shown when no leader has responded. */
+/** Renders a warning and "unknown" values in place of the consumer group's state. Used when no leader has responded. */
 function silence({ silent, earlier }: ConsumerGroupDetails): Markup {
   const question = earlier === undefined ? 'the existence of this consumer group' : 'its current progress';
   const terms = ['Backlog', 'Dead letters', 'Connected clients'];
@@ -101,7 +101,10 @@ function progressOf(queues: readonly GroupQueuePicture[], silent: readonly strin
     : markup`<p class="empty">This consumer group has not consumed any messages yet.</p>`;
 }
 
-/** Renders the last known state, worded in the past tense so that it is not mistaken for the current state. */
+/**
+ * Renders the consumer group's last known state. The text uses the past tense, so that visitors do not mistake it for the current
+ * state.
+ */
 function earlierSection({ ageMs, lag, settings, queues }: EarlierGroup): Markup {
   return markup`<section><h2>Last known state, ${span(ageMs)} ago</h2>
 <p class="figure"><strong>${count(lag)}</strong> ${lag === 1 ? 'message was' : 'messages were'} in the backlog</p>

@@ -51,10 +51,10 @@ function timeOf({ lagMs }: ConsumerGroupPicture): string | undefined {
   return lagMs === undefined ? undefined : span(lagMs);
 }
 
-/** Describes how the lag is changing and, if it is shrinking, when it will reach zero. */
+/** Describes how a consumer group's lag is changing. If the lag is shrinking, also estimates when it will reach zero. */
 function trendOf({ lag, lagGrowth, outRate }: ConsumerGroupPicture): string | undefined {
   if (lag === undefined || lagGrowth === undefined || outRate === undefined) return undefined;
-  // A backlog that is consumed within a second is negligible.
+  // Ignore a backlog that is so small that the consumer group consumes it within one second.
   if (lag <= outRate) return 'keeping up';
   if (Math.abs(lagGrowth) < 0.05) return 'steady';
   if (lagGrowth > 0) return `↑ growing by ${rate(lagGrowth)} per second`;

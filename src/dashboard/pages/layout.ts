@@ -4,29 +4,29 @@ import { markup, type Content, type Markup } from './markup.ts';
 export interface Page {
   readonly title: string;
   readonly main: Markup;
-  /** Equivalent CLI commands. */
+  /** The CLI commands that are equivalent to this page. The page's footer lists them. */
   readonly commands: readonly string[];
   /** Whether the page updates itself while it is open. */
   readonly isLive: boolean;
-  /** @default 200 */
+  /** The HTTP status code. @default 200 */
   readonly status?: number;
-  /** Whether the page reports a transient error, so that the next refresh may succeed. */
+  /** Whether this page reports a transient error instead of its normal content. The next refresh may then succeed. */
   readonly isMiss?: boolean;
   /**
-   * A notice about a transient error, which a live page shows above its previous content. If absent, the error replaces the
-   * content.
+   * A notice about a transient error. A self-updating page shows this notice above the content that it showed before the error.
+   * Without a notice, the error page replaces that content.
    */
   readonly interruption?: Markup;
 }
 
-/** The data shared by all pages of a process. */
+/** The data for the header and footer that surround every page. */
 export interface Frame {
   readonly clusterName: string;
-  /** The process that serves the pages. */
+  /** The name of the broker or NameServer that serves the dashboard. */
   readonly servedBy: string;
-  /** The first path segment. */
+  /** The first segment of the URL path, such as `topics`. It selects the highlighted navigation link. */
   readonly section: string;
-  /** Undefined if authentication is disabled. */
+  /** The name of the logged-in user. Undefined if authentication is disabled. */
   readonly user: string | undefined;
 }
 
@@ -38,7 +38,10 @@ const sections = [
   ['node', 'This process'],
 ] as const;
 
-/** Returns the heading for an error page at the given path, and a link to its parent list. */
+/**
+ * Returns the heading for an error page at the given URL path. If the path names one item, such as a topic, also returns a link
+ * to the list that contains the item.
+ */
 export function headingOf(
   section: string,
   [name]: readonly string[],

@@ -1,4 +1,4 @@
-/** Markup that is safe to send. */
+/** HTML in which all untrusted text is already escaped, so that it is safe to send to a browser. */
 export class Markup {
   readonly text: string;
 
@@ -8,7 +8,7 @@ export class Markup {
   }
 }
 
-/** A value for a template. Strings are escaped, and false and undefined render nothing. */
+/** A value that can be interpolated into a `markup` template. Strings are HTML-escaped, and false and undefined render as nothing. */
 export type Content = Markup | string | number | false | undefined | readonly Content[];
 
 const entities: Readonly<Record<string, string>> = {
@@ -19,7 +19,7 @@ const entities: Readonly<Record<string, string>> = {
   "'": '&#39;',
 };
 
-/** Template tag that escapes interpolated values. Attribute values must be quoted. */
+/** A template tag that builds HTML and escapes the interpolated values. The caller must put attribute values in quotes. */
 export function markup(texts: TemplateStringsArray, ...values: readonly Content[]): Markup {
   let text = texts[0] ?? '';
   for (const [at, value] of values.entries()) text += `${written(value)}${texts[at + 1] ?? ''}`;

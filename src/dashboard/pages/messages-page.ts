@@ -13,13 +13,13 @@ import { groupLink, topicLink } from './topics-page.ts';
 import { known, moment } from './words.ts';
 
 interface SearchResponse {
-  /** Suggestions for the topic field. */
+  /** The topic names that the search form suggests. */
   readonly topics: readonly string[];
   /** The results, the error if the search failed, or undefined if no search was requested. */
   readonly found: FoundMessages | FlotillaError | undefined;
-  /** The requested message id, or empty if none. */
+  /** The message id that the visitor entered, or an empty string if the visitor entered none. */
   readonly id: string;
-  /** Why the lookup of the id failed. */
+  /** The error from looking up the message with this id, if the lookup failed. */
   readonly fault: FlotillaError | undefined;
 }
 

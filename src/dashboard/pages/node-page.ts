@@ -9,7 +9,7 @@ import { known, moment } from './words.ts';
 
 const linesShown = 10;
 
-/** The key figures at the top of the page, each with the metric that it comes from. */
+/** The figures at the top of the page. Each entry holds a label, the name of the source metric, and a formatting function. */
 const figures: readonly (readonly [term: string, metric: string, show: (value: number) => string])[] = [
   ['Memory', 'process_resident_memory_bytes', bytes],
   ['JavaScript heap', 'nodejs_heap_used_bytes', bytes],

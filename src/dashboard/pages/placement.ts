@@ -30,7 +30,7 @@ ${factList([
 ${moving > 0 && markup`<p class="move"><span class="badge">moving</span> ${several(moving, 'slice is', 'slices are')} being reassigned. Stored messages stay where they are.</p>`}</section>`;
 }
 
-/** Returns a text such as `g0 50 % → 100 %` for each broker group whose share is changing. */
+/** Returns a description such as `g0 50 % → 100 %` for each broker group whose share of the topic's new messages is changing. */
 export function changesOf({ parts, slices }: PlacementPicture): readonly string[] {
   return parts
     .filter((part) => part.slices !== part.slicesBefore)

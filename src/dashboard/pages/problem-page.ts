@@ -22,8 +22,8 @@ export function problemPage(
 }
 
 /**
- * Shows why a request failed, next to the form that retries it.
- * @param what the sentence to show for a transient error
+ * Renders the error of a failed request, for a page that also shows the form to retry the request.
+ * @param what says what failed, such as "The message cannot be looked up"; shown only for a transient error
  */
 export function noResponse(problem: FlotillaError, what: string): Markup {
   return markup`${problem.isPassing && markup`<p class="effect">${what} right now.</p>`}${problemBox(problem)}`;
@@ -31,7 +31,8 @@ export function noResponse(problem: FlotillaError, what: string): Markup {
 
 /** Renders an error box in place of one part of a page. */
 export function problemBox({ code, message, next }: FlotillaError): Markup {
-  // Show the error code's generic description, because the per-address connection errors are not useful to a dashboard visitor.
+  // For these two codes, show the code's generic description. The error's own message lists a connection error for each address,
+  // which does not help a dashboard visitor.
   const isSilence = code === 'UNREACHABLE' || code === 'OUTCOME_UNKNOWN';
   return markup`<section class="health unknown"><p>${isSilence ? errorCodes[code].meaning : message}</p>
 <p class="next">Next: ${prose(next)}.</p></section>`;

@@ -10,7 +10,7 @@ import { table } from './table.ts';
 interface ResetOrder {
   readonly group: string;
   readonly topic: string;
-  /** The target position, as typed by the visitor. */
+  /** The position to reset the offsets to, as the visitor typed it: `earliest`, `latest`, a timestamp, or an age such as `1h`. */
   readonly to: string;
 }
 
@@ -28,7 +28,7 @@ export function resetForm(group: string, topic: Markup, to = ''): Markup {
 }
 
 /**
- * Previews a reset, with a button that applies exactly the previewed offsets.
+ * Renders the preview of a consumer group's offset reset, with a button that applies exactly the previewed offsets.
  * @param plan the preview, or the error that prevented it
  */
 export function resetPage(order: ResetOrder, plan: readonly ResetQueue[] | FlotillaError): Page {
@@ -57,7 +57,7 @@ ${
 }`;
 }
 
-/** Shows the error with the form, so that the visitor can retry or correct the input. */
+/** Renders the error that prevented the preview, followed by the reset form, so that the visitor can retry or correct the input. */
 function obstacle({ group, topic, to }: ResetOrder, problem: FlotillaError): Markup {
   const field = markup`<input name="topic" value="${topic}" required spellcheck="false">`;
   return markup`${noResponse(problem, 'The change cannot be previewed')}${resetForm(group, field, to)}`;

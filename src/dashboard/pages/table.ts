@@ -12,9 +12,9 @@ export interface Column<T> {
   readonly sort?: string;
   /** Returns the cell's value, or undefined if it is unknown. Numbers are right-aligned. */
   readonly value: (row: T) => string | number | undefined;
-  /** Renders the cell. @default shows `value` */
+  /** Renders the cell's content. @default renders the result of `value` */
   readonly cell?: (row: T) => Content;
-  /** Whether the number is only a lower bound because some broker groups did not respond. */
+  /** Returns whether the row's number is only a lower bound because some broker groups did not respond. If so, the cell shows "≥". */
   readonly isLeast?: (row: T) => boolean;
   /** Omits thousands separators, so that the number can be copied into a command. */
   readonly isPlain?: true;
@@ -24,9 +24,12 @@ export interface Column<T> {
 
 interface TableOptions<T> {
   readonly columns: readonly Column<T>[];
-  /** Returns a unique row id, so that an element keeps the keyboard focus across live updates. */
+  /** Returns a unique id for the row. Live updates match rows by this id, so that an element in the row keeps the keyboard focus. */
   readonly id: (row: T) => string;
-  /** If absent, the table is not sortable. */
+  /**
+   * The current filter and sort order, from which the column headings build their sort links. If absent, the table is not
+   * sortable.
+   */
   readonly query?: ListQuery;
 }
 
@@ -53,7 +56,7 @@ function cellOf<T>({ value, cell, isLeast, isPlain }: Column<T>, row: T): Conten
   });
 }
 
-/** Renders a number as code, to show that the thousands separators are omitted on purpose. */
+/** Renders a number in code style and without thousands separators. The style shows that the separators are omitted on purpose. */
 function plain(number: number): Markup {
   return markup`<code>${number}</code>`;
 }
@@ -63,14 +66,20 @@ function order<T>({ sort }: Column<T>, query: ListQuery | undefined): Content {
   return markup` aria-sort="${query.isDescending ? 'descending' : 'ascending'}"`;
 }
 
-/** Renders a column heading as a link that sorts by the column, or reverses the order if the table is already sorted by it. */
+/**
+ * Renders a column heading as a link that sorts the table by that column. If the table is already sorted by the column, the link
+ * reverses the order.
+ */
 function heading<T>({ header, sort }: Column<T>, query: ListQuery | undefined): Content {
   if (query === undefined || sort === undefined) return header;
   const isDescending = sort === query.sort ? !query.isDescending : sort !== 'name';
   return markup`<a href="${hrefOf(query, { sort: `${isDescending ? '-' : ''}${sort}` })}">${header}</a>`;
 }
 
-/** Returns the URL of the list with some query parameters changed. Changing the sort order returns to the first page. */
+/**
+ * Returns the URL of the list with the query parameters in `change` replaced. The URL leads to the first page, unless `change`
+ * sets `page`.
+ */
 function hrefOf({ find, sort, isDescending }: ListQuery, change: Readonly<Record<string, string>>): string {
   const now = { ...(find !== '' && { find }), sort: `${isDescending ? '-' : ''}${sort}` };
   return `?${new URLSearchParams({ ...now, ...change }).toString()}`;
@@ -78,7 +87,7 @@ function hrefOf({ find, sort, isDescending }: ListQuery, change: Readonly<Record
 
 interface ListOptions<T> extends TableOptions<T> {
   readonly query: ListQuery;
-  /** The singular noun for a row. */
+  /** The singular noun for what a row represents, such as "topic". */
   readonly noun: string;
   /** Whether rows may be missing because a leader did not respond. */
   readonly isPartial: boolean;

@@ -13,7 +13,10 @@ import { command } from './shell.ts';
 import { table } from './table.ts';
 import { known, missingPart, several } from './words.ts';
 
-/** The form value that leaves a setting unchanged. The server ignores it because it is not a valid value of any setting. */
+/**
+ * The value of a form field that leaves its topic setting unchanged. The server ignores this value because it is not valid for
+ * any setting.
+ */
 const unchanged = 'unchanged';
 
 function choice(name: string, values: readonly string[], chosen: string): Markup {
@@ -58,7 +61,10 @@ function fieldsOf(config: TopicConfig): Required<Omit<TopicConfig, 'name' | 'typ
   return { queues, permission, unconsumed, maxSendRate, maxSendBytes, index };
 }
 
-/** Renders the form for previewing a topic change or deletion. Settings that no leader reported are preset to "unchanged". */
+/**
+ * Renders the form that opens the preview of a topic change or deletion. If no leader reported the topic's settings, the unknown
+ * fields are preset to "unchanged".
+ */
 export function changeForm({ config, settings }: TopicDetails): Markup {
   const { name, queues, permission } = settings ?? config;
   const {

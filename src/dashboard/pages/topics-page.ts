@@ -22,8 +22,8 @@ function outRateOf({ traffic }: TopicPicture): number | undefined {
 }
 
 /**
- * Returns the largest lag among the topic's consumer groups. Returns undefined if no consumer group was reported and some leader
- * did not respond.
+ * Returns the largest lag among the topic's consumer groups. If no consumer group was reported, returns 0 if all of the topic's
+ * leaders responded, and undefined otherwise.
  */
 function largestLagOf(topic: TopicPicture): number | undefined {
   const none = isLeast(topic) ? undefined : 0;

@@ -6,13 +6,13 @@ export function several(number: number, noun: string, plural: string = `${noun}s
   return `${count(number)} ${number === 1 ? noun : plural}`;
 }
 
-/** Renders a UTC timestamp, which the page script converts to local time. */
+/** Renders a timestamp in UTC. The dashboard's browser script converts it to the visitor's local time. */
 export function moment(atMs: number): Markup {
   const iso = new Date(atMs).toISOString();
   return markup`<time datetime="${iso}">${iso.slice(0, 19).replace('T', ' ')} UTC</time>`;
 }
 
-/** Renders an undefined value as "unknown", never as zero. */
+/** Renders the value with `show`. An undefined value is rendered as "unknown", so that it is not mistaken for zero. */
 export function known<T>(value: T | undefined, show: (value: T) => Content): Content {
   return value === undefined ? markup`<span class="unknown">unknown</span>` : show(value);
 }
@@ -33,16 +33,16 @@ export function atLeast(sum: Content, isLeast: boolean | undefined): Content {
 }
 
 /**
- * Renders a warning about incomplete data, or nothing if `silent` is empty.
- * @param silent broker groups whose leader has not responded, possibly because it is busy
+ * Renders a warning that the page's data is incomplete, or nothing if all leaders responded.
+ * @param silent the broker groups whose leader has not responded, possibly because the leader is busy
  */
 export function missingPart(silent: readonly string[], what: string): Content {
   return silent.length > 0 && missing(silent, what);
 }
 
 /**
- * Renders a warning about incomplete data.
- * @param silent broker groups whose leader has not responded, or empty if the error did not name them
+ * Renders a warning that the page's data is incomplete.
+ * @param silent the broker groups whose leader has not responded; empty if the request timed out without identifying them
  */
 export function missing(silent: readonly string[], what: string): Markup {
   const why =

@@ -15,10 +15,10 @@ import { Traffic } from './traffic.ts';
  * page.
  */
 const brokerMs = 3000;
-/** Total timeout across all addresses, which are tried in turn. */
+/** The total timeout of a cluster-wide request, during which the client tries each address in turn. */
 const clusterMs = 5000;
 
-/** One visitor's connections to the cluster. Every call uses that visitor's credentials. */
+/** The connections that the dashboard opens to the cluster on behalf of one visitor. Every request uses that visitor's credentials. */
 export class ClusterLink implements AsyncDisposable {
   readonly #dialer: Dialer;
   readonly #flotilla: Flotilla;
@@ -45,8 +45,8 @@ export class ClusterLink implements AsyncDisposable {
   }
 
   /**
-   * Returns the cluster view that the visitor may see. If no server responds, returns the previous view with its topic lists
-   * marked as incomplete. The result may be stale, so callers must not base changes on it.
+   * Returns the broker groups and topics that the visitor may see. If no server responds, returns the previous result and marks
+   * each broker group's topic list as incomplete. Because the result may be stale, callers must not use it to decide on a change.
    */
   async status(): Promise<ClusterView> {
     try {

@@ -20,11 +20,11 @@ interface ClusterSources {
   readonly events: ClusterEvents;
   readonly trends: Trends;
   readonly user: string | undefined;
-  /** Brokers report their status only to administrators. */
+  /** Whether the visitor is an administrator. Brokers report their status only to administrators. */
   readonly isAdministrator: boolean;
 }
 
-/** Reads the data for the cluster page. The values of unresponsive brokers are left undefined. */
+/** Reads the data for the cluster page. If a broker does not respond, its values are undefined. */
 export async function readCluster(sources: ClusterSources): Promise<ClusterPicture> {
   const { view, link, events, trends, user, isAdministrator } = sources;
   const [facts, traffic] = await Promise.all([
@@ -40,10 +40,11 @@ export async function readCluster(sources: ClusterSources): Promise<ClusterPictu
     clusterName: view.clusterName,
     groups: facts.map((known) => pictureOf(known, trends)),
     findings: findings.toSorted((a, b) => Number(a.level === 'warning') - Number(b.level === 'warning')),
-    // The view contains all topics, so filter by `traffic`, which contains only the topics that the visitor may access.
+    // `view` contains all topics, but `traffic` contains only the topics that the visitor may access. Use `traffic` to hide the
+    // other topics.
     moves: movesIn(view.groups, (topic) => isAdministrator || traffic.topics.has(topic)),
     events: events.newest,
-    // Trends are kept per user, because each user sees the sum over the topics that they may access.
+    // Keep separate rate samples for each user, because a user's rates cover only the topics that the user may access.
     sent: trends.note(`sent ${user}`, rates.sent, nowMs),
     consumed: trends.note(`consumed ${user}`, rates.consumed, nowMs),
     isWhole: isAdministrator,
@@ -76,7 +77,10 @@ function pictureOf({ group, statuses, members, late }: RecentFacts, trends: Tren
   return { name: group.name, mode: modeOf(group), term, leader, topics: group.topics.size, brokers };
 }
 
-/** Messages per second, or undefined if any part of the sum is unknown. */
+/**
+ * The cluster's send and consumption rates in messages per second. A rate is undefined if it is unknown for any topic or broker
+ * group.
+ */
 interface Rates {
   readonly sent: number | undefined;
   readonly consumed: number | undefined;
@@ -91,9 +95,9 @@ function ratesOf({ topics, silent }: SharedTraffic, { groups }: ClusterView): Ra
   };
 }
 
-/** Returns the findings that are visible to administrators. */
+/** Returns a broker group's health problems for an administrator, who may also see the status that each broker reports. */
 export function innerFindings(facts: RecentFacts): readonly Finding[] {
-  // Suppress critical findings while the leader's response is late but has not been missing long enough to count as an outage.
+  // Omit critical problems while the leader has missed only a poll or two, because the leader may be busy rather than down.
   const found = findingsOf(facts).filter(({ level }) => !facts.awaitsLeader || level !== 'critical');
   return [...found, ...slow(facts), ...halfSilent(facts)];
 }
@@ -127,7 +131,7 @@ function halfSilent(facts: RecentFacts): readonly Finding[] {
   }));
 }
 
-/** Returns the facts that are visible to every user. */
+/** Returns a broker group's state for a visitor who is not an administrator, which excludes broker status and the member list. */
 function outerFacts(group: BrokerGroupInfo): RecentFacts {
   return { group, statuses: [], members: undefined, late: new Map(), awaitsLeader: false };
 }

@@ -5,7 +5,7 @@ const eventsMax = 100;
 
 export interface ViewSource {
   readonly view: () => ClusterView;
-  /** Calls the listener with every new view. Returns a function that unsubscribes. */
+  /** Calls the listener with the new cluster view after every change. Returns a function that unsubscribes the listener. */
   readonly onViewChange: (listener: (view: ClusterView) => void) => () => void;
 }
 
@@ -33,7 +33,7 @@ export class ClusterEvents implements Disposable {
     });
   }
 
-  /** Newest first. */
+  /** The recorded events, newest first. */
   get newest(): readonly ClusterEvent[] {
     return this.#events;
   }

@@ -29,7 +29,8 @@ export async function readGroup(
       throw error;
     });
   if (status === undefined) {
-    // The error does not say which leader timed out. With several broker groups, list only those that have no leader.
+    // The error does not say which leader timed out. If the cluster has several broker groups, report only the groups that are
+    // known to have no leader.
     const late = groups.length === 1 ? groups : groups.filter(({ leader }) => leader === undefined);
     const names = late.map(({ name }) => name);
     const earlier = earlierOf(memory, user, group);
@@ -72,7 +73,7 @@ function earlierOf(memory: GroupMemory, user: string, group: string): EarlierGro
   return { ageMs: nowMs - listed.atMs, lag, settings: undefined, queues: [] };
 }
 
-/** Returns the earlier state of the queues that are missing from the current response, or undefined if none is missing. */
+/** Returns the last known state of the queues that are missing from the current response. Returns undefined if no queue is missing. */
 function missingIn(
   queues: GroupStatus['queues'],
   earlier: EarlierGroup | undefined,
@@ -87,7 +88,10 @@ function lagOf(queues: GroupStatus['queues']): number {
   return queues.reduce((sum, { lag }) => sum + lag, 0);
 }
 
-/** Adds to each queue the time at which its first unacknowledged message was stored. */
+/**
+ * Adds to each queue the time at which its first unacknowledged message was stored. Reads that time for at most `queuesRead`
+ * queues.
+ */
 async function withTimes(
   link: ClusterLink,
   brokerGroups: readonly BrokerGroupInfo[],

@@ -6,8 +6,8 @@ import { sumOf } from './traffic.ts';
 type GroupListSources = Pick<Visit, 'link' | 'view' | 'memory' | 'visitor'>;
 
 /**
- * Lists all consumer groups, with totals over the topics whose leaders respond. While a leader is unresponsive, consumer groups
- * that were seen earlier stay in the list.
+ * Lists all consumer groups, with their lag and rates summed over the broker groups whose leader responds. While a leader is
+ * unresponsive, the list also keeps the consumer groups that the visitor saw earlier, with unknown figures.
  */
 export async function readGroups(sources: GroupListSources): Promise<ConsumerGroupList> {
   const { link, view, memory, visitor } = sources;

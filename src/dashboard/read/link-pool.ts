@@ -2,7 +2,7 @@ import type { Dialer } from '../../net/dialer.ts';
 import type { Clock, Scheduled } from '../../runtime/clock.ts';
 import { ClusterLink } from './cluster-link.ts';
 
-/** Connections are closed after this much idle time. */
+/** The pool closes a visitor's cluster connections after they have been unused for this long. */
 const idleMs = 30_000;
 
 interface PooledLink {
@@ -10,7 +10,10 @@ interface PooledLink {
   usedMs: number;
 }
 
-/** Pools each visitor's cluster connections. They open on the first page request and close when idle. */
+/**
+ * Keeps each dashboard visitor's cluster connections open between page requests. The connections open on the visitor's first
+ * request and close when they are idle.
+ */
 export class LinkPool implements AsyncDisposable {
   readonly #clock: Clock;
   readonly #links = new Map<string, PooledLink>();

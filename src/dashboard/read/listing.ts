@@ -4,14 +4,14 @@ const rowsPerPage = 50;
 
 /** The filter, sort order and page of a list, parsed from the URL query. */
 export interface ListQuery {
-  /** A substring of the name. Empty matches all rows. */
+  /** The search text. The list shows only the rows whose name contains this text, or all rows if the text is empty. */
   readonly find: string;
   readonly sort: string;
   readonly isDescending: boolean;
   readonly page: number;
 }
 
-/** The sort key of each column. Undefined values always sort last. */
+/** Maps each sortable column to a function that returns a row's sort key. Rows with an undefined key come last in both directions. */
 export type SortKeys<T> = Readonly<Record<string, (row: T) => string | number | undefined>>;
 
 /**

@@ -7,9 +7,12 @@ interface Remembered<T> {
   readonly atMs: number;
 }
 
-/** Caches the last complete response for each key, for display while the cluster is unresponsive. */
+/**
+ * Caches the cluster's last complete response for each key, so that the dashboard can show that response while the cluster is
+ * unresponsive.
+ */
 export class Memory<T> {
-  /** Least recently updated first. */
+  /** The cached responses. The map is ordered by last update, so the oldest entry comes first and is evicted first. */
   readonly #entries = new Map<string, Remembered<T>>();
 
   note(key: string, value: T, atMs: number): void {
@@ -28,10 +31,13 @@ export class Memory<T> {
   }
 }
 
-/** The last known state of consumer groups. It is kept per visitor and never shown to other visitors. */
+/**
+ * Caches the last known state of consumer groups. Each visitor has separate entries, so a visitor never sees data that was read
+ * with another visitor's permissions.
+ */
 export class GroupMemory {
-  /** The lag of each consumer group, keyed by visitor. */
+  /** For each visitor, a map from consumer group name to that group's last known lag. */
   readonly lags = new Memory<ReadonlyMap<string, number>>();
-  /** Keyed by visitor and consumer group. */
+  /** The last known settings and queue offsets of consumer groups, keyed by visitor and consumer group name. */
   readonly statuses = new Memory<GroupStatus>();
 }

@@ -4,7 +4,7 @@ import type { LogLine, NodePicture, Reading, Sample } from '../model.ts';
 import type { OwnProcess, Visitor } from '../visit.ts';
 import type { Trends } from './trends.ts';
 
-/** Reads the local state of the process that serves the pages. */
+/** Reads the health checks, metrics, configuration and log lines of the process that serves the dashboard. */
 export async function readNode(
   { name, checks, settings, metrics, logLines }: OwnProcess,
   { isAdministrator }: Visitor,
@@ -26,7 +26,10 @@ export async function readNode(
   };
 }
 
-/** Computes the mean fsync latency for each interval between two page updates. */
+/**
+ * Computes the mean fsync latency in milliseconds for each interval between two page updates, from the growth of the fsync
+ * histogram's sum and count.
+ */
 function syncTimes(readings: readonly Reading[], trends: Trends, nowMs: number): Sample[] | undefined {
   const trendOf = (part: 'count' | 'sum'): readonly Sample[] => {
     const name = `flotilla_log_fsync_duration_seconds_${part}`;
@@ -64,7 +67,7 @@ function readLogLine(json: string, name: string): LogLine {
 
 const line = /^([a-zA-Z_:][\w:]*)(?:\{(.*)\})? (\S+)$/;
 
-/** Parses the samples in the Prometheus text format. */
+/** Parses metrics in the Prometheus text format into one `Reading` per series. */
 function readingsIn(text: string): readonly Reading[] {
   return text.split('\n').flatMap((one) => {
     const [, name, labels = '', value] = line.exec(one) ?? [];

@@ -1,30 +1,36 @@
 import type { QueuePicture } from '../model.ts';
 import { Memory } from './memory.ts';
 
-/** Limits the queue reads per update, because the page refreshes every 2 seconds. */
+/**
+ * The maximum number of uncached timestamps to fetch per page update. The limit bounds the load on the brokers, because the page
+ * refreshes every 2 seconds.
+ */
 const readsMax = 32;
 
 type Queue = Pick<QueuePicture, 'queueId' | 'minOffset' | 'maxOffset'>;
 
 interface TopicTimes {
-  /** Keyed by queue and offset. */
+  /** The time at which each queue's oldest message was stored, keyed by queue id and that message's offset. */
   readonly times: ReadonlyMap<string, number | undefined>;
-  /** The queue id at which the next update starts reading, so that unresponsive queues do not starve the others. */
+  /**
+   * The id of the queue that the next page update reads first. Updates rotate through the queues, so that unresponsive queues do
+   * not starve the others.
+   */
   readonly next: number;
 }
 
 const keyOf = ({ queueId, minOffset }: Queue): string => `${queueId} ${minOffset}`;
 
 /**
- * Caches, for one visitor, when each queue's oldest message was stored. Each page update fetches up to `readsMax` missing
- * timestamps.
+ * Caches the time at which each queue's oldest message was stored. Each visitor has a separate cache. A page update fetches at
+ * most `readsMax` timestamps that are not cached yet.
  */
 export class OldestTimes {
   readonly #topics = new Memory<TopicTimes>();
 
   /**
-   * Returns Unix times in milliseconds, in the order of `queues`. A time is undefined if its queue is empty, not read yet, or
-   * unavailable.
+   * Returns the time at which each queue's oldest message was stored, as Unix time in milliseconds and in the order of `queues`.
+   * A time is undefined if the queue is empty, is unavailable, or has not been read yet.
    */
   async of(
     topic: string,
@@ -38,8 +44,8 @@ export class OldestTimes {
       .filter((queue) => before(queue) === undefined)
       .toSorted((a, b) => Number(a.queueId < next) - Number(b.queueId < next) || a.queueId - b.queueId)
       .slice(0, readsMax);
-    // Re-read one cached timestamp to detect a stale cache. The visitor may have lost access, or the topic may have been
-    // recreated.
+    // Fetch one cached timestamp again to check that the cache is still valid. The visitor may have lost access to the topic, or
+    // the topic may have been recreated.
     const again = filled.filter((queue) => before(queue) !== undefined).slice(0, 1);
     const results = new Map(
       await Promise.all([...again, ...missing].map(async (queue) => [queue, await read(queue)] as const)),

@@ -10,10 +10,13 @@ import {
 } from '../../model/placement.ts';
 import type { MoveList, PlacementPicture, RoutedTopic } from '../model.ts';
 
-/** The maximum number of moves that are listed. A drain may move thousands of topics at once. */
+/** The maximum number of moving topics that the cluster page lists. Draining a broker group may move thousands of topics at once. */
 const movesShown = 10;
 
-/** Returns the topic configuration with the newer placement. During a move, some broker groups still report the previous placement. */
+/**
+ * Returns whichever of two configurations of a topic has the newer placement. While a topic moves between broker groups, some
+ * groups still report the previous placement.
+ */
 function newer(config: RoutedTopic, other: RoutedTopic | undefined): RoutedTopic {
   return other === undefined || versionOf(config) > versionOf(other) ? config : other;
 }
@@ -24,7 +27,7 @@ export function configIn(groups: readonly BrokerGroupInfo[], name: string): Rout
     .reduce<RoutedTopic | undefined>((known, config) => newer(config, known), undefined);
 }
 
-/** Returns each topic once, with its newest placement. */
+/** Returns all topics of the broker groups without duplicates. If several broker groups report a topic, the newest placement wins. */
 export function newestTopics(groups: readonly BrokerGroupInfo[]): readonly RoutedTopic[] {
   const configs = new Map<string, RoutedTopic>();
   for (const { topics } of groups)
@@ -55,8 +58,8 @@ export function placementPicture(placement: Placement, groups: readonly BrokerGr
 }
 
 /**
- * Returns a broker group's mode, or undefined if no leader has reported it yet. A broker group that is absent from the view has
- * retired, because a stopped broker group would still be listed by the others.
+ * Returns a broker group's mode, or undefined if no leader has reported the mode yet. A broker group that is absent from the
+ * cluster view counts as retired (decommissioned), because the view would still list a group that is merely stopped.
  */
 function reportedMode(group: BrokerGroupInfo | undefined): BrokerGroupMode | undefined {
   if (group === undefined) return 'retired';
@@ -65,7 +68,7 @@ function reportedMode(group: BrokerGroupInfo | undefined): BrokerGroupMode | und
 }
 
 /**
- * Lists the topics whose slices are moving.
+ * Lists the topics whose slices (hash slots) are being reassigned between broker groups.
  * @param mayKnow returns whether the visitor may see the topic
  */
 export function movesIn(groups: readonly BrokerGroupInfo[], mayKnow: (topic: string) => boolean): MoveList {

@@ -5,27 +5,39 @@ import type { BrokerGroupInfo } from '../../model/cluster.ts';
 import type { GroupMembers } from '../../model/members.ts';
 
 /**
- * The number of consecutive unanswered polls that counts as an outage. After fewer, the response counts as late, because the
- * machine may just be busy.
+ * The dashboard reports a broker as down after this many consecutive polls without a response. Until then, it reports the broker
+ * as slow, because the broker's machine may just be busy.
  */
 export const missesMax = 3;
 
-/** The known state of a broker group. If a response is late, the previous response is used instead. */
+/**
+ * The state of a broker group as the dashboard last polled it. For a broker that missed fewer than `missesMax` polls in a row,
+ * the state contains that broker's previous response.
+ */
 export interface RecentFacts extends BrokerGroupFacts {
-  /** Brokers whose response is late, with the age of their previous response in milliseconds, or undefined if there was none. */
+  /**
+   * Maps each broker that missed the latest poll, but does not count as down yet, to the age of its previous response in
+   * milliseconds. The age is undefined if the broker has never responded.
+   */
   readonly late: ReadonlyMap<string, number | undefined>;
-  /** Whether the members are unknown only because the leader's response is late. */
+  /**
+   * Whether the member list is unknown only because the leader has not responded yet. The leader does not count as down at this
+   * point.
+   */
   readonly awaitsLeader: boolean;
 }
 
 interface LastResponse<T> {
   readonly value: T | undefined;
   readonly atMs: number;
-  /** Polls missed since this response. */
+  /** The number of consecutive polls that got no response since this response arrived. */
   readonly misses: number;
 }
 
-/** Polls the status of broker groups and remembers their last responses. */
+/**
+ * Polls the brokers of each broker group for their status. Keeps each broker's last response, so that a briefly slow broker does
+ * not appear to be down.
+ */
 export class FactsReader {
   readonly #ask: QueryBroker;
   readonly #now: () => number;
@@ -39,7 +51,10 @@ export class FactsReader {
     this.#now = now;
   }
 
-  /** Polls a broker group. Concurrent callers share one poll, so that a missed response is counted only once. */
+  /**
+   * Polls a broker group's brokers and returns the group's state. Concurrent callers share one poll, so that a missed response is
+   * counted only once.
+   */
   of(group: BrokerGroupInfo): Promise<RecentFacts> {
     const { name } = group;
     const running =
@@ -55,7 +70,7 @@ export class FactsReader {
     const ageOf = ({ value, atMs }: LastResponse<unknown>): number | undefined =>
       value === undefined ? undefined : nowMs - atMs;
     const lastMembers = noted(this.#members, group.name, { value: facts.members, nowMs });
-    // The leader's response can be late only if the broker group has a leader.
+    // Treat a missing member list as a slow leader only if the broker group has a leader at all.
     const leader = facts.statuses.find(({ role }) => role === 'leader')?.name ?? group.leader;
     const isLeaderLate = leader !== undefined && isLate(lastMembers);
     if (isLeaderLate) late.set(leader, ageOf(lastMembers));
@@ -77,8 +92,8 @@ function isLate({ misses }: LastResponse<unknown>): boolean {
 }
 
 /**
- * Records the result of a poll and returns the last response.
- * @param value undefined if the poll got no response
+ * Records the result of a poll under `name`. Returns the most recent successful response, with the number of polls missed since.
+ * @param value the response, or undefined if the poll got none
  */
 function noted<T>(
   responses: Map<string, LastResponse<T>>,

@@ -3,8 +3,8 @@ import type { ClusterLink } from './cluster-link.ts';
 
 const timeoutMs = 5000;
 /**
- * The time limit for one redrive, because a form post must return quickly. The visitor can submit again for the remaining dead
- * letters.
+ * The time limit for one redrive, which keeps the browser from waiting too long for the response. If dead letters remain, the
+ * visitor can submit the form again.
  */
 const budgetMs = 15_000;
 

@@ -6,7 +6,7 @@ import type { ClusterLink } from './cluster-link.ts';
 const timeoutMs = 5000;
 
 /**
- * Previews the requested reset.
+ * Computes the offsets that a consumer group's reset would set, without changing them.
  * @throws FlotillaError INVALID_ARGUMENT, or the error that prevented the preview
  */
 export async function planReset(
@@ -23,8 +23,8 @@ export async function planReset(
 }
 
 /**
- * Applies exactly the previewed offsets.
- * @throws FlotillaError OUTCOME_UNKNOWN, or another code if nothing was changed
+ * Resets a consumer group to exactly the offsets that the preview showed. The posted form contains those offsets.
+ * @throws FlotillaError OUTCOME_UNKNOWN if the reset may have been applied, or another code if nothing was changed
  */
 export async function applyReset(link: ClusterLink, group: string, form: URLSearchParams): Promise<void> {
   const topic = form.get('topic') ?? '';

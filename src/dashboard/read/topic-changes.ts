@@ -14,7 +14,10 @@ import type { ClusterLink } from './cluster-link.ts';
 const timeoutMs = 5000;
 const queuesByDefault = 8;
 
-/** Previews the requested change. @throws FlotillaError INVALID_ARGUMENT, TOPIC_NOT_FOUND */
+/**
+ * Returns a topic's settings before and after the requested change, without applying the change.
+ * @throws FlotillaError INVALID_ARGUMENT, TOPIC_NOT_FOUND
+ */
 export async function planTopic(
   link: ClusterLink,
   name: string,
@@ -32,7 +35,10 @@ export async function changeTopic(link: ClusterLink, name: string, fields: URLSe
   await link.admin.updateTopic(changeFrom(name, fields), { timeoutMs });
 }
 
-/** Previews a new topic. @throws FlotillaError INVALID_ARGUMENT */
+/**
+ * Returns the settings of the topic that the form would create, without creating the topic.
+ * @throws FlotillaError INVALID_ARGUMENT
+ */
 export async function planNewTopic(
   link: ClusterLink,
   name: string,

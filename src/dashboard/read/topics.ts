@@ -6,7 +6,10 @@ import type { ClusterLink } from './cluster-link.ts';
 import { configIn, newestTopics, placementPicture } from './placements.ts';
 import type { SharedTraffic } from './traffic.ts';
 
-/** Lists the topics that the visitor may see. A topic's figures are unknown if its leader does not respond. */
+/**
+ * Lists the topics that the visitor may see. A topic's message counts and rates are unknown if no leader that hosts the topic
+ * responds.
+ */
 export async function readTopics(link: ClusterLink): Promise<TopicList> {
   const { groups } = await link.status();
   requireBrokers(groups);
@@ -17,7 +20,10 @@ export async function readTopics(link: ClusterLink): Promise<TopicList> {
   };
 }
 
-/** Throws if no broker has registered, because showing an empty list would be misleading. @throws FlotillaError NO_LEADER */
+/**
+ * Throws if no broker has registered yet, because an empty list of topics or consumer groups would then be misleading.
+ * @throws FlotillaError NO_LEADER
+ */
 export function requireBrokers(groups: readonly BrokerGroupInfo[]): void {
   if (groups.length === 0) throw new FlotillaError('NO_LEADER', 'no brokers have registered yet');
 }
@@ -102,7 +108,10 @@ function holderOf(
   return groups.find(({ name, topics }) => (holder === undefined ? topics.has(topic) : name === holder));
 }
 
-/** Returns when a message was stored, as Unix time in milliseconds. Reads from the leader, or else from another live broker. */
+/**
+ * Returns the time at which the message at a queue offset was stored, as Unix time in milliseconds. Reads from the leader of the
+ * queue's broker group, or from another live broker if the leader is down. Returns undefined if the read fails.
+ */
 export async function storedAt(
   link: ClusterLink,
   groups: readonly BrokerGroupInfo[],

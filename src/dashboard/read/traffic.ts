@@ -4,12 +4,12 @@ import type { GroupTraffic, TopicTraffic } from '../model.ts';
 import { missesMax } from './recent-facts.ts';
 
 type Totals = ReadonlyMap<string, TopicTotal>;
-/** Keyed by topic name. */
+/** The message counts and rates of each topic, keyed by topic name. */
 export type TrafficByTopic = ReadonlyMap<string, TopicTraffic>;
 
-/** The combined traffic of several broker groups. */
+/** The message counts and rates of all topics, combined from several broker groups. */
 export interface SharedTraffic {
-  /** Summed over the broker groups that responded. */
+  /** The counts and rates of each topic, summed over the broker groups that responded. */
   readonly topics: TrafficByTopic;
   /** Broker groups whose leader did not respond. */
   readonly silent: readonly string[];
@@ -20,22 +20,28 @@ interface Snapshot {
   readonly totals: Totals;
 }
 
-/** Rates are averaged over this window. */
+/** The time window over which send and consumption rates are averaged. */
 const windowMs = 10_000;
-/** The minimum time between two polls of a leader. The actual pause adds one millisecond per topic in the leader's response. */
+/**
+ * The minimum pause between two polls of a leader. The pause grows by one millisecond for each topic in the leader's response, so
+ * that a leader with many topics is polled less often.
+ */
 const pauseMs = 1500;
 
 interface GroupState {
-  /** Oldest first. */
+  /** The message totals from the polls within the averaging window, oldest first. */
   snapshots: readonly Snapshot[];
   untilMs: number;
-  /** The last response. `misses` counts the polls missed since then. */
+  /** The result of the last successful poll. `misses` counts the polls that have failed since then. */
   lastResponse: TrafficByTopic | undefined;
   misses: number;
   response: Promise<TrafficByTopic | undefined>;
 }
 
-/** Derives send and consumption rates by polling the leaders' message totals. All pages of one visitor share the polls. */
+/**
+ * Computes send and consumption rates by polling each leader for its message totals and comparing successive responses. All open
+ * pages of one visitor share the same polls.
+ */
 export class Traffic {
   readonly #ask: (brokerGroup: string) => Promise<readonly TopicTotal[]>;
   readonly #now: () => number;
@@ -51,8 +57,8 @@ export class Traffic {
   }
 
   /**
-   * Returns the traffic of a broker group. If its leader misses a poll, returns the previous result. After `missesMax`
-   * consecutive misses, returns undefined.
+   * Returns the message counts and rates of a broker group's topics. If the group's leader does not respond, returns the previous
+   * result. After `missesMax` consecutive polls without a response, returns undefined.
    */
   of(brokerGroup: string): Promise<TrafficByTopic | undefined> {
     const nowMs = this.#now();
@@ -110,7 +116,7 @@ function trafficOf(total: TopicTotal, recent: readonly Snapshot[], atMs: number)
   return { stored: total.stored, inRate: rate(sent), groups: groups.toSorted((a, b) => b.lag - a.lag) };
 }
 
-/** Adds up the traffic of one topic in two broker groups. */
+/** Adds up the counts and rates that two broker groups report for the same topic. */
 function added(a: TopicTraffic, b: TopicTraffic): TopicTraffic {
   const groups = new Map(a.groups.map((group) => [group.group, group]));
   for (const { group, lag, outRate } of b.groups) {

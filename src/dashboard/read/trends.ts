@@ -1,16 +1,25 @@
 import type { Sample } from '../model.ts';
 
 export const trendMs: number = 15 * 60_000;
-/** The sampling resolution. If samples arrive faster than this, each new sample replaces the latest one. */
+/**
+ * The resolution of a time series. If samples arrive more often than this, a new sample replaces the latest sample instead of
+ * being appended.
+ */
 const stepMs = 2000;
 const seriesMax = 1000;
 
-/** Keeps 15 minutes of samples. Samples are collected only while a page is open. */
+/**
+ * Keeps the last 15 minutes of the time series that the dashboard's charts show. Samples are collected only while a visitor has a
+ * page open.
+ */
 export class Trends {
-  /** Least recently updated first. */
+  /**
+   * The samples of each time series, by name. The map is ordered by last update, so the stalest series comes first and is evicted
+   * first.
+   */
   readonly #series = new Map<string, Sample[]>();
 
-  /** Adds a sample unless the value is unknown, and returns the retained samples. */
+  /** Adds a sample to the named time series, unless the value is undefined. Returns all retained samples of that series. */
   note(name: string, value: number | undefined, atMs: number): readonly Sample[] {
     const samples = this.#series.get(name) ?? [];
     if (value === undefined) return samples;

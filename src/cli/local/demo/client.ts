@@ -1,6 +1,6 @@
 /** The interface that the demo requires from a client library. */
 export interface DemoClient extends AsyncDisposable {
-  /** The library's name, as shown in the timeline. */
+  /** The client library's name, as shown in the demo's output. */
   readonly name: string;
   send(message: { readonly tag: string; readonly body: Buffer }): Promise<unknown>;
   /** Receives and acknowledges messages until the signal is aborted. */

@@ -10,10 +10,10 @@ export class Ledger {
   /** The number of sends that were refused or have an unknown outcome. */
   failed = 0;
   deliveries = 0;
-  /** Deliveries of messages that were never sent. */
+  /** The number of deliveries of messages that the demo never sent. */
   phantom = 0;
 
-  /** Records that the broker acknowledged a send. Both times are `performance.now()` values. */
+  /** Records that the broker acknowledged a send. `sentAt` and `now` are `performance.now()` values. */
   acknowledge(number: number, sentAt: number, now: number): void {
     this.#acknowledged.add(number);
     this.#latencies.push(now - sentAt);
@@ -27,13 +27,16 @@ export class Ledger {
     else this.phantom += 1;
   }
 
-  /** Starts watching for the first acknowledgement of a message sent at or after `from`. */
+  /**
+   * Starts to watch for the end of an outage. The outage ends when the broker first acknowledges a message sent at or after
+   * `from`.
+   */
   watchResume(from: number): void {
     this.#watchFrom = from;
     this.#resumedAt = undefined;
   }
 
-  /** When the first send after `watchResume` was acknowledged, or undefined if none has been yet. */
+  /** The time at which the broker first acknowledged a message sent after `watchResume`, or undefined if that has not happened yet. */
   get resumedAt(): number | undefined {
     return this.#resumedAt;
   }
@@ -55,7 +58,7 @@ export class Ledger {
     return this.deliveries - this.phantom - this.#consumed.size;
   }
 
-  /** Returns the acknowledged messages that no consumer received. */
+  /** Returns the sequence numbers of the messages that the broker acknowledged but no consumer received. */
   lost(): readonly number[] {
     return [...this.#acknowledged].filter((number) => !this.#consumed.has(number));
   }

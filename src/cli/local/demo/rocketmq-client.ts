@@ -4,7 +4,10 @@ import { setTimeout } from 'node:timers/promises';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import type { DemoClient, DemoClientOptions } from './client.ts';
 
-/** The subset of `rocketmq-client-nodejs` that the demo uses. The package's own types depend on packages that are not installed. */
+/**
+ * The following interfaces declare the subset of `rocketmq-client-nodejs` that the demo uses. The package's own types cannot be
+ * used, because they import packages that are not installed.
+ */
 interface ClientMessage {
   readonly messageId: string;
   readonly body: Buffer;
@@ -85,8 +88,8 @@ export async function startRocketmqClient(options: DemoClientOptions): Promise<D
       await Promise.all(consumers.map((consumer) => receive(consumer, onMessage, signal)));
     },
     async [Symbol.asyncDispose]() {
-      // `shutdown` rejects if a broker does not respond to the termination notice. The client shuts down anyway, so just log the
-      // error.
+      // `shutdown` rejects if a broker does not respond to the client's termination notice. The client shuts down anyway, so only
+      // log the error.
       for (const client of clients) await client.shutdown().catch((error: unknown) => logger.warn(error));
       await logger[Symbol.asyncDispose]();
     },
@@ -110,7 +113,10 @@ async function receive(
   }
 }
 
-/** Schedules the process to exit, because the official client may keep reconnecting to dead brokers after it has shut down. */
+/**
+ * Makes the process exit after one second, because the official RocketMQ client may keep reconnecting to dead brokers after its
+ * shutdown, which would keep the process alive.
+ */
 export function leaveSoon(): void {
   globalThis
     .setTimeout(() => {
@@ -140,7 +146,7 @@ class ClientLog implements AsyncDisposable, ClientLogger {
   }
   /** Debug output is discarded, because the client logs a line for every message. */
   debug(): void {}
-  /** Does nothing, because each client calls `close` on shutdown while the other clients still need the file. */
+  /** Does nothing. The producer and the consumers share this logger, and each calls `close` on shutdown while the others still log. */
   close(): void {}
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -23,13 +23,19 @@ interface DemoFlags {
   readonly brokers: 3 | 5;
   /** Number of broker groups. */
   readonly groups: number;
-  /** Messages per second. */
+  /** The send rate in messages per second. */
   readonly rate: number;
   /** How long to send, in milliseconds. */
   readonly duration: number;
-  /** @default the number of messages that `rate` allows in `duration` */
+  /**
+   * The number of messages to send.
+   * @default `rate` multiplied by `duration` in seconds
+   */
   readonly messages?: number | undefined;
-  /** @default random */
+  /**
+   * The random seed, which determines the message sizes and when the leader is killed.
+   * @default a random number
+   */
   readonly seed?: number | undefined;
   readonly client: 'sdk' | 'rocketmq';
   readonly keepData: boolean;
@@ -52,7 +58,10 @@ interface Run {
   readonly signal: AbortSignal;
 }
 
-/** Sends and receives while the leader is killed and restarted, then waits for the last messages. */
+/**
+ * Sends and receives messages while the leader is killed and restarted. Then waits for the consumers to receive the remaining
+ * messages, and returns the verdict.
+ */
 async function runLoad(run: Run, client: DemoClient): Promise<Verdict> {
   const { options, cluster, timeline } = run;
   const ledger = new Ledger();

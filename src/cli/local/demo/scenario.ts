@@ -17,7 +17,7 @@ export interface Stage {
   readonly signal: AbortSignal;
 }
 
-/** When to inject the faults, relative to the start of the load. */
+/** When to kill the leader and when to restart it, in milliseconds after the demo starts to send. */
 interface FaultPlan {
   readonly killAtMs: number;
   readonly restartAtMs: number;
@@ -90,7 +90,7 @@ async function rejoin(
   return { rejoinMs, entriesCaughtUp };
 }
 
-/** Kills the leader during the load and restarts it. */
+/** Kills the leader while the demo is sending, restarts that broker later, and returns the measured failover times. */
 export async function playFaults(stage: Stage, plan: FaultPlan): Promise<Failover> {
   const start = performance.now();
   const { signal } = stage;

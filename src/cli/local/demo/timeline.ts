@@ -1,4 +1,4 @@
-/** Prints events, each prefixed with the elapsed time. */
+/** Prints the demo's events, each prefixed with the seconds since the demo started. */
 export class Timeline {
   readonly #start = performance.now();
   readonly #write: (line: string) => void;

@@ -9,7 +9,7 @@ const POLL_MS = 100;
 
 interface ProducePlan {
   readonly client: DemoClient;
-  /** Messages per second. */
+  /** The send rate in messages per second. */
   readonly rate: number;
   readonly messages: number;
   readonly bodyBytes: () => number;
@@ -56,7 +56,7 @@ export function consume(ledger: Ledger, client: DemoClient, signal: AbortSignal)
   );
 }
 
-/** Waits up to `limitMs` for every acknowledged message to be received. */
+/** Waits up to `limitMs` until the consumers have received every message that the broker acknowledged. */
 export async function drain(ledger: Ledger, limitMs: number, signal: AbortSignal): Promise<void> {
   const deadline = performance.now() + limitMs;
   while (ledger.lost().length > 0 && performance.now() < deadline) {

@@ -18,9 +18,9 @@ export interface Verdict {
   readonly consumed: number;
   /** The number of messages that the broker acknowledged but no consumer received. Must be 0. */
   readonly lost: number;
-  /** Messages that were received but never sent. Must be 0. */
+  /** The number of messages that a consumer received but the demo never sent. Must be 0. */
   readonly phantom: number;
-  /** Duplicate deliveries, which at-least-once delivery allows. */
+  /** The number of duplicate deliveries. Duplicates do not fail the run, because delivery is at least once. */
   readonly duplicated: number;
   readonly sendLatencyMs: { readonly p50: number; readonly p99: number; readonly max: number };
   readonly failover: Failover;
@@ -31,11 +31,14 @@ export interface Failover {
   readonly killed: string;
   readonly elected: string;
   readonly term: number;
-  /** Time from the kill until a broker first reports that it is the new leader. */
+  /** The time from killing the old leader until another broker first reports that it is the leader. */
   readonly electionMs: number;
-  /** Time from the kill until the first message sent after the kill is acknowledged. */
+  /**
+   * The time from killing the leader until a broker first acknowledges a message sent after the kill. Null if writes did not
+   * resume.
+   */
   readonly writePauseMs: number | null;
-  /** Time from the restart until the broker is ready. */
+  /** The time from restarting the killed broker until that broker is ready. */
   readonly rejoinMs: number;
   readonly entriesCaughtUp: number;
 }
@@ -57,8 +60,8 @@ function rounded(value: number): number {
 }
 
 /**
- * Computes the verdict. A run passes if every acknowledged message was received, no unknown message was received, and writes
- * resumed after the leader was killed.
+ * Computes the demo's verdict. A run passes if the consumers received every acknowledged message, they received no message that
+ * was never sent, and writes resumed after the leader was killed.
  */
 export function judge(ledger: Ledger, facts: RunFacts): Verdict {
   const lost = ledger.lost().length;
