@@ -1,6 +1,6 @@
 import { randomFillSync, randomUUID } from 'node:crypto';
 
-/** A source of randomness for Raft election timeouts and for the ids of disks and streams. Do not use it for secrets. */
+/** A source of randomness for Raft election timeouts, disk ids and temporary file names. Do not use it for secrets. */
 export interface Random {
   /** Returns a uniformly distributed unsigned 32-bit integer. */
   nextU32(): number;
