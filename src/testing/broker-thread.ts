@@ -13,7 +13,10 @@ import { ShiftedClock } from './shifted-clock.ts';
 
 /** A request to start one broker. */
 export interface StartRequest {
-  /** The broker sends its reports to this port. Any message from the other end stops the broker. */
+  /**
+   * The port on which the broker reports that it has started, stopped or failed. Any message that the test's thread sends to this
+   * port stops the broker.
+   */
   readonly port: MessagePort;
   readonly shift: BigInt64Array;
   /** The directory in which the broker creates its data directory. */

@@ -9,7 +9,7 @@ export interface FakeBroker {
   readonly address: string;
   /** Returns the time on the broker's clock, even if the test has replaced `Date`. */
   readonly wallMs: () => number;
-  /** Moves the broker's clock forward, synchronously. */
+  /** Moves the broker's clock forward by `ms` milliseconds. The change takes effect before this function returns. */
   readonly pass: (ms: number) => void;
   /** Stops the broker and deletes its data. */
   readonly stop: () => Promise<void>;
@@ -23,7 +23,7 @@ let thread: Worker | undefined;
  */
 function brokerThread(): Worker {
   if (thread !== undefined) return thread;
-  // Some flags of the test process, such as --input-type, would prevent the thread from starting.
+  // Pass no Node.js flags to the thread. Some flags of the test process, such as --input-type, would prevent it from starting.
   thread = new Worker(new URL('./broker-thread.js', import.meta.url), {
     name: 'flotilla-fake',
     execArgv: [],
@@ -36,7 +36,10 @@ function brokerThread(): Worker {
   return thread;
 }
 
-/** Resolves with the first report of the given kind. Rejects if the broker fails or its thread exits first. */
+/**
+ * Waits until the broker's thread reports the given event, such as `started` or `stopped`. Rejects if the broker fails or the
+ * thread exits first.
+ */
 function reported<Kind extends Report['kind']>(
   port: MessagePort,
   kind: Kind,
@@ -59,7 +62,7 @@ export async function startFakeBroker(): Promise<FakeBroker> {
   const request: StartRequest = { port: threadPort, shift, tempDir: tmpdir() };
   brokerThread().postMessage(request, [threadPort]);
   const stopped = reported(port, 'stopped');
-  // Prevent an unhandled rejection. A failure is reported by the startup below or by `stop`.
+  // Prevent an unhandled rejection. A failure still reaches the caller, through the wait for `started` below or through `stop`.
   stopped.catch(() => undefined);
   const { address } = await reported(port, 'started');
   let shiftMs = 0;

@@ -12,13 +12,13 @@ export interface FakeOptions extends Pick<ConnectOptions, 'namespace' | 'hooks' 
 
 /** A client with its own in-process cluster. Closing the client also stops the cluster. */
 export interface FakeFlotilla extends Flotilla {
-  /** Returns all messages in the topic, delivered or not, sorted by queue and offset. */
+  /** Returns all messages in the topic, whether or not a consumer has received them, sorted by queue and offset. */
   sent<Out = Buffer>(from: Of<Out>): Promise<readonly Message<Out>[]>;
   /** Makes the next `send`, `sendBatch` or `sendAll` fail with this code, without storing anything. */
   failNext(code: ErrorCode): void;
   /**
-   * Moves the fake's clock forward. The broker then delivers the messages that are due and expires leases that are not renewed.
-   * The `delayMs` of later sends counts from the new time.
+   * Moves the broker's clock forward by `ms` milliseconds. The broker then delivers the delayed messages that have become due,
+   * and expires any leases that are not renewed. For later sends, `delayMs` counts from the new time.
    */
   pass(ms: number): void;
 }

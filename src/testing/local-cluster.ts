@@ -10,13 +10,13 @@ export interface LocalClusterOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** A cluster of local broker processes that write to real disks. The brokers exit if this process dies. */
+/** A test cluster of local broker processes that write to real disks. The brokers exit if the process that started them dies. */
 export interface LocalCluster extends AsyncDisposable {
   /** The client addresses to pass to `connect`. */
   readonly addresses: readonly string[];
   /** Kills the leader with SIGKILL, and returns its name. */
   killLeader(): Promise<string>;
-  /** Restarts a killed broker. Resolves when it is ready. */
+  /** Restarts a killed broker. Resolves when the broker is ready. */
   restart(name: string): Promise<void>;
   /** Stops all brokers and deletes their data. */
   stop(): Promise<void>;

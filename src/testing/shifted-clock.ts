@@ -1,10 +1,13 @@
 import { systemClock, type Clock, type Scheduled } from '../runtime/clock.ts';
 
-/** The system clock, moved forward as if the machine had been suspended. Timers keep their real duration. */
+/**
+ * A clock that runs ahead of the system clock by an amount that a test controls. A jump looks to the broker as if the machine had
+ * been suspended, so timers keep their real duration.
+ */
 export class ShiftedClock implements Clock {
   readonly #shift: BigInt64Array;
 
-  /** @param shift one element in shared memory, to which the test's thread writes the shift in milliseconds */
+  /** @param shift a one-element array in shared memory. The test's thread writes to it how many milliseconds this clock is ahead. */
   constructor(shift: BigInt64Array) {
     this.#shift = shift;
   }

@@ -13,16 +13,16 @@ export interface AdminClientOptions {
   /** The client addresses of brokers or NameServers, which are tried in turn. */
   readonly addresses: readonly string[];
   /**
-   * The number of addresses at the end of the list that are only fallbacks. A call divides its timeout among the other addresses,
-   * and tries a fallback only if time is left.
+   * How many entries at the end of `addresses` are fallbacks. A call divides its timeout among the regular addresses, and tries a
+   * fallback address only if time is left.
    * @default 0
    */
   readonly fallbacks?: number;
   /** The timeout for one call, across all addresses. @default 10000 */
   readonly timeoutMs?: number | undefined;
-  /** Aborts calls: see `CallOptions`. */
+  /** Aborts this client's calls, as described for `CallOptions.signal`. */
   readonly signal?: AbortSignal | undefined;
-  /** @default plaintext, unsigned */
+  /** Provides the TLS settings and signs the requests. @default plaintext, unsigned */
   readonly dialer?: Dialer;
   /**
    * Whether to retry until the timeout, so that a call survives restarts and elections. If false, each address is tried at most
@@ -30,19 +30,22 @@ export interface AdminClientOptions {
    * @default false
    */
   readonly persistent?: boolean;
-  /** Called before a persistent call starts its second round of attempts, because no address succeeded in the first round. */
+  /**
+   * Called with the last error message if `persistent` is set and a call has failed at every address. It is called once per call,
+   * before the call starts its second round through the addresses.
+   */
   readonly onSilence?: (reason: string) => void;
 }
 
-/** Whether a call may be retried after an attempt was sent but got no response. */
+/** Describes whether an admin call may be retried after its request was sent but no response arrived. */
 export type RetryContext<Res> =
-  /** The call is read-only. */
+  /** The call is read-only, so it is always safe to retry. */
   | { readonly kind: 'read' }
-  /** The call is idempotent. */
+  /** The call makes an idempotent change, so it is safe to retry. */
   | { readonly kind: 'change' }
   /**
-   * The call is idempotent. If a retry fails with the error code `provenBy`, an earlier attempt must have taken effect, so the
-   * call returns `value`.
+   * The call makes an idempotent change, such as a deletion. If a retry fails with the error code `provenBy` (for example
+   * TOPIC_NOT_FOUND), an earlier attempt must have made the change. The call then succeeds and returns `value`.
    */
   | { readonly kind: 'change'; readonly provenBy: ErrorCode; readonly value: Res }
   /** The call must not be retried. */
@@ -57,8 +60,8 @@ interface Call<Res> {
 const attemptsPerAddress = 2;
 const roundPauseMs = 100;
 /**
- * The connect timeout for one address. It keeps a hung process, whose connections never become ready, from using up the call's
- * time.
+ * The timeout for connecting to one address. Without this limit, a hung server that never completes the connection would use up
+ * the whole timeout of the call.
  */
 const connectMaxMs = 2000;
 /** A retry starts only if at least this much time is left. A shorter attempt would probably time out with an unknown outcome. */
@@ -66,11 +69,11 @@ const attemptMinMs = 250;
 
 interface Connections {
   readonly clients: readonly Client[];
-  /** The index of the client that last got a response. */
+  /** The index in `clients` of the gRPC client that last completed a call. The next call tries that client first. */
   preferred: number;
 }
 
-/** The address index and the deadline for one attempt. */
+/** One attempt of an admin call: `at` is the index of the address to try, and `untilMs` is the attempt's deadline. */
 interface Turn {
   readonly at: number;
   readonly untilMs: number;
@@ -82,7 +85,7 @@ interface Turn {
 interface Progress {
   /** The latest refusal from a server, or UNREACHABLE if no server has responded. */
   refusal: Refusal;
-  /** Whether the change may have been made, because an attempt was sent but got no response. */
+  /** True if an attempt was sent but got no response, so the server may have made the requested change. */
   maybeDone: boolean;
 }
 
@@ -95,7 +98,7 @@ export class AdminCalls implements Disposable {
   readonly #connections: Connections;
   readonly #dialer: Dialer;
 
-  /** @param connections one client for each address, in the same order */
+  /** @param connections one gRPC client for each entry of `options.addresses`, in the same order */
   constructor(options: AdminClientOptions, connections = openAll(options)) {
     this.#options = options;
     this.#dialer = options.dialer ?? plainDialer;
@@ -111,6 +114,7 @@ export class AdminCalls implements Disposable {
   }
 
   /**
+   * Sends the admin call, with retries, and returns the response.
    * @throws FlotillaError the server's refusal; UNREACHABLE if no server responded and nothing changed; OUTCOME_UNKNOWN if the
    * change may have been made; the signal's reason if the call was aborted without effect
    */
@@ -160,7 +164,11 @@ export class AdminCalls implements Disposable {
     }
   }
 
-  /** Counts the non-fallback addresses that are still to be tried after position `turn`, in a round that starts at index `first`. */
+  /**
+   * Counts the addresses that the current round of attempts has yet to try, not including fallback addresses.
+   * @param first the index of the address at which the round started
+   * @param turn the number of the current attempt within the round, starting at 0
+   */
   #givenAfter(first: number, turn: number): number {
     const { length } = this.#connections.clients;
     const later = Array.from({ length: length - turn - 1 }, (_, step) => (first + turn + 1 + step) % length);
@@ -237,28 +245,29 @@ function failureOf(error: ServiceError, address: string): Outcome<never> {
 }
 
 /**
- * Records the latest refusal. An earlier refusal from a server is kept in preference to UNREACHABLE, because it is more
- * informative.
+ * Records the error that the call will report if it fails. UNREACHABLE does not replace an earlier refusal from a server, because
+ * the refusal is more informative.
  */
 function recordRefusal(progress: Progress, refusal: Refusal): void {
   if (refusal.code !== 'UNREACHABLE' || progress.refusal.code === 'UNREACHABLE') progress.refusal = refusal;
 }
 
 /**
- * Returns whether to stop retrying after this refusal. Once a response was lost, temporary refusals are retried too, because a
- * later response may reveal whether the change was made.
+ * Returns whether the call should stop retrying after its latest refusal. If the response to an earlier attempt was lost, the
+ * call also retries after temporary refusals, because a later response may reveal whether the change was made.
  */
 function isFinal({ refusal: { code }, maybeDone }: Progress): boolean {
   if (code === 'UNREACHABLE' || code === 'NO_LEADER') return false;
-  // Another address may run a newer release.
+  // The server at another address may run a newer release that supports the call.
   if (code === 'UNSUPPORTED') return false;
   const { retry } = errorCodes[code];
   return retry !== 'elsewhere' && !(maybeDone && retry === 'yes');
 }
 
 /**
- * Throws the error for a final refusal, or OUTCOME_UNKNOWN if an earlier response was lost. Returns a result only if the refusal
- * proves that the earlier attempt made the change.
+ * Ends a call that a server has refused and that will not be retried. Normally throws the refusal. If the response to an earlier
+ * attempt was lost, throws OUTCOME_UNKNOWN instead, unless the refusal proves that the earlier attempt made the change. In that
+ * case, the call succeeds.
  */
 function afterRefusal<Res>(
   retryContext: RetryContext<Res>,

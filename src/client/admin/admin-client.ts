@@ -68,8 +68,8 @@ export type { AdminClientOptions } from './admin-calls.ts';
 type OnMissing = PartialOptions['onMissing'];
 
 /**
- * The client for `flotilla.v1.Admin`. Its methods throw `FlotillaError` with the server's code, with UNREACHABLE, or with
- * OUTCOME_UNKNOWN if a change may have been made.
+ * The client for `flotilla.v1.Admin`. A failed call throws a `FlotillaError`. Its code is the server's error code, UNREACHABLE if
+ * no server responded, or OUTCOME_UNKNOWN if the requested change may have been made.
  */
 export class AdminClient implements Disposable {
   readonly #calls: AdminCalls;
@@ -78,27 +78,27 @@ export class AdminClient implements Disposable {
     this.#calls = options instanceof AdminCalls ? options : new AdminCalls(options);
   }
 
-  /** Returns a client that shares these connections but has another signal or timeout. */
+  /** Returns a client that shares this client's connections, but uses the given abort signal or timeout. */
   within(limits: CallOptions): AdminClient {
     return new AdminClient(this.#calls.within(limits));
   }
 
-  /** @param brokerGroups broker group names, or one element that is `all` or a count. If empty, the cluster chooses a broker group. */
+  /** @param brokerGroups a list of broker group names, `['all']`, or a count such as `['2']`. If empty, the cluster chooses. */
   async createTopic(config: TopicConfig, brokerGroups: readonly string[] = []): Promise<TopicConfig> {
     const request = { topic: config, brokerGroups };
     const response = await this.#call<CreateTopicResponse__Output>('CreateTopic', request, change);
     return topicFrom(response.topic);
   }
 
-  /** Changes the given settings and keeps the others. Returns the new settings. */
+  /** Changes the topic settings that `update` contains, and keeps the others. Returns all of the topic's settings. */
   async updateTopic(update: TopicUpdate): Promise<TopicConfig> {
     const response = await this.#call<UpdateTopicResponse__Output>('UpdateTopic', update, change);
     return topicFrom(response.topic);
   }
 
   /**
-   * Spreads a topic across broker groups. Returns the resulting settings, even in a dry run.
-   * @param brokerGroups broker group names, or one element that is `all` or a count
+   * Spreads a topic across broker groups. Returns the topic's resulting settings, even in a dry run.
+   * @param brokerGroups a list of broker group names, `['all']`, or a count such as `['2']`
    */
   async spreadTopic(name: string, brokerGroups: readonly string[], dryRun: boolean): Promise<TopicConfig> {
     const request = { name, brokerGroups, dryRun };
@@ -111,7 +111,7 @@ export class AdminClient implements Disposable {
     await this.#call<object>('DeleteTopic', { name }, gone);
   }
 
-  /** @param onMissing if set, allows a partial result and receives the names of the broker groups that have no leader */
+  /** @param onMissing allows a partial result; it is called with the names of any broker groups that have no leader */
   async describeTopic(name: string, onMissing?: OnMissing): Promise<TopicStatus> {
     const pendingCall = this.#callParts<DescribeTopicResponse__Output>('DescribeTopic', { name }, onMissing);
     const { topic, pending, expired, queues } = await pendingCall;
@@ -143,7 +143,7 @@ export class AdminClient implements Disposable {
     await this.#call<object>('SetGroup', { group, settings: settingsMessage(settings) }, change);
   }
 
-  /** Changes the given settings and keeps the others. A new consumer group starts from the defaults. Returns all settings. */
+  /** Changes the given settings of a consumer group, and returns all settings. A new consumer group starts from the defaults. */
   async updateGroup(group: string, change: GroupSettingsChange): Promise<GroupSettings> {
     const settings = changedSettings(await this.#settingsOf(group), change);
     await this.setGroup(group, settings);
@@ -167,12 +167,12 @@ export class AdminClient implements Disposable {
     return (await this.#callParts<ListDeadLettersResponse__Output>('ListDeadLetters', {}, onMissing)).queues;
   }
 
-  /** Redrives one batch of dead letters, without retries. Fails with OVERLOADED while consumers are receiving the dead letters. */
+  /** Redrives one batch of dead letters. Never retried. Fails with OVERLOADED while consumers are receiving those dead letters. */
   async redrive(request: RedriveRequest & { readonly brokerGroup: string }): Promise<RedriveResult> {
     return this.#call<RedriveResponse__Output>('Redrive', request, { kind: 'never' });
   }
 
-  /** Fetches one page of search results. A page with fewer than `max` messages does not mean that the search is complete. */
+  /** Fetches one page of search results. More results may follow even if the page has fewer than `max` messages. */
   async searchMessages(
     search: MessageSearch & { readonly after: string },
   ): Promise<SearchMessagesResponse__Output> {
@@ -183,7 +183,7 @@ export class AdminClient implements Disposable {
     return traceFrom(await this.#call<TraceMessageResponse__Output>('TraceMessage', { messageId, topic }));
   }
 
-  /** Returns the responding process's view of the cluster. */
+  /** Returns the state of the cluster as seen by the broker or NameServer that responds. */
   async clusterStatus(): Promise<ClusterView> {
     const response = await this.#call<ClusterStatusResponse__Output>('ClusterStatus', {});
     const groups = response.groups.map(({ leader, topics, format, mode, ...group }) => ({
@@ -278,19 +278,19 @@ export class AdminClient implements Disposable {
     );
   }
 
-  /** Reports what data a surviving broker holds. The caller must create the client with only that broker's address. */
+  /** Reports the data that a broker would keep in a recovery. The caller must create the client with only that broker's address. */
   survivor(group: string, options: RecoverOptions = {}): Promise<Survivor> {
     return this.#recoverGroup({ group, dryRun: true, ...options }, { kind: 'read' });
   }
 
-  /** Makes a broker permanently drop all other members. Never retried. The client must have only that broker's address. */
+  /** Makes the broker at this client's only address drop all other members of its broker group, permanently. Never retried. */
   recoverGroup(group: string, options: RecoverOptions = {}): Promise<Survivor> {
     return this.#recoverGroup({ group, dryRun: false, ...options }, { kind: 'never' });
   }
 
   /**
-   * Transfers leadership, without retries, and returns the new leader's name.
-   * @param target the new leader; by default, the most up-to-date voter
+   * Transfers a broker group's leadership and returns the new leader's name. Never retried.
+   * @param target the broker that should lead; by default, the most up-to-date voter
    */
   async transferLeader(group: string, target: string | undefined): Promise<string> {
     const request = { group, target: target ?? '' };
@@ -303,7 +303,7 @@ export class AdminClient implements Disposable {
     return response.users.map((user) => ({ ...user, rules: user.rules.map(ruleFrom) }));
   }
 
-  /** Creates or updates a user. If `secretKey` is omitted, the user keeps the current key. */
+  /** Creates or updates a user. If `secretKey` is omitted, an existing user keeps the current secret key. */
   async setUser(user: Omit<UserInfo, 'rules'> & { readonly secretKey?: string | undefined }): Promise<void> {
     await this.#call<object>('SetUser', { ...user, secretKey: user.secretKey ?? '' }, change);
   }
@@ -320,7 +320,7 @@ export class AdminClient implements Disposable {
     await this.#call<object>('DeleteRule', { user, rule }, change);
   }
 
-  /** Reads messages from the responding replica, starting at `offset`. Returns an empty array at the end of the queue. */
+  /** Reads a queue from `offset` onward, on whichever replica responds. Returns an empty array at the end of the queue. */
   async readQueue(
     topic: string,
     queueId: number,
@@ -330,7 +330,7 @@ export class AdminClient implements Disposable {
     return response.records.map(storedMessage);
   }
 
-  /** Returns the range of a broker group's log, for a backup. The caller must send this call to the leader. */
+  /** Returns where a broker group's log starts and ends, for a backup. The caller must send this call to the leader. */
   logExtent(group: string): Promise<LogExtent> {
     return this.#call<DescribeLogResponse__Output>('DescribeLog', { group });
   }
@@ -390,7 +390,7 @@ const change = { kind: 'change' } as const;
 const memberships = ['voter', 'learner', 'none', 'removed', 'retired'] as const;
 const roles = ['follower', 'preCandidate', 'candidate', 'leader'] as const;
 
-/** Sorts queues by topic and id, because the broker groups of a topic report them in any order. */
+/** Orders queues by topic and queue id. Sorting is needed because broker groups report their queues in any order. */
 function byPlace(a: GroupStatus['queues'][number], b: GroupStatus['queues'][number]): number {
   if (a.topic !== b.topic) return a.topic < b.topic ? -1 : 1;
   return a.queueId - b.queueId;

@@ -9,8 +9,8 @@ const discoverMs = 1000;
 const discoveredMax = 9;
 
 /**
- * The signal and timeout of one call. Until this object is disposed, `signal` aborts when the caller's signal aborts or the
- * client closes.
+ * The abort signal and timeout of one admin call. The signal aborts when the caller's own signal aborts or the SDK client closes.
+ * Dispose of this object after the call, to detach the signal from those two sources.
  */
 export type CallLimits = Disposable & { readonly signal: AbortSignal; readonly timeoutMs: number };
 
@@ -29,12 +29,12 @@ export class AdminConnections implements Disposable {
     this.#session = session;
   }
 
-  /** Aborted when the client is closed. */
+  /** A signal that aborts when the SDK client is closed. */
   get signal(): AbortSignal {
     return this.#closing.signal;
   }
 
-  /** The configured addresses, followed by the discovered brokers. */
+  /** The addresses that admin calls try: first the configured addresses, then those of brokers that the client has discovered. */
   get addresses(): readonly string[] {
     return [...this.#session.addresses, ...this.#session.cluster.brokers.addresses];
   }
@@ -48,7 +48,10 @@ export class AdminConnections implements Disposable {
     return { signal: linked.signal, timeoutMs, [Symbol.dispose]: () => linked[Symbol.dispose]() };
   }
 
-  /** Runs a call with the shared client, which is replaced whenever the discovered brokers change. */
+  /**
+   * Runs `call` with the `AdminClient` that admin calls share. A new shared client is created whenever the list of discovered
+   * brokers has changed.
+   */
   async use<T>(call: (client: AdminClient) => Promise<T>): Promise<T> {
     const { addresses } = this;
     if (this.#shared?.key !== addresses.join()) {
@@ -69,8 +72,8 @@ export class AdminConnections implements Disposable {
   }
 
   /**
-   * Discovers broker addresses from the cluster status. Servers normally advertise them on produce and consume streams, but an
-   * admin-only client has no such stream.
+   * Queries the cluster status to find broker addresses to fall back on. Servers normally advertise these addresses on produce
+   * and consume streams, but a client that makes only admin calls never opens those streams.
    */
   async #discover(client: AdminClient): Promise<void> {
     if (this.#isDiscovering || this.#session.cluster.brokers.addresses.length > 0) return;
@@ -86,7 +89,7 @@ export class AdminConnections implements Disposable {
     if (others.length > 0) this.#session.cluster.brokers.addresses = others.slice(0, discoveredMax);
   }
 
-  /** Returns a client for the addresses. It stays open until `release` is called or this object is disposed. */
+  /** Creates an `AdminClient` for the addresses. The client stays open until it is passed to `release` or this object is disposed. */
   async open(addresses: readonly string[], fallbacks = 0): Promise<AdminClient> {
     const { AdminClient: Client } = await import('./admin-client.ts');
     const { signal } = this;

@@ -37,12 +37,12 @@ export interface SpreadTopic {
   readonly name: string;
   /** The broker groups that should receive the topic's new messages: `'all'`, a count, or a list of names. */
   readonly brokerGroups: 'all' | number | readonly string[];
-  /** Reports what would change without changing it. @default false */
+  /** If true, the call returns the settings that would result, but does not change the topic. @default false */
   readonly dryRun?: boolean | undefined;
 }
 
 export interface DryRunOptions extends CallOptions {
-  /** Reports what would change without changing it. @default false */
+  /** If true, the call reports what it would change, but changes nothing. @default false */
   readonly dryRun?: boolean | undefined;
 }
 
@@ -51,22 +51,25 @@ export interface BalanceOptions extends DryRunOptions {}
 /** The result of rebalancing one topic. */
 export interface BalancedTopic {
   readonly topic: string;
-  /** The broker groups that received the topic's new messages before the call. */
+  /** The broker groups that received the topic's new messages before `balance` was called. */
   readonly before: readonly string[];
-  /** The broker groups that receive the topic's new messages now. */
+  /** The broker groups that receive the topic's new messages after the rebalancing. */
   readonly after: readonly string[];
-  /** Why the topic was not moved, if the cluster refused. */
+  /** The cluster's reason for refusing to move the topic. Absent if the move was accepted. */
   readonly refusal?: { readonly code: ErrorCode; readonly message: string };
 }
 
 export interface ResetGroup {
   readonly group: string;
   readonly topic: string;
-  /** Where to resume: at the oldest message, after the newest message, at a time, or at positions in specific queues. */
+  /**
+   * Where the consumer group resumes consuming: at the oldest message, after the newest message, at a given time, or at given
+   * offsets in specific queues.
+   */
   readonly to: Start;
   /** Creates the consumer group if it does not exist yet. @default false */
   readonly create?: boolean | undefined;
-  /** Reports what would change without changing it. @default false */
+  /** If true, the call reports the offsets that would result, but does not reset them. @default false */
   readonly dryRun?: boolean | undefined;
 }
 
@@ -86,23 +89,26 @@ export interface Redrive {
 export interface Redriven {
   readonly moved: number;
   readonly skipped: number;
-  /** Why the most recently skipped dead letter was skipped, or undefined if none was. */
+  /** The reason for skipping a dead letter. If several were skipped, this is the last reason. Undefined if none was skipped. */
   readonly problem: string | undefined;
-  /** Broker groups that have no leader. Their dead letters were not redriven. */
+  /** The names of the broker groups that had no leader. The dead letters in these broker groups were not redriven. */
   readonly missing: readonly string[];
 }
 
 export interface InTopic extends CallOptions {
-  /** Limits the lookup to one topic. @default all topics */
+  /** The topic in which to look for the message. @default all topics */
   readonly topic?: string | undefined;
 }
 
-/** A change to a consumer group's settings. Identify the consumer group with either `name` or `group`. */
+/** A change to a consumer group's settings. Pass the consumer group's name in either the `name` or the `group` property. */
 export type GroupUpdate = Omit<GroupSettingsChange, 'retry'> & {
   readonly retry?: GroupSettingsChange['retry'] | RetryList;
 } & ({ readonly name: string } | { readonly group: string });
 
-/** The admin API, which offers the operations of the `flotilla` command. Changes are retried until they take effect or time out. */
+/**
+ * The admin API, which offers the same operations as the `flotilla` command. A call that changes the cluster is retried until the
+ * change takes effect or the call times out.
+ */
 export interface Admin {
   /** Creates a topic. Also succeeds if the topic already exists with the same settings. */
   createTopic(topic: NewTopic, options?: CallOptions): Promise<TopicConfig>;
@@ -111,12 +117,13 @@ export interface Admin {
   /**
    * Changes which broker groups receive a topic's new messages. Stored messages do not move. Returns the topic's settings with
    * the new placement.
-   * @throws FlotillaError CHANGE_PENDING if a broker group has no leader, or the topic is in its 60-second cooldown after a move
+   * @throws FlotillaError CHANGE_PENDING if a broker group has no leader, or if the topic was already moved in the last 60
+   * seconds
    */
   spreadTopic(spread: SpreadTopic, options?: CallOptions): Promise<TopicConfig>;
   /**
-   * Rebalances topics across broker groups, for example after you add a broker group. Returns the affected topics. A topic with a
-   * `refusal` was not moved; call `balance` again to retry the move.
+   * Rebalances topics across broker groups, for example after you add a broker group. Returns one result for each affected topic.
+   * If a result has a `refusal`, that topic was not moved. Call `balance` again to retry the move.
    */
   balance(options?: BalanceOptions): Promise<readonly BalancedTopic[]>;
   deleteTopic(name: string, options?: CallOptions): Promise<void>;
@@ -146,9 +153,9 @@ export interface Admin {
    */
   deadLetters(group?: string, options?: PartialOptions): Promise<readonly DeadLetterQueue[]>;
   /**
-   * Sends dead letters back to a topic, where all of the topic's consumer groups receive them. Dead letters in a broker group
-   * without a leader are not moved. Aborting the signal stops the redrive early. `timeoutMs` limits the wait for each response,
-   * not the whole redrive.
+   * Sends a consumer group's dead letters back to a topic, where all of the topic's consumer groups receive them. If a broker
+   * group has no leader, its dead letters are left in place. Aborting the signal stops the redrive early. `timeoutMs` limits the
+   * wait for each response, not the whole redrive.
    */
   redrive(request: Redrive, options?: CallOptions): Promise<Redriven>;
 
@@ -161,8 +168,8 @@ export interface Admin {
   /** Searches a topic's stored messages, and returns the matches in the order in which they were stored. */
   messages(search: FindMessages, options?: CallOptions): Promise<FoundMessages>;
   /**
-   * Returns the history of a message and its dead letters. The trace is read from the log, so tracing does not have to be enabled
-   * in advance.
+   * Returns the history of a message, including any dead letters that were created from it. The history is read from the log, so
+   * you do not have to enable tracing in advance.
    * @throws FlotillaError MESSAGE_NOT_FOUND
    */
   messageTrace(id: string, options?: InTopic): Promise<MessageTrace>;
@@ -171,10 +178,10 @@ export interface Admin {
   /**
    * Declares a broker group and its data permanently lost. Listings stop reporting the broker group as missing, and its topics
    * can be created again. Also succeeds if the broker group does not exist.
-   * @throws FlotillaError CHANGE_REFUSED if one of its brokers is running
+   * @throws FlotillaError CHANGE_REFUSED if one of the broker group's brokers is running
    */
   forgetBrokerGroup(name: string, options?: CallOptions): Promise<void>;
-  /** Returns the status that a broker reports. */
+  /** Queries the named broker for its status. */
   broker(name: string, options?: CallOptions): Promise<BrokerStatus>;
   /** Returns the cluster's problems, or an empty list if it is healthy. Only administrators see all findings. */
   health(options?: HealthOptions): Promise<readonly Finding[]>;
@@ -184,22 +191,22 @@ export interface Admin {
 }
 
 /**
- * Operations on whole broker groups. A dry run returns the broker group's current state. It does not check whether another broker
- * group can take over the traffic.
+ * Operations that take a whole broker group out of service or return it to service. A dry run only reports the broker group's
+ * current state. It does not check whether another broker group could take over the traffic.
  */
 export interface BrokerGroups {
   /**
-   * Moves a broker group's topics and new messages to the other broker groups. The drained broker group keeps delivering its
-   * stored messages. Returns the reasons why it still receives new messages, or an empty list once the drain is complete. Call
-   * `drain` again to check the progress.
-   * @throws FlotillaError CHANGE_REFUSED if no other broker group is open
+   * Moves a broker group's topics to the other broker groups, so that it receives no new messages. The drained broker group keeps
+   * delivering the messages that it has stored. Returns the reasons why it still receives new messages, or an empty list once the
+   * drain is complete. Call `drain` again to check the progress.
+   * @throws FlotillaError CHANGE_REFUSED if no other broker group is open for new messages
    */
   drain(name: string, options?: DryRunOptions): Promise<readonly Finding[]>;
   /**
    * Empties a broker group and removes it from the cluster. Its topics, delayed messages, open transactions and dead letters move
    * to the other broker groups, and consumers drain the backlog. Returns whatever still blocks the removal. Call `decommission`
    * again to check the progress. Once `cluster()` no longer lists the broker group, you can stop its brokers.
-   * @throws FlotillaError CHANGE_REFUSED if no other broker group is open
+   * @throws FlotillaError CHANGE_REFUSED if no other broker group is open for new messages
    */
   decommission(name: string, options?: DryRunOptions): Promise<BrokerGroupRemains>;
   /** Reopens a broker group, so that it receives its share of new messages again. */
@@ -215,15 +222,16 @@ export interface HealthOptions extends CallOptions {
   /** The broker group to check. @default all broker groups */
   readonly brokerGroup?: string | undefined;
   /**
-   * The name of a broker. If set, `health` reports the problems that stopping this broker now would cause.
+   * The name of a broker that you plan to stop. If set, `health` reports the problems that would arise if that broker stopped
+   * now.
    * @default `health` reports the current problems
    */
   readonly without?: string | undefined;
 }
 
 /**
- * Manages the members of a broker group. Repeating a change that was already made is not an error. Changes return the resulting
- * membership.
+ * Manages which brokers are members of a broker group. Each method that changes a member returns the resulting membership.
+ * Repeating a change that was already made is not an error.
  */
 export interface Members {
   list(options?: MemberOptions): Promise<GroupMembers>;
@@ -249,8 +257,8 @@ export interface Members {
     options?: MemberOptions & { readonly force?: boolean | undefined },
   ): Promise<GroupMembers>;
   /**
-   * Transfers leadership and returns the name of the new leader.
-   * @param options `to` is the new leader; by default, the broker with the most complete log
+   * Makes another broker the leader of the broker group, and returns the name of the new leader.
+   * @param options `to` is the broker that should lead; by default, the broker with the most complete log
    */
   transferLeader(options?: MemberOptions & { readonly to?: string | undefined }): Promise<string>;
   /**
@@ -271,9 +279,9 @@ export interface Members {
 export interface UserChange {
   /** The user name, which is also the access key. */
   readonly name: string;
-  /** 16 to 256 characters. Required for a new user. If omitted, an existing user keeps the current key. */
+  /** The user's secret key, 16 to 256 characters long. Required for a new user. An existing user keeps the current key by default. */
   readonly secretKey?: string | undefined;
-  /** Grants all permissions. @default unchanged; false for a new user */
+  /** Whether the user is an administrator, who has all permissions. @default unchanged; false for a new user */
   readonly administrator?: boolean | undefined;
   /** Whether the user may authenticate. @default unchanged; true for a new user */
   readonly enabled?: boolean | undefined;
@@ -286,7 +294,10 @@ export interface Users {
   set(user: UserChange, options?: CallOptions): Promise<void>;
   /** Deletes a user. Also succeeds if the user does not exist. */
   delete(name: string, options?: CallOptions): Promise<void>;
-  /** Adds an access rule, replacing any rule with the same effect, resource, match and name. */
+  /**
+   * Adds an access rule to a user. If the user already has a rule with the same `effect`, `resource`, `match` and `name`, the new
+   * rule replaces it.
+   */
   setRule(user: string, rule: AccessRule, options?: CallOptions): Promise<void>;
   /** Deletes an access rule. Also succeeds if the user has no such rule. */
   deleteRule(user: string, rule: RuleKey, options?: CallOptions): Promise<void>;

@@ -37,13 +37,13 @@ import type {
 import { durationMs } from './retry-list.ts';
 import type { FindMessages } from './messages.ts';
 
-/** Validation rules for the arguments of `flotilla.admin`. The cluster checks the ranges of settings. */
+/** Validation rules for the arguments of `flotilla.admin`. The cluster, not the client, checks each setting's allowed range. */
 
 const amount = optional(whole(0));
 
 /**
- * Rejects `dryRun` in calls that do not support it. Ignoring it like other unknown options would make a change that the caller
- * only wanted to preview.
+ * Rejects the `dryRun` option in calls that have no dry run. If the option were ignored like other unknown options, the call
+ * would make a change that the caller only wanted to preview.
  */
 const withoutDryRun = {
   dryRun: (value: unknown) =>
@@ -63,7 +63,7 @@ const topicRules = {
   maxSendBytes: amount,
   index: optional(oneOf(...topicIndexes)),
 } satisfies Rules<TopicUpdate>;
-/** Accepts the `placement` field, so that callers can pass in topic settings that `admin` has returned. */
+/** Accepts the `placement` field in topic settings, so that callers can pass back the settings that an admin call has returned. */
 const returned = { placement: anything };
 export const topicUpdate = options<TopicUpdate>('updateTopic', { ...topicRules, ...returned });
 

@@ -11,7 +11,7 @@ import type { AdminClient } from './admin-client.ts';
 import { dryRunOptions } from './arguments.ts';
 
 type Step = Omit<BalancedTopic, 'refusal'>;
-/** The planned move of one topic. `wanted` is the `brokerGroups` argument for `spreadTopic`. */
+/** The planned move of one topic to other broker groups. `wanted` is the value to pass to `spreadTopic` as `brokerGroups`. */
 type Plan = Step & { readonly wanted: readonly string[] };
 type Call = <T>(options: CallOptions, use: (client: AdminClient) => Promise<T>) => Promise<T>;
 
@@ -19,8 +19,9 @@ type Call = <T>(options: CallOptions, use: (client: AdminClient) => Promise<T>) 
 const atOnce = 8;
 
 /**
- * Plans which topics to move. A topic without a placement lives in one broker group, and is spread across all open broker groups.
- * A topic that is configured for a fixed number of broker groups is moved if the hash of its name now selects different ones.
+ * Decides which topics a rebalance should move, and to which broker groups:
+ * - A topic that has no placement, and so lives in one broker group, is spread across all broker groups that accept new messages.
+ * - A topic that is configured for a fixed number of broker groups is moved if the hash of its name now selects different ones.
  */
 export function planBalance({ groups }: Pick<ClusterView, 'groups'>): readonly Plan[] {
   const open = groups.filter((group) => modeOf(group) === 'open').map(({ name }) => name);
@@ -38,8 +39,9 @@ export function planBalance({ groups }: Pick<ClusterView, 'groups'>): readonly P
 }
 
 /**
- * Plans the move of a topic that is configured for a fixed number of broker groups. As at creation, the hash of the topic name
- * selects the broker groups, which distributes topics evenly. Returns no plan unless `reporter` is the topic's home.
+ * Plans the move of a topic that is configured for a fixed number of broker groups. The hash of the topic name selects the broker
+ * groups, just as when the topic was created, which distributes topics evenly.
+ * @param reporter the broker group that listed the topic. Only the topic's home gets a plan, so that no topic is planned twice.
  */
 function evenedOut(topic: TopicConfig, reporter: string, open: readonly string[]): readonly Plan[] {
   const { name, placement } = topic;
@@ -53,7 +55,8 @@ function evenedOut(topic: TopicConfig, reporter: string, open: readonly string[]
 }
 
 /**
- * Executes the plan from `planBalance`. A topic whose move is refused stays where it is.
+ * Rebalances topics across broker groups, as planned by `planBalance`. If the cluster refuses to move a topic, that topic stays
+ * where it is.
  * @param onTopic called with each topic's result
  */
 export async function balance(
@@ -85,14 +88,17 @@ export function balancer(call: Call): (given?: BalanceOptions) => Promise<readon
   };
 }
 
-/** Returns the topics whose move was refused with a retryable error. */
+/** Returns the topics that were not moved because of a temporary error, so that a later rebalance may still move them. */
 export function waiting(topics: readonly BalancedTopic[]): readonly BalancedTopic[] {
   return topics.filter(({ refusal }) => refusal !== undefined && errorCodes[refusal.code].retry !== 'no');
 }
 
 const concernsAll: ReadonlySet<ErrorCode> = new Set(['UNREACHABLE', 'UNAUTHORIZED', 'CLOSED']);
 
-/** Waits for one topic's move, and returns the refusal if the move was refused. Rethrows errors that would affect all topics. */
+/**
+ * Waits for the request that moves one topic. If the cluster refuses the move, returns the error code and message. Rethrows
+ * errors that would affect all topics, such as UNREACHABLE.
+ */
 async function refusalOf(change: Promise<unknown>): Promise<BalancedTopic['refusal']> {
   try {
     await change;

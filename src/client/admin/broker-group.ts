@@ -10,9 +10,9 @@ const pauseMs = 100;
 
 export interface BrokerGroupOptions {
   readonly name: string;
-  /** Opens a client for one broker, or for the whole cluster if no address is given. */
+  /** Creates an admin client for the broker at `address`, or for the whole cluster if no address is given. */
   readonly open: (address?: string) => AdminClient;
-  /** How long to keep searching for a leader that responds. */
+  /** How long a call keeps retrying while the broker group has no leader that responds. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
 }
@@ -32,7 +32,10 @@ export class BrokerGroupClient implements Disposable {
     return this.#call((leader) => leader.groupMembers(this.name));
   }
 
-  /** Adds a broker, and also succeeds if the broker is already a member. Like `promote` and `remove`, it is safe to retry. */
+  /**
+   * Adds a broker to the broker group. Also succeeds if the broker is already a member, so the call is safe to retry, as are
+   * `promote` and `remove`.
+   */
   add(member: { name: string; address: string }): Promise<GroupMembers> {
     return this.#call((leader) => leader.addMember(this.name, member));
   }
@@ -63,11 +66,12 @@ export class BrokerGroupClient implements Disposable {
     return this.#call((leader) => leader.finalizeUpgrade(this.name, format));
   }
 
-  /** Transfers leadership and returns the new leader's name. */
+  /** Transfers the broker group's leadership and returns the new leader's name. */
   async transferLeader(target: string | undefined): Promise<string> {
     const { leader: before } = await this.members();
     return this.#call(async (leader, maybeDone) => {
-      // An earlier attempt may have lost its response. If that attempt has changed the leader, do not transfer leadership again.
+      // The response to an earlier attempt may have been lost. If that attempt changed the leader, do not transfer leadership
+      // again.
       const now = maybeDone ? (await leader.groupMembers(this.name)).leader : before;
       return now !== before && target === undefined ? now : leader.transferLeader(this.name, target);
     });
@@ -78,8 +82,8 @@ export class BrokerGroupClient implements Disposable {
   }
 
   /**
-   * Runs `use` against the leader, and retries while the leader is unavailable.
-   * @param use receives `maybeDone`, which is true if an earlier attempt may have taken effect
+   * Calls `use` with an admin client for the broker group's leader, and retries while the leader is unavailable.
+   * @param use its second argument, `maybeDone`, is true if an earlier attempt may have taken effect
    */
   async #call<T>(use: (leader: AdminClient, maybeDone: boolean) => Promise<T>): Promise<T> {
     const { timeoutMs, signal } = this.#options;

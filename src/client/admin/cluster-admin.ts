@@ -195,7 +195,7 @@ export class ClusterAdmin implements Admin, Disposable {
     throw new FlotillaError('MESSAGE_NOT_FOUND', `no stored message has the id ${id}`);
   }
 
-  /** Returns the topic key, or '' for all topics. */
+  /** Returns the `topic` option prefixed with the client's namespace, or '' (meaning all topics) if the option is not set. */
   #topicOf({ topic }: InTopic): string {
     return topic === undefined ? '' : this.key(topic);
   }
@@ -290,7 +290,7 @@ export class ClusterAdmin implements Admin, Disposable {
     },
   };
 
-  /** Aborted when the client is closed. */
+  /** A signal that aborts when the SDK client is closed. */
   get signal(): AbortSignal {
     return this.#connections.signal;
   }
@@ -307,7 +307,7 @@ export class ClusterAdmin implements Admin, Disposable {
     this.#connections[Symbol.dispose]();
   }
 
-  /** Prefixes a name with the client's namespace, unless the name already includes a namespace. */
+  /** Prefixes a topic or consumer group name with the client's namespace, unless the name already includes a namespace. */
   key(name: string): string {
     return keyIn(this.#session.namespace, name);
   }
@@ -328,7 +328,7 @@ export class ClusterAdmin implements Admin, Disposable {
   }
 
   async #requireGroup(name: string, limits: CallOptions): Promise<void> {
-    // The consumer group only has to exist in one broker group, so a partial result is enough.
+    // Accept a partial result, because it is enough that one broker group reports the consumer group.
     const options = { ...limits, onMissing: () => undefined };
     try {
       await this.group(name, options);
@@ -380,7 +380,7 @@ export class ClusterAdmin implements Admin, Disposable {
   }
 }
 
-/** Creates or updates a user. Settings that the change omits keep their current values. */
+/** Creates or updates a user. Any setting that is missing from `change` keeps its current value. */
 async function setUser(client: AdminClient, change: UserChange): Promise<void> {
   const { name, secretKey } = change;
   const isKnown = (user: UserInfo): boolean => user.name === name;
@@ -389,7 +389,7 @@ async function setUser(client: AdminClient, change: UserChange): Promise<void> {
   await client.setUser({ name, secretKey, administrator, enabled });
 }
 
-/** Converts the option to its wire form: broker group names, or one element that is `all` or a count. */
+/** Converts the `brokerGroups` option to the list that requests carry: broker group names, `['all']`, or a count such as `['2']`. */
 function groupsOf(brokerGroups: SpreadTopic['brokerGroups']): readonly string[] {
   return typeof brokerGroups === 'object' ? brokerGroups : [String(brokerGroups)];
 }

@@ -11,8 +11,8 @@ import { findingsWithout } from './without.ts';
 const statusTimeoutMs = 2000;
 
 /**
- * Returns the current problems of the broker groups. If `without` names a broker, returns the problems that stopping that broker
- * would cause instead.
+ * Queries the brokers and returns the current problems of the broker groups. If `without` names a broker, returns instead the
+ * problems that would arise if that broker stopped.
  * @throws FlotillaError see `homeOf`
  */
 export async function clusterFindings(
@@ -24,7 +24,8 @@ export async function clusterFindings(
 }
 
 /**
- * Like `clusterFindings`, but uses broker group states that were already collected.
+ * Returns the problems of broker groups whose state (`facts`) has already been collected. If `without` names a broker, returns
+ * instead the problems that would arise if that broker stopped.
  * @throws FlotillaError FORBIDDEN, or see `homeOf`
  */
 export function findingsIn(
@@ -63,7 +64,7 @@ export async function healthOf(
 }
 
 /**
- * Returns the broker group that contains the broker.
+ * Finds the broker group to which the named broker belongs, and returns that broker group's collected state.
  * @throws FlotillaError MEMBER_NOT_FOUND, or INVALID_ARGUMENT if several broker groups have a broker with this name
  */
 export function homeOf(facts: readonly BrokerGroupFacts[], broker: string): BrokerGroupFacts {

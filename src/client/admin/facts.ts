@@ -25,14 +25,17 @@ export async function factsOf(group: BrokerGroupInfo, ask: QueryBroker): Promise
     ),
   );
   const statuses = responses.filter((status) => status !== undefined);
-  // Prefer the leader that the brokers report, because the NameServer's view may be stale.
+  // Trust the brokers' own reports of who leads, because the NameServer's view may be stale.
   const leading = statuses.filter(({ role }) => role === 'leader').toSorted((a, b) => b.term - a.term)[0];
   const place = group.brokers.find(({ name }) => name === (leading?.name ?? group.leader));
   const members = place && (await ask(place.clientAddress, (leader) => leader.groupMembers(group.name)));
   return { group, statuses: statuses.map((status) => withRemoval(status, members)), members, errors };
 }
 
-/** Marks a broker as removed if the leader no longer lists it. The broker itself may learn of its removal several seconds later. */
+/**
+ * Corrects a broker's status to `removed` if the leader no longer lists the broker as a member. The correction is needed because
+ * the broker itself may learn of its removal several seconds later.
+ */
 export function withRemoval(status: BrokerStatus, members: GroupMembers | undefined): BrokerStatus {
   const { name, membership } = status;
   const isMember = membership === 'voter' || membership === 'learner';

@@ -8,19 +8,22 @@ import { mergeProblems, processProblems, registrationAdvice, tlsAdvice } from '.
 /** A problem in a broker group. `what` describes the problem, and `next` says how to fix it. */
 export interface Finding {
   readonly group: string;
-  /** `critical`: writes fail. `warning`: writes succeed, but the broker group tolerates fewer failures than it should. */
+  /**
+   * The severity. `critical` means that writes fail. `warning` means that writes succeed, but the broker group tolerates fewer
+   * failures than it should.
+   */
   readonly level: 'critical' | 'warning';
   readonly what: string;
   readonly next: string;
 }
 
-/** The collected state of a broker group. `members` is undefined if no leader responded. */
+/** The state that a health check has collected from one broker group. `members` is undefined if no leader responded. */
 export interface BrokerGroupFacts {
   readonly group: BrokerGroupInfo;
   /** The statuses of the brokers that responded. */
   readonly statuses: readonly BrokerStatus[];
   readonly members: GroupMembers | undefined;
-  /** The errors from brokers that returned no status, by broker name. */
+  /** The error of each failed status request, keyed by broker name. */
   readonly errors?: ReadonlyMap<string, FlotillaError>;
 }
 
@@ -40,12 +43,15 @@ export function findingsOf(facts: BrokerGroupFacts): readonly Finding[] {
   return found.toSorted((a, b) => Number(a.level === 'warning') - Number(b.level === 'warning'));
 }
 
-/** Whether the brokers withhold their status because the caller is not an administrator. */
+/** Returns true if a broker refused to report its status because the caller is not an administrator. */
 export function isForbidden({ errors }: BrokerGroupFacts): boolean {
   return [...(errors?.values() ?? [])].some(({ code }) => code === 'FORBIDDEN');
 }
 
-/** Returns the problems that can be detected from the routing information, which non-administrators may read too. */
+/**
+ * Returns the problems that are visible in a broker group's routing information, such as a missing leader. This is the health
+ * check for users who are not administrators and so cannot query the brokers.
+ */
 export function publicFindings(info: BrokerGroupInfo): readonly Finding[] {
   const { name: group, leader, brokers } = info;
   const next = 'ask an administrator';
@@ -99,7 +105,8 @@ export function brokersOf({ group, members }: BrokerGroupFacts): readonly string
 
 function shrinkage(facts: BrokerGroupFacts): Finding[] {
   const { members = [], peakVoters = 0 } = facts.members ?? {};
-  // A peak of two voters is normal, because a single-broker group has two voters while its broker is being replaced.
+  // Do not warn if there were never more than two voters. A broker group of one broker has two voters while that broker is being
+  // replaced.
   if (peakVoters < 3 || members.filter(({ role }) => role === 'voter').length !== 1) return [];
   const what = `the group has shrunk from ${peakVoters} voters to one, so the loss of one disk would lose its data`;
   return [
@@ -159,8 +166,8 @@ function seats(facts: BrokerGroupFacts): Finding[] {
 }
 
 /**
- * Returns a member's most serious problem.
- * @param cause why the leader cannot connect to the member
+ * Returns the most serious problem of one broker in the broker group, as a description and advice, or undefined if it is healthy.
+ * @param cause why the leader cannot connect to the broker
  */
 function troubleOf(member: GroupMember, cause: string | undefined): [string, string] | undefined {
   const { name, address, diskId, seenDiskId, stalledMs = 0 } = member;
@@ -214,8 +221,8 @@ function replicas(facts: BrokerGroupFacts): Finding[] {
 }
 
 /**
- * Returns the members that take part in replication but are not registered with the NameServer. If such a member is the leader,
- * clients cannot reach it.
+ * Returns the names of the brokers that take part in replication but are not registered with the NameServer. If one of these
+ * brokers is the leader, clients cannot reach it.
  */
 export function unregisteredMembers({ group, statuses, members }: BrokerGroupFacts): readonly string[] {
   const running =
@@ -235,8 +242,8 @@ function registrations(facts: BrokerGroupFacts): Finding[] {
 }
 
 /**
- * Reports the brokers' certificate, key and connection problems. Omits failed connections to members that are down, because
- * `seats` reports those members.
+ * Reports the brokers' certificate, key and connection problems. Omits failed connections to brokers that are down, because the
+ * `seats` check already reports those brokers.
  */
 function processes(facts: BrokerGroupFacts): Finding[] {
   const down = new Set(facts.members?.members.filter(({ alive }) => !alive).map(({ name }) => name));
@@ -248,7 +255,7 @@ function processes(facts: BrokerGroupFacts): Finding[] {
   return mergeProblems(problems).map((problem) => finding(facts, 'warning', problem));
 }
 
-/** Reports the brokers that are running and registered, but that this client cannot query. */
+/** Reports brokers that did not answer this client's status request, even though they are running and registered. */
 function clientPorts(facts: BrokerGroupFacts): Finding[] {
   const { group, members, errors } = facts;
   return group.brokers.flatMap(({ name, live }) => {

@@ -9,7 +9,7 @@ import { MessageFields } from '../../model/message/decode-message.ts';
 /** Search criteria. A message must match all criteria that are set. */
 export interface FindMessages {
   readonly topic: string;
-  /** The message id. */
+  /** Matches messages with this message id. */
   readonly id?: string | undefined;
   readonly key?: string | undefined;
   readonly tag?: string | undefined;
@@ -25,25 +25,25 @@ export interface FindMessages {
 
 export interface FoundMessages {
   readonly messages: readonly FoundMessage[];
-  /** Pass this as `after` to continue the search. Undefined if the search is complete. */
+  /** The cursor for continuing the search: pass it as the `after` option of the next call. Undefined if the search is complete. */
   readonly next: string | undefined;
-  /** Broker groups that could not be queried. The result lacks their messages. */
+  /** The names of the broker groups that could not be queried. Messages in these broker groups are missing from the result. */
   readonly missing: readonly string[];
 }
 
-/** A stored message. */
+/** A stored message that a search has found. */
 export interface FoundMessage extends Omit<Message, 'value' | keyof Position> {
   readonly brokerGroup: string;
-  /** Undefined while the message is delayed or its transaction is open. */
+  /** The message's queue and offset. Undefined while the message is delayed or its transaction is open. */
   readonly place: Position | undefined;
-  /** Whether the message is waiting for its delivery time or for its transaction to end. Undefined if it is in a queue. */
+  /** What the message is waiting for: its delivery time, or the end of its transaction. Undefined if it is already in a queue. */
   readonly waitsFor: 'delivery' | 'transaction' | undefined;
   readonly storedAt: Date;
-  /** Why the body cannot be decompressed. If set, `body` contains the stored bytes. */
+  /** Set to the error text if the compressed body cannot be decompressed. `body` then contains the bytes as they are stored. */
   readonly bodyError?: string;
 }
 
-/** The result of one search request. */
+/** One page of search results, as returned by a server. */
 export interface SearchedMessages {
   readonly messages: readonly { readonly brokerGroup: string; readonly record: Buffer }[];
   /** The cursor for the next request, or '' if the search is complete. */
@@ -51,14 +51,14 @@ export interface SearchedMessages {
   readonly missing: readonly string[];
 }
 
-/** Executes the requests of a search. */
+/** Sends the requests of a message search to the cluster, one page at a time. */
 export interface MessageSource {
-  /** The deadline, as a `performance.now()` time. At the deadline, the search returns what it has found. */
+  /** The deadline of the search, as a `performance.now()` time. After the deadline, the search returns the results it has so far. */
   readonly untilMs: number;
   search(step: MessageSearch & { readonly after: string }): Promise<SearchedMessages>;
 }
 
-/** Searches until it has found `max` messages, reached the end, or passed the deadline. */
+/** Fetches pages of search results until `max` messages are found, the search is complete, or the deadline has passed. */
 export async function findMessages(search: FindMessages, source: MessageSource): Promise<FoundMessages> {
   const { max = searchLimits.defaultMessages, after = '' } = search;
   const wanted = wantedBy(search);
@@ -87,7 +87,7 @@ function wantedBy({
 
 /**
  * Returns the first stored message with this id.
- * @param topic '' searches all topics
+ * @param topic the topic to search, or '' to search all topics
  */
 export async function firstWithId(id: string, topic: string, source: MessageSource): Promise<FoundMessage> {
   const { messages, next, missing } = await findMessages({ topic, id, max: 1 }, source);

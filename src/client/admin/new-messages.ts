@@ -7,8 +7,8 @@ import type { Finding } from './findings.ts';
 const namesMax = 5;
 
 /**
- * Returns the topics that send new messages to this broker group or have it as their home. Excludes dead-letter and
- * expired-transaction topics, which do not move.
+ * Returns the topics that still depend on a broker group, because they store new messages there or because it is their home.
+ * Excludes dead-letter and expired-transaction topics, which never move to another broker group.
  */
 export function topicsOf(
   { groups }: Pick<ClusterView, 'groups'>,
@@ -30,7 +30,10 @@ function usersOf({ placement }: TopicConfig, holder: string): readonly string[] 
   return placement === undefined ? [holder] : [homeOf(placement), ...ownersOf(placement)];
 }
 
-/** Returns why a draining broker group still receives new messages, or an empty list if it is drained. */
+/**
+ * Returns the reasons why a broker group that is being drained still receives new messages. An empty list means that the drain is
+ * complete.
+ */
 export function drainBlockers(view: ClusterView, brokerGroup: string): readonly Finding[] {
   const waiting = new Map<string, string[]>();
   const { groups } = view;
@@ -52,7 +55,10 @@ export function drainBlockers(view: ClusterView, brokerGroup: string): readonly 
   });
 }
 
-/** Returns the name of a leaderless broker group that blocks the topic's move, or '' if there is none. */
+/**
+ * Checks whether the topic cannot move because one of its broker groups has no leader. Returns that broker group's name, or '' if
+ * they all have a leader.
+ */
 function obstacleOf(config: TopicConfig, brokerGroup: string, groups: readonly BrokerGroupInfo[]): string {
   const holders = usersOf(config, brokerGroup);
   return groups.find(({ name, leader }) => leader === undefined && holders.includes(name))?.name ?? '';

@@ -1,7 +1,7 @@
 import { validityFault, type CertificateStatus, type Diagnostics } from '../../model/diagnostics.ts';
 import { span } from '../../model/figures.ts';
 
-/** What is wrong, and what to do about it. */
+/** A health problem, as a pair of its description and advice on how to fix it. */
 export type Problem = [what: string, next: string];
 
 const dayMs = 86_400_000;
@@ -10,7 +10,7 @@ const renew = 'renew it; the process loads the new files within 5 s, without a r
 export const registrationAdvice =
   'read its log, and compare its keys namesrv, auth.* and tls.caFile with those of the other brokers';
 
-/** Returns advice if TLS caused a connection to fail. */
+/** Returns advice for a failed connection if the error text `cause` points to a TLS problem, and undefined otherwise. */
 export function tlsAdvice(cause: string): string | undefined {
   if (cause.includes('has expired')) return 'renew the certificate; running processes load it within 5 s';
   return cause.includes('TLS')
@@ -23,9 +23,9 @@ export function expiryText({ file, notAfterMs }: CertificateStatus, nowMs: numbe
 }
 
 /**
- * Reports a certificate that is invalid or overdue for renewal. Renewal is overdue in the last 14 days before expiry. For a
- * short-lived certificate, it is overdue only in the last quarter of the lifetime, because such certificates are typically
- * renewed with a third left.
+ * Returns a problem if the certificate is invalid or overdue for renewal. A certificate is overdue in the last 14 days before it
+ * expires, or in the last quarter of its lifetime if that is shorter. The second limit avoids false alarms for short-lived
+ * certificates, which are typically renewed when a third of their lifetime is left.
  */
 export function certificateProblem(certificate: CertificateStatus, nowMs: number): Problem | undefined {
   const { notBeforeMs, notAfterMs } = certificate;
@@ -34,7 +34,7 @@ export function certificateProblem(certificate: CertificateStatus, nowMs: number
   return what === undefined ? undefined : [what, renew];
 }
 
-/** Returns notices for certificates that expire within 30 days but are not yet a problem. */
+/** Returns a notice for each certificate that expires within 30 days but is not yet overdue for renewal. */
 export function expiryNotices({ certificates }: Diagnostics, nowMs: number): readonly string[] {
   return certificates
     .filter((each) => each.notAfterMs - nowMs < 30 * dayMs && certificateProblem(each, nowMs) === undefined)
@@ -65,7 +65,10 @@ export function processProblems(diagnostics: Diagnostics, nowMs: number): readon
   return problems;
 }
 
-/** Merges identical problems of several processes into one entry that lists the process names. */
+/**
+ * Combines the problems of several servers into one list. A problem that several servers share appears once, prefixed with the
+ * names of those servers.
+ */
 export function mergeProblems(
   byProcess: readonly (readonly [string, readonly Problem[]])[],
 ): readonly Problem[] {

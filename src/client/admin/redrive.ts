@@ -4,12 +4,15 @@ import type { AdminClient } from './admin-client.ts';
 import type { DeadLetterQueue } from '../../model/dead-letters.ts';
 
 export interface RedrivePlan {
-  /** The queues' offset ranges when the redrive started. They keep a message that is dead-lettered again from being redriven twice. */
+  /**
+   * The dead-letter queues to redrive, with the offset range that each had at the start. The redrive stops at the end of that
+   * range, so a message that fails and becomes a dead letter again is not redriven twice.
+   */
   readonly queues: readonly DeadLetterQueue[];
   /** The destination topic, or '' for each message's original topic. */
   readonly to: string;
   readonly limit: number;
-  /** Messages per second. */
+  /** The maximum number of dead letters to redrive per second. */
   readonly rate: number;
   readonly dryRun: boolean;
 }
@@ -17,9 +20,9 @@ export interface RedrivePlan {
 export interface RedriveCounts {
   moved: number;
   skipped: number;
-  /** Why the most recently skipped message was skipped, or '' if none was. */
+  /** The reason for skipping a dead letter. If several were skipped, this is the last reason. '' if none was skipped. */
   problem: string;
-  /** Whether a response was lost, in which case more messages may have been redriven than were counted. */
+  /** True if a response was lost, in which case more dead letters may have been redriven than `moved` reports. */
   unsure: boolean;
 }
 
@@ -27,7 +30,7 @@ export interface RedriveWorld {
   readonly admin: Pick<AdminClient, 'redrive'>;
   readonly signal: AbortSignal;
   readonly nowMs: () => number;
-  /** Resolves early when the signal is aborted. */
+  /** Waits for `ms` milliseconds, or until `signal` aborts. */
   readonly pause: (ms: number) => Promise<void>;
   readonly onProgress: (counts: RedriveCounts) => void;
   /** How long to retry a request while the leader is busy. */
@@ -36,7 +39,10 @@ export interface RedriveWorld {
 
 const stepMax = 64;
 const busyPauseMs = 50;
-/** These codes mean that the leader is busy or a response was lost. The admin client itself retries while there is no leader. */
+/**
+ * The errors after which a redrive request is retried: the leader is busy, or a response was lost. NO_LEADER is not listed,
+ * because the admin client already retries while there is no leader.
+ */
 const retryable: ReadonlySet<ErrorCode> = new Set(['OUTCOME_UNKNOWN', 'OVERLOADED', 'UNREACHABLE']);
 
 /**
@@ -62,7 +68,7 @@ export async function redriveAll(
   }
 }
 
-/** Redrives one batch, with retries. Returns the offset to continue from. */
+/** Redrives one batch of dead letters, with retries. Returns the offset in the dead-letter queue at which the next batch starts. */
 async function step(
   {
     plan,

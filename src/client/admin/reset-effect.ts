@@ -3,7 +3,10 @@ import type { ResetQueue } from '../../model/groups.ts';
 
 const messages = (number: number): string => (number === 1 ? 'one message' : `${count(number)} messages`);
 
-/** Describes a reset's effect on consumers. The numbers are upper bounds, because messages can be acknowledged out of order. */
+/**
+ * Describes how many messages an offset reset would redeliver or skip. The numbers are upper bounds, because messages can be
+ * acknowledged out of order.
+ */
 export function resetEffect(queues: readonly ResetQueue[]): string {
   const again = queues.reduce((sum, { before, after }) => sum + Math.max(0, before - after), 0);
   const skipped = queues.reduce((sum, { before, after }) => sum + Math.max(0, after - before), 0);

@@ -9,7 +9,10 @@ import { drainBlockers } from './new-messages.ts';
 type Call = <T>(options: CallOptions | undefined, use: (client: AdminClient) => Promise<T>) => Promise<T>;
 
 export function brokerGroupsOf(call: Call): BrokerGroups {
-  /** Sets the broker group's mode, except in a dry run. Returns the call options without `dryRun`, for follow-up requests. */
+  /**
+   * Sets the broker group's mode (open, draining or leaving), unless this is a dry run. Returns the options without `dryRun`, so
+   * that the caller can use them for further requests.
+   */
   const setMode = async (
     name: string,
     mode: Exclude<BrokerGroupMode, 'retired'>,

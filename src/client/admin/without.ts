@@ -1,7 +1,7 @@
 import { routedBrokers } from '../../model/cluster.ts';
 import { finding, leadership, type BrokerGroupFacts, type Finding } from './findings.ts';
 
-/** Returns the problems that stopping this broker now would cause, most serious first. */
+/** Returns the problems that would arise if the named broker stopped now, most serious first. */
 export function findingsWithout(facts: BrokerGroupFacts, broker: string): readonly Finding[] {
   return [
     ...leadership(facts),
@@ -12,7 +12,10 @@ export function findingsWithout(facts: BrokerGroupFacts, broker: string): readon
   ];
 }
 
-/** Reports a problem if the remaining voters could not commit writes, or would first have to catch up. */
+/**
+ * Reports a problem if writes would stop or stall without the named broker, because the remaining voters are not a majority or
+ * would first have to catch up.
+ */
 function majority(facts: BrokerGroupFacts, broker: string): readonly Finding[] {
   const voters = (facts.members?.members ?? []).filter(({ role }) => role === 'voter');
   const others = voters.filter(({ name }) => name !== broker);
@@ -59,7 +62,7 @@ function gateway(facts: BrokerGroupFacts, broker: string): readonly Finding[] {
   return [finding(facts, 'critical', [what, 'start or undrain another broker of the group'])];
 }
 
-/** Reports the clients that would have to retry at another broker. */
+/** Warns if clients are using the named broker, because they would have to retry at another broker when it stops. */
 function clients(facts: BrokerGroupFacts, broker: string): readonly Finding[] {
   const status = facts.statuses.find(({ name }) => name === broker);
   const isLive = facts.group.brokers.some(({ name, live }) => live && name === broker);
@@ -77,7 +80,7 @@ function clients(facts: BrokerGroupFacts, broker: string): readonly Finding[] {
 }
 
 /**
- * Returns the advice to drain the broker.
+ * Returns the advice for a broker that cannot stop safely yet, which is normally the command that drains the broker.
  * @param drained the advice to return instead if the broker is already drained
  */
 function nextOf({ members }: BrokerGroupFacts, broker: string, drained: string): string {

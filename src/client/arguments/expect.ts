@@ -8,7 +8,7 @@ import { warnOfUnknownOption } from './warnings.ts';
  */
 export type Rule = (value: unknown) => string | undefined;
 
-/** One rule for each property. */
+/** The validation rules for an object of type `T`, with one rule for each property. */
 export type Rules<T> = { readonly [Name in keyof T]-?: Rule } & Readonly<Record<string, Rule>>;
 
 /**
@@ -46,10 +46,10 @@ export function whole(least: number, most = Number.MAX_SAFE_INTEGER): Rule {
   );
 }
 
-/** The longest duration that can be added to a timestamp without losing precision. */
+/** The longest duration, in milliseconds, that can be added to a timestamp without losing precision. */
 const farthestMs = Number.MAX_SAFE_INTEGER / 2;
 
-/** Accepts fractions of a millisecond, because computed durations often have them. */
+/** Returns a rule that validates a duration in milliseconds. Fractions are accepted, because computed durations often have them. */
 export function milliseconds(least: number, most = farthestMs): Rule {
   return expected(
     `${least} ${most === farthestMs ? 'or more' : `to ${most}`} milliseconds`,
@@ -87,8 +87,9 @@ export function shape<T>(rules: Rules<T>): Rule {
 }
 
 /**
- * Like `shape`, but warns if a plain object has an unknown property.
- * @param owner the name of the call that accepts the options
+ * Returns a rule that validates an options object. Unlike `shape`, the rule emits a warning if a plain object has an unknown
+ * property.
+ * @param owner the name of the call that accepts the options, for use in the warning
  */
 export function options<T>(owner: string, rules: Rules<T>): Rule {
   const rule = shape(rules);
@@ -98,7 +99,7 @@ export function options<T>(owner: string, rules: Rules<T>): Rule {
     if (isObject(value))
       for (const name in value) {
         if (known.has(name) || value[name] === undefined || !isPlain(value)) continue;
-        // Ignoring a misspelled `dryRun` would make a change that the caller only wanted to preview.
+        // Reject a misspelled `dryRun`. If it were ignored, the call would make a change that the caller only wanted to preview.
         if (value[name] === true && known.has('dryRun') && /^dry[-_]?run$/i.test(name))
           return `.${name}: the option is spelled dryRun`;
         warnOfUnknownOption(owner, name, names);
@@ -113,7 +114,7 @@ function isPlain(value: object): boolean {
   return prototype === null || Object.getPrototypeOf(prototype) === null;
 }
 
-/** Validates an object with arbitrary keys by applying one rule to all values. */
+/** Returns a rule for an object with arbitrary keys, which applies `rule` to each of the object's values. */
 export function mapOf(rule: Rule): Rule {
   return (value) => {
     if (!isObject(value)) return notAnObject(value);

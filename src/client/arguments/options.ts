@@ -4,8 +4,8 @@ import type { FlotillaError } from '../../errors/flotilla-error.ts';
 /** Options that every asynchronous call accepts as its last argument. */
 export interface CallOptions {
   /**
-   * Aborts the call. If nothing was sent yet, the call rejects with the signal's reason. Otherwise it rejects with
-   * OUTCOME_UNKNOWN, and the reason is the error's `cause`.
+   * Aborts the call. If the request has not been sent yet, the call rejects with the signal's abort reason. Otherwise the call
+   * rejects with OUTCOME_UNKNOWN, and the abort reason is the error's `cause`.
    */
   readonly signal?: AbortSignal | undefined;
   /** The timeout for the call, including all retries. @default 10000 */
@@ -30,22 +30,23 @@ export interface Hooks {
       }) => void)
     | undefined;
   /**
-   * Called when a handler throws or times out, or a message cannot be decoded. A consumer then retries or dead-letters the
-   * message. A reader skips a message that it cannot decompress.
+   * Called when a message handler throws or times out, or when a message cannot be decoded. A consumer then retries or
+   * dead-letters the message. A reader calls this hook when it skips a message whose body cannot be decompressed.
    * @default emits a process warning for the first failure
    */
   readonly failed?:
     | ((event: {
         readonly topic: string;
         readonly messageId: string;
-        /** The number of the delivery that failed, starting at 1. */
+        /** The number of the delivery attempt that failed, starting at 1. */
         readonly attempt: number;
         readonly error: unknown;
       }) => void)
     | undefined;
   /**
-   * Called when a background operation fails. Such an operation has no promise that could report the error.
-   * @default emits a process warning for the first failure of each `call` and error code, except for `ack`
+   * Called when a background operation fails, such as a `post` or an automatic acknowledgement. These operations return no
+   * promise that could report the error.
+   * @default emits a process warning for the first failure of each operation (`call`) and error code, except for `ack`
    */
   readonly lost?:
     | ((event: {

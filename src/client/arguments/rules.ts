@@ -3,7 +3,7 @@ import type { CallOptions } from './options.ts';
 
 /** Validation rules for the option types of the public API. */
 
-/** The longest delay that a Node.js timer supports. */
+/** The longest delay, in milliseconds, that a Node.js timer supports. */
 const timerMaxMs = 2 ** 31 - 1;
 const hourMs = 3_600_000;
 export const longestMs = 12 * hourMs;

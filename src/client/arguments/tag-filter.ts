@@ -1,6 +1,9 @@
 import { expected, shown, type Rule } from './expect.ts';
 
-/** Matches text that looks like an SQL condition: a comparison, an operator keyword between spaces, or `=` before a quoted value. */
+/**
+ * Detects an SQL condition that was passed as a tag filter by mistake. Matches a comparison, an SQL keyword such as AND between
+ * spaces, or `=` before a quoted value.
+ */
 const condition = /[<>]=?\s*[\d'"-]|\s(=|==|!=|<>|[<>]=?)\s|\s(AND|IS|IN|BETWEEN|LIKE)\s|=\s*['"]/;
 const separator = /\s*[,;]\s*|\s+OR\s+|\s*\|\s*/;
 

@@ -21,7 +21,7 @@ const synonyms: Readonly<Record<string, readonly string[]>> = {
 const warningsMax = 1000;
 const warned = new Set<string>();
 
-/** Emits a process warning, once for each key. */
+/** Emits a process warning, unless a warning with the same `key` has already been emitted. */
 export function warnOnce(key: string, text: () => string): void {
   if (warned.has(key) || warned.size >= warningsMax) return;
   warned.add(key);
@@ -29,8 +29,8 @@ export function warnOnce(key: string, text: () => string): void {
 }
 
 /**
- * Warns about an unknown option and suggests the intended one. It does not throw, so that programs that pass the option keep
- * working.
+ * Warns about an unknown option, and suggests the option that the caller probably meant. This function does not throw, so that
+ * programs that pass an unknown option keep working.
  */
 export function warnOfUnknownOption(owner: string, name: string, known: readonly string[]): void {
   warnOnce(`${owner} ${name}`, () => {

@@ -108,7 +108,10 @@ export class ClusterClient implements Flotilla {
   }
 }
 
-/** Creates a client from an existing dialer. The client connects on its first call. */
+/**
+ * Creates an SDK client that uses an existing `Dialer`, which provides the TLS settings and signs requests. The client connects
+ * on its first call.
+ */
 export function connectWith(dialer: Dialer, addresses: readonly string[], ownHooks?: Hooks): Flotilla {
   const identity = new Identity(dialer);
   const hooks = guarded(ownHooks);

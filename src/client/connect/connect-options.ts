@@ -11,8 +11,8 @@ export interface ConnectOptions extends CallOptions, IdentityOptions {
   /** Whether `connect` waits for the cluster to respond. If false, the client connects on its first call. @default true */
   readonly wait?: boolean | undefined;
   /**
-   * The size of the send buffer, which holds each message until its send succeeds or fails. When the buffer is full, `send` waits
-   * and `post` returns false.
+   * The size in bytes of the send buffer, which holds each message until its send succeeds or fails. When the buffer is full,
+   * `send` waits and `post` returns false.
    * @default 33554432, which is 32 MiB
    */
   readonly bufferBytes?: number | undefined;

@@ -18,7 +18,10 @@ export function connect(options: string | ConnectOptions = {}): Promise<Flotilla
   return connectWithClock(options, () => Date.now());
 }
 
-/** Like `connect`, but reads the cluster's time from `wallMs` instead of this machine's clock. */
+/**
+ * Like `connect`, but computes the delivery times of delayed messages from `wallMs` instead of this machine's clock. Tests use
+ * this function when the broker's clock is shifted.
+ */
 export async function connectWithClock(
   options: string | ConnectOptions,
   wallMs: () => number,

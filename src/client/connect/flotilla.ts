@@ -11,7 +11,10 @@ export interface Flotilla extends Producer, AsyncDisposable {
    * @throws FlotillaError INVALID_ARGUMENT
    */
   consumer<Out = Buffer>(from: Of<Out> | readonly Of<Out>[], options: ConsumerOptions): Consumer<Out>;
-  /** Creates a reader, which reads without a consumer group, for replay, export or broadcast. The reader connects on first use. */
+  /**
+   * Creates a reader, which reads a topic without a consumer group. Use a reader to replay, export or broadcast messages. The
+   * reader connects on first use.
+   */
   reader<Out = Buffer>(from: Of<Out>, options?: ReaderOptions): Reader<Out>;
   readonly admin: Admin;
   /**

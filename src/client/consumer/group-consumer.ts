@@ -26,7 +26,10 @@ const defaultBatch = { max: 32, waitMs: 100 } as const;
 const settleMs = 3000;
 const goodbyeMs = 500;
 
-/** The state of one `run`, one `for await` loop, or all calls to `receive`. */
+/**
+ * One use of a consumer: a `run` call, a `for await` loop, or all `receive` calls together. It holds what the consumer needs in
+ * order to pause or end that use.
+ */
 interface Use<Out> {
   readonly prefetchers: readonly Prefetcher<Out>[];
   /** Stops passing messages to the application. Resolves when the application has finished handling the current messages. */
@@ -36,7 +39,7 @@ interface Use<Out> {
   ending?: Promise<void>;
 }
 
-/** Implements `Consumer` on top of `flotilla.v1.Consume`. */
+/** Implements the `Consumer` interface, using the `flotilla.v1.Consume` stream. */
 export class GroupConsumer<Out> implements Consumer<Out> {
   readonly #options: ConsumerOptions;
   readonly #session: Session;
@@ -46,7 +49,7 @@ export class GroupConsumer<Out> implements Consumer<Out> {
   #receiver: Receiver<Out> | undefined;
   #isPaused = false;
   #closing: Promise<void> | undefined;
-  /** Aborted when the consumer is closed. */
+  /** Aborted when the consumer is closed, which ends any `receive` calls in progress. */
   readonly #receiving = new AbortController();
   readonly #onClosed: () => void;
   readonly #onAbort = (): void => void this.close();
@@ -223,7 +226,10 @@ export class GroupConsumer<Out> implements Consumer<Out> {
     return this.close();
   }
 
-  /** @param capacity the number of messages that the handlers can process concurrently */
+  /**
+   * Creates one prefetcher for each of the consumer's topics.
+   * @param capacity the number of messages that the handlers can process concurrently
+   */
   #createPrefetchers(capacity: number, listener: PrefetcherListener): readonly Prefetcher<Out>[] {
     // With several topics, always prefetch one message per topic, so that even slow handlers alternate between the topics.
     const reserve = this.#subscriptions.length === 1 ? 0 : 1;
@@ -251,7 +257,7 @@ export class GroupConsumer<Out> implements Consumer<Out> {
   }
 }
 
-/** Returns a function that takes messages from the topics' prefetchers in round-robin order. */
+/** Returns a function that takes the next prefetched message, visiting the topics' prefetchers in round-robin order. */
 function inTurn<Out>(
   prefetchers: readonly Prefetcher<Out>[],
 ): (nowMs: number) => HeldMessage<Out> | undefined {

@@ -2,7 +2,7 @@ import type { HeldMessage } from './prefetch/held-message.ts';
 
 /** Ensures that the messages of each message group are handled one at a time, in order. */
 export class MessageGroups<Out> {
-  /** For each message group, the current message followed by the messages that are waiting behind it. */
+  /** The pending messages of each message group, in order. The first message of each list may be handled, and the others must wait. */
   readonly #queues = new Map<string, HeldMessage<Out>[]>();
 
   /**
@@ -21,7 +21,7 @@ export class MessageGroups<Out> {
     return queue === undefined ? 'goes' : 'waits';
   }
 
-  /** Removes a finished message, and returns the next message of the same message group. */
+  /** Removes a message whose handling has finished. Returns the next message of the same message group, which may now be handled. */
   leave(message: HeldMessage<Out>): HeldMessage<Out> | undefined {
     if (message.messageGroup === undefined) return undefined;
     const key = keyOf(message);
@@ -33,9 +33,9 @@ export class MessageGroups<Out> {
   }
 
   /**
-   * Removes a message that will be redelivered. Later messages of its message group that were leased together with it are removed
-   * too and returned as `late`, because they would overtake it. Messages from later deliveries stay, because the broker
-   * redelivers a message group only after all of its leases have ended.
+   * Removes a message that the broker will redeliver. Later messages of the same message group that were leased together with it
+   * must not overtake it, so they are removed too and returned as `late`. Messages that were leased afterwards can stay, because
+   * the broker redelivers a message group only after all leases in that message group have ended.
    */
   drop(message: HeldMessage<Out>): {
     readonly late: readonly HeldMessage<Out>[];

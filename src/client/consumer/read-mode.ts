@@ -3,8 +3,8 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 type Mode = 'run' | 'for await' | 'receive';
 
 /**
- * Ensures that a consumer is used by only one of `run`, `for await` and `receive` at a time. Otherwise one of them would wait for
- * messages that another has prefetched.
+ * Ensures that the application consumes in only one way at a time: with `run`, `for await` or `receive`. If they were mixed, one
+ * of them could wait for messages that another has already prefetched.
  */
 export class ReadMode {
   #mode: Mode = 'receive';

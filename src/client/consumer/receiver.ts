@@ -15,17 +15,20 @@ import type { Prefetcher } from './prefetch/prefetcher.ts';
 import type { Subscription } from './subscription.ts';
 import { Unreadable } from './unreadable.ts';
 
-/** The maximum long-poll time of one request. It is short if there are several topics, because the topics are polled one at a time. */
+/**
+ * The maximum time for which one long poll waits for messages. The limit is short if the consumer has several topics, because the
+ * topics are polled one at a time.
+ */
 const waitMaxMs = { oneTopic: 10_000, severalTopics: 100 } as const;
 const passive = { demand: () => 0, onReady: () => undefined, onFatal: () => undefined } as const;
 
 interface Polled<Out> {
   readonly subscription: Subscription<Out>;
-  /** Renews the leases of the received messages and settles the messages. */
+  /** Renews the leases of the received messages, and sends their acks, nacks and rejects. It does not fetch any messages itself. */
   readonly prefetcher: Prefetcher<Out>;
 }
 
-/** Implements `receive` with ReceiveMessage requests, polling the topics in turn. */
+/** Implements `Consumer.receive` with ReceiveMessage requests, polling the consumer's topics in turn. */
 export class Receiver<Out> {
   readonly #session: Session;
   readonly #unreadable: ConsumerOptions['unreadable'];
@@ -90,8 +93,8 @@ export class Receiver<Out> {
         subscription.cluster.turn(outcome.message);
         if (outcome.code !== 'UNREACHABLE') lastRefusal = outcome;
       }
-      // A retry is safe, because the messages of a lost response are redelivered. Prefer to report a server's refusal, which is
-      // more informative than UNREACHABLE.
+      // A retry is safe, because the broker redelivers the messages of a lost response. If any server has refused the request,
+      // report that refusal, which is more informative than UNREACHABLE.
       return lastRefusal ?? refused('UNREACHABLE', outcome.message);
     };
     const renew = (): Promise<boolean> => identity.renew();

@@ -5,7 +5,7 @@ import type { HeldMessage } from './prefetch/held-message.ts';
 import { TurnBudget } from './turn-budget.ts';
 import type { Unreadable } from './unreadable.ts';
 
-/** The messages of one handler call. */
+/** The messages that are passed to the handler in one call: a single message for `run`, or a batch for `runBatch`. */
 type Job<Out> = readonly HeldMessage<Out>[];
 
 export interface RunnerOptions<Out> {
@@ -17,19 +17,29 @@ export interface RunnerOptions<Out> {
   readonly unreadable: Unreadable;
 }
 
-/** No more messages are requested while this many wait for a retry in this process. */
+/**
+ * The maximum number of failed FIFO messages that may wait for a retry in this process. At this limit, the consumer stops
+ * requesting messages.
+ */
 const retriesMax = 16_384;
 
-/** Calls a handler with the messages that a consumer holds. */
+/**
+ * Drives `run` and `runBatch`: passes prefetched messages to the application's handler, and acknowledges or retries each message
+ * when the handler ends.
+ */
 export class Runner<Out> {
   readonly #options: RunnerOptions<Out>;
   readonly #groups = new MessageGroups<Out>();
   readonly #turn = new TurnBudget(() => this.pump());
-  /** Messages that have reached the front of their message group. They are handled before any prefetched message. */
+  /**
+   * FIFO messages whose turn has come, because no earlier message of their message group is pending. They are handled before any
+   * message from the prefetch buffer.
+   */
   readonly #next: HeldMessage<Out>[] = [];
   /**
-   * Failed FIFO messages that are waiting for a retry in this process. Local retries are needed with servers that count every
-   * nack as an attempt. On those servers, giving back the messages behind a failed message would use up their attempts.
+   * Failed FIFO messages that this process will retry itself, each with its retry timer. Local retries are needed if the server
+   * counts every nack as a delivery attempt. A redelivery would require giving back the later messages of the message group too,
+   * which would use up their attempts.
    */
   readonly #retries = new Map<HeldMessage<Out>, NodeJS.Timeout>();
   #gathered: HeldMessage<Out>[] = [];
@@ -50,9 +60,9 @@ export class Runner<Out> {
     return Math.max(0, (concurrency - this.#active) * batch.max - this.#gathered.length - this.#next.length);
   }
 
-  /** Starts handlers up to the concurrency limit. */
+  /** Starts handler calls for the available messages, until the concurrency limit is reached. */
   pump(): void {
-    // A handler that returns synchronously re-enters this method.
+    // Guard against recursion, because this method is called again as soon as a synchronous handler returns.
     if (this.#isPumping) return;
     this.#isPumping = true;
     while (this.#state === 'running' && this.#active < this.#options.concurrency) {
@@ -147,7 +157,10 @@ export class Runner<Out> {
     }
   }
 
-  /** Removes a message that will be redelivered, and gives back the messages of its message group that would overtake it. */
+  /**
+   * Stops tracking a message that the broker will redeliver. Also gives back the later messages of the same message group,
+   * because they would otherwise overtake it.
+   */
   readonly #drop = (message: HeldMessage<Out>): void => {
     clearTimeout(this.#retries.get(message));
     this.#retries.delete(message);
@@ -191,7 +204,10 @@ export class Runner<Out> {
     else this.#end(job, undefined);
   }
 
-  /** Returns whether to pass the message to the handler. Settles the message if it cannot be decoded. */
+  /**
+   * Returns whether to pass the message to the handler. If the message could not be decoded, applies the consumer's `unreadable`
+   * option and returns false.
+   */
   #admit(message: HeldMessage<Out>): boolean {
     const { fault } = message;
     if (fault === undefined || message.state !== 'held') return message.state === 'held';

@@ -13,7 +13,7 @@ import { Prefetcher, type PrefetcherOptions, type PrefetcherListener } from './p
  */
 export class Subscription<Out> implements Disposable {
   readonly cluster: ClusterConnection;
-  /** The request parameters for `receive`. */
+  /** The consumer group, topic, filter and lease duration that `receive` sends in its requests. */
   readonly open: ConsumeOpen;
   readonly introduction: Introduction;
   readonly #session: Session;

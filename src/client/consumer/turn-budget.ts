@@ -1,15 +1,16 @@
 import { performance } from 'node:perf_hooks';
 import { setImmediate } from 'node:timers';
 
-/** No handler starts once a turn of the event loop has lasted this long. */
+/** Once an event loop iteration has lasted this long, further message handlers wait for the next iteration. */
 const sliceMs = 20;
-/** A turn of the event loop that takes longer than this counts as blocked. */
+/** If an event loop iteration takes longer than this, the handlers are blocking the loop, so fewer start per iteration. */
 const blockedMs = 500;
 
 /**
- * Limits how many handlers start in one turn of the event loop. This lets acknowledgements, lease renewals and signals be
- * processed between handlers that block the loop. A time limit alone is not enough, because a handler may begin to block after
- * its first `await`. The count limit therefore starts at one, and doubles as long as turns stay short.
+ * Limits how many message handlers start in one event loop iteration. If handlers block the event loop, this limit lets the
+ * process send acks, renew leases and handle signals between them. A time limit alone would not be enough, because a handler may
+ * begin to block only after its first `await`. The number of handlers is therefore limited too. It starts at one, and doubles as
+ * long as iterations stay short.
  */
 export class TurnBudget {
   readonly #onTurn: () => void;
@@ -17,7 +18,7 @@ export class TurnBudget {
   #started = 0;
   #startMs = 0;
 
-  /** @param onTurn called when handlers may start again */
+  /** @param onTurn called in a later event loop iteration, when more handlers may start */
   constructor(onTurn: () => void) {
     this.#onTurn = onTurn;
   }
@@ -41,7 +42,7 @@ export class TurnBudget {
       return;
     }
     this.#limit = Math.max(1, Math.floor((this.#started * blockedMs) / tookMs));
-    // Wait one more turn, because the event loop has not polled for I/O and signals since the handlers blocked it.
+    // Wait for one more iteration, because the event loop has not polled for I/O and signals since the handlers blocked it.
     setImmediate(() => this.#next());
   }
 

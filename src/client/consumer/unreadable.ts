@@ -5,12 +5,15 @@ import type { HeldMessage } from './prefetch/held-message.ts';
 
 type Action = NonNullable<ConsumerOptions['unreadable']>;
 
-/** Applies the option `unreadable` to messages that the codec cannot decode. */
+/**
+ * Handles messages that the codec cannot decode, as the consumer's `unreadable` option specifies: by rejecting the message,
+ * retrying it, or throwing.
+ */
 export class Unreadable {
   readonly #action: Action;
   readonly #fail: (error: Error) => void;
 
-  /** @param fail ends the `run`, loop or `receive` with the error */
+  /** @param fail makes the current `run` call, `for await` loop or `receive` call fail with the given error */
   constructor(action: Action | undefined, fail: (error: Error) => void) {
     this.#action = action ?? 'reject';
     this.#fail = fail;
@@ -34,7 +37,10 @@ export class Unreadable {
     return this.#action;
   }
 
-  /** Starts an attempt for a caller that settles the message itself. Resolves to undefined if the message cannot be decoded. */
+  /**
+   * Decodes a message for `receive` or a `for await` loop, where the application acknowledges messages itself. If the message
+   * cannot be decoded, applies the `unreadable` option and resolves to undefined.
+   */
   async deliver<Out>(message: HeldMessage<Out>): Promise<Delivery<Out> | undefined> {
     await message.prefetcher.start(message, performance.now());
     if (message.fault !== undefined) this.settle(message, message.fault);

@@ -23,8 +23,8 @@ export function json(schema?: StandardSchema<unknown, unknown>): Codec<unknown> 
   if (schema === undefined) return { encode: written, decode: parsed };
   const encodeAsync = (value: unknown): string | Promise<string> => {
     const text = written(value);
-    // Validate the parsed JSON, because that is what consumers will see. A Date, a Map or NaN does not survive the conversion to
-    // JSON.
+    // Validate the value as parsed back from JSON, because that is what consumers will see. A Date, a Map or NaN does not survive
+    // the conversion to JSON.
     return validated(schema, JSON.parse(text), (result) => {
       if (result.issues === undefined) return text;
       return validated(schema, value, (original) => {
@@ -40,8 +40,8 @@ export function json(schema?: StandardSchema<unknown, unknown>): Codec<unknown> 
       if (issues !== undefined) throw invalid(issues);
       return value;
     });
-  // The async functions are not enumerable. Otherwise a codec that spreads this one and overrides `encode` or `decode` would
-  // inherit them, and the client would ignore the overrides.
+  // Make the async functions non-enumerable. Otherwise `{ ...json(schema), encode }` would copy them, and the client would call
+  // the copied `encodeAsync` instead of the application's own `encode`.
   return Object.defineProperties(
     { encode: (value: unknown) => now(encodeAsync(value)), decode: (body: Buffer) => now(decodeAsync(body)) },
     { encodeAsync: { value: encodeAsync }, decodeAsync: { value: decodeAsync } },
@@ -62,7 +62,7 @@ function now<T>(result: T | Promise<T>): T {
   throw invalid('the schema is asynchronous; call encodeAsync or decodeAsync');
 }
 
-/** A schema can be an object or a function. */
+/** Checks that an argument is a Standard Schema. Depending on the schema library, a schema is either an object or a function. */
 const standardSchema: Rule = (value) => {
   const standard: unknown =
     typeof value === 'function' ? Reflect.get(value, '~standard') : isObject(value) && value['~standard'];
@@ -87,13 +87,13 @@ function written(value: unknown): string {
 
 interface Validation {
   readonly value?: unknown;
-  /** Undefined if the value is valid. */
+  /** A description of the validation errors, or undefined if the value is valid. */
   readonly issues?: string;
 }
 
 /**
- * Validates a value and passes the result to `use`. Returns a promise only if the schema returns one. Even a synchronous zod
- * schema returns a promise when a transform throws.
+ * Validates a value against the schema, and passes the result to `use`. Returns a promise only if the schema's `validate`
+ * function returns one. Note that even a synchronous zod schema returns a promise when one of its transforms throws.
  */
 function validated<T>(
   schema: StandardSchema<unknown, unknown>,
@@ -114,7 +114,7 @@ function validationOf(result: unknown): Validation {
   return Array.isArray(issues) ? { issues: issues.map(issueText).join('; ') } : { value };
 }
 
-/** Formats an issue, for example `items.0.price: expected a number`. */
+/** Formats one validation error from a schema, for example as `items.0.price: expected a number`. */
 function issueText(issue: unknown): string {
   if (typeof issue !== 'object' || issue === null || !('message' in issue)) return 'the value is invalid';
   const path = 'path' in issue && Array.isArray(issue.path) ? issue.path.map(keyText).join('.') : '';

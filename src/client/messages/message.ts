@@ -3,8 +3,9 @@ export interface Position {
   readonly queueId: number;
   readonly offset: number;
   /**
-   * Identifies the version of the log that the offset refers to. Only a reader's positions have this field. The value changes
-   * when the broker group is restored or recovered, so save it along with the offset.
+   * Identifies the version of the broker group's log to which `offset` refers. The value changes when the broker group is
+   * restored or recovered, which can give an offset a different message. Save it along with the offset, so that a reader can
+   * detect this. Only positions that come from a reader have this field.
    */
   readonly history?: number | undefined;
 }
@@ -12,29 +13,33 @@ export interface Position {
 /** The metadata and delivery options of an outgoing message. */
 export interface MessageOptions {
   /**
-   * The message id, which is used for deduplication. If the topic already has a message with this id, nothing is stored, and the
-   * receipt describes the original. Each broker group remembers its last million ids. Set an id if you may have to resend the
-   * message after OUTCOME_UNKNOWN, because generated ids are not deduplicated across calls. A send is refused if it reuses the id
-   * of a recalled message or a finished transaction.
+   * The message id, which the broker uses for deduplication. If the topic already has a message with this id, nothing is stored,
+   * and the receipt describes the original message. Each broker group remembers its last million ids.
+   *
+   * Set your own id if you may have to resend the message after OUTCOME_UNKNOWN. Otherwise the second call generates a new id,
+   * and the message may be stored twice. A send is refused if it reuses the id of a recalled message or a finished transaction.
    * @default a generated id
    */
   readonly id?: string | undefined;
   /**
-   * The tag for filters. The client removes surrounding whitespace and emits a warning, because filters cannot match such
-   * whitespace.
+   * A label by which consumers can filter messages. If the tag has leading or trailing whitespace, which filters cannot match,
+   * the client removes the whitespace and emits a warning.
    */
   readonly tag?: string | undefined;
   readonly keys?: readonly string[] | undefined;
   readonly properties?: Readonly<Record<string, string>> | undefined;
-  /** For FIFO topics. Messages in the same message group are stored and delivered in the order of the send calls. */
+  /**
+   * The ordering key, for FIFO topics. Messages with the same message group are stored and delivered in the order of the send
+   * calls.
+   */
   readonly messageGroup?: string | undefined;
   /**
-   * For DELAY topics. Delays delivery by this time, at most 40 days unless the cluster sets another limit. Set either `delayMs`
-   * or `deliverAt`.
+   * The delivery delay in milliseconds, for DELAY topics. The maximum is 40 days, unless the cluster sets another limit. Set
+   * either `delayMs` or `deliverAt`, not both.
    */
   readonly delayMs?: number | undefined;
   readonly deliverAt?: Date | undefined;
-  /** For PRIORITY topics. 0 or more; messages with a higher priority are delivered first. */
+  /** The priority, for PRIORITY topics: an integer of 0 or more. Messages with a higher priority are delivered first. */
   readonly priority?: number | undefined;
   /** The W3C `traceparent` of the operation that produced the message. @default the current span, if `telemetry` is enabled */
   readonly traceContext?: string | undefined;
@@ -42,17 +47,17 @@ export interface MessageOptions {
   readonly compress?: boolean | undefined;
 }
 
-/** Confirms that a majority of the brokers has written the message to disk. */
+/** The result of a successful send. It confirms that a majority of the broker group has written the message to disk. */
 export interface Receipt {
   readonly topic: string;
   readonly messageId: string;
-  /** Undefined while the message is delayed or its transaction is open. */
+  /** The message's queue and offset. Undefined while the message is delayed or its transaction is open. */
   readonly place: Position | undefined;
   /** The token that `recall` uses to cancel the delivery. Set only for a delayed message. */
   readonly recallHandle: string | undefined;
   /**
-   * True if an earlier call or attempt had already stored a message with this id, so nothing new was stored. Always false with
-   * older servers.
+   * True if an earlier send or retry had already stored a message with this id, so nothing new was stored. Older servers do not
+   * report duplicates, so with them the value is always false.
    */
   readonly duplicate?: boolean;
 }
@@ -75,5 +80,5 @@ export interface Message<out Out = Buffer> extends Position {
   readonly bornAt: Date;
 }
 
-/** A list of tags such as `a || b`, or an SQL condition on message properties. */
+/** Selects which messages to receive: either a list of tags such as `a || b`, or an SQL condition on message properties. */
 export type Filter = string | { readonly sql: string };

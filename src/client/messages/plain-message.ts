@@ -2,14 +2,17 @@ import type { MessageFields } from '../../model/message/decode-message.ts';
 import type { MessageRun } from '../wire/message-run.ts';
 import type { Message } from './message.ts';
 
-/** Identifies one message within a `MessageRun`. */
+/** Identifies one received message by the batch in which it arrived and its index in that batch, and holds its parsed fields. */
 export interface MessagePlace {
   readonly deliveryBatch: MessageRun;
   readonly index: number;
   readonly fields: MessageFields;
 }
 
-/** A message whose fields are all own properties, so that `console.log`, spread and `JSON.stringify` include them. */
+/**
+ * A received message that stores all of its fields as own properties instead of getters, so that `console.log`, object spread and
+ * `JSON.stringify` include them.
+ */
 export class PlainMessage<out Out> implements Message<Out> {
   declare readonly topic: string;
   declare readonly id: string;

@@ -9,7 +9,7 @@ import {
   type Rule,
 } from '../arguments/expect.ts';
 
-/** Converts values to message bodies and back. A string is encoded as UTF-8. */
+/** Converts application values to message bodies and back. If `encode` returns a string, the string is sent as UTF-8. */
 export interface Codec<in In, out Out = In> {
   readonly encode: (value: In) => string | Uint8Array;
   readonly decode: (body: Buffer) => Out;
@@ -19,19 +19,22 @@ export interface Codec<in In, out Out = In> {
   readonly decodeAsync?: ((body: Buffer) => Out | Promise<Out>) | undefined;
 }
 
-/** How the bodies of a topic are decoded. */
+/** The functions that decode the message bodies of one topic. `async` is undefined unless the topic's codec has `decodeAsync`. */
 export interface Decoder<out Out> {
   readonly sync: (body: Buffer) => Out;
   readonly async: Codec<never, Out>['decodeAsync'];
 }
 
-/** A topic name with a codec. Share it between producers and consumers, so that they agree on the message type. */
+/**
+ * A topic name together with a codec for its messages. Use the same `Topic` in producers and consumers, so that they agree on the
+ * type of the values.
+ */
 export interface Topic<in In, out Out> {
   readonly name: string;
   readonly codec: Codec<In, Out>;
 }
 
-/** The value of a message for a topic without a codec. */
+/** A message body as a string or bytes. This is the type of the values that you can send to a topic without a codec. */
 export type Plain = string | Uint8Array;
 
 /** The destination of a send: a `Topic`, or a topic name if the messages are strings or bytes. */
@@ -47,7 +50,7 @@ const codecRule = shape<Codec<never, unknown>>({
   decodeAsync: optional(callback),
 });
 const topicRule = shape<Topic<never, unknown>>({ name: named('a topic'), codec: codecRule });
-/** Validates a `To` or `Of` argument. */
+/** Validates an argument that is either a `Topic` object or a topic name. */
 export const topicOrName: Rule = (value) => (isObject(value) ? topicRule : named('a topic'))(value);
 
 /** Validates one topic or a list of distinct topics. */

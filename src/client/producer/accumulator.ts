@@ -17,8 +17,8 @@ import { withReason } from './outgoing/wrong-type.ts';
 const checkIntervalMs = 100;
 
 /**
- * Batches the messages that are sent in one turn of the event loop into one frame (a produce request) per topic. Retries each
- * frame until it is stored or times out.
+ * Batches outgoing messages into frames (produce requests). Messages that the application sends to one topic in the same event
+ * loop iteration share a frame. Each frame is retried until it is stored or times out.
  */
 export class Accumulator implements Disposable {
   readonly room: BufferLimit;
@@ -29,7 +29,10 @@ export class Accumulator implements Disposable {
   #timer: NodeJS.Timeout | undefined;
   #isAwake = false;
   #isConnecting = false;
-  /** The latest connection error. Frames that time out while there is no connection fail with this error. */
+  /**
+   * The error from the latest failed attempt to connect. Sends that time out while the client is disconnected fail with this
+   * error.
+   */
   #fault: FlotillaError | undefined;
   readonly #onIdle: (() => void)[] = [];
 
@@ -43,7 +46,7 @@ export class Accumulator implements Disposable {
     return this.#batchQueue(message).put(message, callback, timeoutMs);
   }
 
-  /** Queues an atomic batch. The caller must ensure that all messages have the same topic and type. */
+  /** Queues messages that must be stored atomically. The caller must ensure that they all have the same topic and message type. */
   putWhole(messages: readonly OutgoingMessage[], callback: SendCallback, timeoutMs: number): Frame {
     const [first] = messages;
     assert(first !== undefined, 'a batch has a message');
@@ -81,7 +84,10 @@ export class Accumulator implements Disposable {
     return batchQueue;
   }
 
-  /** @param type undefined for messages that are sent in packs */
+  /**
+   * Creates the send queue for one topic and message type.
+   * @param type the message type, or undefined for the queue of NORMAL messages that are sent in packs
+   */
   #newQueue(topic: string, type: MessageType | undefined): BatchQueue {
     const leaders = (): number => this.#connection.leadersOf(topic);
     const packs = new PackSeries(topic, {
@@ -123,7 +129,10 @@ export class Accumulator implements Disposable {
     for (const resolve of this.#onIdle.splice(0)) resolve();
   }
 
-  /** Connects to the cluster, with retries. Frames stay queued until then, so that their messages can still be canceled. */
+  /**
+   * Connects to the cluster, with retries. Outgoing messages stay queued until the client is connected, so that the application
+   * can still cancel them.
+   */
   async #connect(): Promise<void> {
     if (this.#isConnecting || this.room.isIdle) return;
     this.#isConnecting = true;

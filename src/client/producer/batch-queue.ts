@@ -7,58 +7,70 @@ import type { BufferLimit } from './buffer-limit.ts';
 import { isSameTrack, mayCross, trackOf, type Track } from './track.ts';
 
 interface BatchQueueOptions {
-  /** Whether to preserve the order within message groups. If true, only one frame per `Track` may be in flight. */
+  /**
+   * Whether to preserve the order within message groups, as FIFO topics require. If true, only one frame (produce request) may be
+   * in flight to each broker group at a time; see `Track`.
+   */
   readonly isOrdered: boolean;
   readonly room: BufferLimit;
   /**
-   * Creates the content of a new frame.
-   * @param isWhole whether the frame's messages are stored atomically
+   * Creates the empty message container for a new frame (produce request).
+   * @param isWhole whether the frame's messages must be stored atomically
    */
   readonly open: (isWhole: boolean) => Content;
-  /** Returns the number of leaders that share the topic. The in-flight limits apply per leader. */
+  /** Returns the number of broker group leaders that store the topic's messages. The limits on requests in flight apply per leader. */
   readonly leaders: () => number;
   /**
-   * Returns which broker group owns each queue, encoded like `Placement.owners`. Defined only for a FIFO topic that is spread
-   * across broker groups.
+   * Returns which broker group owns each of the topic's queues, encoded like `Placement.owners`. Returns undefined unless the
+   * topic is a FIFO topic that is spread across several broker groups.
    */
   readonly owners: () => readonly number[] | undefined;
-  /** Sends the frame, and retries until it is stored. @throws FlotillaError the refusal, or OUTCOME_UNKNOWN */
+  /**
+   * Sends a frame (produce request), and retries until it is stored or times out.
+   * @throws FlotillaError the server's refusal, or OUTCOME_UNKNOWN
+   */
   readonly send: (frame: Frame) => Promise<Places>;
-  /** Schedules `flush` for the end of this turn of the event loop. */
+  /** Schedules a call to `flush` for the end of the current event loop iteration. */
   readonly wake: () => void;
-  /** A monotonic clock. */
+  /** Returns the time in milliseconds on a monotonic clock. */
   readonly nowMs: () => number;
 }
 
 /**
- * The maximum number of frames in flight per leader. The limit depends on the next frame:
+ * The maximum number of frames (produce requests) in flight per leader. Which limit applies depends on the next frame to send:
  * - `open`: the frame has room left, so it can accumulate more messages while it waits.
  * - `full`: the frame is full, so it gains nothing by waiting.
  * - `rare`: no frame was sent for `rareMs`. Traffic is too light to batch, so waiting would only add latency.
  */
 const inFlightMax = { open: 2, full: 4, rare: 8 } as const;
 const rareMs = 1;
-/** The maximum number of blocked frames that a frame for another broker group may overtake in the queue. */
+/**
+ * In a FIFO topic, a produce request may overtake queued requests that are waiting for a different broker group. This is the
+ * maximum number of requests that it may overtake.
+ */
 const passedMax = 1024;
 
-/** The outgoing frames for one topic and message type, in send order. */
+/** Queues the outgoing frames (produce requests) for one topic and message type, and decides when to send each frame. */
 export class BatchQueue {
   readonly #options: BatchQueueOptions;
   readonly #queue: Frame[] = [];
   readonly #inFlight = new Set<Frame>();
-  /** When the last frame was sent. */
+  /** When this queue last sent a produce request, according to `options.nowMs`. */
   #lastSentMs = 0;
 
   constructor(options: BatchQueueOptions) {
     this.#options = options;
   }
 
-  /** The timeout of the first queued frame. */
+  /** The send timeout of the first queued produce request, or Infinity if the queue is empty. */
   get timeoutMs(): number {
     return this.#queue[0]?.timeoutMs ?? Number.POSITIVE_INFINITY;
   }
 
-  /** Adds the message to the last queued frame of its `Track`. Starts a new frame if the last frame does not accept the message. */
+  /**
+   * Adds the message to the last queued frame (produce request), or starts a new frame if the last one does not accept the
+   * message. In a FIFO topic, the frame must also be bound for the same broker group as the message. Returns the frame.
+   */
   put(message: OutgoingMessage, callback: SendCallback, timeoutMs: number): Frame {
     const track = this.#trackOf(message);
     const last = track === undefined ? this.#queue.at(-1) : this.#lastBefore(track);
@@ -74,7 +86,7 @@ export class BatchQueue {
     return frame;
   }
 
-  /** Queues the messages as a separate, atomic frame. */
+  /** Queues the messages as a produce request of their own, which the broker stores atomically. */
   putWhole(messages: readonly OutgoingMessage[], callback: SendCallback, timeoutMs: number): Frame {
     const [first, ...others] = messages.map((message) => this.#trackOf(message));
     const track = others.every((other) => isSameTrack(first, other)) ? first : undefined;
@@ -86,7 +98,7 @@ export class BatchQueue {
     return frame;
   }
 
-  /** Sends all frames that the in-flight limits allow. */
+  /** Sends as many queued produce requests as the limits on requests in flight allow. */
   flush(): void {
     for (let frame = this.#takeNext(); frame !== undefined; frame = this.#takeNext()) {
       const remains = frame.remains();
@@ -95,7 +107,7 @@ export class BatchQueue {
     }
   }
 
-  /** Fails the queued frames whose deadline has passed. */
+  /** Fails the queued produce requests whose deadline has passed, with the error `reason`. */
   expire(nowMs: number, reason: FlotillaError): void {
     const late = this.#queue.filter(({ untilMs }) => untilMs <= nowMs);
     for (const frame of late) this.#drop(frame, reason);
@@ -109,12 +121,15 @@ export class BatchQueue {
     return this.#options.isOrdered ? trackOf(messageGroup, this.#options.owners()) : undefined;
   }
 
-  /** Returns the last queued frame that may share a message group with this track. A new message must not overtake that frame. */
+  /**
+   * Returns the last queued frame (produce request) that may contain any of the message groups in `track`. A new message in one
+   * of those message groups must not overtake that frame.
+   */
   #lastBefore(track: Track): Frame | undefined {
     return this.#queue.findLast((frame) => mayCross(frame.track, track));
   }
 
-  /** Removes and returns a frame that may be sent now. */
+  /** Removes and returns the next queued produce request that may be sent now. Returns undefined if all of them must wait. */
   #takeNext(): Frame | undefined {
     const [first] = this.#queue;
     if (first === undefined) return undefined;
@@ -158,7 +173,10 @@ export class BatchQueue {
     this.#fail(frame, reason);
   }
 
-  /** Fails a frame. Later messages of the same message groups fail too, because they would overtake the failed ones. */
+  /**
+   * Reports the error for every message of a produce request. In a FIFO topic, queued messages of the same message groups fail
+   * too, because they would otherwise overtake the failed messages.
+   */
   #fail(frame: Frame, error: unknown): void {
     this.#end(frame, () => frame.failed(errorsOf(frame, error)));
     if (!this.#options.isOrdered) return;
@@ -183,7 +201,7 @@ export class BatchQueue {
     notify();
   }
 
-  /** Puts the parts of a split frame at the front of the queue, in place of the frame. */
+  /** Replaces a frame (produce request) with the smaller frames into which it was split. The parts go to the front of the queue. */
   #replace(frame: Frame, parts: readonly Frame[]): void {
     this.#queue.unshift(...parts);
     for (const part of parts) this.#options.room.take(part.content.topic, part.content.size);
@@ -191,12 +209,15 @@ export class BatchQueue {
   }
 }
 
-/** The errors with which one bad message can fail its whole frame. The frame is then split in half to isolate that message. */
+/**
+ * The errors that a single bad message can cause for a whole produce request. After one of these errors, the request is split in
+ * half and both halves are resent, until the bad message is isolated.
+ */
 const splittable = ['INVALID_ARGUMENT', 'LIMIT_EXCEEDED'] as const;
 
 /**
- * Returns a function that creates each message's error. The error includes the message id if a resend with that id would be
- * deduplicated.
+ * Returns a function that creates the error for each message of a failed produce request. The error includes the message id only
+ * if the broker would deduplicate a resend with that id.
  */
 function errorsOf({ content }: Frame, error: unknown): (index: number) => unknown {
   if (!FlotillaError.is(error)) return () => error;

@@ -3,21 +3,27 @@ import { offAbort, onAbort } from '../wire/aborts.ts';
 
 interface Waiter {
   readonly untilMs: number;
-  /** The topic key, or undefined to wait until there is room for every topic. */
+  /**
+   * The topic for which the caller needs buffer space, as `name` or `namespace%name`. If undefined, the caller waits until there
+   * is space for every topic.
+   */
   readonly topic: string | undefined;
   readonly messageGroup?: string | undefined;
-  /** Called when there is room. */
+  /** Called when the send buffer has space again. */
   readonly enter: () => void;
   readonly fail: (error: FlotillaError) => void;
 }
 
-/** While the main buffer is full, a topic may still send if its pending bytes are below this fraction of the unused reserve. */
+/**
+ * Limits how much of the overflow reserve one topic may use while the send buffer is full. The topic may keep sending as long as
+ * its pending bytes are below this fraction of the unused reserve.
+ */
 const reservePart = 1 / 8;
 
 /**
- * Limits the total size of pending sends. When the buffer is full, calls wait in FIFO order per topic. Topics with few pending
- * bytes may also use a reserve that is as large as the buffer. The reserve keeps a topic whose broker group is down from blocking
- * the other topics.
+ * Limits the total size of pending sends. When the send buffer is full, the calls for each topic wait in FIFO order. There is
+ * also an overflow reserve, as large as the buffer, which only topics with few pending bytes may use. If one topic fills the
+ * buffer because its broker group is down, the reserve lets the other topics keep sending.
  */
 export class BufferLimit {
   readonly #bytesMax: number;
@@ -30,8 +36,8 @@ export class BufferLimit {
   }
 
   /**
-   * Returns whether a send can proceed without waiting.
-   * @param topic if undefined, checks that there is room for every topic
+   * Returns whether a send to the topic can proceed without waiting for buffer space.
+   * @param topic if undefined, checks that there is space for every topic
    */
   isFree(topic: string | undefined): boolean {
     return (
@@ -64,7 +70,7 @@ export class BufferLimit {
     this.#waiters.set(waiter.topic, (this.#waiters.get(waiter.topic) ?? new Set()).add(waiter));
   }
 
-  /** Resolves when there is room. */
+  /** Resolves when the send buffer has space for the topic, or for every topic if `topic` is undefined. */
   enter(
     topic: string | undefined,
     { signal, timeoutMs }: { signal: AbortSignal | undefined; timeoutMs: number },

@@ -9,22 +9,25 @@ import { encodeMessage, messagesOfPack, type OutgoingMessage } from '../../model
 import type { MessageType } from '../../model/message/fields.ts';
 import type { FrameBytes } from '../wire/produce/produce-connection.ts';
 
-/** The messages of one frame. The caller must not add messages after the content has been cut or serialized. */
+/**
+ * The encoded messages of one frame (produce request). The caller must not add messages after it has called `cut` or read the
+ * encoded bytes.
+ */
 export interface Content extends FrameBytes {
   readonly count: number;
   /** The approximate size of the messages in bytes. */
   readonly size: number;
-  /** Whether further messages should go into the next frame. */
+  /** True if the size or count limit is reached, so that further messages must go into a new produce request. */
   readonly isFull: boolean;
   /**
-   * Whether the leader would deduplicate one of these messages if it were resent on its own. False for packs, which are
-   * deduplicated only as a whole.
+   * Whether the leader would recognize one of these messages as a duplicate if it were resent on its own. False for a pack,
+   * because the leader deduplicates a pack only as a whole.
    */
   readonly knowsIds: boolean;
   add(message: OutgoingMessage): void;
   messageId(index: number): string;
   messageGroup(index: number): string | undefined;
-  /** Returns a range of the messages as separate content. The messages keep their ids. */
+  /** Returns a new `Content` with `count` of the messages, starting at index `first`. The messages keep their ids. */
   cut(first: number, count: number): Content;
 }
 
@@ -40,8 +43,8 @@ export class PackContent implements Content {
   #pack: Buffer | undefined;
 
   /**
-   * @param start a writer, or a finished pack
-   * @param chooseSlice called when the pack is finished
+   * @param start a writer to which messages will be added, or the bytes of a finished pack
+   * @param chooseSlice returns the slice (hash slot) for the pack; called when the pack is finished
    */
   constructor(topic: string, start: PackWriter | Buffer, chooseSlice?: () => number) {
     this.topic = topic;
@@ -96,21 +99,21 @@ export class PackContent implements Content {
 }
 
 /**
- * The difference between the slice numbers of consecutive packs. Broker groups own contiguous ranges of slices, and this step
- * spreads even a few packs evenly across 2 to 12 broker groups. The step is coprime to the number of slices, so every slice is
- * used.
+ * How far the slice (hash slot) number advances from one pack to the next. Each broker group owns a contiguous range of slices,
+ * and this step spreads even a few packs evenly across 2 to 12 broker groups. The step is coprime to the number of slices, so
+ * every slice is used.
  */
 const sliceStep = 49;
 
-/** Reports the number and the load of the known leaders that store a topic's packs. */
+/** Reports how many broker group leaders are known to store a topic's messages, and how busy each leader is. */
 export interface SliceLeaders {
   count(): number;
-  /** Returns the number of frames in flight to the leader that owns this slice. */
+  /** Returns the number of produce requests in flight to the leader of the broker group that owns this slice (hash slot). */
   waitingAt(slice: number): number;
 }
 const oneLeader: SliceLeaders = { count: () => 1, waitingAt: () => 0 };
 
-/** Creates the successive packs of one topic, with consecutive message ids. */
+/** Creates the successive packs (producer batches) for one topic. Message ids are numbered consecutively across the packs. */
 export class PackSeries {
   readonly #topic: string;
   readonly #leaders: SliceLeaders;
@@ -136,8 +139,9 @@ export class PackSeries {
   }
 
   /**
-   * Chooses the slice for the next pack. Among the next few slices, prefers the one whose leader has the fewest frames in flight.
-   * Otherwise the slowest leader would limit the whole topic's throughput.
+   * Chooses the slice (hash slot) for the next pack, which determines the broker group that stores the pack. Among the next few
+   * slices, it prefers the one whose leader has the fewest produce requests in flight. Without this preference, the slowest
+   * leader would limit the whole topic's throughput.
    */
   readonly #chooseSlice = (): number => {
     const choices = this.#leaders.count() === 1 ? 1 : 2 * this.#leaders.count();
@@ -155,7 +159,10 @@ export class PackSeries {
 
 const singlesMax = { messages: 1024, bytes: 1 << 20 } as const;
 
-/** Messages that are encoded individually, because they have their own id, a message group, a delivery time or a priority. */
+/**
+ * Messages that are encoded individually instead of as a pack, for example because they have their own id, a message group, a
+ * delivery time or a priority.
+ */
 export class SingleContent implements Content {
   readonly knowsIds = true;
   readonly pack = undefined;
@@ -190,7 +197,10 @@ export class SingleContent implements Content {
     return this.#messages;
   }
 
-  /** Returns the frame's slice, which is derived from the id of the first message. Returns 0 for FIFO messages. */
+  /**
+   * Returns the slice (hash slot) that routes these messages, derived from the id of the first message. Returns 0 for FIFO
+   * messages.
+   */
   slice(): number {
     return this.messageGroup(0) === undefined ? sliceOfId(this.topic, this.messageId(0)) : 0;
   }

@@ -3,31 +3,31 @@ import type { OutgoingMessage } from '../../model/message/encode-message.ts';
 import type { Content } from './content.ts';
 import type { Track } from './track.ts';
 
-/** Receives the outcome of a send. Each message is reported once. */
+/** Receives the outcome of a send. For each message, either `stored` or `failed` is called once. */
 export interface SendCallback {
-  /** Whether the message was canceled. A canceled message that is still queued must not be sent. */
+  /** True if the send was canceled. If the message is still queued, it must then not be sent. */
   readonly isGone?: boolean;
-  /** Called with the frame that now contains the message. */
+  /** Called when the message is placed in a frame (produce request), and again if splitting that frame moves it to a new one. */
   moved?(frame: Frame): void;
   stored(frame: Frame, index: number, places: Places): void;
   failed(error: unknown, messageId: string): void;
 }
 
 /**
- * How long a new frame accepts more messages: this time or a tenth of the send timeout, whichever is longer. The limit exists
- * because the messages of a frame share one deadline. It must not be too short, because frames have to be large when responses
- * are slow. A FIFO topic, for example, has only one frame in flight per broker group.
+ * How long a new frame (produce request) keeps accepting messages. If a tenth of the send timeout is longer, that applies
+ * instead. A limit is needed because all messages of a frame share one deadline. The limit must not be too short, because frames
+ * have to be large when responses are slow. A FIFO topic, for example, has only one frame in flight per broker group.
  */
 const gatherMs = 100;
 
-/** Messages of one topic that are sent in one request, with their callbacks. */
+/** One produce request: messages of one topic that are sent together, each with the callback that receives its outcome. */
 export class Frame {
   readonly content: Content;
   readonly timeoutMs: number;
-  /** Whether the messages share one callback and are stored atomically. */
+  /** True if the frame holds the messages of one `sendBatch` call, which share one callback and must be stored atomically. */
   readonly isWhole: boolean;
   readonly track: Track | undefined;
-  /** Whether the frame has been sent at least once. */
+  /** Whether this produce request has been sent at least once, in which case the broker may have stored its messages. */
   wasSent = false;
   untilMs = 0;
   readonly #openedMs = Date.now();
@@ -51,7 +51,7 @@ export class Frame {
     return this.#callbacks.length;
   }
 
-  /** Whether the frame accepts another message with this timeout. */
+  /** Returns whether a message whose send has the given timeout may still be added to this produce request. */
   takes(timeoutMs: number, nowMs: number): boolean {
     const isYoung = nowMs - this.#openedMs < Math.max(gatherMs, this.timeoutMs / 10);
     return isYoung && timeoutMs === this.timeoutMs && !this.isWhole && !this.content.isFull;
@@ -67,13 +67,16 @@ export class Frame {
     for (const [index, callback] of this.#callbacks.entries()) callback.stored(this, index, places);
   }
 
-  /** @param errorOf returns the error for the message at an index */
+  /**
+   * Reports a failure to the callback of each message that was not canceled.
+   * @param errorOf returns the error for the message at an index
+   */
   failed(errorOf: (index: number) => unknown): void {
     for (const [index, callback] of this.#callbacks.entries())
       if (callback.isGone !== true) callback.failed(errorOf(index), this.content.messageId(index));
   }
 
-  /** Fails the messages that belong to the given message groups, and excludes those messages from sending. */
+  /** Fails the messages that belong to the given message groups, and marks them as canceled so that they are not sent. */
   refuse(messageGroups: ReadonlySet<string>, errorOf: (index: number) => unknown): void {
     for (const [index, callback] of this.#callbacks.entries()) {
       const messageGroup = this.content.messageGroup(index);
@@ -89,7 +92,10 @@ export class Frame {
     return new Set(groups.filter((group) => group !== undefined));
   }
 
-  /** Removes canceled messages, and returns one frame for each contiguous range of the remaining ones. */
+  /**
+   * Returns the frames (produce requests) to send in place of this one, leaving out canceled messages. Each contiguous range of
+   * remaining messages becomes one frame. If no message was canceled, the result contains just this frame.
+   */
   remains(): readonly Frame[] {
     if (!this.#callbacks.some(({ isGone }) => isGone === true)) return [this];
     if (this.isWhole) return [];

@@ -10,19 +10,19 @@ export interface RoomOptions extends CallOptions {
 /** Sends messages. */
 export interface Producer {
   /**
-   * Sends a message, and resolves when a majority of the brokers has written it to disk. Retries until the timeout. The broker
-   * deduplicates retries, so the message is stored only once.
+   * Sends a message, and resolves when a majority of the broker group has written it to disk. The client retries until the
+   * timeout. The broker deduplicates the retries, so the message is stored only once.
    */
   send<In = Plain>(to: To<In>, value: NoInfer<In>, options?: MessageOptions & CallOptions): Promise<Receipt>;
-  /** Stores the messages atomically. A batch may have up to 1,024 messages and 16 MiB. */
+  /** Sends a batch of messages, of which either all or none are stored. A batch may have up to 1,024 messages and 16 MiB. */
   sendBatch<In = Plain>(
     to: To<In>,
     messages: readonly (MessageOptions & { readonly value: NoInfer<In> })[],
     options?: CallOptions,
   ): Promise<readonly Receipt[]>;
   /**
-   * Sends all values as fast as the cluster stores them, and returns the number of values sent. Stops reading values after the
-   * first failure. `timeoutMs` applies to each value.
+   * Sends each value of an iterable as a message, as fast as the cluster stores them. Resolves to the number of values sent.
+   * After the first failure, no more values are read. `timeoutMs` applies to each message separately.
    */
   sendAll<In = Plain>(
     to: To<In>,
@@ -30,17 +30,23 @@ export interface Producer {
     options?: CallOptions & { readonly each?: ((value: NoInfer<In>) => MessageOptions) | undefined },
   ): Promise<number>;
   /**
-   * Sends a message without returning a promise. Failures are reported to the `lost` hook. Returns false, without sending, if the
-   * send buffer is full; use `room` to wait for space.
+   * Sends a message in the background, and reports a failure to the `lost` hook. If the send buffer is full, returns false and
+   * does not send the message. Use `room` to wait for space.
    */
   post<In = Plain>(to: To<In>, value: NoInfer<In>, options?: MessageOptions): boolean;
-  /** Resolves when `post` accepts messages again, for the given topic or by default for all topics. */
+  /**
+   * Resolves when the send buffer has space, so that `post` accepts messages again. Waits for space for all topics, unless the
+   * `topic` option names one.
+   */
   room(options?: RoomOptions): Promise<void>;
   /**
    * Cancels a delayed message. The message's id cannot be used again.
    * @throws FlotillaError RECALL_INVALID if the message was already delivered
    */
   recall(delayed: Receipt, options?: CallOptions): Promise<void>;
-  /** Returns a sender for a TRANSACTION topic. The cluster calls `check` to resolve transactions whose sender has died. */
+  /**
+   * Returns an object that sends transactional messages to a TRANSACTION topic. If a producer dies in the middle of a
+   * transaction, the cluster calls `check` to find out whether to commit or roll back.
+   */
   transactions<In, Out>(topic: Topic<In, Out>, check: Check<Out>): Transactions<In>;
 }

@@ -10,7 +10,10 @@ export const sendAllOptions = options<CallOptions & { readonly each: unknown }>(
   ...callRules,
   each: optional(callback),
 });
-/** Rejects strings and byte arrays, which are iterable but are never meant as a list of messages. */
+/**
+ * Validates the iterable that is passed to `sendAll`. Strings and byte arrays are rejected, because they are iterable but are
+ * never meant as a list of messages.
+ */
 export const values = expected(
   'an iterable of messages, such as an array or a stream',
   (value) =>

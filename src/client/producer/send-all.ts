@@ -6,16 +6,16 @@ import type { BufferLimit } from './buffer-limit.ts';
 export type Values<In> = Iterable<In> | AsyncIterable<In>;
 
 interface Sending<In> {
-  /** Sends a value. @returns its size in bytes, as a promise if the codec is asynchronous */
+  /** Queues a value for sending. @returns the size of the message body in bytes, as a promise if the codec is asynchronous */
   readonly put: (value: In, callback: SendCallback) => number | Promise<number>;
-  /** Topic key. */
+  /** The destination topic, as `name` or `namespace%name`. */
   readonly topic: string;
   readonly room: BufferLimit;
   readonly signal: AbortSignal | undefined;
   readonly timeoutMs: number;
 }
 
-/** The maximum number of bytes that may be read from the source but not yet stored. */
+/** How far `sendAll` reads ahead in its iterable: the maximum size, in bytes, of the values that are read but not yet stored. */
 const aheadBytes = 4 << 20;
 
 /** Sends all values as fast as the cluster stores them. @returns the number of values */
@@ -68,7 +68,10 @@ async function pump<In>(
   return resultOf(tally);
 }
 
-/** Waits until every send has ended. Returns the number of values sent, or throws the first failure. */
+/**
+ * Waits until every message of a `sendAll` call is stored or has failed. Returns the number of messages, or throws the first
+ * failure.
+ */
 async function resultOf(tally: Tally): Promise<number> {
   while (tally.waiting > 0 && !tally.isGone) await tally.change();
   if (tally.error === undefined) return tally.given;
@@ -81,7 +84,7 @@ async function resultOf(tally: Tally): Promise<number> {
 /** Counts the stored and failed messages of one `sendAll` call. */
 class Tally implements SendCallback {
   isGone = false;
-  /** The first failure. */
+  /** The error of the first message that failed, if any. */
   error: FlotillaError | undefined;
   given = 0;
   #givenBytes = 0;
@@ -97,12 +100,12 @@ class Tally implements SendCallback {
     return this.#stored > 0;
   }
 
-  /** Whether the pending values exceed `aheadBytes`, estimated from their average size. */
+  /** True if the messages that are not yet stored exceed `aheadBytes`. Their size is estimated from the average message size. */
   get isAhead(): boolean {
     return !this.isOver && this.waiting * this.#givenBytes > aheadBytes * this.given;
   }
 
-  /** Whether to stop reading values. */
+  /** True if `sendAll` must stop reading values, because the call was aborted or a message has failed. */
   get isOver(): boolean {
     return this.isGone || this.#failed > 0;
   }

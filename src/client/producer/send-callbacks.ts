@@ -5,7 +5,7 @@ import type { Hooks } from '../arguments/options.ts';
 import { offAbort, onAbort } from '../wire/aborts.ts';
 import type { Frame, SendCallback } from './frame.ts';
 
-/** Settles the promise of one `send`. */
+/** The callback for one `send` call, which resolves or rejects the promise that the call returned. */
 export class Awaited implements SendCallback {
   readonly #topic: string;
   readonly #resolve: (receipt: Receipt) => void;
@@ -22,7 +22,7 @@ export class Awaited implements SendCallback {
   }
 }
 
-/** Adds an AbortSignal to a callback. Aborting cancels the messages if they have not been sent yet. */
+/** Wraps a send's callback so that an AbortSignal can end the call. Aborting also cancels the messages if they are still queued. */
 export class Abortable implements SendCallback {
   readonly #inner: SendCallback;
   readonly #signal: AbortSignal;
@@ -35,7 +35,7 @@ export class Abortable implements SendCallback {
     onAbort(signal, this.#abort);
   }
 
-  /** True once the call was aborted or has an outcome. */
+  /** True once the send was aborted, has succeeded or has failed. */
   get isGone(): boolean {
     return this.#isOver;
   }
@@ -70,7 +70,7 @@ export class Abortable implements SendCallback {
   }
 }
 
-/** Settles the promise of one `sendBatch`. */
+/** The callback for one `sendBatch` call, which collects the receipts and resolves or rejects the promise that the call returned. */
 export class AwaitedBatch implements SendCallback {
   readonly #batch: { readonly topic: string; readonly count: number };
   readonly #resolve: (receipts: readonly Receipt[]) => void;
@@ -125,8 +125,8 @@ function receiptOf(
 }
 
 /**
- * Returns a message's position. For a pack, the server reports only the first message's position, and the other messages have
- * consecutive offsets.
+ * Returns the queue and offset of the message at `index` in a produce request. For a pack, the server reports only the first
+ * message's position, and the other messages follow at consecutive offsets.
  */
 function placeOf({ queueIds, queueOffsets }: Places, index: number, count: number): Position | undefined {
   const isEach = queueIds.length === count;

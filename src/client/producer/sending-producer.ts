@@ -27,7 +27,7 @@ import { batch as batchRule, messageOptions, sendOptions } from '../messages/rul
 import { callOptions } from '../arguments/rules.ts';
 import { receipt as receiptRule, roomOptions, sendAllOptions, values as valuesRule } from './rules.ts';
 
-/** The server's limits for one batch. */
+/** The most messages and bytes that the server accepts in one `sendBatch` call. */
 const batchMax = { messages: 1024, bytes: 16 << 20 } as const;
 
 /** Implements `Producer`. */
@@ -166,8 +166,9 @@ export class SendingProducer implements Producer {
   }
 
   /**
-   * Waits up to `drainMs` in total, first for open transactions and then for pending sends. Transactions come first, because
-   * their work may send more messages. Sends that are still pending afterwards fail.
+   * Closes the producer. Waits up to `drainMs` in total, first for open transactions and then for pending sends. Transactions
+   * come first, because the application code in a transaction may send more messages. Any send that is still pending afterwards
+   * fails.
    */
   async close(drainMs: number): Promise<void> {
     const untilMs = performance.now() + drainMs;
@@ -184,7 +185,7 @@ export class SendingProducer implements Producer {
     this.#checks[Symbol.dispose]();
   }
 
-  /** Adds messages to the accumulator, waiting for buffer space if necessary. */
+  /** Queues messages for sending. If the send buffer is full, the messages first wait for space. */
   #enter(
     messages: readonly OutgoingMessage[],
     sendCallback: SendCallback,

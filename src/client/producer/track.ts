@@ -1,14 +1,15 @@
 import { fnv1a, ownerOf, slicesIn } from '../../model/placement.ts';
 
 /**
- * A track is the set of a FIFO topic's message groups that one broker group stores, according to the last server response. Each
- * track is sent in separate frames, so that a broker group without a leader does not block the other broker groups. Message order
- * is preserved even if the track is out of date. A frame without a track may contain any message group.
+ * A track identifies the message groups of a FIFO topic that are stored in one broker group, according to the latest server
+ * response. The producer sends each track in separate produce requests, so that a broker group without a leader does not block
+ * sends to the other broker groups. Message order is preserved even if a track is out of date. A request that has no track may
+ * contain any message group.
  */
 export interface Track {
   /**
-   * The owner of each queue, encoded like `Placement.owners`. The same array object is reused until a server reports different
-   * owners.
+   * Which broker group owns each of the topic's queues, encoded like `Placement.owners`. The same array object is reused until a
+   * server reports different owners, so tracks can compare it by identity.
    */
   readonly owners: readonly number[];
   readonly part: number;
@@ -27,7 +28,7 @@ export function isSameTrack(a: Track | undefined, b: Track | undefined): boolean
   return a?.owners === b?.owners && a?.part === b?.part;
 }
 
-/** Whether two tracks may have a message group in common. */
+/** Returns true if two produce requests with these tracks may contain the same message group, and so must be sent in order. */
 export function mayCross(a: Track | undefined, b: Track | undefined): boolean {
   return a?.owners !== b?.owners || a?.part === b?.part;
 }

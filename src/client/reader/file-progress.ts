@@ -7,8 +7,9 @@ import type { Progress } from './reader.ts';
 type Topics = Readonly<Record<string, readonly Position[]>>;
 
 /**
- * Stores reader progress in a JSON file. One file can hold any number of topics, but only one process may use the file. If
- * several processes read the same topic, give each process its own file.
+ * Returns a value for a reader's `progress` option, which saves the reader's positions in a JSON file. One file can hold any
+ * number of topics, but only one process may use the file. If several processes read the same topic, give each process its own
+ * file.
  */
 export function fileProgress(path: string): Progress {
   expect('path', path, named('a file'));

@@ -4,12 +4,15 @@ import type { Position } from '../messages/message.ts';
 import type { ReadPage } from '../wire/consume/read-messages.ts';
 
 /**
- * Detects that a reader's positions have become invalid. Each broker group's log has a history number, which changes when the
- * broker group is restored or recovered.
+ * Detects that a reader's offsets have become invalid because a broker group was restored or recovered. Each broker group's log
+ * has a version, called its history number, which changes in a restore or recovery.
  */
 export class Histories {
   readonly #topic: string;
-  /** The history number of each of the topic's broker groups, keyed by the broker group's index in the placement. */
+  /**
+   * The log version (history number) of each broker group that hosts the topic. The key is the broker group's index in the
+   * topic's placement.
+   */
   readonly #known = new Map<number, number>();
 
   constructor(topic: string, positions: readonly Position[]) {
@@ -18,14 +21,14 @@ export class Histories {
       if (history !== undefined) this.#known.set(partOfQueue(queueId), history);
   }
 
-  /** Returns the position, including the history number of the queue's broker group if that number is known. */
+  /** Builds a `Position` from a queue id and offset. Adds the log version (`history`) of the queue's broker group if it is known. */
   stamp(queueId: number, offset: number): Position {
     const history = this.#known.get(partOfQueue(queueId));
     return history === undefined ? { queueId, offset } : { queueId, offset, history };
   }
 
   /**
-   * Records the page's history numbers.
+   * Checks that the log versions (history numbers) in a read response match those seen before, and records any new ones.
    * @throws FlotillaError POSITION_INVALID if a history number has changed
    */
   verify({ positions, histories = [] }: ReadPage): void {

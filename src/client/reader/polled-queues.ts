@@ -11,7 +11,7 @@ import type { ReadPage } from '../wire/consume/read-messages.ts';
 import { defaultTimeoutMs } from '../wire/retry.ts';
 import { sleep } from '../wire/aborts.ts';
 
-/** The admin connection for reading from brokers that lack `flotilla.v1.Read`. */
+/** The part of the admin client that reads messages from older brokers, which do not support `flotilla.v1.Read`. */
 interface QueueClient {
   within(options: CallOptions): QueueClient;
   readQueue(
@@ -23,7 +23,7 @@ interface QueueClient {
 
 /** The part of the admin API that locates the brokers of a topic. */
 export interface TopicAdmin {
-  /** Aborted when the client is closed. */
+  /** A signal that aborts when the SDK client is closed. */
   readonly signal: AbortSignal;
   topic(name: string, options: PartialOptions): Promise<TopicStatus>;
   cluster(options: CallOptions): Promise<ClusterView>;
@@ -35,7 +35,7 @@ const pageMax = 256;
 /** The polling interval while there are no new messages. */
 const idleMs = 100;
 
-/** Emulates `flotilla.v1.Read` with `Admin.ReadQueue`, for older brokers that lack it. */
+/** Reads a topic from older brokers that do not support `flotilla.v1.Read`, by polling the `Admin.ReadQueue` call instead. */
 export class PolledQueues implements Disposable {
   readonly #admin: TopicAdmin;
   #brokers: Promise<QueueClient> | undefined;
@@ -73,7 +73,7 @@ export class PolledQueues implements Disposable {
     this.#disconnect();
   }
 
-  /** Returns a page from the first queue that has new messages. */
+  /** Reads one page of messages from the first requested queue that has new messages. */
   async #poll(
     { topic, positions, maxMessages }: ReadRequest,
     matches: (message: StoredMessage) => boolean,

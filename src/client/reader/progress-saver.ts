@@ -31,7 +31,10 @@ export class ProgressSaver {
     return this.#progress !== undefined && performance.now() - this.#savedMs >= saveMs;
   }
 
-  /** Waits for `next` until the next save is due. If `next` is still pending by then, saves the unsaved progress. */
+  /**
+   * Saves the reader's progress while the reader is waiting for messages. Returns when the promise `next` settles or the next
+   * save is due, whichever comes first, and saves only if a save is due.
+   */
   async saveWhile(next: Promise<unknown>): Promise<void> {
     if (this.#progress === undefined || this.#key() === this.#saved) return;
     const settled = next.catch(() => undefined);

@@ -2,8 +2,8 @@ import type { Filter, Message, Position } from '../messages/message.ts';
 import type { CallOptions } from '../arguments/options.ts';
 
 /**
- * Where to start in each queue: at the oldest message, after the newest message, at the first message stored at or after a time,
- * or at the given positions. A queue without a position starts at its oldest message.
+ * Where to start reading each queue: at the oldest message, after the newest message, at the first message stored at or after a
+ * given time, or at given positions. If a list of positions omits a queue, that queue starts at its oldest message.
  */
 export type Start = 'earliest' | 'latest' | Date | readonly Position[];
 
@@ -18,43 +18,45 @@ export interface ReaderOptions {
   /** Where to start reading. @default 'earliest' */
   readonly from?: Start | undefined;
   /**
-   * Keeps waiting for new messages. If false, the reader stops after the last message that existed when reading started. @default
-   * false
+   * If true, the reader keeps waiting for new messages. If false, it stops after the last message that existed when reading
+   * started.
+   * @default false
    */
   readonly follow?: boolean | undefined;
   /**
-   * Saves the reader's positions once a second and when the reader ends. Saved positions take precedence over `from`. After a
-   * crash, the messages since the last save are read again.
+   * Where to save the reader's positions, which happens once a second and when the reader ends. Saved positions take precedence
+   * over `from`. After a crash, the messages since the last save are read again.
    * @default none
    */
   readonly progress?: Progress | undefined;
-  /** @default all messages */
+  /** Selects the messages to read, by tag or SQL condition. @default all messages */
   readonly filter?: Filter | undefined;
-  /** Stops the reader when aborted. */
+  /** Aborting this signal stops the reader. */
   readonly signal?: AbortSignal | undefined;
-  /** How long to wait for an unresponsive cluster before failing. @default 60000; no limit with `follow` */
+  /** How many milliseconds to wait for an unresponsive cluster before failing. @default 60000; no limit with `follow` */
   readonly timeoutMs?: number | undefined;
 }
 
 export interface PullOptions extends CallOptions {
   /** The maximum number of messages to return, 1 to 1,024. @default 256 */
   readonly max?: number | undefined;
-  /** How long to wait for the first message. `timeoutMs` applies in addition to this time. @default 0 */
+  /** How many milliseconds to wait for the first message. The call may take `waitMs` plus `timeoutMs` in total. @default 0 */
   readonly waitMs?: number | undefined;
 }
 
 /**
  * Reads a topic without a consumer group. A reader receives all messages and changes nothing in the cluster. It reads each queue
- * in order, and alternates between the queues. A message counts as read when the loop requests the next one.
+ * in order, and alternates between the queues. A message counts as read once your `for await` loop requests the next message.
  */
 export interface Reader<out Out = Buffer> extends AsyncIterable<Message<Out>>, AsyncDisposable {
-  /** The positions from which the next loop would resume. Empty before the first loop. */
+  /** The position in each queue from which a new `for await` loop would resume. Empty until the first loop has started. */
   readonly positions: readonly Position[];
   /**
-   * Reads messages from one queue, starting at a position and ignoring the filter. Returns an empty array at the end of the
-   * queue. If retention has deleted the message at the position, reading starts at the oldest remaining message.
+   * Reads messages from one queue, starting at the given position. The reader's `filter` option does not apply. Returns an empty
+   * array at the end of the queue. If retention has deleted the message at the position, reading starts at the oldest remaining
+   * message.
    */
   pull(from: Position, options?: PullOptions): Promise<readonly Message<Out>[]>;
-  /** Ends the loop after the current message. */
+  /** Closes the reader. A running `for await` loop ends after its current message. */
   close(): Promise<void>;
 }

@@ -19,15 +19,18 @@ export type MessageSource = Pick<
   'topic' | 'signal' | 'queues' | 'read' | 'hooks' | typeof Symbol.dispose
 >;
 
-/** How long to use the polling fallback before trying `flotilla.v1.Read` again. */
+/**
+ * If a server does not support `flotilla.v1.Read`, how long the reader polls the admin API instead before it tries that call
+ * again.
+ */
 const oldMs = 30_000;
 
-/** Reads a topic's stored messages from its leader. */
+/** Fetches a topic's stored messages from the leader on behalf of a reader. */
 export class Source implements Disposable {
   readonly #session: Session;
   readonly #admin: TopicAdmin;
   readonly #polled: PolledQueues;
-  /** The topic key: `name` or `namespace%name`. */
+  /** The topic, as `name` or `namespace%name`. */
   readonly topic: string;
   #oldUntilMs = 0;
 
@@ -42,7 +45,7 @@ export class Source implements Disposable {
     return this.#session.hooks;
   }
 
-  /** Aborted when the client is closed. */
+  /** A signal that aborts when the SDK client is closed. */
   get signal(): AbortSignal {
     return this.#admin.signal;
   }

@@ -5,7 +5,7 @@ import type { CallOptions } from '../arguments/options.ts';
 import type { Start } from './reader.ts';
 import type { MessageSource, QueueRange } from './source.ts';
 
-/** Returns the start offset for each queue. */
+/** Resolves a start point such as 'earliest', a date or a list of positions to one offset for each of the given queues. */
 export function startOffsets(
   source: MessageSource,
   queues: readonly QueueRange[],

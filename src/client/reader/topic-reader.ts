@@ -20,44 +20,59 @@ import type { PullOptions, Reader, ReaderOptions } from './reader.ts';
 import type { MessageSource, QueueRange } from './source.ts';
 import { startOffsets } from './start.ts';
 
-/** The read state of one queue. */
+/** A reader's progress in one queue. */
 interface Queue {
   readonly queueId: number;
-  /** The offset of the next message to yield. */
+  /** The offset of the next message to pass to the application. */
   offset: number;
-  /** The offset of the next message to fetch. */
+  /** The offset of the next message to fetch from the broker. It runs ahead of `offset`, because the reader prefetches. */
   fetchOffset: number;
   readonly untilOffset: number;
 }
 
-/** The size limits of one page. The next page is fetched while the application processes the current one. */
+/**
+ * The size limits for the response to one read request (a page). The reader fetches the next page while the application processes
+ * the current page.
+ */
 const page = { maxMessages: 8192, maxBytes: 1024 * 1024 } as const;
 const pullMessages = 256;
-/** The long-poll time of one read request. */
+/** How long one read request waits at the server for new messages (a long poll). */
 const waitMs = 5000;
-/** The long-poll time if one request cannot cover all queues. It is short, because the other queues are not read during the wait. */
+/**
+ * How long a read request waits for new messages if the topic has too many queues for one request. The wait is short, because the
+ * remaining queues are not read in the meantime.
+ */
 const shortWaitMs = 250;
-/** How often a reader with `follow` refreshes the list of queues, to detect broker groups that were added or have a leader again. */
+/**
+ * How often a reader with the `follow` option refreshes the topic's list of queues. The refresh finds the queues of broker groups
+ * that were added or that have regained a leader.
+ */
 const checkIntervalMs = 5000;
 /** The pause before retrying a read that failed, or that returned nothing although the queue should have more messages. */
 const pauseMs = 100;
-/** The default for how long a reader without `follow` waits for an unresponsive cluster. */
+/** The default `timeoutMs` of a reader without the `follow` option: how long it waits for an unresponsive cluster. */
 const readerTimeoutMs = 60_000;
-/** If the loop body never awaits, the reader yields to the event loop at this interval, for example to process signals. */
+/**
+ * How often the reader lets the event loop run. Otherwise an application loop that never awaits I/O would block timers and
+ * signals.
+ */
 const turnMaxMs = 50;
 
-/** Implements `Reader` on top of `flotilla.v1.Read`. */
+/** Implements the `Reader` interface, using `flotilla.v1.Read` requests. */
 export class TopicReader<Out> implements Reader<Out> {
   readonly #source: MessageSource;
   readonly #options: ReaderOptions;
   readonly #decode: Decoder<Out>;
   readonly #closing = new AbortController();
   #histories: Histories;
-  /** The read state by queue id. Empty before the first loop. */
+  /** The reader's progress in each queue, keyed by queue id. Empty until the first `for await` loop has started. */
   readonly #queues = new Map<number, Queue>();
-  /** The queues found by the last refresh. A missing queue keeps its position in `#queues`, because its broker group may come back. */
+  /**
+   * The queues that the cluster listed most recently, which are the ones to read. A queue that is no longer listed keeps its
+   * position in `#queues`, because its broker group may become available again.
+   */
   #found: readonly Queue[] = [];
-  /** The smallest number of queues that any broker group of the topic has. */
+  /** The number of queues that the topic has per broker group. If the broker groups differ, this is the smallest number. */
   #queuesEach = 0;
   #turn = 0;
   #refreshedMs = 0;
@@ -71,7 +86,10 @@ export class TopicReader<Out> implements Reader<Out> {
     this.#histories = new Histories(source.topic, []);
   }
 
-  /** Returns a signal that aborts when the reader or the client closes, or when the reader's signal or `signal` aborts. */
+  /**
+   * Returns a signal that aborts when this reader or the SDK client closes, or when either the reader's `signal` option or the
+   * given `signal` aborts.
+   */
   #link(signal?: AbortSignal): LinkedSignal {
     return new LinkedSignal(this.#closing.signal, this.#source.signal, this.#options.signal, signal);
   }
@@ -124,7 +142,10 @@ export class TopicReader<Out> implements Reader<Out> {
     this.#turnMs = performance.now();
   }
 
-  /** Advances the offsets to the end of a finished page, past any messages that the filter excluded. */
+  /**
+   * Advances each queue's offset to the end of a page that the application has finished. This skips any messages that the filter
+   * excluded.
+   */
   #pass(positions: readonly QueuePosition[]): void {
     for (const { queueId, queueOffset } of positions) {
       const queue = this.#queues.get(queueId);
@@ -177,8 +198,8 @@ export class TopicReader<Out> implements Reader<Out> {
   }
 
   /**
-   * Reads once from each broker group, to detect a restore or recovery that has invalidated the start positions. Without this
-   * read, a reader that starts at the end of the topic would never notice.
+   * Sends one read request to each of the topic's broker groups, to detect a restore or recovery that has invalidated the start
+   * positions. Without this check, a reader that starts at the end of the topic would never notice.
    */
   async #verify(ranges: readonly QueueRange[], options: CallOptions): Promise<void> {
     const parts = new Map(
@@ -189,7 +210,10 @@ export class TopicReader<Out> implements Reader<Out> {
       this.#histories.verify(await this.#source.read({ ...nothing, positions: [end] }, options));
   }
 
-  /** Determines the start and end offset of each queue. */
+  /**
+   * Determines the offsets at which the reader starts and stops in each queue. Saved progress takes precedence over the `from`
+   * option.
+   */
   async #begin(progress: ProgressSaver, signal: AbortSignal): Promise<void> {
     const loaded = this.#queues.size === 0 ? await progress.load() : this.positions;
     const from = loaded.length > 0 ? loaded : (this.#options.from ?? 'earliest');
@@ -210,7 +234,7 @@ export class TopicReader<Out> implements Reader<Out> {
     });
   }
 
-  /** Yields pages, and fetches the next page while the application processes the current one. */
+  /** Yields pages of messages, and fetches the next page while the application processes the current one. */
   async *#pages(progress: ProgressSaver, signal: AbortSignal): AsyncGenerator<ReadPage, void> {
     for (let next = this.#nextPage(signal); ;) {
       await progress.saveWhile(next);
@@ -223,7 +247,7 @@ export class TopicReader<Out> implements Reader<Out> {
     }
   }
 
-  /** Fetches the next page. Resolves to undefined when all queues have been read to the end. */
+  /** Fetches the next page of messages. Resolves to undefined when all queues have been read to the end. */
   async #nextPage(signal: AbortSignal): Promise<ReadPage | undefined> {
     for (let empty = 0; ; empty += 1) {
       const response = await this.#withRetries(signal, (options) => this.#fetch(empty, options));
@@ -253,8 +277,9 @@ export class TopicReader<Out> implements Reader<Out> {
   }
 
   /**
-   * Returns the queues for the next request. The queues are divided into `calls` subsets, which take turns. The queue that comes
-   * first within a subset rotates too.
+   * Selects the queues for the next read request, with their fetch offsets. If one request cannot cover all queues, they are
+   * divided into `calls` subsets, and successive requests cycle through the subsets. The order of the queues within a subset
+   * rotates too.
    */
   #inTurn(open: readonly Queue[], calls: number): readonly QueuePosition[] {
     this.#turn += 1;
@@ -266,7 +291,10 @@ export class TopicReader<Out> implements Reader<Out> {
     }));
   }
 
-  /** Advances the fetch offsets and detects new queues. Returns whether any offset advanced. */
+  /**
+   * Advances each queue's `fetchOffset` to the position in a read response, and checks whether the topic has new queues. Returns
+   * true if any offset advanced.
+   */
   #note({ positions, queues }: ReadPage): boolean {
     let hasMoved = false;
     for (const { queueId, queueOffset } of positions) {
@@ -275,13 +303,13 @@ export class TopicReader<Out> implements Reader<Out> {
       queue.fetchOffset = queueOffset;
       hasMoved = true;
     }
-    // Queues were added, so force a refresh. Broker groups add queues one after another, and some may not have the new queues
-    // yet.
+    // The topic has new queues, so force a refresh of the queue list. This may repeat, because broker groups add queues one after
+    // another, and some may not have the new queues yet.
     if (queues > this.#queuesEach) this.#refreshedMs = 0;
     return hasMoved;
   }
 
-  /** Refreshes the list of queues. If the refresh fails, the reader continues with the known queues. */
+  /** Refreshes the topic's list of queues. If the request fails, the reader continues with the queues that it already has. */
   async #refreshQueues(options: CallOptions): Promise<void> {
     const ranges = await this.#source.queues({ ...options, onMissing: () => undefined }).catch(() => []);
     this.#refreshedMs = Date.now();

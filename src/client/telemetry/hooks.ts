@@ -3,7 +3,7 @@ import { toError } from '../../errors/flotilla-error.ts';
 import { warnOnce } from '../arguments/warnings.ts';
 import type { Hooks } from '../arguments/options.ts';
 
-/** The diagnostics channels, which all clients in this process share. */
+/** The `node:diagnostics_channel` channel for each client event. All clients in this process share these channels. */
 const channels = {
   connected: channel('flotilla:connected'),
   disconnected: channel('flotilla:disconnected'),
@@ -13,8 +13,8 @@ const channels = {
 } as const satisfies Record<keyof Hooks, unknown>;
 
 /**
- * Wraps the user's hooks so that each event is also published on its channel, and so that a hook that throws cannot break the
- * client.
+ * Wraps the application's hooks. Each wrapper also publishes the event on its diagnostics channel, and catches errors so that a
+ * hook that throws cannot break the client.
  */
 export function guarded(hooks: Hooks = {}): Hooks {
   const both =
@@ -58,8 +58,8 @@ function warnOfFailed(): NonNullable<Hooks['failed']> {
 type Lost = Parameters<NonNullable<Hooks['lost']>>[0];
 
 /**
- * The default `lost` hook, which emits a warning for the first failure of each call and code. It ignores failed acks, because
- * those messages are redelivered.
+ * Creates the default `lost` hook, which emits a warning the first time that an operation fails with a given error code. It
+ * ignores failed acks, because the broker redelivers those messages.
  */
 function warnOfLost(): NonNullable<Hooks['lost']> {
   const warned = new Set<string>();

@@ -19,7 +19,7 @@ import type { Message, MessageOptions } from '../messages/message.ts';
 export interface Operation {
   readonly name: string;
   readonly type: 'create' | 'send' | 'receive' | 'process';
-  /** The topic key: `name` or `namespace%name`. */
+  /** The topic, as `name` or `namespace%name`. */
   readonly topic: string;
   readonly group?: string | undefined;
 }
@@ -51,7 +51,7 @@ export function startSpan(operation: Operation, options: SpanOptions = {}, paren
   return tracer.startSpan(`${name} ${topic.name}`, { ...options, kind: kinds[type], attributes }, parent);
 }
 
-/** Runs `work`, records any error, and ends the span. */
+/** Runs `work` and then ends the span. If `work` throws, records the error on the span and rethrows it. */
 export async function during<T>(span: Span, work: () => T | Promise<T>): Promise<T> {
   try {
     return await work();
@@ -70,8 +70,8 @@ export function fail(span: Span, error: unknown): void {
 }
 
 /**
- * Adds the span's context to a message's options, so that consumers can continue the trace. The context also goes into the
- * properties, where OpenTelemetry's agent for the official Java client expects it.
+ * Adds the span's trace context to a message's send options, so that consumers can continue the trace. The context is also copied
+ * into the message properties, because OpenTelemetry's agent for the official Java client looks for it there.
  */
 export function withContext<Options extends MessageOptions>(span: Span, options: Options): Options {
   if (options.traceContext !== undefined) return options;

@@ -6,7 +6,10 @@ import type { Producer } from '../producer/producer.ts';
  * implementation.
  */
 export interface Telemetry {
-  /** @param namespace the client's default namespace, or '' if it has none */
+  /**
+   * Returns an instrumented wrapper around the client's producer.
+   * @param namespace the client's default namespace, or '' if it has none
+   */
   producer(producer: Producer, namespace: string): Producer;
   consumer<Out>(consumer: Consumer<Out>, consumed: Consumed): Consumer<Out>;
 }

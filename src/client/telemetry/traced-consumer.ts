@@ -39,7 +39,7 @@ export class TracedConsumer<Out> implements Consumer<Out> {
     this.#inner.resume();
   }
 
-  /** A message's span ends when the loop requests the next message. */
+  /** Yields each message inside a span, which ends when the application's loop requests the next message. */
   async *[Symbol.asyncIterator](): AsyncGenerator<Delivery<Out>, void> {
     for await (const message of this.#inner) {
       const span = this.#handling(message);

@@ -63,7 +63,10 @@ export class TracedProducer implements Producer {
     });
   }
 
-  /** The span covers only the call, because `post` does not report when the message is stored. */
+  /**
+   * Posts a message inside a span. The span ends as soon as `post` returns, because `post` does not report when the message is
+   * stored.
+   */
   post<In = Plain>(to: To<In>, value: NoInfer<In>, options: MessageOptions = {}): boolean {
     expect('options', options, messageOptions);
     const span = this.#start('post', to, attributesOf(options), 'create');
@@ -87,7 +90,7 @@ export class TracedProducer implements Producer {
     return this.#inner.recall(delayed, options);
   }
 
-  /** The span lasts until the transaction ends, and is active while the work runs. */
+  /** Wraps each transaction in a span. The span lasts until the commit or rollback, and is the active span while `work` runs. */
   transactions<In, Out>(topic: Topic<In, Out>, check: Check<Out>): Transactions<In> {
     const inner = this.#inner.transactions(topic, check);
     return {

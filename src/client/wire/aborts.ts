@@ -1,8 +1,8 @@
 import { clearTimeout, setTimeout } from 'node:timers';
 
 /**
- * The abort callbacks for each signal. All callbacks of a signal share one event listener, because Node.js warns about more than
- * ten listeners and scans the whole list whenever a listener is added.
+ * The callbacks that `onAbort` has registered for each signal. They share one event listener per signal, because Node.js warns if
+ * a signal has more than ten listeners, and scans all listeners whenever one is added.
  */
 const waiting = new WeakMap<AbortSignal, Set<() => void>>();
 
@@ -45,8 +45,8 @@ export function sleep(ms: number, signal: AbortSignal | undefined): Promise<void
 }
 
 /**
- * An abort controller that aborts when any source signal aborts. Disposing it detaches it from the sources. It replaces
- * `AbortSignal.any`, which on Node.js 20 leaks a `WeakRef` in each source.
+ * An abort controller that aborts when any of the given source signals aborts. Dispose of it to detach it from the sources. This
+ * class is used instead of `AbortSignal.any`, which on Node.js 20 leaks a `WeakRef` in each source signal.
  */
 export class LinkedSignal extends AbortController implements Disposable {
   readonly #sources: readonly (AbortSignal | undefined)[];

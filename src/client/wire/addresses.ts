@@ -4,7 +4,8 @@ import { targetFault } from '../../net/address.ts';
 const defaultAddress = '127.0.0.1:9876';
 
 /**
- * Resolves the `addresses` option to client addresses. An HTTP URL is fetched, and replaced with the addresses in the response.
+ * Resolves the `addresses` option of `connect` to a list of `host:port` addresses. If an entry is an HTTP URL, this function
+ * fetches the URL and uses the addresses in the response body.
  * @param given `host:port` addresses or URLs; each string may be a list separated by commas, semicolons or spaces
  * @throws FlotillaError INVALID_ARGUMENT, or UNREACHABLE if a URL cannot be fetched
  */

@@ -24,35 +24,39 @@ export interface ClusterConnectionOptions {
   readonly hooks: Hooks;
 }
 
-/** How long one attempt may take. */
+/** The time limits and abort signal for one attempt to send a request. */
 export interface AttemptLimits {
   /** The deadline in ms since 1970. */
   readonly untilMs: number;
-  /** A shorter timeout that ends the attempt before the deadline, unless data is still arriving. @default no limit */
+  /**
+   * An optional shorter timeout, in ms. After this time, the attempt is canceled even before `untilMs`, unless response data is
+   * still arriving.
+   * @default no limit
+   */
   readonly idleMs?: number;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** A dedicated connection to one address. */
+/** A gRPC connection to one server. */
 export interface Connection {
   readonly address: string;
   readonly client: Client;
   readonly watch: Pick<LinkWatch, 'isReceiving'>;
 }
 
-/** The timeout for connecting to an address that a server has suggested. */
+/** The timeout for connecting to the leader's address after a server has suggested that the client should switch to it. */
 const moveMaxMs = 2000;
 /**
- * The minimum time between attempts to switch to a suggested address. It keeps the client from bouncing between servers that
- * disagree about the leader.
+ * The minimum time between two attempts to switch to the address that a server reports as the leader's. This limit keeps the
+ * client from bouncing between servers that disagree about which broker leads.
  */
 const stayMs = 30_000;
 /**
- * Keepalive pings ensure that a live server sends bytes every second, so that `LinkWatch` can close a connection that stays
- * silent.
+ * The gRPC keepalive settings. A ping every second forces a live server to send bytes regularly, so that `LinkWatch` can treat a
+ * silent connection as dead and close it.
  */
 const keepalive = { 'grpc.keepalive_time_ms': 1000, 'grpc.keepalive_timeout_ms': 120_000 } as const;
-/** How long an attempt may keep receiving data after its `idleMs`. */
+/** The maximum extra time that a request gets beyond its `idleMs` timeout while response data is still arriving. */
 const transferMaxMs = 60_000;
 const transferCheckMs = 1000;
 
@@ -62,18 +66,18 @@ export class ClusterConnection implements Disposable {
   readonly #options: ClusterConnectionOptions;
   readonly #spare: SpareBrokers;
   readonly #connectTime = new ConnectTime();
-  /** The number of calls in flight on each connection that has any. */
+  /** The number of calls in flight on each connection. Connections without calls in flight have no entry. */
   readonly #inFlight = new Map<Connection, number>();
   #connection: Connection | undefined;
   #at = 0;
   #isClosed = false;
   #isPinging = true;
-  /** The earliest time for the next switch to a suggested address, as a `performance.now()` time. */
+  /** The earliest `performance.now()` time at which `move` may try again to switch to the leader's address. */
   #moveMs = 0;
   /** Whether any connection attempt has succeeded. */
   hasConnected = false;
 
-  /** @param brokers the list of discovered brokers, which all connections of one client share */
+  /** @param brokers the broker addresses that servers have advertised; all connections of one SDK client share this object */
   constructor(options: ClusterConnectionOptions, brokers: NamedBrokers = { addresses: [] }) {
     assert(options.addresses.length > 0, 'a cluster connection needs an address');
     this.#options = options;
@@ -81,7 +85,7 @@ export class ClusterConnection implements Disposable {
     this.#spare = new SpareBrokers(options.addresses, brokers);
   }
 
-  /** Sends a unary request once. A refusal with UNREACHABLE means that the request was not sent. */
+  /** Sends a unary request once, without retries. If the outcome is a refusal with UNREACHABLE, the request was not sent. */
   async call(
     { path, requestSerialize, responseDeserialize }: MethodDefinition<Buffer, Buffer>,
     request: Buffer,
@@ -139,8 +143,8 @@ export class ClusterConnection implements Disposable {
   }
 
   /**
-   * Opens a bidirectional stream. The caller must watch for the end of the stream, and call `leave` if the server seems to be at
-   * fault.
+   * Opens a bidirectional gRPC stream. The caller must watch for the end of the stream. If the server seems to have failed, the
+   * caller must call `leave`, so that the client fails over to the next address.
    */
   async stream(
     { path, requestSerialize, responseDeserialize }: MethodDefinition<Buffer, Buffer>,
@@ -167,8 +171,8 @@ export class ClusterConnection implements Disposable {
   }
 
   /**
-   * Returns the current connection, or tries to connect to one address. If connecting fails, returns UNREACHABLE and advances to
-   * the next address.
+   * Returns the current connection. If there is none, tries to connect to one address. If that fails, returns UNREACHABLE, and
+   * the next call tries the next address.
    */
   async connect({ untilMs, signal }: AttemptLimits): Promise<Outcome<Connection>> {
     if (this.#isClosed) return refused('CLOSED', 'the client is closed');
@@ -195,8 +199,8 @@ export class ClusterConnection implements Disposable {
   }
 
   /**
-   * Connects to an address that a server has suggested, and switches to the new connection once it is ready. Calls in flight on
-   * the old connection still complete.
+   * Switches to the address that a server has reported as the leader's, once a connection to that address is ready. Calls in
+   * flight on the old connection still complete.
    * @returns whether the switch took place
    */
   async move(address: string): Promise<boolean> {
@@ -219,7 +223,11 @@ export class ClusterConnection implements Disposable {
     return true;
   }
 
-  /** Keeps the call's connection open after a move, because closing it would drop a long poll. Returns a function to call at the end. */
+  /**
+   * Registers a call as in flight on its connection. If the client switches to the leader meanwhile, the old connection then
+   * stays open, because closing it would drop a waiting long poll. Returns a function that the caller must call when the call
+   * ends.
+   */
   #track(call: { cancel(): void }, connection: Connection, limits: AttemptLimits): () => void {
     const unwatch = cancelAtLimits(call, connection, limits);
     this.#inFlight.set(connection, (this.#inFlight.get(connection) ?? 0) + 1);
@@ -250,16 +258,16 @@ export class ClusterConnection implements Disposable {
   leave(connection: Connection, reason: string): void {
     if (this.#connection !== connection) return;
     this.#connection = undefined;
-    // Advance only if the current configured address has failed. If a suggested address has failed, the configured one may still
-    // work.
+    // Advance in the list of configured addresses only if the failed address is the current entry. If a server had suggested the
+    // failed address, the current entry may still work.
     if (connection.address === this.#turnOf) this.#at += 1;
     connection.client.close();
     this.#options.hooks.disconnected?.({ address: connection.address, reason });
   }
 
   /**
-   * Disables keepalive pings, because RocketMQ servers close connections that ping more than once in five minutes. A server that
-   * disappears silently is then detected only by call deadlines.
+   * Disables keepalive pings, because RocketMQ servers close connections that ping more than once in five minutes. Without pings,
+   * the client notices a dead server only when a call reaches its deadline.
    */
   stopPinging(): void {
     if (!this.#isPinging) return;
@@ -269,12 +277,15 @@ export class ClusterConnection implements Disposable {
     this.#connection = undefined;
   }
 
-  /** Closes the current connection and advances to the next address. */
+  /** Closes the current connection, so that the next call connects to the next address. */
   turn(reason: string): void {
     if (this.#connection !== undefined) this.leave(this.#connection, reason);
   }
 
-  /** Converts a gRPC error to a failure. Advances to the next address if the current server seems to be at fault. */
+  /**
+   * Converts a gRPC error to either a refusal or an unknown outcome. If the error suggests that another server would do better,
+   * also closes the connection, so that the next call uses the next address.
+   */
   failure(connection: Connection, error: ServiceError, signal?: AbortSignal): Failure {
     const code = errorCodeOf(error);
     if (code === 'OUTCOME_UNKNOWN') return unknown(error.details);

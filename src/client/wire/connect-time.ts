@@ -1,12 +1,15 @@
 /**
- * The initial connect timeout. It keeps a hung server, whose connections never become ready, from using up the time for other
- * addresses.
+ * The initial timeout for connecting to a server. It keeps a hung server, which never completes the connection, from using up the
+ * time that is needed to try other addresses.
  */
 const firstMs = 2000;
-/** The maximum timeout, for slow machines and links. */
+/** The maximum to which the connect timeout can grow. It allows for slow machines and networks. */
 const lastMs = 16_000;
 
-/** An adaptive connect timeout. It doubles after each attempt that was too slow, and resets after a success. */
+/**
+ * An adaptive timeout for connecting to a server. The timeout doubles after each attempt that was too slow, and returns to its
+ * initial value after a success.
+ */
 export class ConnectTime {
   #ms = firstMs;
 
@@ -15,8 +18,8 @@ export class ConnectTime {
   }
 
   /**
-   * Records a failed attempt, and doubles the timeout if the attempt was slow. A refused connection fails quickly, so it does not
-   * raise the timeout.
+   * Records a failed attempt to connect, and doubles the timeout if the attempt was slow. A refused connection fails quickly, so
+   * it does not raise the timeout.
    */
   failed(tookMs: number): void {
     if (tookMs > this.#ms / 2) this.#ms = Math.min(lastMs, 2 * this.#ms);

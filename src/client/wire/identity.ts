@@ -18,7 +18,10 @@ export class Identity implements Dialer {
   #consumers = 0;
   #signing: Dialer;
 
-  /** @throws FlotillaError INVALID_ARGUMENT, or whatever the credentials function throws */
+  /**
+   * Creates an identity from the options of `connect`, and loads its credentials.
+   * @throws FlotillaError INVALID_ARGUMENT, or whatever the application's credentials function throws
+   */
   static async of(options: IdentityOptions): Promise<Identity> {
     const identity = new Identity({ ...plainDialer, credentials: channelCredentials(options.tls) }, options);
     await identity.renew();
@@ -35,7 +38,7 @@ export class Identity implements Dialer {
   metadata(): Metadata {
     const metadata = this.#signing.metadata();
     metadata.set('x-mq-client-id', this.clientId);
-    // RocketMQ servers refuse a language name that is not in their list.
+    // Report the client's programming language as OTHER, because RocketMQ servers refuse language names that they do not list.
     metadata.set('x-mq-language', 'OTHER');
     metadata.set('x-mq-protocol', 'v2');
     metadata.set(checkIdsHeader, '1');
@@ -45,8 +48,8 @@ export class Identity implements Dialer {
   }
 
   /**
-   * Returns a dialer with the same credentials and a separate client id. Each consumer needs its own id, because closing a
-   * consumer ends all leases and long polls of that id.
+   * Returns the identity for a new consumer, which has the same credentials but a separate client id. Each consumer needs its own
+   * id, because when a consumer closes, the server ends all leases and long polls that belong to its client id.
    */
   ofConsumer(): Dialer {
     this.#consumers += 1;

@@ -19,13 +19,13 @@ const entryField = { topic: 0x0a, filter: 0x12 } as const;
 const filterField = { type: 0x08, expression: 0x12 } as const;
 const filterType = { tag: 1, sql: 2 } as const;
 const simpleConsumer = 3;
-/** The interval for resending the settings. A server forgets a consumer after two minutes of silence. */
+/** How often the consumer repeats its registration. A server forgets a consumer that has been silent for two minutes. */
 const resendMs = 30_000;
 const responseMs = 2000;
 
 /**
- * Registers a consumer with a RocketMQ server over a Telemetry stream, which stays open. RocketMQ delivers messages only to
- * registered consumers. Flotilla servers do not require registration.
+ * Registers a consumer with a RocketMQ server by sending the consumer's settings on a Telemetry stream, which then stays open.
+ * RocketMQ delivers messages only to registered consumers. Flotilla servers do not require registration.
  */
 export class Introduction implements Disposable {
   readonly #cluster: ClusterConnection;
@@ -38,7 +38,7 @@ export class Introduction implements Disposable {
     this.#settings = settingsOf(open);
   }
 
-  /** Whether the settings were sent and the stream is open. */
+  /** Whether the consumer is registered, which means that its settings were sent and the Telemetry stream is still open. */
   get isMade(): boolean {
     return this.#stream !== undefined;
   }

@@ -2,23 +2,32 @@ import { clearInterval, setInterval } from 'node:timers';
 import { connectivityState, type Client } from '@grpc/grpc-js';
 
 const tickMs = 1000;
-/** The number of silent ticks after which the server counts as dead. A live server acknowledges a ping every second. */
+/**
+ * The number of one-second timer ticks without incoming bytes after which the server counts as dead. A live server acknowledges a
+ * ping every second.
+ */
 const silentTicksMax = 3;
-/** The minimum number of bytes per tick that counts as data. Pings and other control frames alone stay below this number. */
+/**
+ * The number of bytes that must arrive within one timer tick for the connection to count as receiving data. Pings and other
+ * HTTP/2 control frames alone stay below this number.
+ */
 const dataBytesMin = 1024;
 
 /**
- * Detects a dead server by watching the bytes that arrive on a gRPC client's connection. A ping timeout cannot distinguish a dead
- * server from a slow link, where the ping response is queued behind data. This class counts timer ticks instead of elapsed time,
- * so that a handler that blocks this process does not make the server appear dead.
+ * Detects a dead server by watching the bytes that arrive on a gRPC client's connection. A ping timeout could not do this
+ * reliably, because on a slow link the ping response is queued behind other data. This class counts timer ticks instead of
+ * elapsed time, so that a handler that blocks this process does not make the server appear dead.
  */
 export class LinkWatch {
-  /** Whether data arrived during the last tick. */
+  /** Whether response data, as opposed to only pings, arrived on the connection during the last one-second timer tick. */
   isReceiving = false;
   #bytes = 0;
   #silentTicks = 0;
 
-  /** @param isPinging whether the client sends pings during calls. If true, a silent connection is closed, which fails its calls. */
+  /**
+   * @param isPinging whether the gRPC client sends keepalive pings while calls are in flight. If true, this object closes a
+   * connection that stays silent, which fails the calls on that connection.
+   */
   constructor(client: Client, isPinging: boolean) {
     const timer = setInterval(() => {
       this.isReceiving = false;
@@ -43,8 +52,8 @@ export class LinkWatch {
 }
 
 /**
- * Finds the client's transport in the internals of grpc-js. If a grpc-js version changes those internals, this returns undefined,
- * and only the long ping timeout detects a dead server.
+ * Finds a gRPC client's HTTP/2 transport object in the internals of grpc-js. If a new grpc-js version changes those internals,
+ * this function returns undefined. A dead server is then detected only by the much longer keepalive timeout.
  */
 function transportOf(client: Client): unknown {
   const pool = member(client.getChannel(), 'internalChannel', 'subchannelPool', 'pool');

@@ -10,14 +10,14 @@ export class MessageRun {
   readonly count: number;
   readonly #pack: PackReader | undefined;
 
-  /** Throws `DecodeError`. */
+  /** @throws DecodeError if the messages are in a malformed pack */
   constructor(run: DeliveredRun) {
     this.run = run;
     this.#pack = run.pack === undefined ? undefined : new PackReader(run.pack);
     this.count = this.#pack?.count ?? run.singles.length;
   }
 
-  /** Parses the message at `index`. Throws `DecodeError`. */
+  /** Parses the fields of the message at `index`. @throws DecodeError if the message is malformed */
   fields(index: number): MessageFields {
     const bytes = this.run.pack ?? this.run.singles[index]?.message ?? nothing;
     return new MessageFields(bytes, this.#pack?.startOf(index), this.#pack?.startOf(index + 1));
@@ -31,12 +31,12 @@ export class MessageRun {
     return this.#pack?.messageId(index) ?? fields.id;
   }
 
-  /** The creation time that all messages of a pack share, or undefined if the messages are not in a pack. */
+  /** If the messages arrived as a pack, the creation time that they all share, in ms since 1970. Otherwise undefined. */
   get packBornMs(): number | undefined {
     return this.#pack?.bornMs;
   }
 
-  /** Returns when the message was stored, in ms since 1970. */
+  /** Returns when the broker stored the message at `index`, in ms since 1970. */
   storedMs(index: number): number {
     return this.#pack?.storedMs ?? this.run.singles[index]?.storedMs ?? 0;
   }

@@ -8,7 +8,10 @@ import { skipField } from '../../bytes/protobuf.ts';
 import { outcomeOf, readStatus, type Status } from './status.ts';
 import { messageTag, resourceTag, systemTag, timeTag } from '../../model/message/fields.ts';
 
-/** The consumer calls of `apache.rocketmq.v2`, encoded and decoded without the protobuf library. */
+/**
+ * Defines a gRPC method of RocketMQ's `MessagingService` whose request and response are raw bytes. This file encodes and decodes
+ * the consumer calls itself, without the protobuf library.
+ */
 const methodOf = (name: string, responseStream = false): ReturnType<typeof rawMethod> =>
   rawMethod(`/apache.rocketmq.v2.MessagingService/${name}`, { requestStream: false, responseStream });
 
@@ -20,10 +23,10 @@ export const messagingMethod = {
   goodbye: methodOf('NotifyClientTermination'),
 } as const;
 
-/** The maximum number of messages that one call returns. */
+/** The maximum number of messages that one ReceiveMessage call returns. */
 export const receiveMax = 32;
 
-/** Protobuf field tags: the field number times 8, plus 2 for length-delimited fields. */
+/** The protobuf field tags of a ReceiveMessage request. A tag is the field number times 8, plus 2 if the field is length-delimited. */
 const receiveField = {
   group: 0x0a,
   queue: 0x12,
@@ -48,7 +51,10 @@ const { retry, maxAttempts } = defaultGroupSettings;
 const retryDelaysMs = retry.kind === 'list' ? retry.delaysMs : [retry.initialMs];
 const nothing: Buffer = Buffer.alloc(0);
 
-/** Writes a protobuf `Resource` for a key of the form `name` or `namespace%name`. A key that begins with `%` has no namespace. */
+/**
+ * Writes a topic or consumer group name as a protobuf `Resource`. `key` has the form `name` or `namespace%name`. A key that
+ * begins with `%` has no namespace.
+ */
 function writeResource(writer: Writer, tag: number, key: string): Writer {
   const percent = Math.max(0, key.indexOf('%'));
   const at = writer.varint(tag).lengthRoom();
@@ -89,7 +95,7 @@ export function receiveRequest(
   return writer.varint(receiveField.attemptId).string(attemptId).finish();
 }
 
-/** Decodes the messages from all frames of a response. */
+/** Decodes the received messages from all frames of a streamed ReceiveMessage response. */
 export function readReceived(frames: readonly Buffer[]): Outcome<readonly DeliveredRun[]> {
   const runs: DeliveredRun[] = [];
   let status: Status | undefined;
@@ -193,7 +199,7 @@ export function rejectRequest(consumed: Consumed, handle: string): Buffer {
     .finish();
 }
 
-/** Decodes a response that has a status and optionally a new handle. */
+/** Decodes the response to a lease change or a reject. On success, the result is the new receipt handle, or '' if there is none. */
 export function readChanged(response: Buffer): Outcome<string> {
   const reader = new Reader(response);
   let outcome: Outcome<null> = unknown('the response has no status');

@@ -10,10 +10,10 @@ export const defaultTimeoutMs = 10_000;
 const pauseMs = { first: 20, last: 500 } as const;
 
 export interface RetryOptions {
-  /** The name of the call, for the `repeated` hook. */
+  /** The name of the operation, such as `send`. It is reported to the `repeated` hook before each retry. */
   readonly call: string;
   readonly hooks: Hooks;
-  /** The message id to include in the error of a send. */
+  /** The id of the message that is being sent. It is included in the error if the call fails. */
   readonly messageId?: string | undefined;
   /** Retrying stops once this connection is closed. */
   readonly cluster?: Pick<ClusterConnection, 'isClosed'> | undefined;
@@ -24,7 +24,8 @@ export interface RetryOptions {
 /**
  * Calls `attempt` repeatedly until it succeeds, fails permanently or times out. The caller must ensure that `attempt` is
  * idempotent.
- * @throws FlotillaError the refusal; OUTCOME_UNKNOWN if an attempt may have taken effect; the signal's reason if nothing was sent
+ * @throws FlotillaError the last attempt's error code, or OUTCOME_UNKNOWN if any attempt may have taken effect. If the call is
+ * aborted before anything was sent, throws the signal's reason instead.
  */
 export async function retry<T>(
   attempt: (limits: AttemptLimits) => Promise<Outcome<T>>,
@@ -58,8 +59,9 @@ function aborted(failure: FlotillaError, { reason }: AbortSignal): unknown {
 }
 
 /**
- * Returns the minimum time that must be left for a retry after this error. The cluster delays a send that exceeds its quota by up
- * to 1 s, so a shorter attempt would time out with an unknown outcome.
+ * Returns how many milliseconds must be left before the deadline to justify a retry after this error. Only QUOTA_EXCEEDED has a
+ * minimum. The cluster delays a send that exceeds its quota by up to 1 s, so a shorter attempt would time out with an unknown
+ * outcome.
  */
 function leastMs(code: ErrorCode): number {
   return code === 'QUOTA_EXCEEDED' ? 1200 : 0;
@@ -69,7 +71,10 @@ function codeOf(failed: Exclude<Outcome<never>, { kind: 'done' }>): ErrorCode {
   return failed.kind === 'refused' ? failed.code : 'OUTCOME_UNKNOWN';
 }
 
-/** Returns a function that decides whether to retry. UNAUTHORIZED is retried once, with refreshed credentials. */
+/**
+ * Returns a function that decides whether to retry after a given error code. UNAUTHORIZED is retried once, with refreshed
+ * credentials.
+ */
 function retryDecider({
   cluster,
   renew,

@@ -27,6 +27,6 @@ export interface IdentityOptions {
   readonly namespace?: string | undefined;
 }
 
-/** Validates a key. The error message omits the value, because the value may be a secret. */
+/** Validates an access key or secret key. The error message omits the value, because the value may be a secret. */
 const key: Rule = (value) => (typeof value === 'string' ? undefined : ': expected a string');
 export const credentials = shape<Credentials>({ accessKey: key, secretKey: key });

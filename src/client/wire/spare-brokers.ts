@@ -1,12 +1,12 @@
-/** The broker addresses that a server most recently advertised. All connections of a client share them. */
+/** The broker addresses that a server most recently advertised. All connections of one SDK client share this object. */
 export interface NamedBrokers {
   addresses: readonly string[];
 }
 
 /**
- * Falls back to the brokers that servers have advertised when the configured addresses are down, for example the client's only
- * NameServer. An advertised broker is tried only after all configured addresses have failed, because the client may be unable to
- * reach it.
+ * Lets a client fall back to brokers that servers have advertised, in case all configured addresses are down. This happens, for
+ * example, when the client's only NameServer fails. Configured addresses are always tried first, because an advertised address
+ * may not be reachable from the client.
  */
 export class SpareBrokers {
   readonly #given: readonly string[];
@@ -25,7 +25,10 @@ export class SpareBrokers {
       this.#named.addresses = addresses.filter((address) => !this.#given.includes(address));
   }
 
-  /** Returns the advertised broker to try now, or undefined if a configured address is next. */
+  /**
+   * Returns the address of an advertised broker to try next. Returns undefined if the caller should try a configured address
+   * instead.
+   */
   next(): string | undefined {
     const { addresses } = this.#named;
     const isDue = (this.#failures + 1) % (this.#given.length + 1) === 0;

@@ -3,7 +3,7 @@ import { done, refused, unknown, type Outcome } from '../../errors/outcome.ts';
 import { DecodeError, Reader } from '../../bytes/bytes.ts';
 import { skipField } from '../../bytes/protobuf.ts';
 
-/** A `Status` of `apache.rocketmq.v2`. */
+/** The `Status` message in a RocketMQ (`apache.rocketmq.v2`) response. */
 export interface Status {
   readonly code: number;
   readonly message: string;
@@ -40,9 +40,9 @@ const refusals: Readonly<Record<number, ErrorCode>> = {
 };
 
 /**
- * Converts a status to the outcome of a request with side effects. Flotilla servers put their own error code into the status
- * text, possibly after the status name: `MESSAGE_NOT_FOUND: NO_LEADER: ...`. For other servers, only a client error (40000 to
- * 49999) proves that the request had no effect.
+ * Converts a RocketMQ status to an outcome: done, refused (the request had no effect) or unknown. Flotilla servers put their own
+ * error code into the status text, possibly after the status name, as in `MESSAGE_NOT_FOUND: NO_LEADER: ...`. With other servers,
+ * only a client error code (40000 to 49999) proves that the request had no effect.
  */
 export function outcomeOf({ code, message }: Status): Outcome<null> {
   if (code === ok) return done(null);
@@ -53,7 +53,7 @@ export function outcomeOf({ code, message }: Status): Outcome<null> {
   return refusal === undefined ? unknown(message) : refused(refusal, message);
 }
 
-/** Decodes a response with `read`. A malformed response becomes an unknown outcome. */
+/** Decodes a successful call's response with the function `read`. If the response is malformed, the call's outcome is unknown. */
 export function readResponse<Bytes, T>(
   response: Outcome<Bytes>,
   read: (bytes: Bytes) => Outcome<T>,

@@ -1,6 +1,6 @@
 import { clearTimeout, setTimeout } from 'node:timers';
 
-/** Waits for the promise for at most `ms` milliseconds. */
+/** Waits until the promise settles or `ms` milliseconds have passed. Reaching the time limit is not an error. */
 export async function within(ms: number, promise: Promise<unknown>): Promise<void> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<void>((resolve) => (timer = setTimeout(resolve, Math.max(0, ms))));

@@ -2,12 +2,12 @@ import { randomUUID } from 'node:crypto';
 import type { Resume } from '../../../proto/consume/requests.ts';
 
 /**
- * Tracks which numbered message batches have arrived. After a stream breaks, the server uses this record to resend the missing
- * batches on the next stream.
+ * Records which message batches have arrived on the consume stream, by the numbers that the server gives them. After a stream
+ * breaks, the client sends this record on the next stream, and the server resends the missing batches.
  */
 export class Arrivals {
   readonly #id = randomUUID();
-  /** All batches up to and including this number have arrived. */
+  /** The highest batch number up to which all batches have arrived without a gap. */
   #all = 0;
   readonly #others = new Set<number>();
 

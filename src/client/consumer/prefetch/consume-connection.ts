@@ -23,23 +23,26 @@ export interface ConsumeConnectionOptions {
 }
 
 interface ConnectionListener {
-  /** Called when a new transport is open. Returns the initial credit: how many messages and bytes the server may send. */
+  /**
+   * Called when the consumer has connected or reconnected. Returns the initial flow-control credit, which is the number of
+   * messages and bytes that the server may send.
+   */
   onOpen(): Credit;
   onResponse(response: ConsumeResponse): void;
-  /** Called when the transport has ended. Requests in flight will get no response. */
+  /** Called when the stream to the server has ended. Requests in flight will get no response. */
   onBroken(): void;
-  /** Called on a permanent error. */
+  /** Called when the connection has failed with a permanent error and will not be reopened. */
   onFatal(error: Error): void;
 }
 
-/** The overall time limit for opening a transport. The adaptive timeouts in `ConnectTime` normally expire first. */
+/** The upper limit on the time for opening a consume stream. The shorter, adaptive timeouts of `ConnectTime` normally expire first. */
 const openMaxMs = 20_000;
-/** A transport that lasts longer than this counts as healthy and resets the backoff. */
+/** If a consume stream has lasted longer than this before it fails, the reconnect backoff starts again from its initial value. */
 const stableMs = 3000;
-/** The initial and maximum backoff between attempts. */
+/** The initial and maximum backoff between attempts to reconnect. */
 const pauseMs = { first: 20, last: 500 } as const;
 
-/** Keeps a consume transport open. After each failure, it reconnects to the next address. */
+/** Keeps a consumer connected to a server for one topic. After each failure, it reconnects to the next address. */
 export class ConsumeConnection {
   readonly #options: ConsumeConnectionOptions;
   readonly #listener: ConnectionListener;
@@ -68,7 +71,10 @@ export class ConsumeConnection {
     this.#transport?.send(request);
   }
 
-  /** Replaces the stream with a new one, in order to revoke the credit that was granted to the server. */
+  /**
+   * Replaces the consume stream with a new one. This revokes the server's remaining flow-control credit, so that the server sends
+   * no more messages until the consumer requests them.
+   */
   restart(): void {
     this.#transport?.finish?.();
   }
@@ -105,8 +111,8 @@ export class ConsumeConnection {
   }
 
   /**
-   * Opens a transport and waits until it ends. Resolves to the failure, or to undefined if the client ended the transport in
-   * order to switch to another stream.
+   * Connects to a server, and waits until that consume stream ends. Resolves to the failure that ended the stream, or to
+   * undefined if the client ended it on purpose in order to open a new one.
    */
   async #once(): Promise<Failure | undefined> {
     const open = { ...this.#options.open, resume: this.#arrivals.resume };
@@ -133,7 +139,7 @@ export class ConsumeConnection {
     return failure;
   }
 
-  /** Opens the consume stream. If the server does not support that stream, falls back to RocketMQ's consumer calls. */
+  /** Opens the `flotilla.v1.Consume` stream. If the server does not support that stream, falls back to RocketMQ's consumer calls. */
   async #open(limits: AttemptLimits, listener: TransportListener): Promise<Outcome<ConsumeTransport>> {
     const { cluster, open } = this.#options;
     const opened = await openConsumeStream(cluster, limits, listener, this.#openTime);
@@ -146,7 +152,8 @@ export class ConsumeConnection {
     if (failure.kind === 'unknown' || errorCodes[failure.code].retry !== 'no') return true;
     if (failure.code !== 'UNAUTHORIZED' || this.#wasRenewed) return false;
     this.#wasRenewed = true;
-    // If the credentials function throws, its source may be temporarily down, so retry anyway.
+    // Retry even if the application's credentials function throws, because the service that provides the credentials may be
+    // temporarily down.
     return this.#options.renew().catch(() => true);
   }
 }

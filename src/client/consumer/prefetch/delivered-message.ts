@@ -5,7 +5,7 @@ import { PlainMessage, type MessagePlace } from '../../messages/plain-message.ts
 import type { CallOptions } from '../../arguments/options.ts';
 import type { Delivery } from './delivery.ts';
 
-/** Performs the application's `ack`, `nack`, `extend` and `reject` calls. */
+/** Sends the requests for the `ack`, `nack`, `extend` and `reject` calls that the application makes on a message. */
 export interface Settlements<Message> {
   ack(message: Message, options: CallOptions): Promise<void>;
   nack(message: Message, options: CallOptions & { readonly delayMs?: number | undefined }): Promise<void>;
@@ -20,8 +20,9 @@ interface Held extends MessagePlace {
 }
 
 /**
- * The message that a handler receives. Its `ack`, `nack`, `extend` and `reject` functions also work when destructured. Getters
- * create these functions on demand, because most handlers use none of them.
+ * The message object that the application's handler receives. `ack`, `nack`, `extend` and `reject` are getters that return a
+ * bound function, so they also work when destructured. The functions are created on demand, because most handlers use none of
+ * them.
  */
 export class DeliveredMessage<out Out> extends PlainMessage<Out> implements Delivery<Out> {
   declare readonly attempt: number;

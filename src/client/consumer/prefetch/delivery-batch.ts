@@ -2,7 +2,10 @@ import { performance } from 'node:perf_hooks';
 import { creditBytes, type DeliveredRun } from '../../../proto/consume/responses.ts';
 import { MessageRun } from '../../wire/message-run.ts';
 
-/** Identifies a range of delivered messages in a request to the server: `count` messages, from index `first` of a receipt handle. */
+/**
+ * Identifies consecutive leased messages in an ack, nack or other request. One receipt handle can cover many messages, and this
+ * range selects `count` of them, starting at index `first`.
+ */
 export interface Place {
   readonly handle: string;
   readonly first: number;
@@ -10,38 +13,44 @@ export interface Place {
 }
 
 /**
- * State shared by all delivery batches that the server leased in one operation. The messages that a consumer holds for one
- * message group normally all belong to one `LeaseBatch`.
+ * The state that several `DeliveryBatch` objects share if the server leased them in one operation. When a consumer holds several
+ * messages of one message group, they normally all share one `LeaseBatch`.
  */
 export interface LeaseBatch {
-  /** The message groups in which a message will be redelivered. Later messages of these message groups must not be handled first. */
+  /**
+   * The message groups in which a message of this lease batch will be redelivered. The consumer must not handle the later
+   * messages of these message groups from this lease batch, because they would overtake the redelivered message.
+   */
   droppedGroups?: Set<string>;
-  /** Set if all messages that are still in the prefetch buffer will be redelivered. */
+  /**
+   * Set once the consumer has given back prefetched messages of this lease batch. Any further messages of the lease batch are
+   * given back on arrival.
+   */
   isDropped?: true;
 }
 
 /**
- * The lease on one message, or on the part of a delivery batch that is still in the prefetch buffer. Times come from
- * `performance.now()`.
+ * The state of a lease. The lease covers either one message, or all messages of a `DeliveryBatch` that are still in the prefetch
+ * buffer. Times come from `performance.now()`.
  */
 export interface Leased {
   /** When the lease was granted or last renewed. */
   leasedMs: number;
   untilMs: number;
   /**
-   * The callbacks that are waiting for a lease renewal, or undefined if no renewal is in flight. Acks and nacks must wait,
-   * because a renewal replaces the receipt handles.
+   * While a lease renewal is in flight, the callbacks to run when it ends; otherwise undefined. Acks and nacks must wait for the
+   * renewal, because it replaces the receipt handles.
    */
   renewal: (() => void)[] | undefined;
 }
 
-/** Calls `then` immediately, or after the lease renewal if one is in flight. */
+/** Calls `then` as soon as no renewal of the given lease is in flight, which is usually immediately. */
 export function afterRenewal({ renewal }: Leased, then: () => void): void {
   if (renewal === undefined) then();
   else renewal.push(then);
 }
 
-/** Messages of one queue that were leased together. */
+/** Consecutive messages of one queue that the server leased to this consumer together, under one receipt handle. */
 export class DeliveryBatch extends MessageRun implements Leased {
   readonly bytes: number;
   readonly batch: LeaseBatch;
@@ -53,12 +62,12 @@ export class DeliveryBatch extends MessageRun implements Leased {
   untilMs: number;
   renewal: (() => void)[] | undefined;
   /**
-   * Each message's receipt handle after a lease renewal, or undefined before the first renewal. '' marks a message whose lease
-   * was lost.
+   * The receipt handle of each message, which a lease renewal assigns. Undefined before the first renewal, when all messages
+   * share one handle. An entry is '' if that message's lease was lost.
    */
   handles: readonly string[] | undefined;
 
-  /** Throws `DecodeError`. */
+  /** @throws DecodeError if the delivered bytes are malformed */
   constructor(run: DeliveredRun, leaseMs: number, batch: LeaseBatch) {
     super(run);
     this.bytes = creditBytes(run);
@@ -68,8 +77,8 @@ export class DeliveryBatch extends MessageRun implements Leased {
   }
 
   /**
-   * Returns the receipt handle ranges that cover the messages from index `first` onward. `index` is where each range starts in
-   * this batch.
+   * Returns the receipt handles and ranges that a request needs in order to address this batch's messages from index `first`
+   * onward. In each result, `index` is the position in this batch at which the range starts.
    */
   places(first: number): readonly { readonly index: number; readonly run: Place }[] {
     const { handles, count } = this;

@@ -9,18 +9,22 @@ export interface Delivery<out Out = Buffer> extends Message<Out> {
   /** The delivery attempt, starting at 1. */
   readonly attempt: number;
   /**
-   * Aborted when this consumer loses the message: the lease expired, the consumer group was reset, or `close` stopped waiting for
-   * the handler. Another consumer may then receive the message.
+   * A signal that aborts when this consumer loses the message's lease, after which another consumer may receive the message. This
+   * happens if the lease expires, the consumer group's offsets are reset, or `close` stops waiting for the handler.
    */
   readonly signal: AbortSignal;
   /**
    * Acknowledges the message, so that it is not delivered to the consumer group again.
-   * @throws FlotillaError RECEIPT_INVALID if the message is already settled or its lease has ended
+   * @throws FlotillaError RECEIPT_INVALID if the message was already acknowledged, given back or rejected, or if its lease has
+   * ended
    */
   readonly ack: (options?: CallOptions) => Promise<void>;
   /** Gives the message back for redelivery after `delayMs`. @default the delay from the consumer group's retry policy */
   readonly nack: (options?: CallOptions & { readonly delayMs?: number | undefined }) => Promise<void>;
-  /** Extends the lease to `ms` milliseconds from now. Only needed if the consumer sets `leaseMs`. */
+  /**
+   * Extends the message's lease to `ms` milliseconds from now. This is needed only if the consumer has the `leaseMs` option,
+   * because the client otherwise renews leases automatically.
+   */
   readonly extend: (ms: number, options?: CallOptions) => Promise<void>;
   /** Moves the message to the consumer group's dead-letter topic. The reason is stored in the dead letter's `DLQ_ERROR` property. */
   readonly reject: (options?: CallOptions & { readonly reason?: string | undefined }) => Promise<void>;

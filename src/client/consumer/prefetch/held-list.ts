@@ -1,8 +1,8 @@
 import type { HeldMessage } from './held-message.ts';
 
 /**
- * A linked list of messages in arrival order. A `Set` would cost several times as much per message, because of hashing and
- * resizing.
+ * A linked list of the leased messages that a consumer is working on, oldest first. A `Set` would cost several times as much per
+ * message, because of hashing and resizing.
  */
 export class HeldList {
   #first: HeldMessage | undefined;

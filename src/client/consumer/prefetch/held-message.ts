@@ -6,7 +6,7 @@ import type { Leased, DeliveryBatch, Place } from './delivery-batch.ts';
 
 const noFields = new MessageFields(Buffer.alloc(0));
 
-/** The prefetcher that holds a message. `Prefetcher` documents the methods. */
+/** The methods that a `HeldMessage` and its users call on the message's `Prefetcher`. They are documented in that class. */
 interface Holder {
   readonly topic: string;
   readonly manual: Settlements<HeldMessage>;
@@ -19,7 +19,10 @@ interface Holder {
   release(message: HeldMessage): void;
 }
 
-/** The state of a leased message that has left the prefetch buffer, to be passed to a handler or returned to a caller. */
+/**
+ * Tracks a leased message from the time it leaves the prefetch buffer for the application, until it is acknowledged, given back,
+ * rejected or lost.
+ */
 export class HeldMessage<Out = unknown> implements Leased {
   readonly prefetcher: Holder;
   readonly deliveryBatch: DeliveryBatch;
@@ -27,38 +30,55 @@ export class HeldMessage<Out = unknown> implements Leased {
   readonly fields: MessageFields = noFields;
   readonly messageGroup: string | undefined;
   attempt: number;
-  /** `settling`: an ack, nack or reject from the application is in flight. `over`: the message is settled or its lease is lost. */
+  /**
+   * The stage that the message has reached:
+   * - `held`: the consumer has the lease and has not yet acknowledged, given back or rejected the message.
+   * - `settling`: the application's `ack`, `nack` or `reject` call is in flight.
+   * - `over`: the consumer is finished with the message, or has lost the lease.
+   */
   state: 'held' | 'settling' | 'over' = 'held';
-  /** Whether the application has seen the message. If so, giving the message back counts as an attempt. */
+  /** Whether the message has been passed to the application. If so, giving the message back uses up one delivery attempt. */
   isStarted = false;
-  /** When the current attempt started, or undefined while the message is waiting. */
+  /** When the application started handling the message in the current attempt, or undefined while the message waits for a handler. */
   startedMs: number | undefined;
-  /** When the handler times out. */
+  /** The `performance.now()` time at which the message's handler times out. */
   deadlineMs = Number.POSITIVE_INFINITY;
-  /** The message as the application sees it, or undefined until the message is decoded. If decoding fails, `fault` is set instead. */
+  /**
+   * The message object to pass to the application. Undefined until the body is decoded. If decoding fails, `fault` holds the
+   * error.
+   */
   delivery: DeliveredMessage<Out> | undefined;
   fault: Error | undefined;
   leasedMs: number;
   untilMs: number;
   renewal: (() => void)[] | undefined;
-  /** The receipt handle from the latest lease renewal. If undefined, the delivery batch's handle applies. */
+  /**
+   * The message's own receipt handle, assigned by the latest lease renewal. Undefined before the first renewal, when the receipt
+   * handle of `deliveryBatch` covers the message.
+   */
   handle: string | undefined;
   /**
-   * If true, `nack` is only recorded in `nacked` and takes effect when the handler ends. This keeps a FIFO message from being
-   * redelivered while its handler is still running.
+   * If true, the application's `nack` call is recorded in `nacked`, and is sent only after the handler has ended. This keeps a
+   * FIFO message from being redelivered while its handler is still running.
    */
   defersNack = false;
   nacked: { readonly delayMs: number | undefined } | undefined;
-  /** Whether the handler has finished. After that, no code is left to retry a failed ack, nack or reject. */
+  /**
+   * True once the message's handler has finished. If an `ack`, `nack` or `reject` fails after that, the application can no longer
+   * retry it, so the message counts as lost.
+   */
   isLeft = false;
-  /** Why the consumer lost the message without settling it. */
+  /** The reason why the consumer lost the message's lease, for example because the lease expired. Undefined if it was not lost. */
   lostFor: Error | undefined;
-  /** The message's neighbors in the `HeldList`. */
+  /** The links to the previous and the following message in the prefetcher's `HeldList`. */
   previous: HeldMessage | undefined;
   following: HeldMessage | undefined;
   #abort: AbortController | undefined;
 
-  /** Called when the consumer loses the message without settling it. Another consumer may then receive the message. */
+  /**
+   * Called if the consumer loses the message's lease before it has finished with the message. Another consumer may then receive
+   * it.
+   */
   onLost: { lost(message: HeldMessage<Out>): void }['lost'] | undefined;
 
   constructor(prefetcher: Holder, deliveryBatch: DeliveryBatch, index: number) {
@@ -93,8 +113,8 @@ export class HeldMessage<Out = unknown> implements Leased {
   }
 
   /**
-   * Decodes the message into `delivery`, or sets `fault` if decoding fails. If the codec is asynchronous, returns a promise that
-   * never rejects.
+   * Decodes the message body and stores the result in `delivery`, or stores the error in `fault`. If the codec is asynchronous,
+   * returns a promise that never rejects.
    */
   decode(decode: Decoder<Out>): Promise<void> | undefined {
     if (this.fields === noFields) return undefined;
@@ -114,7 +134,7 @@ export class HeldMessage<Out = unknown> implements Leased {
     }
   }
 
-  /** Prepares the message for another attempt in this process. */
+  /** Resets the message's state, so that this process can retry the handler without giving the message back to the broker. */
   awaitRetry(): void {
     this.state = 'held';
     this.nacked = undefined;
@@ -123,14 +143,17 @@ export class HeldMessage<Out = unknown> implements Leased {
     this.attempt += 1;
   }
 
-  /** Marks the message as lost, which means that another consumer may receive it. */
+  /** Records that the consumer has lost the message's lease, which means that another consumer may receive the message. */
   lose(reason: Error): void {
     if (this.state === 'over') return;
     this.state = 'over';
     this.abandon(reason);
   }
 
-  /** Calls `onLost` and aborts the message's signal, because the message will be redelivered. */
+  /**
+   * Notifies the code that is handling the message that the broker will redeliver it: calls `onLost` and aborts the message's
+   * signal.
+   */
   abandon(reason: Error): void {
     this.lostFor ??= reason;
     this.onLost?.(this);

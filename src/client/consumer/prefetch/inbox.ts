@@ -1,9 +1,12 @@
 import type { DeliveryBatch } from './delivery-batch.ts';
 
-/** The prefetch buffer: messages that have arrived but were not passed on yet, in arrival order. */
+/**
+ * The prefetch buffer. It holds the messages that have arrived from the server but have not been taken for a handler yet, in
+ * arrival order.
+ */
 export class Inbox {
   #deliveryBatches: DeliveryBatch[] = [];
-  /** The batches before this index are exhausted. */
+  /** The index of the first batch in `#deliveryBatches` that may still have messages. All earlier batches are used up. */
   #head = 0;
 
   add(deliveryBatch: DeliveryBatch): void {
@@ -11,8 +14,8 @@ export class Inbox {
   }
 
   /**
-   * Returns the batch that contains the next message. Returns undefined if the buffer is empty or that batch's lease is being
-   * renewed.
+   * Returns the batch that contains the oldest buffered message. Returns undefined if the buffer is empty, or while the lease on
+   * that batch is being renewed.
    */
   first(): DeliveryBatch | undefined {
     let deliveryBatch = this.#deliveryBatches[this.#head];

@@ -5,24 +5,24 @@ import type { Leased, DeliveryBatch, Place } from './delivery-batch.ts';
 import type { Settler } from './settler.ts';
 
 /**
- * How long the client trusts a lease after the cluster has confirmed it. A consumer group reset waits slightly longer than this
- * (`afterResetMs`).
+ * How long the client assumes that a lease is still valid after the cluster has confirmed it. A reset of a consumer group's
+ * offsets relies on this limit, and waits slightly longer (`afterResetMs`).
  */
 const verifiedForMs = 1000;
 const checkAfterMs = 400;
 const checkMaxMs = 5000;
-/** The maximum number of messages in one round of checks, which keeps the request below the server's limit. */
+/** The maximum number of messages whose leases are checked at once. It keeps the request below the server's size limit. */
 const messagesMax = 16_384;
 
 /**
- * Verifies with the cluster that older leases are still valid, because a consumer group reset ends leases without notice. A
- * consumer that keeps up with its deliveries never needs a check.
+ * Checks with the cluster that a consumer's older leases are still valid. This is needed because resetting a consumer group's
+ * offsets ends its leases without notifying the consumers. A consumer that handles its messages promptly never needs a check.
  */
 export class LeaseChecks {
   readonly #settler: Settler;
   readonly #onLost: (deliveryBatch: DeliveryBatch) => void;
   #verifiedMs = Number.NEGATIVE_INFINITY;
-  /** When the current round of checks was sent, or undefined if none is in flight. */
+  /** When the lease checks that are in flight were sent, or undefined if no checks are in flight. */
   #sentMs: number | undefined;
 
   constructor(settler: Settler, onLost: (deliveryBatch: DeliveryBatch) => void) {
@@ -31,8 +31,9 @@ export class LeaseChecks {
   }
 
   /**
-   * Returns true if the lease was confirmed recently, so that a handler may start. Also returns true if the current check is
-   * overdue, because an unavailable broker group must not block all handlers.
+   * Returns whether a handler may start on a message with this lease. That is the case if the cluster granted or confirmed the
+   * lease recently. It is also the case if the response to the current check is overdue, because an unavailable broker group must
+   * not block all handlers.
    */
   trusts(leased: Leased, nowMs: number): boolean {
     return this.#ageOf(leased, nowMs) < verifiedForMs || nowMs - (this.#sentMs ?? nowMs) >= verifiedForMs;
@@ -42,7 +43,7 @@ export class LeaseChecks {
     return this.#sentMs !== undefined;
   }
 
-  /** Checks all leases if any lease has gone unconfirmed for `checkAfterMs`. */
+  /** Sends a round of checks for the consumer's leases, if the cluster has not confirmed one of them for `checkAfterMs`. */
   run(held: readonly HeldMessage[], deliveryBatches: readonly DeliveryBatch[], nowMs: number): void {
     if (this.isRunning) return;
     const messages = held
@@ -67,8 +68,8 @@ export class LeaseChecks {
           round.open -= 1;
           if (round.open > 0) return;
           this.#sentMs = undefined;
-          // If this round blocked handlers, date the confirmation from now, so that the handlers can start even after a slow
-          // round.
+          // Normally the leases count as confirmed at the time the checks were sent. If handlers were blocked on these checks,
+          // use the current time instead. Otherwise a slow response would already be too old to let the handlers start.
           if (!round.hasLostBatch) this.#verifiedMs = ageMs < verifiedForMs ? nowMs : performance.now();
         },
       });
@@ -87,7 +88,8 @@ export class LeaseChecks {
         count: 1,
       };
       check(last, () => {
-        // Messages may have left this batch while the check was in flight. The next round checks those messages individually.
+        // Handlers may have taken messages from this batch while the check was in flight. Do not count the leases as confirmed,
+        // so that the next round checks those messages individually.
         round.hasLostBatch = true;
         if (
           deliveryBatch.next < count &&
@@ -105,8 +107,8 @@ export class LeaseChecks {
 }
 
 /**
- * Returns true if this consumer has not settled the message and is not renewing its lease. Either action would invalidate the
- * receipt handle.
+ * Returns true if the message's receipt handle should still be valid, because this consumer has not acknowledged, given back or
+ * rejected the message and is not renewing its lease.
  */
 function isSteady({ state, renewal }: HeldMessage): boolean {
   return state === 'held' && renewal === undefined;

@@ -6,34 +6,34 @@ import type { HeldMessage } from './held-message.ts';
 import { afterRenewal, type Leased, type DeliveryBatch } from './delivery-batch.ts';
 import type { PendingSettlement, Settler } from './settler.ts';
 
-/** The default time limit for a handler. A handler that exceeds it is considered hung. */
+/** The time limit for handling one message if the consumer has no `leaseMs` option. A handler that takes longer is considered hung. */
 export const heldMaxMs = 3 * 3_600_000;
 const leaseMaxMs = 12 * 3_600_000;
 /**
- * Extra lease time for a prefetched message. The message can wait this long in the buffer, and its handler still gets the full
- * `leaseMs`.
+ * The time that is added to the lease of a prefetched message. The message can wait this long in the prefetch buffer and still
+ * leave its handler the full `leaseMs`.
  */
 const marginMs = 5000;
 
-/** The lease policy of one consumer. */
+/** The settings that determine how long a consumer's leases last and when they are renewed. */
 export interface LeaseTerms {
   /** The lease duration to request from the cluster. */
   readonly leaseMs: number;
-  /** The time limit for a handler. */
+  /** The time limit for handling one message. */
   readonly handlerMs: number;
-  /** Whether the lease is renewed while a handler runs. The lease of a waiting message is always renewed. */
+  /** Whether a message's lease is renewed while its handler runs. Leases are always renewed while a message waits for a handler. */
   readonly isRenewed: boolean;
   /** A lease is renewed when its remaining time falls below this value. */
   readonly renewBelowMs: number;
   /**
-   * The maximum time between the grant or renewal of a lease and the start of its handler. The handler needs a fresh lease,
-   * because it may block the event loop and so prevent renewals.
+   * The maximum age of a lease, since it was granted or last renewed, at which a handler may still start on the message. A
+   * handler needs a fresh lease, because it may block the event loop and so prevent renewals.
    */
   readonly startWithinMs: number;
 }
 
 /**
- * Returns the lease policy for a consumer.
+ * Computes a consumer's lease durations and renewal settings.
  * @param handlerMs the consumer's `leaseMs` option
  */
 export function leaseTerms(handlerMs: number | undefined, isPrefetched: boolean): LeaseTerms {
@@ -57,7 +57,7 @@ export function leaseTerms(handlerMs: number | undefined, isPrefetched: boolean)
 
 type Renewal = Pick<PendingSettlement, 'durationMs' | 'untilMs' | 'onOutcome'>;
 
-/** Renews leases before they expire. */
+/** Renews the leases on a consumer's messages before they expire. */
 export class Leases {
   readonly #terms: LeaseTerms;
   readonly #settler: Settler;
@@ -68,8 +68,8 @@ export class Leases {
   }
 
   /**
-   * Renews the leases that are due, and marks messages with expired leases as lost. The caller must call this several times per
-   * second.
+   * Renews the leases that will expire soon, and marks a message as lost if its lease has already expired. The caller must call
+   * this method several times per second.
    */
   tick(held: Iterable<HeldMessage>, deliveryBatches: readonly DeliveryBatch[], nowMs: number): void {
     const { isRenewed, leaseMs: durationMs } = this.#terms;
@@ -83,7 +83,10 @@ export class Leases {
       if (this.#isDue(deliveryBatch, nowMs)) this.#renewBatch(deliveryBatch, nowMs);
   }
 
-  /** Extends a lease at the handler's request. If the consumer sets `leaseMs`, the handler's deadline is extended too. */
+  /**
+   * Extends a message's lease because the application has called `extend`. If the consumer has the `leaseMs` option, the
+   * handler's deadline is extended too.
+   */
   extend(message: HeldMessage, renewal: Renewal): void {
     const { deadlineMs } = message;
     const isMoved = !this.#terms.isRenewed;

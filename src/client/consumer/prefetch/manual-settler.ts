@@ -11,22 +11,31 @@ import type { Leases } from './leases.ts';
 import { afterRenewal } from './delivery-batch.ts';
 import { errorOf, errorText, type Change, type PendingSettlement, type Settler } from './settler.ts';
 
-/** Builds a nack that redelivers the message after `delayMs`. By default, the consumer group's retry policy sets the delay. */
+/**
+ * Returns the parameters of a nack, after which the broker redelivers the message in `delayMs`. If `delayMs` is undefined, the
+ * consumer group's retry policy sets the delay.
+ */
 export function retryOf({ deliveryBatch }: HeldMessage, delayMs: number | undefined): Change {
   const durationMs = Math.ceil(delayMs ?? deliveryBatch.run.retryDelayMs);
   return { action: 'giveBack', durationMs, isByPolicy: delayMs === undefined };
 }
 
-/** Updates the message's state from the request's outcome. Returns an error if the request failed. */
+/**
+ * A callback that receives the outcome of an ack, nack, reject or lease extension, and updates the message's state. It returns an
+ * error if the request failed.
+ */
 type Conclude = (outcome: Outcome<SettledRun>) => FlotillaError | undefined;
 
-/** Sends the application's explicit `ack`, `nack`, `extend` and `reject` calls, and returns a promise for each outcome. */
+/**
+ * Sends the `ack`, `nack`, `extend` and `reject` calls that the application makes explicitly. Each method returns a promise that
+ * reports whether the cluster accepted the call.
+ */
 export class ManualSettler implements Settlements<HeldMessage> {
   readonly #settler: Settler;
   readonly #leases: Leases;
   readonly #onOver: (message: HeldMessage) => void;
 
-  /** @param onOver called when a message is no longer held */
+  /** @param onOver called when the consumer is finished with a message or has lost its lease */
   constructor(settler: Settler, leases: Leases, onOver: (message: HeldMessage) => void) {
     this.#settler = settler;
     this.#leases = leases;
@@ -54,7 +63,10 @@ export class ManualSettler implements Settlements<HeldMessage> {
     message.nacked = { delayMs: options.delayMs };
   }
 
-  /** @throws FlotillaError if the message is no longer held, or the cluster does not respond in time */
+  /**
+   * Acknowledges, gives back or rejects the message, and waits for the cluster's response.
+   * @throws FlotillaError if the consumer no longer holds the message, or the cluster does not respond in time
+   */
   async #settle(message: HeldMessage, change: Change, options: CallOptions): Promise<void> {
     checkHeld(message, options);
     message.state = 'settling';
@@ -62,7 +74,7 @@ export class ManualSettler implements Settlements<HeldMessage> {
       const isSettled = outcome.kind === 'done' && outcome.value.lost.length === 0;
       if (isSettled) message.state = 'over';
       else if (outcome.kind === 'done' || message.isLeft) message.lose(errorOf(outcome));
-      // Keep holding the message, so that the caller can retry.
+      // The request failed, so keep the message's lease and let the application retry the call.
       else if (message.state === 'settling') message.state = 'held';
       if (message.state === 'over') this.#onOver(message);
       return isSettled ? undefined : errorOf(outcome);
@@ -75,8 +87,8 @@ export class ManualSettler implements Settlements<HeldMessage> {
   }
 
   /**
-   * Extends the message's lease. The message stays in the `held` state meanwhile, so a handler can settle it without awaiting
-   * this call.
+   * Extends the message's lease. The message stays in the `held` state during the request, so a handler may call `ack`, `nack` or
+   * `reject` without first awaiting the extension.
    */
   async extend(message: HeldMessage, durationMs: number, options: CallOptions): Promise<void> {
     checkHeld(message, options);
@@ -89,8 +101,9 @@ export class ManualSettler implements Settlements<HeldMessage> {
   }
 
   /**
-   * Submits a request once no lease renewal is in flight, and waits for the outcome.
-   * @param submit queues the request. It returns the queued settlement if an abort may cancel it.
+   * Sends a request that concerns one message, and waits for the outcome. If the message's lease is being renewed, the request
+   * waits for the renewal first.
+   * @param submit queues the request. To let the abort signal cancel the request, it must return the queue entry.
    */
   #request(
     message: HeldMessage,

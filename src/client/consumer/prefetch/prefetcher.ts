@@ -19,28 +19,34 @@ import { within } from '../../wire/within.ts';
 export interface PrefetcherOptions<Out> extends ConsumeConnectionOptions {
   readonly decode: Decoder<Out>;
   readonly terms: LeaseTerms;
-  /** The prefetch settings. If undefined, the prefetcher requests no messages, and manages only the messages passed to `takeAll`. */
+  /**
+   * The settings that determine how many messages to prefetch. If undefined, the prefetcher fetches nothing itself, and only
+   * manages the leases of the messages that are passed to `takeAll`.
+   */
   readonly window: WindowOptions | undefined;
 }
 
 export interface PrefetcherListener {
   /** Returns how many more messages the handlers could process now. */
   demand(): number;
-  /** Called when a message may be available. */
+  /** Called when `take` may be able to return a message. */
   onReady(): void;
   /** Called on a permanent error, after which no more messages arrive. */
   onFatal(error: Error): void;
 }
 
 const tickMs = 250;
-/** `take` returns no messages while this many messages are waiting for the server to confirm their settlement. */
+/**
+ * The maximum number of messages with an ack, nack or other request that the server has not confirmed yet. At this limit, `take`
+ * stops passing messages to handlers.
+ */
 const unsettledMax = 32_768;
 const stopMaxMs = 1000;
 const noCredit = { messages: 0, bytes: 0 } as const;
 
 /**
- * Manages a consumer's messages from one topic. It prefetches the messages, renews their leases, and settles (acks, nacks or
- * rejects) them.
+ * Manages one consumer's messages from one topic. It prefetches the messages, renews their leases, and sends their acks, nacks
+ * and rejects.
  */
 export class Prefetcher<Out> {
   readonly topic: string;
@@ -54,9 +60,12 @@ export class Prefetcher<Out> {
   readonly #checks: LeaseChecks;
   readonly #connection: ConsumeConnection;
   readonly #timer: NodeJS.Timeout;
-  /** The messages that have left the prefetch buffer and are neither settled nor lost. */
+  /**
+   * The messages that were taken from the prefetch buffer and are still in progress: not yet acknowledged, given back, rejected
+   * or lost.
+   */
   readonly #held = new HeldList();
-  /** The `LeaseBatch` to which the next incoming deliveries belong. */
+  /** The shared state for the next messages to arrive. Messages that the server leased in one operation all get the same object. */
   #batch: LeaseBatch = {};
   #isPaused = false;
   #isStopping = false;
@@ -111,7 +120,10 @@ export class Prefetcher<Out> {
     return undefined;
   }
 
-  /** Starts managing the leases of messages that `receive` has fetched, and returns all of these messages. */
+  /**
+   * Takes over the messages that a `receive` call has fetched, so that this prefetcher renews their leases. Returns a
+   * `HeldMessage` for each message.
+   */
   takeAll(runs: readonly DeliveredRun[]): readonly HeldMessage<Out>[] {
     const deliveryBatches = runs.map((run) => new DeliveryBatch(run, this.#options.terms.leaseMs, {}));
     return deliveryBatches.flatMap((deliveryBatch) =>
@@ -119,12 +131,15 @@ export class Prefetcher<Out> {
     );
   }
 
-  /** Returns whether a handler may start now for a message that `take` returned earlier. If not, `onReady` is called later. */
+  /**
+   * Returns whether a message that `take` returned earlier may be passed to a handler now. Returns false if the lease must first
+   * be renewed or checked. In that case, the listener's `onReady` is called later.
+   */
   mayStart(message: HeldMessage, nowMs: number): boolean {
     return this.#isFresh(message, message.deliveryBatch, nowMs);
   }
 
-  /** Starts an attempt and decodes the message. Returns a promise if the codec is asynchronous. */
+  /** Marks the start of an attempt to handle the message, and decodes its body. Returns a promise if the codec is asynchronous. */
   start(message: HeldMessage, nowMs: number): Promise<void> | undefined {
     message.isStarted = true;
     message.startedMs = nowMs;
@@ -143,7 +158,7 @@ export class Prefetcher<Out> {
     else if (state === 'held') this.#settle(message, undefined);
   }
 
-  /** Gives a message back after a failed attempt. */
+  /** Gives a message back to the broker for a retry, because handling it has failed. */
   retry(message: HeldMessage, error: unknown, delayMs?: number): void {
     this.#settle(message, { ...retryOf(message, delayMs), error: errorText(error) });
   }
@@ -152,7 +167,7 @@ export class Prefetcher<Out> {
     this.#settle(message, { action: 'reject', durationMs: 0, error: errorText(error) });
   }
 
-  /** Gives a message back for immediate redelivery. This counts as an attempt only if the application has seen the message. */
+  /** Gives a message back for immediate redelivery. This uses up a delivery attempt only if the application has seen the message. */
   release(message: HeldMessage): void {
     this.#settle(message, message.isStarted ? { action: 'giveBack', durationMs: 0 } : releasing);
   }
@@ -174,7 +189,10 @@ export class Prefetcher<Out> {
     await within(stopMaxMs, stopped);
   }
 
-  /** Gives back all held messages, and waits up to `settleMs` for the cluster to confirm all settlements. */
+  /**
+   * Gives back all messages that are still in progress, and disconnects. Before disconnecting, waits up to `settleMs` for the
+   * cluster to confirm all outstanding acks, nacks and rejects.
+   */
   async close(settleMs: number): Promise<void> {
     const reason = new FlotillaError('CLOSED', 'the consumer was closed');
     for (const message of this.#held.all()) {
@@ -205,8 +223,9 @@ export class Prefetcher<Out> {
   }
 
   /**
-   * Settles a message in the background. If the request fails, the message is redelivered when its lease expires.
-   * @param change how to settle the message; undefined acknowledges it
+   * Acknowledges, gives back or rejects a message without waiting for the response. If the request fails, the broker redelivers
+   * the message when its lease expires.
+   * @param change the action to perform; undefined acknowledges the message
    */
   #settle(message: HeldMessage, change: Change | undefined): void {
     if (message.state === 'over') return;
@@ -217,8 +236,8 @@ export class Prefetcher<Out> {
   }
 
   /**
-   * Returns true if the lease has enough time left for a handler and was confirmed recently. Otherwise the lease must first be
-   * renewed or checked.
+   * Returns true if a handler may start under this lease: the lease has enough time left, and the cluster has confirmed it
+   * recently. Otherwise the lease must first be renewed or checked.
    */
   #isFresh(leased: Leased, { canRelease }: DeliveryBatch, nowMs: number): boolean {
     if (nowMs - leased.leasedMs > this.#options.terms.startWithinMs) return false;
@@ -228,8 +247,9 @@ export class Prefetcher<Out> {
   }
 
   /**
-   * Schedules a request for more messages if the buffer is empty and the server has no credit. A handler for another topic may
-   * have become free, which this prefetcher would otherwise notice only at its next tick.
+   * Schedules a request for more messages if the prefetch buffer is empty and no messages are currently requested from the
+   * server. All of a consumer's topics share the handlers, so a handler may have become free after a message of another topic.
+   * This prefetcher would otherwise notice that only at its next timer tick.
    */
   #flushIfStarved(): void {
     if (this.#window?.isEmpty === true && this.#window.credit <= 0) this.#scheduleFlush();
@@ -274,7 +294,10 @@ export class Prefetcher<Out> {
     });
   }
 
-  /** Gives back the prefetched messages, and revokes the server's credit if it exceeds `creditMax`. */
+  /**
+   * Gives back the prefetched messages. If the server may still send more than `creditMax` further messages, also restarts the
+   * stream to cancel that flow-control credit.
+   */
   #shed(creditMax: number): void {
     for (const deliveryBatch of this.#inbox.deliveryBatches())
       if (deliveryBatch.canRelease) this.#releaseBatch(deliveryBatch);
@@ -309,7 +332,10 @@ export class Prefetcher<Out> {
     message.abandon(error);
   }
 
-  /** Schedules a flush, so that all settlements and credit from one event loop iteration are sent in one request. */
+  /**
+   * Schedules a request to the server, so that all acks, nacks and flow-control credit from one event loop iteration are sent
+   * together.
+   */
   #scheduleFlush(): void {
     if (this.#isFlushScheduled) return;
     this.#isFlushScheduled = true;

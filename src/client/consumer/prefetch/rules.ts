@@ -2,7 +2,7 @@ import { milliseconds, optional, options, text } from '../../arguments/expect.ts
 import { callRules, longestMs } from '../../arguments/rules.ts';
 import type { CallOptions } from '../../arguments/options.ts';
 
-/** Validates a nack delay or a lease extension. */
+/** Validates the delay of a `nack` call or the duration of an `extend` call, in milliseconds. */
 export const leaseTime = milliseconds(0, longestMs);
 export const rejectOptions = options<CallOptions & { readonly reason: string }>('reject', {
   ...callRules,

@@ -9,10 +9,10 @@ import type { Hooks } from '../../arguments/options.ts';
 import type { HeldMessage } from './held-message.ts';
 import type { DeliveryBatch, Place } from './delivery-batch.ts';
 
-/** The action that a settlement performs on messages (such as acknowledge, give back or reject), with its parameters. */
+/** An action to perform on leased messages, such as acknowledge, give back or reject, together with the action's parameters. */
 export type Change = Pick<Settlement, 'action' | 'durationMs' | keyof GiveBackCause>;
 
-/** The `Change` that gives back messages that no handler has seen, without using up an attempt. */
+/** The action that gives back messages that no handler has seen. It does not use up a delivery attempt. */
 export const releasing: Change = { action: 'giveBack', durationMs: 0, isUntouched: true };
 
 /** Returns the error text to record in a dead letter, or undefined if there is no error. */
@@ -22,13 +22,19 @@ export function errorText(error: unknown): string | undefined {
   return (isError ? `${error.name}: ${error.message}` : inspect(error, { depth: 1 })).slice(0, errorCharsMax);
 }
 
-/** A queued request to apply one `Change` to consecutive messages of one delivery batch. */
+/**
+ * A queued settlement: a request to acknowledge, give back, reject, extend or check the lease on consecutive messages that were
+ * delivered together.
+ */
 export interface PendingSettlement extends Place, Change {
-  /** The number of messages. Until the settlement is sent, adjacent messages with the same `Change` are merged into it. */
+  /**
+   * The number of messages that the request covers. It can grow until the request is sent, because the same action on the next
+   * message is merged into this request.
+   */
   count: number;
-  /** The deadline, as a `performance.now()` time. */
+  /** The `performance.now()` time after which the request is no longer retried. */
   readonly untilMs: number;
-  /** Called exactly once, with the settlement's outcome. */
+  /** Called exactly once, when the request has succeeded or finally failed. */
   readonly onOutcome: (outcome: Outcome<SettledRun>) => void;
 }
 
@@ -38,24 +44,24 @@ interface Sent {
   readonly sentMs: number;
 }
 
-/** The maximum number of requests in flight. At this limit, new settlements accumulate for the next request. */
+/** The maximum number of requests in flight. At this limit, further acks, nacks and lease renewals accumulate for the next request. */
 const framesMax = 4;
-/** The response timeout. A server responds within 10 s. */
+/** How long to wait for the response to an ack, nack or lease renewal before retrying it. A working server responds within 10 s. */
 const responseMaxMs = 12_000;
 const nothingLost = done({ lost: [], handles: [] });
 
 /**
- * Batches settlements (acks, nacks, rejects, lease renewals and lease checks) into requests, and retries them until the server
- * responds.
+ * Batches a consumer's settlements into requests, and retries them until the server responds. A settlement is an ack, nack,
+ * reject, lease renewal or lease check.
  */
 export class Settler {
   readonly #hooks: Hooks;
   readonly #onPending: () => void;
   #pending: PendingSettlement[] = [];
-  /** Settlements to retry at the next tick. */
+  /** The settlements that failed with a temporary error. The next call to `tick` queues them again. */
   #later: PendingSettlement[] = [];
   readonly #sent = new Map<number, Sent>();
-  /** The newest settlement, if adjacent messages can still be merged into it. */
+  /** The most recently queued settlement, as long as the same action on the next message can still be merged into it. */
   #joinable:
     | {
         readonly settlement: PendingSettlement;
@@ -66,19 +72,19 @@ export class Settler {
   readonly #maybeReturned = new WeakSet<PendingSettlement>();
   #sequence = 0;
   #frames = 0;
-  /** The number of messages whose outcome is not known yet. */
+  /** The number of messages for which an ack, nack or other settlement is queued or in flight. */
   open = 0;
   #onIdle: (() => void) | undefined;
 
-  /** @param onPending called when there is something to send */
+  /** @param onPending called whenever a settlement is queued, so that the owner can schedule a request */
   constructor(hooks: Hooks, onPending: () => void) {
     this.#hooks = hooks;
     this.#onPending = onPending;
   }
 
   /**
-   * Settles a message in the background. Calls the `lost` hook if an acknowledgement fails.
-   * @param change how to settle the message; undefined acknowledges it
+   * Queues an ack, nack or reject for a message, without waiting for the response. Calls the `lost` hook if an ack fails.
+   * @param change the action to perform; undefined acknowledges the message
    */
   settle(message: HeldMessage, change: Change | undefined): void {
     const { deliveryBatch, index, untilMs } = message;
@@ -120,7 +126,7 @@ export class Settler {
     this.#onPending();
   }
 
-  /** Cancels a settlement. Returns false if the settlement was already sent. */
+  /** Removes a settlement from the send queue. Returns false if it is too late, because the settlement was already sent. */
   cancel(settlement: PendingSettlement): boolean {
     const at = this.#pending.indexOf(settlement);
     if (at < 0) return false;
@@ -129,7 +135,10 @@ export class Settler {
     return true;
   }
 
-  /** Returns the settlements for the next request, and marks them as sent. */
+  /**
+   * Removes the queued settlements and returns them, so that the caller can send them in one request. They count as in flight
+   * from now on. Returns an empty array if too many requests are already in flight.
+   */
   take(nowMs: number): readonly Settlement[] {
     if (this.#pending.length === 0 || this.#frames >= framesMax) return [];
     const settlements = this.#pending;
@@ -159,15 +168,18 @@ export class Settler {
     for (const { sequence, outcome } of settled) this.#complete(sequence, outcome);
   }
 
-  /** Requeues all settlements in flight after the transport has broken. Resending is safe, because settlements are idempotent. */
+  /**
+   * Queues all settlements in flight again, because the stream to the server has broken. Resending is safe, because settlements
+   * are idempotent.
+   */
   broken(): void {
     for (const [sequence] of this.#sent) this.#complete(sequence, unknown('the connection was lost'));
     this.#requeue();
   }
 
   /**
-   * Requeues settlements for a retry, and fails the settlements whose deadline has passed. The caller must call this several
-   * times per second.
+   * Queues failed and unanswered settlements for a retry, and gives up on those whose deadline has passed. The caller must call
+   * this method several times per second.
    */
   tick(nowMs: number): void {
     for (const [sequence, { sentMs }] of this.#sent) {
@@ -182,7 +194,7 @@ export class Settler {
     for (const settlement of late) this.#end(settlement, unknown('timed out waiting for a response'));
   }
 
-  /** Resolves when every settlement has an outcome. */
+  /** Resolves when no settlement is queued or in flight any more. */
   idle(): Promise<void> {
     return new Promise((resolve) => {
       this.#onIdle = resolve;
@@ -190,11 +202,12 @@ export class Settler {
     });
   }
 
-  /** Ends all remaining settlements with an unknown outcome. */
+  /** Gives up on all settlements that are queued or in flight, and reports an unknown outcome for each. */
   close(): void {
     for (const [sequence] of this.#sent) this.#complete(sequence, unknown('the consumer was closed'));
     this.#requeue();
-    // Repeat until the list is empty, because ending a lease renewal queues the settlements that were waiting for that renewal.
+    // Repeat until the list is empty. When a lease renewal ends, the acks and nacks that were waiting for it are added to the
+    // list.
     while (this.#pending.length > 0)
       for (const settlement of this.#pending.splice(0))
         this.#end(settlement, unknown('the consumer was closed'));
@@ -246,7 +259,10 @@ export class Settler {
   }
 }
 
-/** Returns the error for messages that were not settled. */
+/**
+ * Returns the error to report for a failed ack, nack, reject or lease extension. If the server did process the request, the
+ * failure means that the message's lease had already ended.
+ */
 export function errorOf(outcome: Outcome<SettledRun>): FlotillaError {
   if (outcome.kind === 'done')
     return new FlotillaError('RECEIPT_INVALID', 'the lease of the message had ended');

@@ -3,34 +3,37 @@ import type { Credit } from '../../../proto/consume/requests.ts';
 
 const bytesMax = 32 * 1024 * 1024;
 const messagesMax = 16_384;
-/** The window aims to have enough messages prefetched or in transit to keep the handlers busy for this long. */
+/** The prefetch target: the messages that are buffered or requested should keep the handlers busy for this many milliseconds. */
 const aheadMs = 200;
 const measureMs = 50;
-/** A longer measurement interval includes idle time, so it says nothing about the handlers' speed. */
+/** A measurement of the handlers' speed is discarded if it spans more than this time, because it then includes idle time. */
 const idleMs = 1000;
 const growth = 4;
-/** A prefetched message that has waited this long is given back, because another consumer may be idle. */
+/** If a message has waited this long in the prefetch buffer, the consumer gives it back, because another consumer may be idle. */
 const hoardedMs = 1000;
 
 export interface WindowOptions {
   /** The number of messages that the handlers can process concurrently. */
   readonly capacity: number;
-  /** A fixed number of messages to prefetch. */
+  /**
+   * The consumer's `prefetch` option: a fixed number of messages to prefetch. If undefined, the number adapts to the handlers'
+   * speed.
+   */
   readonly prefetch: number | undefined;
-  /** The number of messages to prefetch even for slow handlers. */
+  /** The number of messages to prefetch even while the handlers are slow. */
   readonly reserve: number;
 }
 
 /**
- * Decides how many messages to prefetch. Unless the `prefetch` option is set, the number adapts to the handlers' speed: fast
- * handlers never wait for messages, and nothing is prefetched for slow handlers.
+ * Decides how many messages a consumer prefetches. Unless the `prefetch` option is set, the number adapts to the handlers' speed,
+ * so that fast handlers never wait for messages and nothing is prefetched for slow handlers.
  */
 export class Window {
   readonly #options: WindowOptions;
   #ahead: number;
   #isSlow = false;
   readonly #ready = { messages: 0, bytes: 0 };
-  /** The server's remaining credit: how many more messages and bytes it may send. */
+  /** The server's remaining flow-control credit, which is the number of further messages and bytes that it may send. */
   readonly #granted = { messages: 0, bytes: 0 };
   #taken = 0;
   #sinceMs = 0;
@@ -41,15 +44,15 @@ export class Window {
   }
 
   /**
-   * Records the arrival of messages.
-   * @param isAwaited whether handlers were idle because no message was ready
+   * Records that messages have arrived in the prefetch buffer.
+   * @param isAwaited whether handlers were idle because the buffer was empty
    */
   arrived(messages: number, bytes: number, isAwaited: boolean): void {
     this.#granted.messages -= messages;
     this.#granted.bytes -= bytes;
     this.#ready.messages += messages;
     this.#ready.bytes += bytes;
-    // Handlers were idle and the server had no credit left, so the window was too small.
+    // Handlers were idle although the server had sent all requested messages, so prefetch more from now on.
     if (isAwaited && this.#isAdaptive && this.#granted.messages <= 0)
       this.#ahead = Math.min(messagesMax, this.#ahead * growth);
   }
@@ -68,12 +71,16 @@ export class Window {
     return this.#ready.messages === 0;
   }
 
-  /** How many messages the server may still send. */
+  /** The number of messages that the consumer has requested from the server but not yet received. */
   get credit(): number {
     return this.#granted.messages;
   }
 
-  /** Returns true, and stops prefetching, if the oldest prefetched message has waited too long. */
+  /**
+   * Returns true if the consumer should give back its prefetched messages, because the oldest one has waited too long. In that
+   * case, prefetching also stops until the handlers are fast again.
+   * @param waitedMs how long the oldest prefetched message has waited
+   */
   isHoarding(waitedMs: number): boolean {
     const { prefetch, reserve } = this.#options;
     if (prefetch !== undefined || waitedMs < hoardedMs || this.#ready.messages <= reserve) return false;
@@ -82,21 +89,25 @@ export class Window {
     return true;
   }
 
-  /** Called when a handler finishes. Resumes prefetching if the handler was fast. */
+  /** Records that a handler has finished a message. If prefetching was stopped for slow handlers and this one was fast, resumes it. */
   handled(startedMs: number | undefined): void {
     if (!this.#isSlow || startedMs === undefined || performance.now() - startedMs > hoardedMs / 2) return;
     this.#isSlow = false;
     this.#ahead = this.#options.capacity;
   }
 
-  /** Resets the server's credit to zero, because credit does not survive the end of a stream. */
+  /**
+   * Records that the consume stream has ended. This resets the server's flow-control credit to zero, because credit applies only
+   * to the stream on which it was granted.
+   */
   broken(): void {
     this.#granted.messages = 0;
     this.#granted.bytes = 0;
   }
 
   /**
-   * Returns the additional credit to grant the server, or undefined if the amount is too small to justify a request.
+   * Returns how many more messages and bytes to request from the server, as flow-control credit. Returns undefined if the amount
+   * is too small to justify a request.
    * @param demand how many more messages the handlers could process now
    */
   grant(demand: number, nowMs: number): Credit | undefined {

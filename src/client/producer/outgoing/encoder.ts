@@ -2,10 +2,13 @@ import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import { shown } from '../../arguments/expect.ts';
 import { nameOf, type Plain, type To } from '../../messages/topic.ts';
 
-/** `post` accepts no more messages while this many calls are waiting for an asynchronous codec. */
+/** The maximum number of sends that may be waiting for an asynchronous codec. At this limit, `post` returns false. */
 const pendingMax = 1024;
 
-/** Encodes a value. Returns a promise if the codec is asynchronous. @throws FlotillaError INVALID_ARGUMENT, or what the codec throws */
+/**
+ * Encodes a value as a message body, using the topic's codec. Returns a promise if the codec is asynchronous.
+ * @throws FlotillaError INVALID_ARGUMENT, or any error that the codec throws
+ */
 export function bodyOf<In>(to: To<In>, value: In): Plain | Promise<Plain> {
   if (typeof to === 'string') return checked(value, 'a topic without a codec takes');
   const body = to.codec.encodeAsync === undefined ? to.codec.encode(value) : to.codec.encodeAsync(value);
@@ -15,7 +18,7 @@ export function bodyOf<In>(to: To<In>, value: In): Plain | Promise<Plain> {
   return checked(body, subject);
 }
 
-/** Encodes several values. Returns a promise if the codec is asynchronous. */
+/** Encodes several values as message bodies, using the topic's codec. Returns a promise if the codec is asynchronous. */
 export function bodiesOf<In>(
   to: To<In>,
   values: readonly In[],
@@ -38,9 +41,9 @@ function checked(body: unknown, subject: string): Plain {
   throw new FlotillaError('INVALID_ARGUMENT', `value: ${subject} a string or bytes, not ${shown(body)}`);
 }
 
-/** Keeps a topic's sends in call order, however long its codec takes for each value. */
+/** Keeps the sends to each topic in the order of the calls, even if an asynchronous codec finishes their values out of order. */
 export class EncodeQueue {
-  /** For each topic name, a promise that resolves when the topic's latest value has been encoded and passed to `use`. */
+  /** For each topic name, a promise that resolves when the topic's most recent send has been encoded and has left this queue. */
   readonly #tails = new Map<string, Promise<void>>();
   #pending = 0;
 
@@ -48,14 +51,14 @@ export class EncodeQueue {
     return this.#pending >= pendingMax;
   }
 
-  /** Resolves when all pending values have been encoded and passed to `use`. */
+  /** Resolves when all sends that are now in this queue have been encoded and have left it. */
   async idle(): Promise<void> {
     await Promise.all(this.#tails.values());
   }
 
   /**
-   * Passes the encoded value to `use`, after all earlier values for the topic. Calls `use` synchronously if there is nothing to
-   * wait for. Asynchronous errors are passed to `fail`.
+   * Calls `use` with the encoded value once it is ready and all earlier values for the topic have been processed. If there is
+   * nothing to wait for, `use` is called synchronously. Errors that occur asynchronously are passed to `fail`.
    */
   enter<T>(
     to: To<never>,

@@ -10,12 +10,15 @@ import type { MessageOptions } from '../../messages/message.ts';
 import { nameOf, type Plain, type To } from '../../messages/topic.ts';
 import type { OutgoingMessage } from '../../../model/message/encode-message.ts';
 
-/** The client rejects larger bodies itself, because the request would not reach the server. Servers enforce their own, lower limit. */
+/**
+ * The largest message body, in bytes, that the client sends. A larger request would not reach the server, so the client rejects
+ * it itself. Servers enforce their own, lower limit.
+ */
 const bodyBytesMax = 16 << 20;
 
 /**
- * Builds a message from a caller's arguments. Unless the caller has set an id, a message that can go into a pack is left without
- * one, because the pack assigns it.
+ * Builds an outgoing message from the arguments of a send. If the caller has not set an id and the message can go into a pack,
+ * the id is left undefined, because the pack assigns ids to its messages.
  */
 export function outgoingMessage(
   {
@@ -64,14 +67,20 @@ function checkOneType(options: MessageOptions): void {
     throw new FlotillaError('INVALID_ARGUMENT', `options: set only one of ${given.join(' and ')}`);
 }
 
-/** Prepares the messages of an atomic batch. If they cannot all go into one pack, assigns an id to every message that lacks one. */
+/**
+ * Ensures that all messages of an atomic batch use the same encoding. If they can all go into one pack, returns them unchanged.
+ * Otherwise gives every message an id, which causes each to be encoded individually.
+ */
 export function ofOneKind(messages: readonly OutgoingMessage[]): readonly OutgoingMessage[] {
   const bytes = messages.reduce((sum, message) => sum + packedBytesMax(message), 0);
   if (bytes < packLimits.bytes && messages.every(({ id }) => id === undefined)) return messages;
   return messages.map((message) => ({ ...message, id: message.id ?? newMessageId() }));
 }
 
-/** Returns an upper bound of the packed size: up to 3 bytes per character, plus a few bytes for each field's tag and length. */
+/**
+ * Returns an upper bound on the bytes that the message occupies in a pack. It assumes 3 bytes per character, plus a few bytes for
+ * each field's protobuf tag and length.
+ */
 function packedBytesMax(message: OutgoingMessage): number {
   const { body, tag = '', keys = [], properties = {}, traceContext = '' } = message;
   const texts = [tag, traceContext, ...keys, ...Object.entries(properties).flat()];
@@ -79,7 +88,7 @@ function packedBytesMax(message: OutgoingMessage): number {
   return bytes + (typeof body === 'string' ? 3 * body.length : body.length);
 }
 
-/** Returns a message id in RocketMQ's format: the version 01, followed by 16 bytes in hex. */
+/** Generates a random message id in RocketMQ's format: the version 01, followed by 16 bytes in hex. */
 export function newMessageId(): string {
   return `01${randomBytes(16).toString('hex').toUpperCase()}`;
 }

@@ -11,8 +11,8 @@ const byOptions = {
 } as const satisfies Record<MessageType, string>;
 
 /**
- * Adds a hint to TOPIC_TYPE_MISMATCH. The server's error names message types, but SDK users select a type indirectly, through
- * options.
+ * Adds a hint to a TOPIC_TYPE_MISMATCH error that explains which send options select the message type. The server's text only
+ * names the types, but SDK users never set a type directly. Other errors are returned unchanged.
  */
 export function withReason(error: unknown, type: MessageType): unknown {
   if (!FlotillaError.is(error, 'TOPIC_TYPE_MISMATCH')) return error;

@@ -17,26 +17,29 @@ const producerClient = 1;
 const pauseMs = 500;
 const connectMs = 5000;
 
-/** The cluster's request for the outcome of a transaction. */
+/** A transaction check: the cluster's request to decide whether an unfinished transaction should be committed or rolled back. */
 export interface CheckRequest {
   readonly message: MessageFields;
   readonly transactionId: string;
 }
 
-/** Handles transaction checks for one `transactions()` object. The returned promises must never reject. */
+/**
+ * Handles the cluster's transaction checks on behalf of one `Transactions` object. `judge` decides the outcome, and `resolve`
+ * sends it to the cluster. The returned promises must never reject.
+ */
 export interface Checker {
   judge(request: CheckRequest): Promise<Verdict>;
   resolve(request: CheckRequest, resolution: 'commit' | 'rollback'): Promise<void>;
 }
 
 /**
- * Receives transaction checks from the cluster over one Telemetry stream. The client registers its topics on this stream, and
- * reopens the stream whenever it breaks.
+ * Receives the cluster's transaction checks, which are requests to decide the outcome of unfinished transactions. The client
+ * registers its TRANSACTION topics on one RocketMQ Telemetry stream, and reopens that stream whenever it breaks.
  */
 export class CheckStream implements Disposable {
   readonly #session: Session;
   readonly #closed = new AbortController();
-  /** The checkers for each topic key. */
+  /** The handlers for transaction checks, keyed by topic (`name` or `namespace%name`). */
   readonly #checkers = new Map<string, Set<Checker>>();
   #stream: ClientDuplexStream<Buffer, Buffer> | undefined;
   #isRunning = false;
@@ -77,7 +80,10 @@ export class CheckStream implements Disposable {
     }
   }
 
-  /** Registers the topics and handles the incoming checks. Resolves when the stream has ended. */
+  /**
+   * Registers the client's TRANSACTION topics on the stream, and handles the transaction checks that arrive. Resolves when the
+   * stream has ended.
+   */
   #listen(stream: ClientDuplexStream<Buffer, Buffer>): Promise<void> {
     return new Promise((resolve) => {
       this.#stream = stream;
@@ -131,8 +137,9 @@ export class CheckStream implements Disposable {
 }
 
 /**
- * Commits the transaction if any checker returns `commit`, and rolls it back only if all checkers return `rollback`. A single
- * `rollback` is not enough, because a checker may recognize only its own transactions.
+ * Responds to a transaction check by consulting the checkers of the message's topic. Commits the transaction if any checker
+ * returns `commit`, and rolls it back only if all checkers return `rollback`. A single `rollback` is not enough, because a
+ * checker may recognize only its own transactions.
  */
 async function respond(checkers: readonly Checker[], request: CheckRequest): Promise<void> {
   let isUnknown = false;
@@ -144,7 +151,7 @@ async function respond(checkers: readonly Checker[], request: CheckRequest): Pro
   if (!isUnknown) await checkers[0]?.resolve(request, 'rollback');
 }
 
-/** Returns the topic key of an encoded message. */
+/** Reads the topic from an encoded protobuf message, and returns it as `name` or `namespace%name`. */
 function topicOf(message: Buffer): string {
   const reader = new Reader(message);
   while (reader.remaining > 0) {

@@ -1,12 +1,12 @@
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
 import { within } from '../../wire/within.ts';
 
-/** Tracks one client's transactions for which `run` is still in progress. */
+/** Tracks a client's open transactions, which are those whose `Transactions.run` call has not finished. */
 export class OpenTransactions {
-  /** The message id of each open transaction, keyed by topic key and message id. */
+  /** The message id of each open transaction. The map key combines the topic and the message id. */
   readonly #begun = new Map<string, string>();
   #isClosed = false;
-  /** Set when the client closes. */
+  /** Resumes `close` when the last open transaction has ended. Undefined until `close` is called. */
   #onIdle: (() => void) | undefined;
 
   has(topic: string, messageId: string): boolean {
@@ -14,8 +14,8 @@ export class OpenTransactions {
   }
 
   /**
-   * Registers a transaction, and returns the function to call when it ends.
-   * @throws FlotillaError CLOSED, or INVALID_ARGUMENT if the id is in use
+   * Registers a transaction as open. Returns a function that the caller must call when the transaction ends.
+   * @throws FlotillaError CLOSED, or INVALID_ARGUMENT if an open transaction already has this message id
    */
   begin(topic: string, messageId: string): () => void {
     if (this.#isClosed) throw new FlotillaError('CLOSED', 'the client is closed');
@@ -47,7 +47,7 @@ export class OpenTransactions {
 
   #notifyIdle(): void {
     if (this.#begun.size > 0 || this.#onIdle === undefined) return;
-    // Close synchronously, because the caller of the last transaction could otherwise begin another.
+    // Refuse new transactions right away. Otherwise the application could begin another one before `close` resumes.
     this.#isClosed = true;
     this.#onIdle();
   }

@@ -21,12 +21,15 @@ import type { Check, HalfMessage, Transactions, Verdict } from './transactions.t
 const verdict = oneOf('commit', 'rollback', 'unknown');
 
 /**
- * Commit errors that mean that the transaction no longer exists. After any other error, the transaction may still be open, and
- * the cluster will check it.
+ * The error codes with which a commit fails if the transaction no longer exists. After any other error, the transaction may still
+ * be open, and the cluster will send a transaction check for it.
  */
 const isOver = ['TRANSACTION_INVALID', 'TOPIC_NOT_FOUND'] as const;
 
-/** Sends the messages of a TRANSACTION topic, and responds to the cluster's checks for transactions whose sender died. */
+/**
+ * Sends transactional messages to one topic. Also responds to the cluster's transaction checks, which resolve transactions whose
+ * producer died before committing or rolling back.
+ */
 export class TopicTransactions<In, Out> implements Transactions<In> {
   readonly #session: Session;
   readonly #checks: CheckStream;
@@ -76,7 +79,7 @@ export class TopicTransactions<In, Out> implements Transactions<In> {
       try {
         result = await work(half);
       } catch (error) {
-        // If the rollback fails, the cluster checks the transaction later.
+        // A failed rollback can be ignored, because the cluster then sends a transaction check later.
         await this.#end({ ...ending, resolution: 'rollback' }, options).catch(() => undefined);
         throw error;
       }
@@ -89,7 +92,7 @@ export class TopicTransactions<In, Out> implements Transactions<In> {
     }
   }
 
-  /** Unregisters the `check` function. */
+  /** Stops calling this object's `check` function for the cluster's transaction checks. */
   [Symbol.asyncDispose](): Promise<void> {
     this.#checks.remove(this.#key, this.#checker);
     return Promise.resolve();
@@ -106,7 +109,7 @@ export class TopicTransactions<In, Out> implements Transactions<In> {
     }
   }
 
-  /** Commits or rolls back the transaction. Ignores the caller's abort signal, because the work has already run. */
+  /** Commits or rolls back the transaction. Ignores the caller's abort signal, because the application's `work` has already run. */
   async #end(end: TransactionEnd, { timeoutMs }: CallOptions): Promise<void> {
     const { hooks, identity, cluster } = this.#session;
     await retry(
@@ -124,8 +127,8 @@ export class TopicTransactions<In, Out> implements Transactions<In> {
 
   async #judge({ message }: CheckRequest): Promise<Verdict> {
     const messageId = message.id;
-    // If the transaction's work is still running in this client, its `run` call will commit or roll back. That call may belong to
-    // another `Transactions` object.
+    // If the transaction is still running in this client, leave the decision to its `run` call. That call may belong to another
+    // `Transactions` object for the same topic.
     if (this.#open.has(this.#key, messageId)) return 'unknown';
     try {
       const resolution = await this.#check(await this.#half(message));
@@ -146,13 +149,13 @@ export class TopicTransactions<In, Out> implements Transactions<In> {
     resolution: TransactionEnd['resolution'],
   ): Promise<void> {
     const messageId = message.id;
-    // Skip the response if the application has restarted the transaction while `check` was running.
+    // Do not respond if the application has begun a new transaction with the same message id while `check` was running.
     if (this.#open.has(this.#key, messageId)) return;
     const end = { topic: this.#key, messageId, transactionId, resolution, source: 'check' } as const;
     try {
       await this.#end(end, {});
     } catch (error) {
-      // Report only permanent failures. After a temporary one, the cluster checks again.
+      // Report only permanent failures. After a temporary failure, the cluster sends another transaction check.
       if (FlotillaError.is(error) && error.retry === 'no' && !FlotillaError.is(error, ...isOver))
         this.#reportLost(messageId, error);
     }
@@ -182,7 +185,10 @@ export class TopicTransactions<In, Out> implements Transactions<In> {
   }
 }
 
-/** Converts a failed commit to OUTCOME_UNKNOWN, because the work is done and the message may still be delivered. */
+/**
+ * Converts the error of a failed commit to OUTCOME_UNKNOWN, because the application's `work` has completed and the message may
+ * still be delivered. If the transaction no longer exists, returns the error unchanged.
+ */
 function afterWork(error: unknown, messageId: string): unknown {
   if (FlotillaError.is(error, ...isOver)) return error;
   const { message } = asFlotillaError(error);

@@ -20,22 +20,25 @@ import type { AttemptLimits, ClusterConnection } from '../cluster-connection.ts'
 import { readResponse } from '../status.ts';
 
 const waitMs = 5000;
-/** The time allowed for a response in addition to the long-poll wait. */
+/** The extra time that the client waits for a response after the server's long poll should have ended. */
 const slackMs = 3000;
-/** The minimum call timeout. RocketMQ servers refuse shorter timeouts, because they enforce a minimum long-poll time. */
+/**
+ * The minimum timeout of a ReceiveMessage call. RocketMQ servers refuse shorter timeouts, because they enforce a minimum
+ * long-poll time.
+ */
 const callMinMs = 6000;
 const settleMs = 5000;
 const noResponse = { deliveries: [], settled: [] } as const;
 
 /**
- * The id of the current receive request. The id is kept across reconnects, so that a retry receives the messages of a lost
- * response.
+ * Holds the id of the current ReceiveMessage request. The id is kept across reconnects. If a response is lost, the retry
+ * therefore has the same id, and the server returns the same messages.
  */
 export interface ReceiveAttempt {
   id: string;
 }
 
-/** The connection and subscription with which a consumer calls ReceiveMessage. */
+/** What a consumer needs in order to call ReceiveMessage: its connection, its subscription and its registration with the server. */
 export interface Receiving {
   readonly cluster: ClusterConnection;
   readonly open: ConsumeOpen;
@@ -68,7 +71,10 @@ function collectMessages(
   return cluster.collect(messagingMethod.receive, receiveRequest(open, call), limits);
 }
 
-/** Emulates `flotilla.v1.Consume` with the calls that every RocketMQ 5 server supports. Each delivery batch has one message. */
+/**
+ * Emulates the `flotilla.v1.Consume` stream for servers that lack it, using only calls that every RocketMQ 5 server supports.
+ * Each received message is reported as a separate batch of one.
+ */
 export class ConsumeCalls implements ConsumeTransport {
   readonly #cluster: ClusterConnection;
   readonly #open: ConsumeOpen;
@@ -186,7 +192,10 @@ export class ConsumeCalls implements ConsumeTransport {
   }
 }
 
-/** Converts the outcome of an ack or nack to the consume stream's form, in which an expired lease is listed in `lost`. */
+/**
+ * Converts the outcome of a RocketMQ ack, nack or lease change to the form that `flotilla.v1.Consume` uses. In that form, an
+ * expired lease is not an error: the request succeeds, and lists the message in `lost`.
+ */
 function settledOutcome(outcome: Outcome<unknown>, handle: string): Outcome<SettledRun> {
   const handles = handle === '' ? [] : [handle];
   if (outcome.kind === 'done') return done({ lost: [], handles });

@@ -10,14 +10,17 @@ import type { ConnectTime } from '../connect-time.ts';
 import type { AttemptLimits, Connection, ClusterConnection } from '../cluster-connection.ts';
 
 const tickMs = 1000;
-/** The number of ticks without data after which the server counts as dead. A server sends a heartbeat every 5 s. */
+/**
+ * The number of one-second timer ticks without incoming data after which the server counts as dead. A live server sends a
+ * heartbeat every 5 s.
+ */
 const silentTicksMax = 8;
-/** How long to wait for responses in flight when the client moves to another server. */
+/** How long to wait for the remaining responses when the client ends a consume stream in order to open a new one. */
 const finishMaxMs = 400;
 
 /**
- * Opens a transport over `flotilla.v1.Consume`. Returns UNSUPPORTED if the server lacks that call.
- * @param time the timeout for the server's response headers
+ * Opens a `flotilla.v1.Consume` stream. Returns UNSUPPORTED if the server does not implement that call.
+ * @param time the adaptive timeout for the server's response headers
  */
 export async function openConsumeStream(
   cluster: ClusterConnection,
@@ -41,7 +44,7 @@ export async function openConsumeStream(
     }, time.ms);
     const onError = (error: ServiceError): void => fail(cluster.failure(connection, error));
     stream.once('error', onError);
-    // The headers arrive before any message.
+    // The stream counts as open once the response headers arrive, which is always before the first response.
     stream.once('metadata', () => {
       clearTimeout(timer);
       time.succeeded();
@@ -62,11 +65,11 @@ class ConsumeStream implements ConsumeTransport {
   readonly #parts: StreamParts;
   readonly #watchdog: NodeJS.Timeout;
   /**
-   * The number of ticks without data. Elapsed time is not used, because a handler that blocks this process would make the server
-   * appear dead.
+   * The number of consecutive timer ticks without incoming data. Ticks are counted instead of elapsed time, because a handler
+   * that blocks this process would otherwise make the server appear dead.
    */
   #silentTicks = 0;
-  /** Set while the client is ending this stream in order to switch to another stream. */
+  /** The timer that limits the wait for the server to end the stream. It is set only after the client has called `finish`. */
   #finishing: NodeJS.Timeout | undefined;
   #isOver = false;
 
@@ -116,7 +119,10 @@ class ConsumeStream implements ConsumeTransport {
     if (await this.#parts.cluster.move(leader)) this.finish();
   }
 
-  /** Half-closes the stream. The server still sends what is in flight, so that nothing is delivered twice. */
+  /**
+   * Ends the stream gracefully by closing only the client's sending side. The responses in flight still arrive, so that no
+   * message has to be delivered twice.
+   */
   finish(): void {
     if (this.#isOver || this.#finishing !== undefined) return;
     this.#finishing = setTimeout(
@@ -135,7 +141,8 @@ class ConsumeStream implements ConsumeTransport {
   #end(reason: () => Failure): void {
     if (this.#isOver) return;
     this[Symbol.dispose]();
-    // Do not call `reason` if this client ended the stream on purpose, because `reason` would close a healthy connection.
+    // Do not call `reason` if this client ended the stream on purpose. That function treats the server as failed, and would close
+    // a healthy connection.
     this.#parts.listener.onEnd(this.#finishing === undefined ? reason() : undefined);
   }
 }

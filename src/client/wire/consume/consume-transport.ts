@@ -3,8 +3,8 @@ import type { ConsumeRequest } from '../../../proto/consume/requests.ts';
 import type { ConsumeResponse } from '../../../proto/consume/responses.ts';
 
 /**
- * Receives messages from a server and sends acks and nacks to it, using the types of `flotilla.v1.Consume`. A transport cannot be
- * reopened.
+ * A consumer's channel to one server, over which it receives messages and sends acks and nacks. Requests and responses have the
+ * types of `flotilla.v1.Consume`. Once a transport has ended, it cannot be reopened.
  */
 export interface ConsumeTransport extends Disposable {
   send(request: ConsumeRequest): void;
@@ -15,8 +15,8 @@ export interface ConsumeTransport extends Disposable {
 export interface TransportListener {
   onResponse(response: ConsumeResponse): void;
   /**
-   * Called once when the transport ends, unless it was disposed. Requests without a response have an unknown outcome. `failure`
-   * is undefined after a graceful end.
+   * Called once when the transport ends, but not if the owner has disposed of it. Any request that is still waiting for a
+   * response has an unknown outcome. `failure` is undefined if the transport ended gracefully.
    */
   onEnd(failure?: Failure): void;
 }

@@ -10,21 +10,24 @@ import { MessageRun } from '../message-run.ts';
 import type { AttemptLimits, ClusterConnection } from '../cluster-connection.ts';
 import { readResponse } from '../status.ts';
 
-/** The time allowed for a response in addition to the long-poll wait. */
+/** The extra time that the client waits for a response after the server's long poll should have ended. */
 const slackMs = 3000;
 
-/** A page of messages that were read without a consumer group. */
+/** The response to one of a reader's requests: a page of messages, and the positions from which to continue. */
 export interface ReadPage {
   readonly runs: readonly MessageRun[];
-  /** The positions to continue from, in the order of the request. */
+  /** The position from which to continue in each queue, in the same order as the queues in the request. */
   readonly positions: readonly QueuePosition[];
   /** The topic's current number of queues. */
   readonly queues: number;
-  /** The history number of each position's broker group; see `ReadResponse`. Absent for brokers that lack `flotilla.v1.Read`. */
+  /**
+   * For each entry of `positions`, the log version (history number) of the queue's broker group; see `ReadResponse`. Absent if
+   * the broker does not support `flotilla.v1.Read`.
+   */
   readonly histories?: readonly number[];
 }
 
-/** Makes one call to `flotilla.v1.Read`, which has no side effects. Returns UNSUPPORTED if the server lacks that call. */
+/** Sends one `flotilla.v1.Read` request, which has no side effects. Returns UNSUPPORTED if the server does not implement that call. */
 export async function readMessages(
   cluster: ClusterConnection,
   request: ReadRequest,

@@ -4,16 +4,19 @@ import { partOfQueue } from '../../../model/placement.ts';
 import { notInQueue, type Places } from '../../../proto/produce-wire.ts';
 import { ProduceStream } from './produce-stream.ts';
 
-/** The channel for sending frames to one server. */
+/** A producer's connection to one server, over which it sends frames (produce requests). */
 export interface BrokerStream {
   readonly address: string;
-  /** Undefined if the server does not support the produce stream, in which case each frame is a unary call. */
+  /**
+   * The produce stream, or undefined if the server does not support it. In that case, each produce request is sent as a unary
+   * call.
+   */
   readonly stream: ProduceStream | undefined;
 }
 
-/** The properties of a frame that determine which leader stores it. */
+/** The properties of a frame (produce request) that determine which broker group's leader stores it. */
 export interface Placeable {
-  /** Topic key: `name` or `namespace%name`. */
+  /** The destination topic, as `name` or `namespace%name`. */
   readonly topic: string;
   /**
    * Returns the slice (hash slot), which selects the broker group if the topic is spread across several broker groups. Returns 0
@@ -24,27 +27,36 @@ export interface Placeable {
 
 /** The leaders of the broker groups that host a topic. */
 interface TopicLeaders {
-  /** The leader's address for each part number (a broker group's index in the topic's placement). Most topics have only part 0. */
+  /**
+   * The address of each broker group's leader, keyed by the broker group's index in the topic's placement (its part number). Most
+   * topics have only index 0.
+   */
   readonly addresses: Map<number, string>;
-  /** For each slice, the part number of the broker group that stored the slice's last frame. Empty while only part 0 is known. */
+  /**
+   * Maps each slice (hash slot) to the broker group that last stored messages for it, given as an index in the topic's placement.
+   * Empty as long as only the broker group with index 0 has responded.
+   */
   readonly parts: Map<number, number>;
 }
 
 const connectTimeoutMs = 2000;
 const retryMs = 30_000;
-/** The maximum number of topics whose leaders are cached. Frames for further topics go to any server, which forwards them. */
+/**
+ * The maximum number of topics whose leaders are cached. Sends to further topics go to any server, which forwards them to the
+ * leader.
+ */
 export const topicsMax = 10_000;
 
 /**
- * Maintains direct streams to the broker group leaders, which save a forwarding hop. Each response names the leader that stored
- * the frame, and the next frame of the same slice goes directly to that leader. Direct streams are only an optimization, because
- * every server forwards frames to the right leader. While a direct stream is opening or after it has failed, frames go through
- * another server.
+ * Maintains a producer's direct streams to the leaders of broker groups, which save a forwarding hop. Each response names the
+ * leader that stored the produce request, and the next request for the same slice goes directly to that leader. Direct streams
+ * are only an optimization, because every server forwards requests to the right leader. While a direct stream is opening or after
+ * it has failed, requests go through another server.
  */
 export class LeaderStreams implements Disposable {
   readonly #dialer: Dialer;
   readonly #closed = new AbortController();
-  /** The known leaders for each topic key. */
+  /** The known leaders of each topic, keyed by `name` or `namespace%name`. */
   readonly #topics = new Map<string, TopicLeaders>();
   /** The stream for each leader address. The value is undefined while the stream is opening, or after it failed to open. */
   readonly #streams = new Map<string, BrokerStream | undefined>();
@@ -66,7 +78,7 @@ export class LeaderStreams implements Disposable {
     return this.#streams.get(target.address) === target;
   }
 
-  /** Returns the number of known leaders for a topic, at least 1. */
+  /** Returns how many broker group leaders are known to store the topic's messages. The result is at least 1. */
   count(topic: string): number {
     return this.#topics.get(topic)?.addresses.size ?? 1;
   }
@@ -76,7 +88,10 @@ export class LeaderStreams implements Disposable {
     return leaders === undefined ? 0 : (this.#to(leaders, slice)?.stream?.inFlight ?? 0);
   }
 
-  /** Records which leader stored the frame, if the response names a leader. */
+  /**
+   * Records which leader stored a frame (produce request), and opens a direct stream to that leader if there is none. Does
+   * nothing if the response does not name a leader.
+   */
   learn(frame: Placeable, { leader: address, queueIds: [queueId = notInQueue] }: Places): void {
     const leaders = address === undefined ? undefined : this.#leadersOf(frame.topic);
     if (address === undefined || leaders === undefined) return;
@@ -90,7 +105,7 @@ export class LeaderStreams implements Disposable {
     if (before !== undefined) this.#leaveUnused(before);
   }
 
-  /** Drops the stream to an address. Frames in flight on it still get their responses. */
+  /** Stops using the direct stream to an address. The stream is closed after the requests in flight on it have their responses. */
   leave(address: string): void {
     void this.#streams.get(address)?.stream?.close();
     this.#streams.delete(address);
@@ -104,7 +119,10 @@ export class LeaderStreams implements Disposable {
     return this.#streams.get(leaders.addresses.get(partOf(leaders, slice)) ?? '');
   }
 
-  /** Returns the topic's cache entry, and creates the entry if necessary. Returns undefined if the cache is full. */
+  /**
+   * Returns the cached leaders of a topic, and creates an empty cache entry for a new topic. Returns undefined if the cache is
+   * full.
+   */
   #leadersOf(topic: string): TopicLeaders | undefined {
     const known = this.#topics.get(topic);
     if (known !== undefined || this.#topics.size >= topicsMax) return known;
@@ -137,7 +155,7 @@ export class LeaderStreams implements Disposable {
       if (this.#streams.has(address)) this.#streams.set(address, { address, stream });
       else await stream.close();
     } catch {
-      // The leader may be down, or reachable only inside the cluster. Back off instead of reconnecting for every frame.
+      // The leader may be down, or reachable only inside the cluster. Back off instead of reconnecting for every produce request.
       setTimeout(() => {
         if (this.#streams.get(address) === undefined) this.#streams.delete(address);
       }, retryMs).unref();
@@ -146,8 +164,9 @@ export class LeaderStreams implements Disposable {
 }
 
 /**
- * Returns the part number of the slice's probable owner. Broker groups own contiguous ranges of slices, so an unknown slice
- * probably has the same owner as the nearest known slice below it.
+ * Guesses which broker group owns a slice (hash slot), and returns that broker group's index in the topic's placement. Broker
+ * groups own contiguous ranges of slices. A slice whose owner is unknown therefore probably has the same owner as the nearest
+ * lower slice whose owner is known.
  */
 function partOf({ parts }: TopicLeaders, slice: number): number {
   for (let at = slice; at >= 0; at -= 1) {

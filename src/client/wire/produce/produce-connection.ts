@@ -11,14 +11,14 @@ import { SpareBrokers } from '../spare-brokers.ts';
 import { ProduceStream } from './produce-stream.ts';
 import { sendMessages } from './send-message.ts';
 
-/** The messages of one frame, in their possible wire formats. */
+/** The messages of one frame (produce request), which can be encoded either as a pack or individually. */
 export interface FrameBytes extends Placeable {
-  /** Undefined if these messages cannot be sent as a pack. */
+  /** The messages encoded as one pack (producer batch), or undefined if they cannot be sent as a pack. */
   readonly pack: Buffer | undefined;
   readonly type: MessageType;
-  /** Whether the application chose the id of any message, in which case the message may have been sent before. */
+  /** True if the application chose the id of any of the messages. An earlier call may then already have sent the same message. */
   readonly mayBeDuplicate: boolean;
-  /** Whether the messages may be stored separately instead of atomically. */
+  /** True if the broker may store the messages separately. If false, it must store them atomically. */
   readonly isApart: boolean;
   /** Returns each message as an encoded protobuf `Message`. */
   singles(): readonly Uint8Array[];
@@ -28,36 +28,39 @@ interface ProduceConnectionOptions {
   /** The client addresses of brokers or NameServers. */
   readonly addresses: readonly string[];
   readonly identity: Dialer;
-  /** The connection for servers that do not support the produce stream. */
+  /** The connection for unary SendMessage calls, which are used if a server does not support the produce stream. */
   readonly cluster: ClusterConnection;
 }
 
-/** The maximum number of individually encoded messages in a frame. A pack may have more. */
+/** The maximum number of individually encoded messages in one produce request. A pack may have more messages. */
 const singlesMax = 1024;
-/** The stream needs no in-flight limit of its own, because the client's send buffer already bounds the frames in flight. */
+/** The produce stream gets no limit on its requests in flight, because the size of the client's send buffer already bounds them. */
 const inFlightMax = Number.POSITIVE_INFINITY;
-/** The initial and maximum timeout for one attempt. It doubles after consecutive timeouts, to accommodate slow links. */
+/**
+ * The initial and maximum timeout for one attempt to send a produce request. The timeout doubles when several attempts in a row
+ * time out, to accommodate slow links.
+ */
 const attemptTimeoutMs = { first: 2000, last: 30_000 } as const;
 
 /**
- * Sends frames (produce requests) to the cluster. A frame goes directly to its leader if the leader is known, and otherwise to
- * the last address that worked.
+ * Sends frames (produce requests) to the cluster. If the leader that will store a frame is known, the frame goes directly to that
+ * leader. Otherwise it goes to the last address that worked.
  */
 export class ProduceConnection implements Disposable {
   readonly #options: ProduceConnectionOptions;
   readonly #closed = new AbortController();
   readonly #leaders: LeaderStreams;
   readonly #packed = new WeakSet<FrameBytes>();
-  /** Frames for which an earlier attempt had an unknown outcome. */
+  /** The produce requests that may already be stored, because an earlier attempt to send them had an unknown outcome. */
   readonly #doubtful = new WeakSet<FrameBytes>();
   readonly #connectTime = new ConnectTime();
   readonly #spare: SpareBrokers;
-  /** The queue owners of each FIFO topic that is spread across broker groups, by topic key. */
+  /** For each FIFO topic that is spread across broker groups, which broker group owns each queue, encoded like `Placement.owners`. */
   readonly #owners = new Map<string, readonly number[]>();
   #current: BrokerStream | undefined;
   #opening: Promise<Outcome<BrokerStream>> | undefined;
   #at = 0;
-  /** The number of consecutive attempts that timed out. */
+  /** The number of consecutive send attempts that timed out. It determines the timeout of the next attempt. */
   #silences = 0;
 
   constructor(options: ProduceConnectionOptions) {
@@ -66,24 +69,27 @@ export class ProduceConnection implements Disposable {
     this.#spare = new SpareBrokers(options.addresses, options.cluster.brokers);
   }
 
-  /** Whether a frame can be sent without connecting first. */
+  /** Whether a connection to a server is open, so that a produce request can be sent immediately. */
   get isOpen(): boolean {
     return this.#current !== undefined && this.#current.stream?.broken === undefined;
   }
 
-  /** Returns the number of known leaders that store a topic's messages. */
+  /** Returns how many broker group leaders are known to store the topic's messages. */
   leadersOf(topic: string): number {
     return this.#leaders.count(topic);
   }
 
-  /** Returns the number of frames in flight to the leader that owns this slice, or 0 if that leader is unknown. */
+  /**
+   * Returns the number of produce requests in flight to the leader that owns this slice of the topic, or 0 if that leader is
+   * unknown.
+   */
   waitingAt(topic: string, slice: number): number {
     return this.#leaders.waitingAt(topic, slice);
   }
 
   /**
-   * Returns the queue owners of a FIFO topic that is spread across broker groups. Returns the same array object until a server
-   * reports different owners.
+   * Returns which broker group owns each queue of a FIFO topic, or undefined unless the topic is known to be spread across broker
+   * groups. The result is the same array object until a server reports different owners.
    */
   ownersOf(topic: string): readonly number[] | undefined {
     return this.#owners.get(topic);
@@ -94,7 +100,7 @@ export class ProduceConnection implements Disposable {
     return this.#open(timeoutMs);
   }
 
-  /** Sends a frame once. The caller may safely retry, because the leader deduplicates the frame. */
+  /** Makes one attempt to send a frame (produce request). The caller may safely retry, because the leader detects duplicates. */
   async send(frame: FrameBytes, limits: AttemptLimits): Promise<Outcome<Places>> {
     const leader = this.#leaders.of(frame);
     const opened = leader === undefined ? await this.#open(limits.untilMs - Date.now()) : done(leader);
@@ -157,7 +163,10 @@ export class ProduceConnection implements Disposable {
     return done(this.#current);
   }
 
-  /** Stops using a failed server for all topics. If several frames fail at the same server, the address advances only once. */
+  /**
+   * Stops using a failed server for all topics, and fails over to the next address. If several requests fail at the same server,
+   * only the first failure causes a failover.
+   */
   #leave(target: BrokerStream, isSlow: boolean): void {
     if (this.#current !== target && !this.#leaders.has(target)) return;
     if (isSlow) this.#silences += 1;
@@ -193,14 +202,15 @@ export class ProduceConnection implements Disposable {
     // Refuse before sending, so that the outcome is certain. The batch queue then splits the frame in half.
     if (messages.length > singlesMax)
       return refused('LIMIT_EXCEEDED', `a frame has at most ${singlesMax} single messages`);
-    // A RocketMQ proxy ignores the message group, the delay and the priority in a request with several messages.
+    // Refuse the batch, because a RocketMQ proxy ignores the message group, the delay and the priority in a request with several
+    // messages.
     if (stream === undefined && frame.type !== 'NORMAL' && messages.length > 1)
       return refused(
         'LIMIT_EXCEEDED',
         `a RocketMQ server accepts ${frame.type} messages only one at a time; use send instead of sendBatch`,
       );
-    // Send delayed messages to older servers with a unary call, because their produce stream does not return recall handles. Such
-    // servers also lack pack support.
+    // An older server's produce stream does not return recall handles, so send delayed messages to such a server with a unary
+    // call. Older servers are recognized by their lack of pack support.
     if (stream === undefined || (frame.type === 'DELAY' && !stream.takesPacks))
       return this.#call(messages, limits);
     return this.#stream(stream, { frame, parts: messages }, limits);
@@ -247,7 +257,10 @@ export class ProduceConnection implements Disposable {
   }
 }
 
-/** Returns whether to fail over, because the current server timed out, is shutting down, or cannot reach the rest of the cluster. */
+/**
+ * Returns true if the producer should fail over to another server after this outcome. That is the case if the server timed out,
+ * is shutting down, or cannot reach the rest of the cluster.
+ */
 function isLost(outcome: Outcome<unknown>): boolean {
   return outcome.kind === 'unknown' || (outcome.kind === 'refused' && unavailableCodes.has(outcome.code));
 }

@@ -22,26 +22,26 @@ import {
 import { offAbort, onAbort } from '../aborts.ts';
 
 export interface ProduceStreamOptions {
-  /** The maximum number of frames in flight. @default 128 */
+  /** The maximum number of frames (produce requests) that may be waiting for a response. @default 128 */
   readonly inFlightMax?: number;
-  /** The default for how long the cluster may take to store a frame. @default 10000 */
+  /** How long the cluster may take to store a produce request that has no timeout of its own. @default 10000 */
   readonly timeoutMs?: number;
-  /** @default 5000 */
+  /** How long to wait for the server to accept the stream. @default 5000 */
   readonly connectTimeoutMs?: number;
   /** Aborts the connection attempt. */
   readonly signal?: AbortSignal;
   /** The default namespace for topics. @default '' */
   readonly namespace?: string;
-  /** @default plaintext, unsigned */
+  /** Provides the TLS settings and signs the request. @default plaintext, unsigned */
   readonly dialer?: Dialer;
 }
 
 interface FrameOptions {
-  /** How long the cluster may take to store the frame. @default the stream's timeout */
+  /** How long the cluster may take to store this produce request. @default the stream's `timeoutMs` */
   readonly timeoutMs?: number;
-  /** True if no earlier attempt can have stored the messages. @default false */
+  /** True if the caller guarantees that no earlier attempt can have stored these messages. @default false */
   readonly isFirstAttempt?: boolean;
-  /** Whether the messages may be stored separately instead of atomically. @default false */
+  /** True if the broker may store the messages separately instead of atomically. @default false */
   readonly isApart?: boolean;
 }
 
@@ -51,11 +51,11 @@ interface Waiting {
   readonly onOutcome: OnFrameOutcome;
   readonly sentMs: number;
   readonly untilMs: number;
-  /** The encoded frame, or undefined once it has been passed to gRPC. */
+  /** The encoded produce request while it waits for space in gRPC's write buffer. Undefined once it has been passed to gRPC. */
   unwritten: Buffer | undefined;
 }
 
-/** How long to wait for a response beyond a frame's timeout. */
+/** The extra time that the client waits for a response after a produce request's own timeout has expired. */
 const graceMs = 500;
 const sweepMs = 100;
 const noResponse = 'timed out waiting for a response';
@@ -74,7 +74,7 @@ export class ProduceStream implements AsyncDisposable {
   readonly #sweepTimer: NodeJS.Timeout;
   #lastResponseMs = 0;
   #sequence = 0;
-  /** The sequence number of the last frame that was passed to gRPC, or that was skipped because it had timed out. */
+  /** The sequence number of the last produce request that was passed to gRPC, or that was skipped because it had already timed out. */
   #written = 0;
   #broken: string | undefined;
   #blocked = false;
@@ -83,7 +83,7 @@ export class ProduceStream implements AsyncDisposable {
   /** The broker addresses that the server has advertised. */
   brokers: readonly string[] = [];
 
-  /** Opens a stream to the address. Throws UNREACHABLE if the server does not respond in time. */
+  /** Opens a produce stream to the server at `address`. Throws UNREACHABLE if the server does not respond in time. */
   static async connect(address: string, options: ProduceStreamOptions = {}): Promise<ProduceStream> {
     const dialer = options.dialer ?? plainDialer;
     const client = openClient(address, dialer.credentials, {
@@ -126,17 +126,17 @@ export class ProduceStream implements AsyncDisposable {
     });
   }
 
-  /** The number of frames that are waiting for a response. */
+  /** The number of produce requests that are waiting for a response. */
   get inFlight(): number {
     return this.#waiting.size;
   }
 
-  /** Whether there is room for another frame. */
+  /** Whether the stream is open and can accept another produce request without waiting. */
   get writable(): boolean {
     return this.#broken === undefined && !this.#blocked && this.#waiting.size < this.#inFlightMax;
   }
 
-  /** Whether the server supports packs. */
+  /** Whether the server accepts packs (producer batches). Older servers accept only individually encoded messages. */
   get takesPacks(): boolean {
     return this.#takesPacks;
   }
@@ -147,16 +147,17 @@ export class ProduceStream implements AsyncDisposable {
   }
 
   /**
-   * Sends encoded protobuf `Message`s of one topic as one frame. `onOutcome` is called exactly once. If too many frames are in
-   * flight, it is called immediately with OVERLOADED. Returns whether there is room for another frame.
+   * Sends messages of one topic as one produce request. Each message is an encoded protobuf `Message`. `onOutcome` is called
+   * exactly once. If too many requests are in flight, it is called immediately with OVERLOADED. Returns whether the stream can
+   * accept another request.
    */
   send(messages: readonly Uint8Array[], onOutcome: OnFrameOutcome, options?: FrameOptions): boolean {
     return this.#enqueue((header) => encodeProduceRequest(header, messages), onOutcome, options);
   }
 
   /**
-   * Like `send`, but for a pack. The caller must check `takesPacks` first. A retry is deduplicated only if it has exactly the
-   * same bytes.
+   * Sends a pack (producer batch) as one produce request, and otherwise behaves like `send`. The caller must check `takesPacks`
+   * first. The broker deduplicates a retry only if the pack has exactly the same bytes.
    */
   sendPack(pack: Buffer, onOutcome: OnFrameOutcome, options?: FrameOptions): boolean {
     return this.#enqueue((header) => encodeProduceRequest({ pack, ...header }, []), onOutcome, options);
@@ -184,8 +185,9 @@ export class ProduceStream implements AsyncDisposable {
   }
 
   /**
-   * Passes frames to gRPC, but only while gRPC's buffer has room. A frame in that buffer cannot be canceled, so it could arrive
-   * long after its timeout. By then, the leader might no longer recognize the frame as a duplicate of its retry.
+   * Passes queued produce requests to gRPC, but only while gRPC's write buffer has room. A request in that buffer cannot be
+   * canceled, so it could reach the leader long after it timed out and was retried. By then, the leader might no longer recognize
+   * the late request as a duplicate.
    */
   #write(): void {
     while (!this.#blocked && this.#written < this.#sequence) {
@@ -196,17 +198,17 @@ export class ProduceStream implements AsyncDisposable {
     }
   }
 
-  /** Resolves when there is room for another frame, or the stream has ended. */
+  /** Resolves when the stream can accept another produce request, or has ended. */
   async room(): Promise<void> {
     while (!this.writable && this.#broken === undefined) await this.#change();
   }
 
-  /** Resolves when every frame has a response or has timed out. */
+  /** Resolves when every produce request on this stream has received a response or has timed out. */
   async settled(): Promise<void> {
     while (this.#waiting.size > 0) await this.#change();
   }
 
-  /** Waits for the outcomes of all sent frames, and then closes the stream. */
+  /** Waits for the outcomes of all produce requests in flight, and then closes the stream. */
   async close(): Promise<void> {
     await this.settled();
     this.#finish('closed');
@@ -228,7 +230,7 @@ export class ProduceStream implements AsyncDisposable {
       const { sequence, outcome, owners } = decodeProduceResponse(frame);
       this.#lastResponseMs = performance.now();
       const waiting = this.#waiting.get(sequence);
-      if (waiting === undefined) return; // The frame has already timed out.
+      if (waiting === undefined) return; // The request has already timed out.
       this.#waiting.delete(sequence);
       waiting.onOutcome(outcome, owners);
       this.#wakeAll();
@@ -239,8 +241,9 @@ export class ProduceStream implements AsyncDisposable {
   }
 
   /**
-   * Times out overdue frames. A live server responds to each frame before its timeout, so if nothing has arrived since an overdue
-   * frame was sent, the server counts as dead.
+   * Reports an unknown outcome for each produce request that has timed out. A live server responds to each request before its
+   * timeout. So if no response at all has arrived since a timed-out request was sent, the server counts as dead and the stream
+   * ends.
    */
   #sweep(): void {
     const now = performance.now();
@@ -271,7 +274,7 @@ export class ProduceStream implements AsyncDisposable {
   }
 }
 
-/** Resolves to the server's response headers. */
+/** Waits until the server has accepted the stream, and resolves to the server's response headers. */
 function opened(
   stream: ClientDuplexStream<Buffer, Buffer>,
   { connectTimeoutMs = 5000, signal }: ProduceStreamOptions,

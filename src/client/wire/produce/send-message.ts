@@ -14,14 +14,15 @@ const entryField = { transactionId: 0x1a, offset: 0x20, recallHandle: 0x2a } as 
 /** The server's result for one stored message. */
 export interface SentMessage {
   readonly offset: number;
-  /** '' unless the message begins a transaction. */
+  /** The id of the transaction that the message begins, or '' if the message is not transactional. */
   readonly transactionId: string;
-  /** '' unless the message is delayed. */
+  /** The token for canceling a delayed message, or '' if the message is not delayed. */
   readonly recallHandle: string;
 }
 
 /**
- * Stores messages atomically with SendMessage, which every RocketMQ 5 server supports. The response does not name the queues.
+ * Stores messages atomically with the SendMessage call, which every RocketMQ 5 server supports. The response contains the
+ * messages' offsets, but not their queue ids.
  * @param messages encoded protobuf `Message`s
  */
 export async function sendMessages(

@@ -6,7 +6,7 @@ import { resourceField, splitKey } from '../../../model/resource-key.ts';
 import type { AttemptLimits, ClusterConnection } from '../cluster-connection.ts';
 import { outcomeOf, readResponse, readStatus } from '../status.ts';
 
-/** The producer calls that refer to a message that was already sent: recall, commit and rollback. */
+/** Defines a unary RocketMQ method with raw bytes, for the calls that recall, commit or roll back a message that was already sent. */
 const methodOf = (name: string): ReturnType<typeof rawMethod> =>
   rawMethod(`/apache.rocketmq.v2.MessagingService/${name}`, { requestStream: false, responseStream: false });
 const recallMethod = methodOf('RecallMessage');
@@ -37,14 +37,14 @@ export async function recallMessage(
 
 /** The commit or rollback of a transactional message. */
 export interface TransactionEnd {
-  /** Topic key: `name` or `namespace%name`. */
+  /** The message's topic, as `name` or `namespace%name`. */
   readonly topic: string;
   readonly messageId: string;
   readonly transactionId: string;
   readonly resolution: keyof typeof resolutionNumber;
   /**
-   * `client` if the sender ended the transaction on its own, or `check` if it is responding to a transaction check from the
-   * server.
+   * What triggered the commit or rollback: `client` if the producer ended the transaction on its own, or `check` if the client is
+   * responding to a transaction check from the server.
    */
   readonly source: keyof typeof sourceNumber;
 }
