@@ -30,11 +30,11 @@ import { encodeFloor, type LogFloor } from './format/state-files.ts';
 import { TailCache } from './read/tail-cache.ts';
 import { emptyOp, opKind, type LogWriterPort } from './write/writer-port.ts';
 
-/** Statistics since the log was opened. */
+/** The current end of the log, and write statistics since the log was opened. */
 interface CommitLogStats {
   readonly lastIndex: number;
   readonly endPosition: number;
-  /** Bytes that are queued but not durable yet. */
+  /** The number of bytes that are queued for writing and are not durable yet. */
   readonly pendingBytes: number;
   readonly writtenBytes: number;
   readonly groups: number;
@@ -59,10 +59,10 @@ export class CommitLog implements RaftLog, AsyncDisposable {
   readonly #preparer: SegmentPreparer;
   readonly #seals: SegmentSeals;
   readonly #floor: FloorMover;
-  /** The sequence number and end position of each append that is not durable yet. */
+  /** The appends that are not durable yet. Each has its storage sequence number and the CommitLog position at which it ends. */
   #unwritten: { readonly seq: number; end: number }[] = [];
   #commit: Index;
-  /** The index of the highest acknowledged entry known to be missing. Tracked so that each loss is logged only once. */
+  /** The index of the highest entry that this broker acknowledged and then lost. It is kept to report each loss only once. */
   #claimed: number;
 
   private constructor(options: CommitLogOptions, opened: OpenedLog) {
@@ -117,22 +117,22 @@ export class CommitLog implements RaftLog, AsyncDisposable {
     return this.#floor.moving;
   }
 
-  /** The last entry synced to disk. With `page-cache` durability, this index lags behind the entries reported as written. */
+  /** The index of the last entry synced to disk. With `page-cache` durability, later entries may already count as written. */
   get syncedIndex(): Index {
     return toIndex(this.#writer.counterValue('syncedIndex'));
   }
 
-  /** Returns the positions that the floor can move to: the start of each retained segment except the first, ascending. */
+  /** Returns the positions that retention can move the floor to: the start of each segment except the oldest, in log order. */
   boundaries(): readonly Boundary[] {
     return this.#opened.facts.boundaries();
   }
 
-  /** The maximum size of a batch, including its header. */
+  /** The maximum size in bytes of a batch (one Raft entry), including the batch header. */
   get batchBytesMax(): number {
     return batchBytesMax(this.#segmentBytes);
   }
 
-  /** The maximum total size of the records in one batch. */
+  /** The maximum total size in bytes of the records in one batch (one Raft entry). */
   get recordBytesMax(): number {
     return this.batchBytesMax - batchHeader.bytes;
   }
@@ -161,7 +161,7 @@ export class CommitLog implements RaftLog, AsyncDisposable {
     });
   }
 
-  /** Removes the entries from `from` on. They leave memory first, so that nothing reads them before the disk is updated (S20). */
+  /** Removes entry `from` and all later entries. They leave memory at once, so no read sees them while the disk catches up (S20). */
   truncate(seq: Seq, from: Index): void {
     const { facts } = this.#opened;
     assert(
@@ -199,7 +199,7 @@ export class CommitLog implements RaftLog, AsyncDisposable {
     this.#writer.push({ ...emptyOp, kind: opKind.claim, seq, index, term });
   }
 
-  /** Hides the segments below a boundary at once and deletes them. Resolves when the floor is durable. Calls must not overlap. */
+  /** Moves the floor and deletes older segments. Reads see the change at once. Resolves when durable. Calls must not overlap. */
   advanceFloor({ index, position }: Boundary): Promise<LogFloor> {
     const { facts } = this.#opened;
     assert(index <= this.#commit, `the floor ${index} is above commit ${this.#commit} (I5)`);
@@ -242,7 +242,7 @@ export class CommitLog implements RaftLog, AsyncDisposable {
     });
   }
 
-  /** @throws FlotillaError LIMIT_EXCEEDED if the batch is too large for a segment */
+  /** Appends an entry that this broker created. @throws FlotillaError LIMIT_EXCEEDED if the entry is too large for a segment */
   appendOwn(
     seq: Seq,
     draft: BatchDraft,
@@ -299,12 +299,12 @@ export class CommitLog implements RaftLog, AsyncDisposable {
     return this.#reads.entryNear(position);
   }
 
-  /** Returns the record at a CommitLog position if its batch is in memory. The result shares memory with the batch. */
+  /** Returns the record at a CommitLog position, or undefined if it is not cached. The result shares memory with the cache. */
   readRecord(offset: number, bytes: number): Buffer | undefined {
     return this.#reads.recordInMemory(offset, bytes);
   }
 
-  /** Loads the record at a position and verifies its batch. Returns undefined below the floor. Rejects with DATA_CORRUPT. */
+  /** Reads a record from cache or disk. Returns undefined if retention deleted it, and rejects with DATA_CORRUPT if it is damaged. */
   loadRecord(offset: number, bytes: number): Promise<Buffer | undefined> {
     return this.#reads.loadRecord(offset, bytes);
   }
@@ -339,7 +339,7 @@ export class CommitLog implements RaftLog, AsyncDisposable {
     return placeBatch(this.#opened.facts.last.end, bytes, this.#segmentBytes);
   }
 
-  /** @param complete whether this is the last batch of operation `seq` */
+  /** Caches a batch and queues it for writing. @param complete whether this is the last batch of storage operation `seq` */
   #add(seq: Seq, batch: BatchInfo, complete: boolean): void {
     const { facts } = this.#opened;
     const { last } = facts;
@@ -365,7 +365,7 @@ export class CommitLog implements RaftLog, AsyncDisposable {
     this.#preparer.follow(end - segmentBase(end, this.#segmentBytes));
   }
 
-  /** Seals the current segment if `batch` starts in the next one. The footer is queued in order, like any other data. */
+  /** If `batch` starts a new segment, queues the footer that seals the current segment. The footer is written before the batch. */
   #sealBefore(batch: BatchInfo, last: LogEnd): void {
     const base = segmentBase(last.end, this.#segmentBytes);
     if (batch.offset < base + this.#segmentBytes) return;

@@ -1,7 +1,7 @@
 import type { Disk, DiskFile, OpenMode } from '../runtime/disk.ts';
 import type { Steps } from './steps.ts';
 
-/** Opens a file for as long as the generator `use` runs. This is the `Steps` version of `withFile`. */
+/** Opens a file, runs the generator `use` on it, and closes the file when the generator ends. This is `withFile` for generators. */
 export function* withFileInSteps<T>(
   disk: Pick<Disk, 'open'>,
   path: string,
@@ -17,17 +17,17 @@ export function* withFileInSteps<T>(
 }
 
 const blockBytes = 1024 * 1024;
-/** The number of bytes written between syncs. The amount is small because each sync blocks the process. */
+/** How many bytes `writeDurably` writes between two syncs. The amount is small because each sync blocks the process. */
 const syncBytes = 8 * blockBytes;
 const zeros = Buffer.alloc(blockBytes);
 
-/** Overwrites [from, to) with zeros. */
+/** Overwrites the file's bytes in the range [from, to) with zeros. */
 export function zeroRange(file: DiskFile, from: number, to: number): void {
   for (let at = from; at < to; at += zeros.length)
     file.write(zeros.subarray(0, Math.min(zeros.length, to - at)), at);
 }
 
-/** Part of a segment, as CommitLog positions. */
+/** A byte range [from, to) within one segment. All three fields are CommitLog positions, not file offsets. */
 interface SegmentPart {
   /** The position at which the segment starts. */
   readonly base: number;
@@ -35,7 +35,10 @@ interface SegmentPart {
   readonly to: number;
 }
 
-/** Overwrites part of a segment, either with zeros or with its current content, and then syncs the file. */
+/**
+ * Overwrites part of a segment file and syncs the file. With `zeros`, the range is erased. With `same`, the range is rewritten
+ * with its current content, which forces bytes that exist only in the page cache onto the disk.
+ */
 export function* writeDurably(
   file: DiskFile,
   { base, from, to }: SegmentPart,

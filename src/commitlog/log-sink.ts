@@ -1,4 +1,4 @@
-/** Fields of a log line. The names that the logger sets itself are not allowed. */
+/** The structured fields of a log line. `level`, `time` and `msg` are not allowed, because the logger sets them itself. */
 interface LogFields {
   readonly level?: never;
   readonly time?: never;

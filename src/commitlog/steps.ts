@@ -1,12 +1,12 @@
 import type { Clock } from '../runtime/clock.ts';
 
-/** Long-running work on a log, split into steps. Each step yields the CommitLog position that it has reached. */
+/** A long-running task on the log, written as a generator so that it can pause. Each step yields the CommitLog position reached. */
 export type Steps<T> = Generator<number, T, void>;
 
-/** How long to run steps before yielding to the event loop. The last step may overrun this limit. */
+/** How long `inTurns` runs a task before it yields to the event loop. The last step of a turn may overrun this limit. */
 const turnMs = 20;
 
-/** Runs all steps synchronously. */
+/** Runs a generator task to its end without pausing, and returns the task's result. */
 export function atOnce<T>(steps: Steps<T>): T {
   for (;;) {
     const step = steps.next();
@@ -14,7 +14,10 @@ export function atOnce<T>(steps: Steps<T>): T {
   }
 }
 
-/** Runs the steps and yields to the event loop periodically, so that the process stays responsive. */
+/**
+ * Runs a generator task to its end, but yields to the event loop about every 20 ms so that the process stays responsive. At each
+ * pause, reports the task's CommitLog position to `onPosition`.
+ */
 export async function inTurns<T>(
   steps: Steps<T>,
   clock: Pick<Clock, 'monotonicMs' | 'soon'>,

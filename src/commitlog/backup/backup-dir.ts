@@ -24,10 +24,10 @@ import { readIdentity, saveIdentity, type IdentityFile } from '../open/identity.
 import type { LogEnd } from '../read/log-facts.ts';
 import { readWalked, SegmentFile } from '../read/scan.ts';
 
-/** The node name of a backup. It is not a valid broker name, so no broker can start on a backup by mistake. */
+/** The broker name stored in a backup's identity file. The name is invalid, so no broker can start on a backup by mistake. */
 export const backupNode = '(backup)';
 
-/** Lists a folder without `lost+found`, which the root of a new file system contains. */
+/** Lists the names in a folder. Omits `lost+found`, so that the root of a new file system counts as empty. */
 export function namesIn({ disk, dir }: DataDir): readonly string[] {
   return disk.list(dir).filter((name) => name !== 'lost+found');
 }
@@ -36,8 +36,8 @@ export function namesIn({ disk, dir }: DataDir): readonly string[] {
 export type LogOwner = Pick<IdentityFile, 'clusterId' | 'groupId' | 'segmentBytes' | 'format'>;
 
 /**
- * Creates an empty backup that starts at a floor. The caller must already have written the state snapshot for that floor. The
- * identity file is written last, because its presence marks the backup as valid.
+ * Creates an empty backup whose log starts at `floor`. The caller must already have written the state snapshot for that floor.
+ * The identity file is written last, because a folder counts as a backup as soon as that file exists.
  */
 export function beginBackup(home: DataDir, owner: LogOwner, floor: LogFloor): void {
   const { disk, dir } = home;
@@ -53,9 +53,9 @@ export function beginBackup(home: DataDir, owner: LogOwner, floor: LogFloor): vo
 }
 
 /**
- * A backup folder, which stores the committed part of a log in the layout of a data directory. Committed bytes never change, so
- * the backup is append-only and sealed segments are never rewritten. The flush mark records how far the backup is complete.
- * Anything that an interrupted run wrote after the mark is discarded and copied again.
+ * A backup folder, which stores the committed part of a log in the layout of a data directory. Committed bytes never change, so a
+ * backup run only appends, and never rewrites a full segment. A small file, the flush mark, records the last entry that was
+ * copied and synced. If a run is interrupted, the next run discards everything after that entry and copies it again.
  */
 export class BackupDir implements Disposable {
   readonly identity: IdentityFile;
@@ -63,7 +63,10 @@ export class BackupDir implements Disposable {
   #last: LogEnd;
   #open: { readonly base: number; readonly file: DiskFile } | undefined;
 
-  /** @throws FlotillaError DATA_CORRUPT */
+  /**
+   * Opens the backup and discards any data that an interrupted run left unfinished.
+   * @throws FlotillaError DATA_CORRUPT
+   */
   constructor(home: DataDir) {
     this.#home = home;
     this.identity = readIdentity(home);
@@ -89,7 +92,7 @@ export class BackupDir implements Disposable {
   }
 
   /**
-   * Verifies the entries in `frame` and appends them.
+   * Verifies the consecutive log entries that `frame` contains, and appends them to the backup.
    * @throws FlotillaError DATA_CORRUPT if the entries do not follow the backup's last entry
    */
   add(frame: Buffer): void {
@@ -106,7 +109,7 @@ export class BackupDir implements Disposable {
     }
   }
 
-  /** Syncs all added entries and advances the flush mark. */
+  /** Syncs the added entries and records the last one in the flush mark file, so that the next backup run can resume there. */
   checkpoint(): void {
     this.#open?.file.sync();
     const { disk, dir } = this.#home;
@@ -119,7 +122,7 @@ export class BackupDir implements Disposable {
     this.#open = undefined;
   }
 
-  /** Removes all data after the flush mark. */
+  /** Removes all data after the last checkpoint, because an interrupted backup run may have left that data incomplete. */
   #discardUnmarked(): void {
     const { disk, dir } = this.#home;
     const { end } = this.#last;
@@ -129,7 +132,10 @@ export class BackupDir implements Disposable {
     if (disk.exists(path)) withFile(disk, path, 'write', (file) => file.truncate(end - base));
   }
 
-  /** Opens the segment that contains a position, and seals the previous segment. */
+  /**
+   * Returns the open segment file that contains a CommitLog position. If the position is in a new segment, first seals the
+   * previous segment by writing its footer.
+   */
   #segment(position: number): { readonly base: number; readonly file: DiskFile } {
     const { segmentBytes } = this.identity;
     const base = segmentBase(position, segmentBytes);

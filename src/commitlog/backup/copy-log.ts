@@ -6,12 +6,12 @@ import { decodeSeedOffer } from '../floor/seed-payload.ts';
 import { listSegments, paths, type DataDir } from '../format/paths.ts';
 import { BackupDir, beginBackup, namesIn } from './backup-dir.ts';
 
-/** The maximum size of one read request. */
+/** The maximum number of bytes that a backup requests from the broker at a time. */
 const partBytesMax = 1 << 20;
-/** The number of bytes copied between checkpoints, which limits how much is copied again after an interruption. */
+/** The number of bytes that a backup copies before it saves its progress. An interrupted run loses about this much work at most. */
 const checkpointBytes = 64 << 20;
 
-/** Names that may exist in a folder that is not a backup yet: locks, and leftovers from an interrupted first run. */
+/** The file names that a folder may contain and still count as empty: lock files, and leftovers from an interrupted first backup. */
 const ownNames: ReadonlySet<string> = new Set([
   'lock',
   'kernellock',
@@ -27,8 +27,8 @@ interface CopySource {
 }
 
 /**
- * Opens the backup in a folder. If the folder is empty, creates a backup that starts with the state snapshot at the source's
- * floor.
+ * Opens the backup in a folder. If the folder is empty, creates a new backup and downloads the state snapshot for the floor of
+ * the source broker's log.
  * @throws FlotillaError USAGE if the folder contains unrelated files or another log's backup, CHANGE_REFUSED if the source's log
  * cannot continue the backup
  */
@@ -45,7 +45,7 @@ export async function openBackup(home: DataDir, source: CopySource): Promise<Bac
   }
 }
 
-/** Copies the entries that the backup is missing, up to the end index that the source reported. */
+/** Appends the source broker's log entries to the backup, from the first missing entry up to `extent.endIndex`. */
 export async function copyLog(
   backup: BackupDir,
   { extent, read }: CopySource,
@@ -112,7 +112,10 @@ function checkOwner(backup: BackupDir, extent: LogExtent): void {
       );
 }
 
-/** Checks that the source's log can continue the backup without a gap. @throws FlotillaError CHANGE_REFUSED */
+/**
+ * Checks that the source broker's log is at least as long as the backup, and still has every entry that the backup is missing.
+ * @throws FlotillaError CHANGE_REFUSED
+ */
 export function checkContinuity(backup: BackupDir, extent: LogExtent): void {
   const { index } = backup.last;
   if (index > extent.endIndex)

@@ -23,14 +23,14 @@ export interface NewBroker {
 
 interface RestoreDeps {
   readonly lock: (dir: string) => Promise<DirLock>;
-  /** Called after each file with the bytes copied so far. */
+  /** Called after each file is copied, with the total number of bytes copied so far. */
   readonly onCopied: (bytes: number) => void;
 }
 
 /**
- * Creates a new broker's data directory from a verified backup. The broker becomes the only member of its broker group, in a new
- * epoch (a new range of Raft terms, R61). The broker's name is written last, so that no broker can start on a partially restored
- * directory.
+ * Creates a new broker's data directory from a verified backup. The broker becomes the only member of its broker group, and
+ * starts a new epoch, which is a new range of Raft terms (R61). The broker's name is written to the identity file last, so that
+ * no broker can start on a partially restored directory.
  */
 export async function restoreBackup(
   backup: DataDir,
@@ -82,7 +82,7 @@ function copyFiles(backup: DataDir, home: DataDir, onCopied: (bytes: number) => 
   for (const path of [paths.floor, paths.flushMark, paths.hardState]) copy(path);
 }
 
-/** Appends the Raft configurations that replace the members of the backed-up broker group with this broker. */
+/** Appends Raft configuration entries that remove the members of the backed-up broker group and leave `self` as the only member. */
 async function becomeOnlyMember(log: CommitLog, self: Member): Promise<void> {
   const { floor, configs, last, terms } = log.restored;
   const before: GroupConfig = configs.at(-1)?.config ?? floor.config;

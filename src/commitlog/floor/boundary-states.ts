@@ -5,28 +5,29 @@ import { isSafeU64, readU64, writeU64 } from '../../bytes/u64.ts';
 import { withAsyncFile, withFile } from '../../runtime/disk.ts';
 import { paths, type DataDir } from '../format/paths.ts';
 
-/** The little-endian header of a state snapshot file. The snapshot follows the header. */
+/** The byte offsets of the fields in a state snapshot file's header. Numbers are little-endian. The snapshot follows the header. */
 const layout = {
   /** u32 "FLS1" */ magic: 0,
   /** u32: crc32 of the state */ crc: 4,
-  /** u64 */ bytes: 8,
+  /** u64: size of the state in bytes */ bytes: 8,
   /** u64: start position of the segment that the state belongs to */ base: 16,
   header: 24,
 } as const;
 const magic = 0x31534c46;
 const chunkBytes = 1024 * 1024;
 
-/** Identifies a state snapshot. All replicas of a broker group have the same descriptor for a given snapshot. */
+/** Identifies a state snapshot file by its size and checksum. Both values are the same on all replicas of a broker group. */
 export interface StateDescriptor {
-  /** The size of the whole file. */
+  /** The size of the snapshot file in bytes, including its header. */
   readonly bytes: number;
   /** The crc32 of the state, excluding the header. */
   readonly crc: number;
 }
 
 /**
- * Stores a snapshot of the replicated state for the start of each segment, so that retention can move the floor to any segment
- * boundary (S11). Snapshots are queued in order and written in the background, next to the segment files.
+ * Stores one snapshot of the replicated state per segment, taken at the start of that segment. Retention needs these snapshots to
+ * move the floor to any segment boundary (S11). They are written in order in the background, into the folder of the segment
+ * files.
  */
 export class BoundaryStates {
   readonly #home: DataDir;
@@ -40,12 +41,12 @@ export class BoundaryStates {
     this.#home = home;
   }
 
-  /** The total size of the states waiting to be written. */
+  /** The total size in bytes of the state snapshots that are waiting to be written. */
   get pendingBytes(): number {
     return this.#pendingBytes;
   }
 
-  /** Resolves when everything saved so far is durable. Rejects if a state could not be written. */
+  /** Resolves when all snapshots passed to `save` so far are durable. Rejects if a snapshot could not be written. */
   async settled(): Promise<void> {
     await this.#writing;
     if (this.#failure !== undefined) throw this.#failure;
@@ -67,7 +68,7 @@ export class BoundaryStates {
       });
   }
 
-  /** Whether the state snapshot for the segment that starts at `base` is durable. Returns false after a disk error. */
+  /** Whether the state snapshot for the segment that starts at `base` is durable. Returns false if a disk error prevents the check. */
   has(base: number): boolean {
     const { disk, dir } = this.#home;
     return (
@@ -76,7 +77,7 @@ export class BoundaryStates {
   }
 
   /**
-   * Reads a byte range of a state snapshot file. Returns fewer bytes at the end of the file.
+   * Reads a byte range of the snapshot file for the segment that starts at `base`. Returns fewer bytes at the end of the file.
    * @throws FlotillaError INVALID_ARGUMENT if the snapshot does not exist
    */
   async read(base: number, offset: number, bytes: number): Promise<Buffer> {
@@ -125,7 +126,10 @@ function encodeHeader(base: number, state: StateDescriptor): Buffer {
   return header;
 }
 
-/** Reads a state file's descriptor. Returns undefined if the file or its header is missing, and throws on a disk error. */
+/**
+ * Reads the size and checksum of a state snapshot file from its header. Returns undefined if the file or its header is missing,
+ * and throws on a disk error.
+ */
 export function describeState({ disk }: DataDir, path: string): StateDescriptor | undefined {
   if (!disk.exists(path)) return undefined;
   const header = withFile(disk, path, 'read', (file) => file.read(0, layout.header));
@@ -133,7 +137,10 @@ export function describeState({ disk }: DataDir, path: string): StateDescriptor 
   return { bytes: readU64(header, layout.bytes) + layout.header, crc: header.readUInt32LE(layout.crc) };
 }
 
-/** Loads and verifies a state file. @throws FlotillaError DATA_CORRUPT */
+/**
+ * Reads and verifies the state snapshot file for the segment that starts at `base`, and returns the state without the header.
+ * @throws FlotillaError DATA_CORRUPT
+ */
 export function loadState({ disk }: DataDir, path: string, base: number): Buffer {
   if (!disk.exists(path)) throw new FlotillaError('DATA_CORRUPT', `${path} is missing`);
   const file = withFile(disk, path, 'read', (opened) => opened.read(0, opened.size));

@@ -1,6 +1,6 @@
 import { paths, type DataDir } from '../format/paths.ts';
 
-/** Removes the index and state files of the segments that start below `position`. */
+/** Deletes the index files and state snapshot files of the segments that start below the CommitLog position. */
 export function removeDerivedBelow({ disk, dir }: DataDir, position: number): void {
   const folder = paths.segments(dir);
   for (const name of disk.list(folder)) {

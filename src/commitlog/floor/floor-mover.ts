@@ -11,11 +11,11 @@ import type { LogFloor } from '../format/state-files.ts';
 interface Move {
   readonly floor: LogFloor;
   readonly done: (floor: LogFloor) => void;
-  /** If a seed installed this floor, the sequence number of the storage operation that replaces the log. */
+  /** The sequence number of the storage operation that replaces the log. It is set only if the new floor comes from a seed. */
   readonly seq?: Seq;
 }
 
-/** Tracks the durable floor and the new floor that is being written. */
+/** Tracks the log's floor. A new floor replaces the current one only after the log writer has made the new floor durable. */
 export class FloorMover {
   readonly #home: DataDir;
   readonly #logger: LogSink;
@@ -35,7 +35,7 @@ export class FloorMover {
     return this.#moving !== undefined;
   }
 
-  /** Records that this floor was queued for writing. Resolves when it is durable. */
+  /** Records that the caller has queued a new floor for writing. Resolves when the new floor is durable. */
   move(floor: LogFloor): Promise<LogFloor> {
     assert(this.#moving === undefined, 'the previous floor change is still in progress');
     return new Promise((done) => {
@@ -43,22 +43,26 @@ export class FloorMover {
     });
   }
 
-  /** Records that a seed is replacing the log with one that starts at `floor`. A pending `move` call resolves with that floor. */
+  /**
+   * Records that a seed is replacing the log with an empty log that starts at `floor`. If an earlier `move` call is still
+   * pending, its promise resolves with the seed's floor instead.
+   */
   replace(floor: LogFloor, seq: Seq): void {
     const abandoned = this.#moving;
     this.#moving = { floor, seq, done: (durable) => abandoned?.done(durable) };
   }
 
   /**
-   * Completes a pending log replacement once its operation is durable. This method cannot rely on the writer thread's floor
-   * report, because that message can arrive after the writer's progress is visible in shared memory.
+   * Called when the storage operations up to `seq` are durable. If one of them replaced the log with a seed, adopts the seed's
+   * floor now. Waiting for `durable` would be too late, because the writer thread publishes `seq` through shared memory, and its
+   * message about the floor can arrive afterwards.
    */
   written(seq: Seq): void {
     const moving = this.#moving;
     if (moving?.seq !== undefined && moving.seq <= seq) this.durable(moving.floor.end);
   }
 
-  /** Called when the floor at this position is durable and the segments below it are deleted. */
+  /** Adopts the pending floor. Called when the log writer has saved the floor at this position and deleted the segments below it. */
   durable(position: number): void {
     const moving = this.#moving;
     // Ignore the report if a seed replaced the log while this floor was being written.
@@ -74,8 +78,9 @@ export class FloorMover {
   }
 
   /**
-   * Encodes the seed offer for a replica whose log ends below the floor. If the state snapshot is unreadable at the moment, the
-   * offer is still encoded, and the replica's fetch fails and is retried.
+   * Encodes a seed offer, which describes this log's floor and state snapshot to a replica whose log ends below that floor. If
+   * the snapshot file is unreadable at the moment, the offer describes an empty file. The replica's download then fails and is
+   * retried.
    */
   offer(): Buffer {
     const path = paths.boundaryState(this.#home.dir, this.#floor.end);

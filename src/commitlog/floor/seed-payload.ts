@@ -4,13 +4,16 @@ import type { StateDescriptor } from './boundary-states.ts';
 import { readU64, writeU64 } from '../../bytes/u64.ts';
 import { decodeFloor, encodeFloor, type LogFloor } from '../format/state-files.ts';
 
-/** u32 crc32 of the rest, u64 state bytes, u32 state crc32; then the floor as in the floor file. */
+/**
+ * The byte offsets within an encoded seed offer: a u32 crc32 of all following bytes, the u64 size and u32 crc32 of the state
+ * snapshot, and then the floor in the encoding of the floor file.
+ */
 const layout = { crc: 0, stateBytes: 4, stateCrc: 12, floor: 16 } as const;
 
-/** The description of a seed, which a leader sends to a replica whose log ends below the leader's floor. */
+/** Describes the floor and state snapshot that a leader offers to a replica whose log ends below the leader's floor. */
 interface SeedOffer {
   readonly floor: LogFloor;
-  /** Identifies the file that contains the state at the floor. */
+  /** The size and checksum of the snapshot file that contains the replicated state at the floor. */
   readonly state: StateDescriptor;
 }
 

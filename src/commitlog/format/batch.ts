@@ -12,10 +12,10 @@ const kinds: readonly (EntryKind | undefined)[] = [undefined, 'data', 'termStart
 const kindNumber: Record<EntryKind, number> = { data: 1, termStart: 2, config: 3 };
 const chainInput = Buffer.alloc(16);
 
-/** The hash chain value that precedes the first batch. */
+/** The hash chain value of an empty log. The first batch uses it in place of a previous batch's value. */
 export const zeroChain: Buffer = Buffer.alloc(8);
 
-/** Computes a batch's hash chain value: 8 bytes derived from the previous value and the batch's two checksums. */
+/** Computes a batch's hash chain value: the first 8 bytes of a SHA-256 over the previous batch's value and this batch's checksums. */
 export function chainOf(previous: Buffer, headerCrc: number, bodyCrc: number): Buffer {
   previous.copy(chainInput, 0, 0, 8);
   chainInput.writeUInt32LE(headerCrc, 8);
@@ -23,7 +23,7 @@ export function chainOf(previous: Buffer, headerCrc: number, bodyCrc: number): B
   return hash('sha256', chainInput, 'buffer').subarray(0, 8);
 }
 
-/** Decodes the header of a framed batch. `data` is the batch exactly as stored. */
+/** Decodes a batch's header. `data` must be the batch exactly as it is stored in the log. */
 function batchInfo(data: Buffer): BatchInfo {
   const kind = kinds[data.readUInt8(H.kind)] ?? 'data';
   return {
@@ -48,7 +48,10 @@ interface FramePlace {
   readonly previousChain: Buffer;
 }
 
-/** Builds the stored form of a batch, a header followed by the draft's records, in a new Buffer. The records are copied once. */
+/**
+ * Encodes a batch as it is stored in the log: a header, followed by the records of `draft`. The records are copied once, into a
+ * new Buffer.
+ */
 export function frameBatch(draft: BatchDraft, place: FramePlace): BatchInfo {
   const total = H.bytes + draft.bytes;
   const data = Buffer.allocUnsafe(total);
@@ -129,7 +132,7 @@ export function commitAtAppendAt(data: Buffer): number {
 }
 
 /**
- * Splits a frame into consecutive batches and verifies them.
+ * Splits a buffer received from another broker into batches. Verifies each batch, and that it directly follows the previous one.
  * @throws FlotillaError DATA_CORRUPT on any damage
  */
 export function parseBatches(frame: Buffer): BatchInfo[] {

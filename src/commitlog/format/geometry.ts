@@ -1,4 +1,4 @@
-/** Size of the footer record at the very end of each sealed segment. */
+/** The size in bytes of the footer, which is written at the very end of a segment when the segment is full. */
 export const footerBytes = 64;
 /** The smallest supported segment size. */
 export const segmentBytesMin = 64 * 1024;
@@ -9,9 +9,9 @@ export function segmentBase(position: number, segmentBytes: number): number {
 }
 
 /**
- * Returns the position at which to append a batch of size `bytes` to a log that ends at `end`. The position is `end`, unless the
- * batch would leave no room for the footer, in which case it is the start of the next segment. The result depends only on the
- * arguments, so the logs of all replicas are identical byte for byte.
+ * Returns the CommitLog position for a new batch of size `bytes`, given that the log ends at `end`. The batch normally goes at
+ * `end`. If it would leave no room for the segment's footer, it goes at the start of the next segment. The result depends only on
+ * the arguments, so the logs of all replicas are identical byte for byte.
  */
 export function placeBatch(end: number, bytes: number, segmentBytes: number): number {
   const base = segmentBase(end, segmentBytes);
@@ -23,7 +23,7 @@ export function batchBytesMax(segmentBytes: number): number {
   return Math.min(segmentBytes - footerBytes, 0x7fff_ffff);
 }
 
-/** Returns the position of the footer of the segment at `base`. */
+/** Returns the CommitLog position of the footer in the segment that starts at `base`. */
 export function footerPosition(base: number, segmentBytes: number): number {
   return base + segmentBytes - footerBytes;
 }

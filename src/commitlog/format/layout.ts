@@ -6,7 +6,7 @@ import { packKind } from '../../model/message/pack/layout.ts';
  * stored as two u32 (low, high) and must be safe integers.
  */
 
-/** The layout of a batch header. The batch's records directly follow the header. */
+/** The byte offsets of the fields in a batch header. A batch is one Raft entry, and its records directly follow the header. */
 export const batchHeader = {
   bytes: 88,
   /** u32 */ magic: 0,
@@ -29,19 +29,19 @@ export const batchHeader = {
 
 export const batchMagic = 0x31424c46; // "FLB1"
 
-/** A record starts with this prefix; `bytes` counts the whole record. */
+/** The byte offsets of the two fields that start every record. `bytes` is the size of the whole record, including these fields. */
 export const recordPrefix = {
   /** u32 */ bytes: 0,
   /** u8: see recordKind */ kind: 4,
 } as const;
 
 /**
- * The kinds of record. `delayed` and `half` records contain messages that are not in a queue yet, so their queueOffset field
- * stores a time instead, in ms since 1970. For a `delayed` record, it is the delivery time. For a `half` record, which belongs to
- * an open transaction, it is the time of the first transaction check.
+ * The values of a record's `kind` field. A `delayed` record holds a delayed message, and a `half` record holds the message of an
+ * open transaction. Neither message is in a queue yet, so the record's queueOffset field stores a time instead, in ms since 1970:
+ * the delivery time for `delayed`, and the time of the first transaction check for `half`.
  */
 export const recordKind = {
-  /** src/model/message/message-record.ts */
+  /** A single message. See src/model/message/message-record.ts. */
   message: messageKind,
   command: 2,
   termStart: 3,
@@ -52,7 +52,10 @@ export const recordKind = {
   pack: packKind,
 } as const;
 
-/** ConsumeQueue unit: u64 CommitLog offset of the record, u32 record bytes, 8 bytes tag hash. */
+/**
+ * The layout of a unit, which is the ConsumeQueue entry for one message: the u64 CommitLog position of the message's record, the
+ * u32 size of that record, and an 8-byte hash of the message's tag.
+ */
 export const consumeQueueUnit = {
   bytes: 20,
   offset: 0,

@@ -12,11 +12,11 @@ export interface DataDir {
 export const paths = {
   segments: (dir: string): string => join(dir, 'commitlog'),
   segment: (dir: string, base: number): string => join(dir, 'commitlog', positionName(base)),
-  /** The sparse index of a sealed segment. It can be rebuilt from the log. */
+  /** The file that maps some of a full segment's entry indexes to their positions. It can be rebuilt from the log. */
   segmentIndex: (dir: string, base: number): string => join(dir, 'commitlog', `${positionName(base)}.index`),
-  /** The replicated state as of the segment's start; see boundary-states.ts. */
+  /** The snapshot of the replicated state at the start of the segment. See boundary-states.ts. */
   boundaryState: (dir: string, base: number): string => join(dir, 'commitlog', `state-${positionName(base)}`),
-  /** `prepared` is a zero-filled segment that is ready for use, and `preparing` is one that is still being filled. */
+  /** `prepared` is a zero-filled file that will become the next segment. The file is named `preparing` while it is being filled. */
   prepared: (dir: string): string => join(dir, 'commitlog', 'prepared'),
   preparing: (dir: string): string => join(dir, 'commitlog', 'preparing'),
   /** The folder of the message index, which has one file per segment. The index can be rebuilt from the log. */
@@ -25,10 +25,10 @@ export const paths = {
   flushMark: (dir: string): string => join(dir, 'flushmark'),
   floor: (dir: string): string => join(dir, 'floor'),
   identity: (dir: string): string => join(dir, 'identity'),
-  /** Identifies the process that has locked the directory. */
+  /** The file that names the process that has locked the data directory. */
   lock: (dir: string): string => join(dir, 'lock'),
   kernelLock: (dir: string): string => join(dir, 'kernellock'),
-  /** Copies of damaged segments, made before a repair overwrites them. */
+  /** The folder that keeps copies of damaged log data, which are made before a repair overwrites the data. */
   quarantine: (dir: string): string => join(dir, 'quarantine'),
 } as const;
 
@@ -43,7 +43,7 @@ export function topicFolder(topic: string): string {
   return encodeURIComponent(topic).replaceAll('.', '%2E');
 }
 
-/** Returns the bases of all segment files in a data directory, in ascending order. */
+/** Returns the start position of each segment file in a data directory, in ascending order. */
 export function listSegments({ disk, dir }: DataDir): number[] {
   return disk
     .list(paths.segments(dir))

@@ -5,7 +5,10 @@ import { readU64, writeU64 } from '../../bytes/u64.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { batchHeader, recordKind, recordPrefix } from './layout.ts';
 
-/** The offset of the body in termStart and config records, after the size, the kind and three zero bytes. */
+/**
+ * The byte offset at which the body of a `termStart` or `config` record begins. The record's size, its kind and three zero bytes
+ * come first.
+ */
 const bodyStart = 8;
 const roles = ['voter', 'learner'] as const;
 const modes = ['open', 'drained', 'closed'] as const;
@@ -29,7 +32,7 @@ function checkKind(record: Buffer, kind: number): void {
     throw new FlotillaError('DATA_CORRUPT', `record is not of kind ${kind}`);
 }
 
-/** Body: u64 wall clock, u16 length and UTF-8 of the leader's name. */
+/** Encodes the first record of a term. Its body is the u64 wall-clock time, then the leader's name as a u16 length and UTF-8 bytes. */
 export function encodeTermStartRecord(start: TermStartRecord): Buffer {
   const leader = Buffer.from(start.leader);
   const record = newRecord(recordKind.termStart, 10 + leader.length);
@@ -134,7 +137,7 @@ function withMode(member: Member, code: number | undefined): Member {
   return mode === 'open' ? member : { ...member, mode };
 }
 
-/** Creates a draft that contains one record. */
+/** Wraps one record in a draft, which is the content of a batch before the batch receives its header. */
 export function singleRecordDraft(record: Buffer, storeTimestampMs: number): BatchDraft {
   return { parts: [record], recordCount: 1, bytes: record.length, storeTimestampMs };
 }

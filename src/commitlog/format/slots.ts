@@ -5,7 +5,10 @@ import type { Disk, DiskFile } from '../../runtime/disk.ts';
 import { isSafeU64, readU64, writeU64 } from '../../bytes/u64.ts';
 import { withFile } from '../../runtime/disk.ts';
 
-/** A slot file stores a small value in two fixed-size slots. Each slot has this little-endian header, the payload and zero padding. */
+/**
+ * The byte offsets of the fields in a slot. A slot file stores one small value, such as the Raft term and vote, in two fixed-size
+ * slots that are written alternately. Each slot consists of a little-endian header, the payload and zero padding.
+ */
 const slotLayout = {
   /** u32 */ magic: 0,
   /** u32: payload bytes */ length: 4,
@@ -56,7 +59,7 @@ export interface SlotContent {
   readonly payload: Buffer;
 }
 
-/** Returns the file's valid slots (at most two), newest first. */
+/** Reads the two slots (stored versions of one value) of a file. Returns those that pass their checksum, newest first. */
 export function readSlots(
   disk: Pick<Disk, 'open'>,
   path: string,
@@ -71,8 +74,8 @@ export function readSlots(
 }
 
 /**
- * Writes to the two slots of a file alternately, so that a crash during a write leaves the last durable value intact in the other
- * slot.
+ * Updates a small value in a file that has two slots for it. Writes alternate between the slots, so a crash during a write leaves
+ * the last durable value intact in the other slot.
  */
 export class SlotWriter {
   readonly #file: DiskFile;
@@ -98,8 +101,8 @@ export class SlotWriter {
   }
 
   /**
-   * Copies the newest value into the other slot, so that damage to one slot cannot lose a term or vote. The copy becomes durable
-   * with the next `sync`. The next `write` overwrites the copy, never the original.
+   * Copies the newest value into the file's other slot, so that damage to one slot cannot lose the Raft term or vote. The copy
+   * becomes durable with the next `sync`. The next `write` overwrites the copy, never the original.
    */
   copy(): void {
     const newest = this.#newest;
@@ -111,7 +114,10 @@ export class SlotWriter {
   }
 }
 
-/** Durably writes a payload to a slot file and returns the slot's sequence number. The file must have no open SlotWriter. */
+/**
+ * Writes a payload to the older of a file's two slots, syncs the file, and returns the slot's new sequence number. The caller
+ * must not have a SlotWriter open on the file.
+ */
 export function writeSlot(disk: Disk, path: string, format: SlotFormat, payload: Buffer): number {
   const seq = disk.exists(path) ? (readSlots(disk, path, format)[0]?.seq ?? 0) : 0;
   const slots = new SlotWriter(disk.open(path, 'write'), format, seq);
@@ -125,13 +131,14 @@ export function writeSlot(disk: Disk, path: string, format: SlotFormat, payload:
 }
 
 /**
- * Reads the newest slot, and then rewrites and syncs it to make sure that it is durable. The rewrite is needed because, after a
- * failed sync, the page cache can return bytes that will never reach the disk.
+ * Returns the newest value in a two-slot file, or undefined if neither slot is valid. Before it returns, it rewrites and syncs
+ * the value in both slots. The rewrite is needed because, after a failed sync, the page cache can return bytes that will never
+ * reach the disk.
  */
 export function settleSlot(disk: Disk, path: string, format: SlotFormat): SlotContent | undefined {
   const [newest, older] = readSlots(disk, path, format);
   if (newest === undefined) return undefined;
-  // Only a new file normally has just one valid slot.
+  // A file normally has two valid slots from its second write on, so the other slot is damaged.
   if (older === undefined && newest.seq > 1 && format === hardStateSlots) mark('hardStateSlotBad');
   const slots = new SlotWriter(disk.open(path, 'write'), format, newest.seq - 1);
   try {

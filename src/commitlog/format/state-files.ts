@@ -3,20 +3,26 @@ import { readU64, writeU64 } from '../../bytes/u64.ts';
 import { recordPrefix } from './layout.ts';
 import { decodeConfigRecord, encodeConfigRecord } from './record.ts';
 
-/** The persisted Raft term and vote. The other two fields tell recovery whether a truncation has outdated the flush mark (S12). */
+/**
+ * The persisted Raft term and vote, plus two fields about log truncations. Recovery uses those fields to detect that the flush
+ * mark, its record of how far the log was synced, names an entry that has since been truncated (S12).
+ */
 export interface HardState {
   readonly term: Term;
   readonly vote: NodeId | undefined;
-  /** A counter that is incremented before each truncation. */
+  /** A counter that is incremented before each log truncation. The flush mark stores it too, so recovery can tell which came first. */
   readonly truncEpoch: number;
   /**
-   * The lowest index truncated since the last durable flush mark. A mark with an older `truncEpoch` is valid only below this
-   * index.
+   * The lowest entry index that was truncated since the flush mark (the record of how far the log was synced) last became
+   * durable. If the flush mark has an older `truncEpoch`, recovery trusts it only for entries below this index.
    */
   readonly truncFrom: Index;
 }
 
-/** Payload: u64 term, u64 truncEpoch, u64 truncFrom, u16 length and UTF-8 of the vote (0xffff: no vote). */
+/**
+ * Encodes the hard state as u64 term, u64 truncEpoch, u64 truncFrom, and the vote as a u16 length (0xffff if none) and UTF-8
+ * bytes.
+ */
 export function encodeHardState(state: HardState): Buffer {
   const vote = Buffer.from(state.vote ?? '');
   const bytes = Buffer.alloc(26 + vote.length);
@@ -38,7 +44,7 @@ export function decodeHardState(bytes: Buffer): HardState {
   };
 }
 
-/** The flush mark records that all entries up to `index` were durable when the mark was written (S13). */
+/** The content of the flush mark file. It states that all log entries up to `index` were durable when the file was written (S13). */
 export interface FlushMark {
   readonly truncEpoch: number;
   readonly index: Index;
@@ -46,11 +52,11 @@ export interface FlushMark {
   /** CommitLog position after entry `index`. */
   readonly end: number;
   readonly chain: Buffer;
-  /** The commit index when the mark was written. The value is only a hint. */
+  /** The Raft commit index at the time when the flush mark was written. The value is only a hint. */
   readonly commit: Index;
 }
 
-/** Payload: u64 truncEpoch, index, term, end, commit, then 8 bytes chain. */
+/** Encodes a flush mark as five u64 values (truncEpoch, index, term, end and commit), followed by the 8-byte hash chain value. */
 export function encodeFlushMark(mark: FlushMark): Buffer {
   const bytes = Buffer.alloc(48);
   writeU64(bytes, 0, mark.truncEpoch);
@@ -73,17 +79,17 @@ export function decodeFlushMark(bytes: Buffer): FlushMark {
   };
 }
 
-/** The floor, extended with the position of the first retained entry. */
+/** The Raft floor (the last entry that retention deleted), plus the position and hash chain value from which the log continues. */
 export interface LogFloor extends Floor {
-  /** The CommitLog position after the floor entry, which is always the start of a segment. */
+  /** The CommitLog position at which the retained log starts. This is always the start of a segment. */
   readonly end: number;
-  /** The hash chain value of the floor entry. */
+  /** The hash chain value of the last deleted entry, which the first retained entry must link to. */
   readonly chain: Buffer;
 }
 
 const floorHeadBytes = 32;
 
-/** Payload: u64 index, term, end, 8 bytes chain, then a config record. */
+/** Encodes a floor as three u64 values (index, term and end), the 8-byte hash chain value, and a Raft configuration record. */
 export function encodeFloor(floor: LogFloor): Buffer {
   const head = Buffer.alloc(floorHeadBytes);
   writeU64(head, 0, floor.index);
@@ -96,11 +102,11 @@ export function encodeFloor(floor: LogFloor): Buffer {
 /** The content of the floor file. */
 interface FloorState {
   readonly floor: LogFloor;
-  /** True while a seed replaces the log with one that starts at this floor. Any segment files that still exist are then obsolete. */
+  /** True while a seed is replacing the whole log. If recovery finds this flag set, it deletes all remaining segment files. */
   readonly replacing: boolean;
 }
 
-/** Payload: the floor, then u8 1 while the log is being replaced. */
+/** Encodes the floor file's payload: the floor, followed by one byte that is 1 while a seed is replacing the log. */
 export function encodeFloorState({ floor, replacing }: FloorState): Buffer {
   return Buffer.concat([encodeFloor(floor), Buffer.from([replacing ? 1 : 0])]);
 }

@@ -20,17 +20,20 @@ export const entryBytes = 8;
 const buckets = 256;
 /** The highest 8 bits of a hash select its bucket. */
 const bucketShift = 24;
-/** One sample hash for each bucket. */
+/** One hash from each of an index block's 256 buckets. Looking up all of these hashes visits every bucket once. */
 export const bucketHashes: readonly number[] = Array.from(
   { length: buckets },
   (_, bucket) => (bucket << bucketShift) >>> 0,
 );
 
-/** A block of the message index that is still in memory. It collects entries for one segment's records until it is written to disk. */
+/**
+ * A block of the message index that is still in memory. It maps hashes to the positions of records in one segment, and grows
+ * until it is written to disk.
+ */
 export class IndexBlock {
   readonly base: number;
   readonly from: number;
-  /** All records from `from` up to this position are indexed. */
+  /** The block has indexed all records from the CommitLog position `from` up to this position. */
   to: number;
   count = 0;
   #hashes: Uint32Array;
@@ -39,7 +42,8 @@ export class IndexBlock {
   readonly #sizes = new Uint32Array(buckets);
 
   /**
-   * @param from the first position to index, in the segment at `base`
+   * Creates an empty block for the segment that starts at `base`.
+   * @param from the first CommitLog position to index
    * @param used a block that is no longer needed, whose memory this block reuses
    */
   constructor(base: number, from: number, used?: IndexBlock) {
@@ -59,7 +63,7 @@ export class IndexBlock {
     this.#sizes[bucket] = (this.#sizes[bucket] ?? 0) + 1;
   }
 
-  /** Returns the positions of the records that are indexed under any of the hashes. */
+  /** Returns the CommitLog positions of the records that this block lists under any of the given hashes. */
   find(hashes: readonly number[]): number[] {
     const found: number[] = [];
     for (const hash of hashes)
@@ -87,7 +91,10 @@ export class IndexBlock {
     return bytes;
   }
 
-  /** Stably sorts the entries by bucket into `sorted`, and returns the end of each bucket. Assumes a little-endian machine. */
+  /**
+   * Writes the block's entries into `sorted`, ordered by hash bucket and then in log order. Returns the entry count at which each
+   * bucket ends. Assumes a little-endian machine.
+   */
   #sortInto(sorted: Uint32Array): Uint32Array {
     const [hashes, places] = [this.#hashes, this.#places];
     const ends = Uint32Array.from(this.#sizes);
@@ -122,7 +129,7 @@ function bucketOf(hash: number): number {
   return hash >>> bucketShift;
 }
 
-/** The header of a written block, which includes the bucket table. */
+/** The header of a message index block on disk. It includes the table that gives the location and checksum of each hash bucket. */
 export class BlockHead {
   readonly #bytes: Buffer;
 
@@ -148,7 +155,7 @@ export class BlockHead {
     return readU64(this.#bytes, blockLayout.to);
   }
 
-  /** Returns the checksum of the bucket that holds this hash, and the bucket's location within the block. */
+  /** Finds the bucket that this hash belongs to, and returns the bucket's byte offset within the block, its size and its checksum. */
   partOf(hash: number): { readonly at: number; readonly bytes: number; readonly crc: number } {
     const bucket = blockLayout.buckets + bucketOf(hash) * bucketBytes;
     const first = bucket === blockLayout.buckets ? 0 : this.#bytes.readUInt32LE(bucket - bucketBytes);
@@ -158,7 +165,7 @@ export class BlockHead {
   }
 }
 
-/** Returns the positions, relative to the segment start, of the entries that have this hash. */
+/** Searches one bucket's index entries for a hash. Returns the matching record positions, relative to the start of the segment. */
 export function placesIn(entries: Buffer, hash: number): number[] {
   const places: number[] = [];
   for (let at = 0; at + entryBytes <= entries.length; at += entryBytes)

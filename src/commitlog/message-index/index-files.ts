@@ -7,23 +7,23 @@ import { paths, type DataDir } from '../format/paths.ts';
 import { FilePool } from '../read/file-pool.ts';
 import { BlockHead, blockLayout, placesIn, type IndexBlock } from './index-block.ts';
 
-/** The fraction of the disk's open file limit that the message index may use. */
+/** The fraction of the limit on open files that the message index may use. */
 const openFilesShare = 1 / 32;
 
-/** A lookup that has found this many positions stops at the end of the current block. */
+/** Limits the size of a lookup's result. Once a lookup has found this many records, it does not read another index block. */
 const enoughPositions = 10_000;
 
-/** The written blocks of one segment. */
+/** Describes how much of one segment's message index is on disk. */
 interface Written {
-  /** The length of the valid part of the file. */
+  /** The length in bytes of the valid part of the index file. The next block is written at this offset. */
   readonly bytes: number;
-  /** The blocks index all of the segment's records below this CommitLog position. */
+  /** The index file covers all of the segment's records below this CommitLog position. */
   readonly to: number;
 }
 
 /** The result of an index lookup. */
 export interface Listed {
-  /** CommitLog positions of records, ascending. */
+  /** The CommitLog positions of the records that the index lists under the requested hashes, in ascending order. */
   readonly positions: readonly number[];
   /** The CommitLog position up to which the lookup searched. */
   readonly to: number;
@@ -47,14 +47,14 @@ export class IndexFiles {
     disk.makeDirectory(this.#dir);
   }
 
-  /** Returns how much of a segment is indexed, counting only complete blocks. */
+  /** Returns how much of the segment that starts at `base` is covered by its index file. An incomplete last block does not count. */
   async written(base: number): Promise<Written> {
     let written: Written = { bytes: 0, to: base };
     for await (const { end, head } of this.#blocks(base)) written = { bytes: end, to: head.to };
     return written;
   }
 
-  /** Writes a block after the valid part of the file. */
+  /** Appends a block to its segment's index file, overwriting anything after the valid part that `written` describes. */
   async append(block: IndexBlock, written: Written): Promise<Written> {
     const bytes = block.encode();
     const path = this.#path(block.base);
@@ -65,8 +65,8 @@ export class IndexFiles {
   }
 
   /**
-   * Looks up the hashes in the segment that contains position `from`, ignoring records below that position. If the index file is
-   * damaged, deletes the file and returns undefined.
+   * Finds the records that are indexed under any of the hashes. Searches only the segment that contains the CommitLog position
+   * `from`, and ignores records below `from`. If the segment's index file is damaged, deletes the file and returns undefined.
    */
   async find(hashes: readonly number[], from: number): Promise<Listed | undefined> {
     const base = segmentBase(from, this.#segmentBytes);
@@ -87,8 +87,8 @@ export class IndexFiles {
   }
 
   /**
-   * Removes the blocks that extend beyond a CommitLog position. After a power loss, the index can cover positions that the log
-   * has lost, and the log may later store different entries there.
+   * Removes the index blocks that extend beyond a CommitLog position. This is needed after a power loss, when the index can still
+   * list records that the log has lost. The log may later store different records at those positions.
    */
   cutAfter(position: number): void {
     const base = segmentBase(position, this.#segmentBytes);
@@ -110,7 +110,7 @@ export class IndexFiles {
     }
   }
 
-  /** Removes the files of segments below a CommitLog position. */
+  /** Deletes the index files of the segments that start below a CommitLog position. */
   removeBelow(position: number): void {
     for (const name of this.#disk.list(this.#dir)) if (Number(name) < position) this.#remove(Number(name));
   }

@@ -12,7 +12,7 @@ import {
 } from './index-block.ts';
 
 export interface IndexProblem {
-  /** CommitLog position of a record. */
+  /** The CommitLog position of the record whose index entry is missing or wrong. */
   readonly position: number;
   readonly what: string;
 }
@@ -42,13 +42,16 @@ export class WrittenBlock {
     });
   }
 
-  /** Whether a CommitLog position is indexed under the hash. */
+  /** Whether this index block lists the record at a CommitLog position under the given hash. */
   has(hash: number, position: number): boolean {
     const { at, bytes } = this.#head.partOf(hash);
     return placesIn(this.#bytes.subarray(at, at + bytes), hash).includes(position - this.#base);
   }
 
-  /** Compares this block with a block rebuilt from the same log range. Returns one difference, or undefined if they are equal. */
+  /**
+   * Compares this stored index block with `correct`, a block rebuilt from the same part of the log. Returns one difference, or
+   * undefined if the blocks are equal.
+   */
   differenceTo(correct: IndexBlock): IndexProblem | undefined {
     const bytes = correct.encode();
     if (bytes.equals(this.#bytes)) return undefined;
@@ -64,7 +67,7 @@ export class WrittenBlock {
   }
 }
 
-/** Returns each entry as a string that contains its position in the segment and its hash. */
+/** Converts an index block's entries to strings of the form "position hash", so that two blocks can be compared as sets. */
 function entriesIn(block: Buffer): Set<string> {
   const entries = new Set<string>();
   for (let at: number = blockLayout.entries; at < block.length; at += entryBytes)
@@ -72,7 +75,7 @@ function entriesIn(block: Buffer): Set<string> {
   return entries;
 }
 
-/** Yields the complete blocks of the segment at `base`, in order. */
+/** Reads the message index file of the segment that starts at `base`, and yields its blocks up to the first incomplete one. */
 export function* writtenBlocks({ disk, dir }: DataDir, base: number): Generator<WrittenBlock, undefined> {
   const path = join(paths.messageIndex(dir), positionName(base));
   if (!disk.exists(path)) return undefined;

@@ -8,12 +8,12 @@ import { walkLog } from './verify.ts';
 import { messageView } from '../../model/message/message-record.ts';
 
 export interface DumpOptions {
-  /** First and last entry to show. @default all */
+  /** `from` and `to` are the indexes of the first and last log entry to show. @default all */
   readonly from?: number;
   readonly to?: number;
   /** Shows only messages of this topic, and omits all other records. */
   readonly topic?: string;
-  /** Decodes the body and properties of an encoded protobuf `Message`. @default the content is omitted */
+  /** Decodes the body and properties of a stored protobuf `Message`, so that the dump can show them. @default both are omitted */
   readonly contentOf?: ContentOf;
 }
 
@@ -43,7 +43,7 @@ const messageKinds: ReadonlySet<number> = new Set([
   recordKind.half,
 ]);
 
-/** Calls `visit` with each valid batch of a data directory, in order and as plain data. Does not modify the directory. */
+/** Decodes each valid batch in a data directory's log into plain data and passes it to `visit`, in log order. Modifies no file. */
 export function dumpLog(home: DataDir, options: DumpOptions, visit: (batch: DumpedBatch) => void): void {
   walkLog(home, (batch) => {
     if (batch.index < (options.from ?? 0) || batch.index > (options.to ?? Infinity)) return;

@@ -23,17 +23,17 @@ interface SegmentSummary {
   readonly base: number;
   readonly path: string;
   readonly fileBytes: number;
-  /** Present when the segment is sealed. */
+  /** The footer that marks the segment as full, or undefined if the segment has no valid footer. */
   readonly footer: Footer | undefined;
   readonly hasIndexFile: boolean;
 }
 export interface LogSummary {
   readonly identity: IdentityFile;
-  /** Undefined if neither of the file's two copies is readable. */
+  /** The Raft term and vote. This field and the next two are undefined if neither copy in the corresponding file is readable. */
   readonly hardState: HardState | undefined;
   readonly flushMark: FlushMark | undefined;
   readonly floor: LogFloor | undefined;
-  /** How many of the two copies of each state file are readable. */
+  /** Each of these three files stores two copies of its value. The numbers say how many copies are readable. */
   readonly readableCopies: Readonly<Record<'hardState' | 'flushMark' | 'floor', number>>;
   readonly segments: readonly SegmentSummary[];
 }

@@ -8,9 +8,9 @@ import type { DataDir } from '../format/paths.ts';
 import { SegmentFile, walkSegment } from '../read/scan.ts';
 import { clampMark, recoveryVerdict, type RecoveryVerdict } from '../open/recovery-table.ts';
 
-/** One problem, described for an operator. */
+/** A problem that verification found in the data directory, described for an operator. */
 interface Problem {
-  /** The CommitLog position, or -1 if the problem is not in a segment. */
+  /** The CommitLog position of the problem, or -1 if the problem is not in a segment file. */
   readonly position: number;
   readonly what: string;
 }
@@ -19,16 +19,19 @@ interface VerifyReport {
   readonly batches: number;
   readonly records: number;
   readonly last: LogEnd;
-  /** Where the valid log ends. */
+  /** The CommitLog position at which the valid part of the log ends. */
   readonly position: number;
   readonly problems: readonly Problem[];
-  /** How a broker would recover this log. With `corrupt`, the broker keeps all data and starts as a damaged replica. */
+  /**
+   * How a broker would treat this log at startup. With `corrupt`, the broker keeps all data, but cannot become leader until it
+   * has fetched the damaged entries from other replicas.
+   */
   readonly verdict: RecoveryVerdict;
-  /** Whether there is a problem that a crash cannot explain. */
+  /** Whether verification found a problem other than an incomplete last write, which is the only problem that a crash can cause. */
   readonly damaged: boolean;
 }
 
-/** Reports how many of the log's segments have been read. */
+/** Called during verification with the number of segments read so far and the total number of segments. */
 type OnProgress = (done: number, of: number) => void;
 
 /**

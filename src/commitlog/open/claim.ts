@@ -17,9 +17,9 @@ magicBytes.writeUInt32LE(batchMagic);
 const windowBytes = 1024 * 1024;
 
 /**
- * Finds the highest entry with a valid header at or after a position. Entries after a damaged range are unusable, but they may
- * have been acknowledged, so this broker must not vote for a candidate that lacks them (S14). The search can recognize a header
- * even after a damaged range, because each header contains its own position.
+ * Searches the log from `position` on for valid batch headers, and returns the highest entry found. Entries that follow damaged
+ * bytes are unusable, but this broker may have acknowledged them, so it must not vote for a candidate that lacks them (S14). The
+ * search can recognize a header among damaged bytes because each header contains its own position.
  */
 export function* highestHeader(
   home: DataDir,
@@ -48,7 +48,10 @@ export function* highestHeader(
   return highest;
 }
 
-/** Finds all valid batch headers in `window`, a buffer read from CommitLog `position`. Also returns where the search ended. */
+/**
+ * Finds all valid batch headers in `window`, a buffer that was read from the CommitLog at `position`. Also returns `end`, the
+ * offset in `window` up to which the search skipped. `end` can lie beyond the buffer if the last batch does.
+ */
 function wholeHeaders(window: Buffer, position: number): { headers: readonly Buffer[]; end: number } {
   const headers: Buffer[] = [];
   let end = 0;

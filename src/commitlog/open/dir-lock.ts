@@ -19,7 +19,7 @@ const holderFile = z.object({
   /** The start time of the process, which distinguishes it from a later process with the same pid. */
   started: z.string(),
   boot: z.string(),
-  /** Version 0.1.0 writes neither `host` nor `since`, and takes no kernel lock. */
+  /** `host` and `since` are missing if a broker of version 0.1.0 wrote the file. That version also takes no kernel lock. */
   host: z.string().optional(),
   since: z.string().optional(),
 });
@@ -30,8 +30,8 @@ const taken = new Set<string>();
 
 /**
  * Gives one process exclusive use of a data directory, across all machines that share the directory. The lock has two parts. A
- * kernel lock provides the exclusion, and is released when the process exits, even after kill -9. A holder file names the owning
- * process. The holder file also keeps out brokers of version 0.1.0, which do not use the kernel lock.
+ * kernel file lock keeps other processes out, and is released when the process exits, even after kill -9. A separate file, the
+ * holder file, names the owning process. That file also keeps out brokers of version 0.1.0, which do not use the kernel lock.
  */
 export class DirLock implements AsyncDisposable {
   readonly #dir: string;
@@ -79,7 +79,8 @@ export class DirLock implements AsyncDisposable {
 
 /**
  * Describes the process that has locked the directory, or returns undefined if there is none. This function takes no lock, so
- * read-only tools can use it. A process on another host is assumed to be alive, because there is no way to check.
+ * read-only tools can use it. If the lock file names a process on another host, that process is assumed to be alive, because
+ * there is no way to check.
  */
 export function holderOf(dir: string): string | undefined {
   const holder = parse(readOrEmpty(paths.lock(dir)));
@@ -88,7 +89,10 @@ export function holderOf(dir: string): string | undefined {
   return isHere && !isAlive(holder) ? undefined : holderText(holder);
 }
 
-/** Writes this process's holder file, replacing any file left by a dead process. Returns the file's content. */
+/**
+ * Writes the file that names this process as the owner of the directory, and returns the file's content. A file left by a dead
+ * process is replaced.
+ */
 function writeHolder(dir: string): string {
   const path = paths.lock(dir);
   const me: Holder = { ...describe(process.pid), host: hostname(), since: new Date().toISOString() };
@@ -106,7 +110,7 @@ function writeHolder(dir: string): string {
   throw inUse(dir, 'other processes are trying to lock it');
 }
 
-/** Returns false if `to` already exists. A hard link is used because it creates the file and its content atomically. */
+/** Creates `to` as a hard link to `from`, so that the file appears atomically with its content. Returns false if `to` exists. */
 function tryLink(from: string, to: string): boolean {
   try {
     linkSync(from, to);
@@ -121,7 +125,7 @@ function removeDeadLock(path: string, dir: string): void {
   const found = readOrEmpty(path);
   if (!existsSync(path)) return;
   const holder = parse(found);
-  // A holder file that names a host is always stale: its writer also took the kernel lock, and this process now holds that lock.
+  // A holder file that names a host is always stale. The process that wrote it also held the kernel lock, which is now ours.
   if (holder !== undefined && holder.host === undefined && isAlive(holder))
     throw inUse(dir, holderText(holder));
   const aside = `${path}.dead.${process.pid}`;
@@ -163,7 +167,7 @@ function describe(pid: number): Holder {
   return { pid, started: startTime(pid), boot: readOrEmpty('/proc/sys/kernel/random/boot_id').trim() };
 }
 
-/** Returns field 22 of /proc/PID/stat, or '' if there is no procfs or the process is missing or a zombie. */
+/** Returns a process's start time (field 22 of /proc/PID/stat), or '' if there is no procfs or the process is missing or a zombie. */
 function startTime(pid: number): string {
   const stat = readOrEmpty(`/proc/${pid}/stat`);
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');

@@ -23,7 +23,7 @@ const identityFile = z.object({
 });
 export type IdentityFile = z.infer<typeof identityFile> & LogIdentity;
 type Expected = Omit<IdentityFile, 'diskId' | 'format'>;
-/** `random` generates the disk id when the directory is formatted. */
+/** A data directory, plus the random source that generates its disk id if the directory has to be formatted. */
 type Formattable = DataDir & { readonly random: Random };
 
 /**
@@ -57,7 +57,7 @@ export function checkIdentity(dir: string, found: IdentityFile, expected: Expect
 }
 
 /**
- * Reads the identity file without modifying it.
+ * Reads the file that names the cluster, broker group and broker that a data directory belongs to. Does not modify the file.
  * @throws FlotillaError CONFIG_INVALID if this release does not support the directory's format, or DATA_CORRUPT
  */
 export function readIdentity({ disk, dir }: DataDir): IdentityFile {
@@ -77,7 +77,7 @@ export function readIdentity({ disk, dir }: DataDir): IdentityFile {
   );
 }
 
-/** Creates the files of a new data directory. The identity file comes last, so a directory without that file has never been used. */
+/** Creates the files of a new data directory. The identity file is written last, so a directory that lacks it has never been used. */
 function* format(home: Formattable, expected: Expected, config: GroupConfig): Steps<IdentityFile> {
   const { disk, dir } = home;
   disk.makeDirectory(paths.segments(dir));
@@ -96,7 +96,7 @@ function* format(home: Formattable, expected: Expected, config: GroupConfig): St
   return identity;
 }
 
-/** Durably records that entries may now use this format, and returns the updated identity. */
+/** Durably records in the identity file that log entries may now use data format `newest`. Returns the updated identity. */
 export function withFormat(home: DataDir, identity: IdentityFile, newest: number): IdentityFile {
   const next = { ...identity, format: newest };
   saveIdentity(home, next);

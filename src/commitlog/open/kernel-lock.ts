@@ -6,8 +6,8 @@ import { levelFailure } from '../../runtime/level-error.ts';
 
 /**
  * A kernel file lock. It works across containers, and across hosts on file systems that share locks. Node.js has no API for file
- * locks, so this class opens an empty LevelDB database, which holds an fcntl lock on its LOCK file. The process must not try to
- * take the lock twice, because closing any descriptor of that file releases the lock.
+ * locks, so this class opens an empty LevelDB database, and LevelDB holds an fcntl lock on the database's LOCK file. A process
+ * must not try to take the lock twice, because closing any descriptor of that file releases the lock.
  */
 export class KernelLock implements AsyncDisposable {
   readonly #db: Level;
@@ -16,7 +16,7 @@ export class KernelLock implements AsyncDisposable {
     this.#db = db;
   }
 
-  /** Returns undefined if another process holds the lock. @throws FlotillaError STORAGE_FAILED */
+  /** Takes the lock, or returns undefined if another process holds it. @throws FlotillaError STORAGE_FAILED */
   static async take(dir: string): Promise<KernelLock | undefined> {
     try {
       mkdirSync(dir, { recursive: true });

@@ -45,13 +45,19 @@ export interface CommitLogOptions extends DataDir {
   readonly nodeId: string;
   /** The Raft configuration of a newly formatted directory. On later starts, the configuration comes from the log (R58). */
   readonly initialConfig: GroupConfig;
-  /** The segment size, at least 64 KiB. It is fixed when the directory is formatted. @default 1 GiB by configuration */
+  /**
+   * The size of a segment file in bytes, at least 64 KiB. It cannot change after the directory is formatted.
+   * @default 1 GiB by configuration
+   */
   readonly segmentBytes: number;
-  /** The size of the in-memory cache for the newest batches. */
+  /** The size in bytes of the in-memory cache for the newest log entries. */
   readonly cacheBytes: number;
-  /** With `page-cache`, an append completes without a sync, and the log is synced every 500 ms or when it is idle. */
+  /**
+   * With `fsync`, an append completes only after it is synced. With `page-cache`, an append completes without a sync, and the log
+   * is synced every 500 ms or when it is idle.
+   */
   readonly durability: 'fsync' | 'page-cache';
-  /** Fault injection for tests: never sync data or the hard state. */
+  /** Injects a fault for tests. If true, the log never syncs its entries or the Raft term and vote. */
   readonly skipFsync?: boolean;
   readonly logger?: LogSink;
   /** Called periodically with the progress of recovery, or of formatting a new disk, as a percentage. */
@@ -137,11 +143,11 @@ async function recoverAndPrepare(options: CommitLogOptions, lock: AsyncDisposabl
   };
 }
 
-/** Returns a callback that reports a position as a percentage of the range [from, to]. */
+/** Returns a callback that converts a position in [from, to] to a percentage of that range and passes it to `onRecovering`. */
 function percentOf({ onRecovering }: CommitLogOptions, from: number, to: number): (position: number) => void {
   let most = 0;
   return (position) => {
-    // The end of the log is read more than once, and the percentage must not decrease.
+    // Recovery reads the end of the log more than once, but the reported percentage must not decrease.
     most = Math.max(most, Math.floor((100 * (position - from)) / (to - from)));
     onRecovering?.(most);
   };
@@ -178,7 +184,10 @@ function required(slot: SlotContent | undefined, what: string, dir: string): Slo
   );
 }
 
-/** Builds a flush mark for the end of the log. The caller must sync the data after the previous mark before it writes this mark. */
+/**
+ * Builds a flush mark, which states that the log is durable up to its last recovered entry. The caller must sync all entries
+ * after the previous flush mark before it writes the new one.
+ */
 function freshMark(recovered: Recovered, hard: HardState): FlushMark {
   const { last } = recovered.facts;
   return {
@@ -192,8 +201,9 @@ function freshMark(recovered: Recovered, hard: HardState): FlushMark {
 }
 
 /**
- * Describes the damaged end of a corrupt log: the position where the valid data ends, and a flush mark that names the last entry
- * that may have been acknowledged.
+ * Describes the damaged end of a corrupt log for the log writer, or returns undefined if there are no damaged bytes to remove.
+ * The result contains the position where the valid data ends, and an encoded flush mark that names the last entry that this
+ * broker may have acknowledged.
  */
 function damagedTail({ verdict, scan, claimed }: Recovered, fresh: FlushMark): DamagedTail | undefined {
   // If a corrupt log ends in zeros, its damaged bytes were quarantined earlier, and the flush mark already names the lost entry.

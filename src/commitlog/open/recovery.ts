@@ -45,11 +45,11 @@ export interface Recovered {
   readonly scan: ScanResult;
   /** Describes the damage after the last valid batch, if any. */
   readonly damage: string | undefined;
-  /** The correct footers for sealed segments whose footer is missing or wrong, by segment base. */
+  /** Rebuilt footers for the full segments whose stored footer is missing or wrong, keyed by the segment's start position. */
   readonly footers: ReadonlyMap<number, Footer>;
-  /** Bytes from this position on may exist only in the page cache. */
+  /** The CommitLog position from which the log is not known to be synced. Later bytes may exist only in the page cache. */
   readonly unmarkedFrom: number;
-  /** The last entry that may have been acknowledged. Relevant when the verdict is `corrupt` (S14). */
+  /** The last entry that this broker may have acknowledged to a leader. It matters only if the verdict is `corrupt` (S14). */
   readonly claimed: { readonly index: Index; readonly term: Term };
 }
 
@@ -63,7 +63,7 @@ class LogScan {
   readonly #facts: LogFacts;
   readonly #footers = new Map<number, Footer>();
   #commitSeen = 0;
-  /** The base of the current segment, and the position at which the valid data ends. */
+  /** The start position of the segment that is being scanned. `#position` is where the valid data found so far ends. */
   #base: number;
   #position: number;
   #damage: string | undefined;
@@ -78,7 +78,7 @@ class LogScan {
   *run(): Steps<Recovered> {
     const { mark, hard, floor } = this.#in;
     const clamped = mark === undefined ? undefined : clampMark(mark, hard);
-    // The mark stores only the position of its own entry. If a truncation removed that entry, the whole log must be scanned.
+    // The flush mark stores only the position of the entry that it names. If that entry was truncated, scan the whole log.
     const markEnd = mark !== undefined && clamped === mark.index ? mark.end : floor.end;
     if (yield* this.#trustSealed(markEnd)) yield* this.#scan();
     const scan: ScanResult = {
@@ -99,10 +99,10 @@ class LogScan {
   }
 
   /**
-   * Loads the segments that lie entirely below the flush mark, normally without verifying their records. A segment is loaded from
-   * its footer and index file if possible, and otherwise from its batch headers. If the headers do not connect to the next
-   * segment, the records are verified too, because the damage may start before the bad header. Returns false if a segment is
-   * damaged.
+   * Loads the metadata of the full segments that end at or before `markEnd`, the position up to which the log is known to be
+   * synced. Returns false if a segment is damaged. The metadata comes from the segment's footer and index file if possible, and
+   * otherwise from its batch headers. Records are verified only if the headers do not lead to the next segment, because the
+   * damage may then start before the bad header.
    */
   *#trustSealed(markEnd: number): Steps<boolean> {
     const { segmentBytes } = this.#in;
@@ -137,7 +137,7 @@ class LogScan {
     return footer?.firstIndex === this.#facts.last.index + 1 ? footer : undefined;
   }
 
-  /** Reads and verifies every byte of the remaining segments. */
+  /** Reads and verifies every byte of the segments that `#trustSealed` did not load, and stops where the valid log ends. */
   *#scan(): Steps<void> {
     const { segmentBytes } = this.#in;
     while (SegmentFile.exists(this.#in, this.#base)) {
@@ -198,7 +198,10 @@ class LogScan {
     return false;
   }
 
-  /** Finds the last entry that may have been acknowledged, according to the flush mark or to valid headers after the damage. */
+  /**
+   * Finds the last entry that this broker may have acknowledged. The evidence is the flush mark, which records how far the log
+   * was synced, and any valid batch headers after the damaged bytes.
+   */
   *#claimed({ ending, mark: clamped }: ScanResult): Steps<EntryName> {
     const { mark, segmentBytes } = this.#in;
     const { last } = this.#facts;

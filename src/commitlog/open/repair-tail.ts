@@ -14,7 +14,10 @@ interface Context extends DataDir {
   readonly logger: LogSink;
 }
 
-/** Applies the recovery verdict to the files, so that entries can be appended. */
+/**
+ * Prepares a recovered log for appends. Truncates a torn write, rewrites missing footers, and syncs the end of the log. If the
+ * log is corrupt, only reports the damage and changes no file.
+ */
 export function* repairTail(context: Context, recovered: Recovered): Steps<void> {
   const { verdict } = recovered;
   if (verdict === 'corrupt') {
@@ -84,7 +87,7 @@ function writeFooter({ disk, dir, segmentBytes, logger }: Context, base: number,
   logger.warn({ base }, 'rewrote the missing footer of a sealed segment');
 }
 
-/** Extends the active segment to its full size, because a crash can leave a new segment too short. */
+/** Extends the last segment file to its full size, because a crash can leave a newly created segment file too short. */
 function extendActive({ disk, dir, segmentBytes }: Context, end: number): void {
   const path = paths.segment(dir, segmentBase(end, segmentBytes));
   if (!disk.exists(path) || disk.size(path) >= segmentBytes) return;
@@ -94,7 +97,7 @@ function extendActive({ disk, dir, segmentBytes }: Context, end: number): void {
   });
 }
 
-/** Rewrites and syncs the range, because data read from the page cache may not be on disk. */
+/** Rewrites and syncs the log from position `from` to `end`, because recovery may have read those bytes from the page cache only. */
 function* rewrite({ disk, dir, segmentBytes }: Context, from: number, end: number): Steps<void> {
   for (let base = segmentBase(from, segmentBytes); base < end; base += segmentBytes) {
     const path = paths.segment(dir, base);

@@ -11,12 +11,12 @@ import { writeUnits, type UnitWrite } from './unit-file.ts';
 import { messageRecord, messageView } from '../../model/message/message-record.ts';
 
 const firstTailUnits = 16;
-/** The number of units (index entries) that stay in memory after a flush, for consumers at the end of the queue. */
+/** How many of a queue's newest index entries (units) stay in memory after a flush, so that caught-up consumers need no disk read. */
 const keptUnits = 1024;
 
 /** Consecutive units of a queue. A unit is the index entry that locates one message in the CommitLog. */
 export class Units {
-  /** Queue offset of the first unit. */
+  /** The queue offset of the message that the first unit (index entry) points to. */
   readonly from: number;
   readonly count: number;
   readonly #bytes: Buffer;
@@ -27,36 +27,42 @@ export class Units {
     this.#bytes = bytes;
   }
 
-  /** CommitLog position of the i-th record. */
+  /** Returns the CommitLog position of the record that the i-th unit (index entry) points to. */
   recordOffset(i: number): number {
     return readU64(this.#bytes, i * U.bytes + U.offset);
   }
   recordBytes(i: number): number {
     return this.#bytes.readUInt32LE(i * U.bytes + U.size);
   }
-  /** Returns the 8-byte tag hash, which is zero for a message without a tag. The result shares memory with the units. */
+  /** Returns the 8-byte hash of the i-th message's tag, or zeros if it has no tag. The result is a view, not a copy. */
   tagHash(i: number): Buffer {
     return this.#bytes.subarray(i * U.bytes + U.tagHash, (i + 1) * U.bytes);
   }
 }
 
-/** The index of one queue. Its units are stored in fixed-size files, and the newest are also in memory. No file is kept open. */
+/**
+ * The index of one queue, with one entry (a unit) per message. Units are stored in fixed-size files, and the newest units are
+ * also in memory. No file is kept open.
+ */
 export class ConsumeQueue {
   readonly dir: string;
   readonly #disk: Disk;
   readonly #unitsPerFile: number;
-  /** Units [#tailFrom, #max) are in memory. */
+  /** The newest units (index entries), for the queue offsets [#tailFrom, #max). */
   #tail: Buffer = Buffer.alloc(0);
   #tailFrom = 0;
   #max = 0;
-  /** Units below this offset have been written to files. */
+  /** The units (index entries) below this queue offset have been written to files. */
   #flushed = 0;
   #min = 0;
-  /** The highest position passed to `advanceFloor`. */
+  /** The CommitLog floor that was last applied to this queue: the highest position passed to `advanceFloor`. */
   #floor = 0;
-  /** False until the first append, which discards any units that a crash left beyond the replayed log. */
+  /**
+   * Whether a unit (index entry) was appended since startup. The first append discards the units at and after its own queue
+   * offset, because after a crash they may point to records that the log has lost.
+   */
   #appended = false;
-  /** Incremented when units are replaced, so that a flush in progress can detect that the units it wrote are stale. */
+  /** Incremented when units (index entries) are replaced, so that a flush in progress can detect that it wrote stale units. */
   #restarts = 0;
   #dropped = false;
 
@@ -70,7 +76,7 @@ export class ConsumeQueue {
   get maxOffset(): number {
     return this.#max;
   }
-  /** The offset of the first retained unit. It is MAX_SAFE_INTEGER for an empty queue, which may start at any offset. */
+  /** The queue offset of the oldest retained message. An empty queue reports MAX_SAFE_INTEGER, because it may start at any offset. */
   get minOffset(): number {
     return this.#min < this.#max ? this.#min : Number.MAX_SAFE_INTEGER;
   }
@@ -82,8 +88,8 @@ export class ConsumeQueue {
   }
 
   /**
-   * Adds the unit for the message record at offset `at` of `data`. When the log is replayed, the new unit replaces the existing
-   * one.
+   * Adds a unit (index entry) for the message record that starts at byte `at` of `data` and is stored at the CommitLog position
+   * `recordOffset`. When the log is replayed, the new unit replaces the existing unit with the same queue offset.
    */
   append(recordOffset: number, data: Buffer, at: number): void {
     const unit = this.#reserve(messageView.queueOffset(data, at), 1);
@@ -94,7 +100,7 @@ export class ConsumeQueue {
       this.#tail[unit + U.tagHash + i] = data[at + messageRecord.tagHash + i] ?? 0;
   }
 
-  /** Adds a unit for each message of a pack (producer batch). All of these units point to the pack's record. */
+  /** Adds a unit (index entry) for each message of a pack. All of these units point to the one record that stores the pack. */
   appendPack(recordOffset: number, pack: Buffer): void {
     const count = pack.readUInt32LE(packRecord.count);
     const { tagHashes } = packParts(pack, 0);
@@ -111,7 +117,7 @@ export class ConsumeQueue {
       pack.copy(this.#tail, at, tagHashes + i * packColumn.tagHash, tagHashes + (i + 1) * packColumn.tagHash);
   }
 
-  /** Reserves space in `#tail` for `count` units starting at `queueOffset`, and returns the byte offset of that space. */
+  /** Reserves space in `#tail` for `count` units (index entries) starting at `queueOffset`, and returns the space's byte offset. */
   #reserve(queueOffset: number, count: number): number {
     if (!this.#appended && queueOffset < this.#max) this.#restartAt(queueOffset);
     this.#appended = true;
@@ -129,7 +135,7 @@ export class ConsumeQueue {
     return at;
   }
 
-  /** Returns units [from, from + maxUnits) from memory, or undefined if some of them are only on disk. */
+  /** Returns up to `maxUnits` units (index entries) starting at queue offset `from`, or undefined if they must be read from disk. */
   readMemory(from: number, maxUnits: number): Units | undefined {
     const end = Math.min(this.#max, from + maxUnits);
     if (from < this.#min || from >= end) return new Units(from, Buffer.alloc(0));
@@ -138,7 +144,10 @@ export class ConsumeQueue {
     return new Units(from, Buffer.from(this.#tail.subarray(at, at + (end - from) * U.bytes)));
   }
 
-  /** Returns the file range for up to `maxUnits` units starting at `from`. The range never spans two files. */
+  /**
+   * Returns the file and byte range that store up to `maxUnits` units (index entries) starting at queue offset `from`. The range
+   * stops at the end of the file.
+   */
   filePart(from: number, maxUnits: number): { path: string; position: number; bytes: number } {
     const end = Math.min(this.#max, this.#tailFrom, from + maxUnits);
     const inFile = from % this.#unitsPerFile;
@@ -147,9 +156,10 @@ export class ConsumeQueue {
   }
 
   /**
-   * Drops the units whose records are below a CommitLog position. If the position is unchanged, the call costs one comparison.
-   * Returns false if damaged units prevent finding the first unit to keep, which is reported only once per position. After such
-   * damage or a disk error, the queue may still return units of deleted records, and reading those records returns nothing.
+   * Drops the units (index entries) that point to records below a CommitLog position. If the position is unchanged, the call
+   * costs one comparison. Returns false if the units are too damaged to find the first one to keep. A repeated call with the same
+   * position returns true. After such damage or a disk error, the queue may still return units of deleted records, and reading
+   * those records returns nothing.
    */
   advanceFloor(position: number): boolean {
     if (position <= this.#floor) return true;
@@ -171,8 +181,9 @@ export class ConsumeQueue {
   }
 
   /**
-   * Checks that `unit` is the first unit whose record is at or above `position`, and that the neighboring units are in log order.
-   * Neighbors may have equal positions, because all units of a pack point to the same record.
+   * Verifies the result of the binary search. The index entry at queue offset `unit` must be the first that points at or above
+   * `position`, and its neighbors must be in log order. Neighbors may have equal positions, because all messages of a pack share
+   * one record.
    */
   #divides(unit: number, position: number): boolean {
     const around = [unit - 2, unit - 1, unit, unit + 1]
@@ -184,7 +195,10 @@ export class ConsumeQueue {
     });
   }
 
-  /** Finds the first unit whose record is at or above `position`. Binary search works because records are stored in queue order. */
+  /**
+   * Returns the queue offset of the first message that is stored at or above a CommitLog position. Binary search works because
+   * the log stores a queue's messages in offset order.
+   */
   #firstAtOrAbove(position: number): number {
     let [low, high] = [this.#min, this.#max];
     while (low < high) {
@@ -196,8 +210,9 @@ export class ConsumeQueue {
   }
 
   /**
-   * Returns the position of a unit's record, which can be any number if the unit is damaged. Returns -1 if the unit does not
-   * exist. Units can be missing at the start of a file if retention has deleted the queue's first messages.
+   * Returns the CommitLog position of the message at queue offset `unit`. The result can be any number if the index entry is
+   * damaged, and is -1 if the entry does not exist. Entries can be missing at the start of a file if retention has deleted the
+   * queue's first messages.
    */
   #recordOffset(unit: number): number {
     if (unit >= this.#tailFrom) return readU64(this.#tail, (unit - this.#tailFrom) * U.bytes + U.offset);
@@ -210,7 +225,10 @@ export class ConsumeQueue {
       : -1;
   }
 
-  /** Whether files for units [from, to) are missing or too short. */
+  /**
+   * Whether the queue must be rebuilt, because its files for the queue offsets [from, to) are missing, too short or marked as
+   * damaged.
+   */
   lacks(from: number, to: number): boolean {
     if (from >= to) return false;
     if (this.#max < to || this.#disk.exists(this.#distrustPath)) return true;
@@ -223,7 +241,10 @@ export class ConsumeQueue {
     return false;
   }
 
-  /** Marks the queue to be rebuilt at the next start. Returns false if it was already marked or has no files. */
+  /**
+   * Marks the queue as damaged, so that the broker rebuilds it at the next start. Returns false if the queue was already marked
+   * or has no files.
+   */
   distrust(): boolean {
     if (this.#disk.exists(this.#distrustPath) || !this.#disk.exists(this.dir)) return false;
     this.#disk.open(this.#distrustPath, 'createNew').close();
@@ -235,7 +256,10 @@ export class ConsumeQueue {
     return join(this.dir, 'damaged');
   }
 
-  /** Lists the files before the first retained unit. The newest file is never listed, because its size shows where the queue ends. */
+  /**
+   * Lists the queue's files that index only messages that retention has deleted. The newest file is never listed, because its
+   * size shows where the queue ends.
+   */
   filesBelowFloor(): string[] {
     if (!this.#disk.exists(this.dir)) return [];
     const files = this.#disk.list(this.dir).filter((name) => /^\d{20}$/.test(name));
@@ -247,8 +271,9 @@ export class ConsumeQueue {
   }
 
   /**
-   * Writes the units that are only in memory, and syncs them if `sync` is set. Units appended during the flush wait for the next
-   * flush. The caller must sync the directories that this method adds to `folders`.
+   * Writes the units (index entries) that are only in memory to their files, and syncs the files if `sync` is set. Units appended
+   * during the flush wait for the next flush. If a file is created, its parent folders are added to `folders`, and the caller
+   * must sync them.
    */
   async flush(sync: boolean, folders: Set<string>): Promise<void> {
     const until = this.#max;
@@ -271,14 +296,14 @@ export class ConsumeQueue {
     this.#shrink();
   }
 
-  /** Marks the queue as deleted, so that readers find no units and a flush in progress does not recreate its files. */
+  /** Marks the queue as deleted, so that reads return nothing and a flush in progress does not recreate the queue's files. */
   drop(): void {
     this.#dropped = true;
     this.#restarts += 1;
     this.#min = this.#max;
   }
 
-  /** Frees the in-memory units if all of them have been written. */
+  /** Frees the in-memory units (index entries), unless some of them have not been written to a file yet. */
   release(): void {
     if (this.dirty) return;
     this.#tail = Buffer.alloc(0);
@@ -309,7 +334,7 @@ export class ConsumeQueue {
     this.#tail = larger;
   }
 
-  /** Starts the queue at a non-zero offset, because retention has deleted its earlier messages. */
+  /** Makes an empty queue start at `queueOffset`, which is above zero if retention has deleted the queue's earlier messages. */
   #beginAt(queueOffset: number): void {
     this.#min = queueOffset;
     this.#max = queueOffset;
@@ -344,7 +369,10 @@ export class ConsumeQueue {
     this.#tailFrom = this.#max;
   }
 
-  /** Counts a file's units, excluding empty ones at its end. A crash can leave a file that is longer than its written data. */
+  /**
+   * Counts the units (index entries) in a file, excluding zero-filled units at its end. A crash can leave such units, because a
+   * file's size can reach the disk before its data.
+   */
   #withoutEmptyTail(path: string, whole: number): number {
     return withFile(this.#disk, path, 'read', (file) => {
       let count = whole;

@@ -9,7 +9,7 @@ import { consumeQueueUnit, recordKind, recordPrefix } from '../format/layout.ts'
 import { topicFolder } from '../format/paths.ts';
 import { messageView } from '../../model/message/message-record.ts';
 
-/** The fractions of the disk's open file limit that reads and syncs may use. */
+/** The fraction of the limit on open files that ConsumeQueue reads may use. `syncFilesShare` is the fraction for syncs. */
 const openFilesShare = 1 / 8;
 const syncFilesShare = 1 / 16;
 const syncsMax = 8;
@@ -25,13 +25,13 @@ interface ConsumeQueuesOptions {
   readonly unitsPerFile?: number;
   /** The CommitLog position below which retention has deleted everything. @default 0 */
   readonly floor?: number;
-  /** Fault injection for tests: never sync. */
+  /** Injects a fault for tests. If true, flushes never sync the queue files. */
   readonly skipFsync?: boolean;
 }
 
-/** All ConsumeQueues of a broker. The queues can be rebuilt from the log, so responses to clients never wait for a queue flush. */
+/** All ConsumeQueues of a broker. They can be rebuilt from the log, so the broker never delays a response until they are flushed. */
 export class ConsumeQueues implements AsyncDisposable {
-  /** Called once per damaged queue. */
+  /** Called when a queue is first marked as damaged. The broker rebuilds that queue at its next start. */
   onDistrust: (topic: string, queueId: number) => void = () => undefined;
   readonly #disk: Disk;
   readonly #random: Random;
@@ -66,9 +66,10 @@ export class ConsumeQueues implements AsyncDisposable {
   }
 
   /**
-   * Indexes the message record at offset `at` of `data`. The record contains its own queue id and queue offset, and the caller
-   * must not leave a gap in a queue's offsets (I25). When the log is replayed, the new unit replaces the existing one. The first
-   * append to a queue after startup also discards all later units of that queue.
+   * Adds the record that starts at byte `at` of `data` to its queue. The record contains its own queue id and queue offset, and
+   * the caller must not leave a gap in a queue's offsets (I25). When the log is replayed, the new index entry replaces the
+   * existing entry with the same offset. The first append to a queue after startup also discards that queue's entries with higher
+   * offsets.
    */
   append(topic: string, recordOffset: number, data: Buffer, at: number): void {
     const queue = this.#queue(topic, messageView.queueId(data, at));
@@ -79,9 +80,9 @@ export class ConsumeQueues implements AsyncDisposable {
   }
 
   /**
-   * Returns up to `maxUnits` units starting at `from`, or a promise if the units must be read from a file. A read stops at the
-   * end of a file. The result is empty only if `from` is below the floor or beyond the end of the queue. Rejects with
-   * DATA_CORRUPT if the units are missing from the file.
+   * Returns up to `maxUnits` units (index entries) starting at queue offset `from`. Returns a promise if the units must be read
+   * from a file, and that read stops at the end of the file. The result is empty only if retention has deleted the message at
+   * `from`, or if `from` is beyond the end of the queue. Rejects with DATA_CORRUPT if the units are missing from the file.
    */
   read(topic: string, queueId: number, from: number, maxUnits: number): Units | Promise<Units> {
     return (
@@ -93,12 +94,15 @@ export class ConsumeQueues implements AsyncDisposable {
     return this.#queue(topic, queueId).maxOffset;
   }
 
-  /** Whether files for units [from, to) are missing or too short. The caller must check this before the queue's first append. */
+  /**
+   * Whether a queue must be rebuilt, because its files for the queue offsets [from, to) are missing, too short or marked as
+   * damaged. The caller must check this before the first append to the queue.
+   */
   lacks(topic: string, queueId: number, from: number, to: number): boolean {
     return this.#queue(topic, queueId).lacks(from, to);
   }
 
-  /** Marks a queue that contains a wrong unit, so that the broker rebuilds the queue at its next start. */
+  /** Marks a queue as damaged because it contains a wrong index entry. The broker rebuilds the queue at its next start. */
   distrust(topic: string, queueId: number): void {
     if (this.#queue(topic, queueId).distrust()) this.onDistrust(topic, queueId);
   }
@@ -107,12 +111,12 @@ export class ConsumeQueues implements AsyncDisposable {
     return this.#kept(topic, queueId).minOffset;
   }
 
-  /** Hides the units whose records are below the CommitLog position. Their files remain until `dropFiles` deletes them. */
+  /** Hides the index entries of all messages stored below a CommitLog position. Their files remain until `dropFiles` deletes them. */
   advanceFloor(position: number): void {
     this.#floor = Math.max(this.#floor, position);
   }
 
-  /** Removes the files that hold only units below the floor, one topic per step. */
+  /** Deletes the queue files that index only messages below the floor. Yields after each topic, so that the caller can pause. */
   *dropFiles(): Generator<void> {
     for (const [topic, dir] of this.#folders()) {
       // The topic may have been dropped since the last step.
@@ -126,7 +130,10 @@ export class ConsumeQueues implements AsyncDisposable {
     }
   }
 
-  /** Deletes all queues of the matching topics. A new queue with the same name starts at the first offset appended to it. */
+  /**
+   * Deletes all queues of each topic for which `isGone` returns true. If a topic with the same name is created later, each of its
+   * queues starts at the first offset appended to it.
+   */
   drop(isGone: (topic: string) => boolean): void {
     for (const [topic, queues] of this.#topics) {
       if (!isGone(topic)) continue;
@@ -155,13 +162,13 @@ export class ConsumeQueues implements AsyncDisposable {
     return aside;
   }
 
-  /** Lists the topics that have files, with their folders. */
+  /** Lists each topic that has ConsumeQueue files on disk, together with the path of the topic's folder. */
   #folders(): (readonly [topic: string, dir: string])[] {
     const names = this.#disk.list(this.#root).filter((name) => !name.startsWith('.'));
     return names.map((name) => [decodeURIComponent(name), join(this.#root, name)]);
   }
 
-  /** Makes everything appended so far durable. */
+  /** Writes and syncs all index entries that were appended to any queue so far. */
   flush(): Promise<void> {
     this.#flushing = this.#flushing.then(() => this.#flushDirty());
     return this.#flushing;
@@ -236,8 +243,8 @@ export class ConsumeQueues implements AsyncDisposable {
   }
 
   /**
-   * Returns a queue with the current floor applied. The floor is applied lazily, on the first access after it moves, so that
-   * neither moving the floor nor startup has to read the files of all queues.
+   * Returns a queue after dropping its index entries below the current floor. Each queue does this on its first access after the
+   * floor moves, so that neither moving the floor nor startup has to read the files of all queues.
    */
   #kept(topic: string, queueId: number): ConsumeQueue {
     const queue = this.#queue(topic, queueId);

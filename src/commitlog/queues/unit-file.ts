@@ -7,13 +7,13 @@ export interface UnitWrite {
   readonly position: number;
   readonly bytes: Buffer;
   readonly sync: boolean;
-  /** The write adds to this set the folders that the caller must sync. */
+  /** If the write creates the file, it adds the file's parent folders to this set. The caller must then sync those folders. */
   readonly folders: Set<string>;
 }
 
 /**
- * Writes units to a file. Missing folders are created before the first await, so that a concurrent deletion of the queue is not
- * undone.
+ * Writes index entries to a ConsumeQueue file. Missing folders are created synchronously, before the first await. Otherwise, the
+ * write could recreate the folder of a queue that was deleted in the meantime.
  */
 export async function writeUnits(disk: Disk, write: UnitWrite): Promise<void> {
   const { path, position, bytes, sync } = write;

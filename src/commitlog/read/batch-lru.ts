@@ -1,7 +1,7 @@
 import type { Index } from '../../raft/core/types.ts';
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
 
-/** An LRU cache of verified batches read from disk, keyed by position and limited in bytes. */
+/** An LRU cache of verified batches that were read from disk. It is keyed by CommitLog position and limited by total size in bytes. */
 export class BatchLru {
   readonly #bytesMax: number;
   readonly #batches = new Map<number, BatchInfo>();
@@ -33,12 +33,12 @@ export class BatchLru {
     return batch;
   }
 
-  /** Evicts the entries above `last`. */
+  /** Evicts the batches whose Raft index is greater than `last`. */
   cut(last: Index): void {
     for (const [start, batch] of this.#batches) if (batch.index > last) this.#remove(start);
   }
 
-  /** Evicts the entries up to and including `last`. */
+  /** Evicts the batches whose Raft index is less than or equal to `last`. */
   cutBelow(last: Index): void {
     for (const [start, batch] of this.#batches) if (batch.index <= last) this.#remove(start);
   }

@@ -3,7 +3,7 @@ import type { AsyncDiskFile, Disk } from '../../runtime/disk.ts';
 interface Pooled {
   readonly handle: Promise<AsyncDiskFile>;
   users: number;
-  /** The file was evicted from the pool, so its last user closes it. */
+  /** True if the file was evicted from the pool. The last read that still uses the file then closes it. */
   evicted: boolean;
 }
 
@@ -14,13 +14,13 @@ interface Pooled {
 export class FilePool {
   readonly #disk: Disk;
   readonly #max: number;
-  /** Ordered from least to most recently used. */
+  /** The open files by path, ordered from least to most recently used. */
   readonly #files = new Map<string, Pooled>();
   #reads = 0;
   #opened = 0;
   readonly #waiting: (() => void)[] = [];
 
-  /** @param share the fraction of the disk's open file limit that this pool may use */
+  /** @param share the fraction of `disk.openFilesMax`, the limit on open files, that determines the pool size */
   constructor(disk: Disk, share: number) {
     this.#disk = disk;
     this.#max = Math.max(1, Math.floor(disk.openFilesMax * share));
@@ -49,7 +49,7 @@ export class FilePool {
     while (this.#hasRoom && this.#waiting.length > 0) this.#waiting.shift()?.();
   }
 
-  /** Evicts the matching files. The caller must do this after it deletes or replaces a file. */
+  /** Evicts the files whose path matches. The caller must call this method after it deletes or replaces a file. */
   drop(matches: (path: string) => boolean): void {
     for (const [path, file] of this.#files) if (matches(path)) this.#evict(path, file);
   }

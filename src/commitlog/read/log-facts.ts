@@ -15,11 +15,11 @@ interface ConfigEntry {
   readonly config: GroupConfig;
 }
 
-/** The end of the log: the last entry, or the floor if the log is empty. The next batch must continue from here. */
+/** Describes the log's last entry, or the floor if the log is empty. The next batch must continue from this index and position. */
 export interface LogEnd {
   readonly index: Index;
   readonly term: Term;
-  /** CommitLog position after the entry. */
+  /** The CommitLog position directly after the last entry. */
   readonly end: number;
   readonly chain: Buffer;
 }
@@ -28,13 +28,13 @@ function endOfFloor({ index, term, end, chain }: LogFloor): LogEnd {
   return { index, term, end, chain };
 }
 
-/** A segment start that the floor can move to. `index` is the last entry before that segment. */
+/** The start position of a segment, to which retention can move the floor. `index` is the last entry before that segment. */
 export interface Boundary {
   readonly index: Index;
   readonly position: number;
 }
 
-/** In-memory metadata about the entries above the floor. */
+/** In-memory metadata about the retained log: entry positions, the first entry of each term, and the Raft configurations. */
 export class LogFacts {
   readonly segmentBytes: number;
   sparse: SparseIndex = new SparseIndex();
@@ -78,7 +78,7 @@ export class LogFacts {
     return found;
   }
 
-  /** Asserts that the batch continues the log and has the expected position (I4). */
+  /** Asserts that the batch directly follows the log's last entry, and that its header names the position `offset` (I4). */
   checkNext(batch: BatchInfo, offset: number): void {
     const { last } = this;
     assert(batch.index === last.index + 1, `entry ${batch.index} does not follow entry ${last.index} (I4)`);
@@ -110,7 +110,7 @@ export class LogFacts {
     if (this.terms.at(-1)?.term !== term) this.terms.push({ term, firstIndex });
   }
 
-  /** Removes the metadata of entries starting at `from`. `last` is the preceding entry. */
+  /** Removes the metadata of entry `from` and all later entries. `last` describes the entry that then ends the log. */
   cut(from: Index, last: LogEnd): void {
     this.sparse.cut(from);
     this.terms = this.terms.filter((run) => run.firstIndex < from);

@@ -3,15 +3,18 @@ import { footerPosition, segmentBase } from '../format/geometry.ts';
 import type { LogFacts } from './log-facts.ts';
 import type { EntryPlace } from './sparse-index.ts';
 
-/** The unit of verification and repair: the entries from one sparse index point to the next, within one segment. */
+/**
+ * A run of consecutive log entries that is verified and repaired as a whole. A range starts at an entry that the sparse index
+ * lists, ends before the next listed entry, and never spans two segments.
+ */
 export interface LogRange {
   readonly first: EntryPlace;
   readonly last: Index;
-  /** The position after entry `last`, or the footer position if the range is the last one in a sealed segment. */
+  /** The CommitLog position after entry `last`. For the last range of a full segment, it is the position of the segment's footer. */
   readonly limit: number;
   /**
-   * The entry after the range. Its header contains the hash chain value of entry `last`. Undefined at the end of the log, where
-   * `endChain` provides that value.
+   * The first entry after the range, whose header contains the hash chain value of entry `last`. If the range ends the log, this
+   * field is undefined and `endChain` provides that value.
    */
   readonly next: EntryPlace | undefined;
   readonly endChain: Buffer;
@@ -19,7 +22,7 @@ export interface LogRange {
   readonly writtenAt: number;
 }
 
-/** Returns the range that contains a CommitLog position, or undefined if the position is outside the log. */
+/** Returns the run of entries that must be verified to check a CommitLog position, or undefined if the position is outside the log. */
 export function rangeAt(facts: LogFacts, position: number): LogRange | undefined {
   const { sparse, segmentBytes, floorEnd, last } = facts;
   const first = sparse.beforePosition(position);

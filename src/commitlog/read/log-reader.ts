@@ -10,10 +10,10 @@ import { batchHeader as H, batchMagic } from '../format/layout.ts';
 import { paths, type DataDir } from '../format/paths.ts';
 import type { EntryPlace } from './sparse-index.ts';
 
-/** The fraction of the disk's open file limit that log reads may use. */
+/** The fraction of the limit on open files that log reads may use. */
 const openFilesShare = 1 / 32;
 const chunkBytesMin = 64 * 1024;
-/** The maximum number of bytes read beyond the requested ones. */
+/** The maximum number of bytes that a disk read fetches beyond the requested batches. */
 export const readAheadBytes: number = 1024 * 1024;
 
 /** Reads bytes at a CommitLog position. */
@@ -38,8 +38,9 @@ export class LogReader {
   }
 
   /**
-   * Reads the batches from `range.from` to `range.to`, up to about `range.bytesMax`, by scanning forward from the entry `near`.
-   * The scan never passes the end of that entry's segment or `until`, the position up to which the log is written.
+   * Reads the entries from index `range.from` to `range.to`, up to about `range.bytesMax` bytes. The scan starts at `near`, an
+   * entry at or before `range.from` whose position is known. It stops at the end of that entry's segment, or at `until`, the
+   * position up to which the log is written.
    * @throws FlotillaError DATA_CORRUPT
    */
   async read(near: EntryPlace, range: ReadRange, until: number): Promise<BatchInfo[]> {
@@ -68,7 +69,7 @@ export class LogReader {
     return batches;
   }
 
-  /** Closes the pooled files. Called after segments were deleted or recreated. */
+  /** Closes the cached file handles. The caller must call this method after segment files were deleted or recreated. */
   drop(): void {
     this.#files.drop(() => true);
   }
@@ -78,7 +79,7 @@ export class LogReader {
   }
 }
 
-/** A read buffer for a scan, so that small batches do not need one read each. */
+/** Buffers a large part of a segment during a scan, so that small batches do not each need a disk read. */
 class Window {
   readonly #pread: Pread;
   readonly #limit: number;

@@ -19,11 +19,14 @@ const recordReadBytes = 256 * 1024;
 
 interface LogReadsOptions extends DataDir {
   readonly segmentBytes: number;
-  /** The size of the cache for the newest batches. The cache for older batches is a quarter of this size, but at least 1 MiB. */
+  /**
+   * The size in bytes of the cache for the newest batches. The cache for older batches has a quarter of this size, but at least 1
+   * MiB.
+   */
   readonly cacheBytes: number;
 }
 
-/** Serves all log reads from the tail cache, from an LRU cache of older batches, or from disk. */
+/** Serves all log reads. The data comes from the cache of the newest batches, from an LRU cache of older batches, or from disk. */
 export class LogReads {
   readonly #home: DataDir;
   readonly #facts: LogFacts;
@@ -31,7 +34,7 @@ export class LogReads {
   readonly #cold: BatchLru;
   readonly #reader: LogReader;
   #faultyTo: number;
-  /** Everything below this CommitLog position was written. */
+  /** The CommitLog position up to which the log has been written to the segment files. */
   #onDisk: number;
   readonly #onDamage: (position: number) => void;
   /** Incremented by each truncation, so that an in-flight read does not return removed entries. */
@@ -69,7 +72,10 @@ export class LogReads {
     this.#reader.drop();
   }
 
-  /** Evicts the entries up to a new floor. In-flight reads no longer return those entries, even if their file is still readable. */
+  /**
+   * Evicts the cached entries that a new floor has deleted. In-flight reads do not return them either, even if their file still
+   * exists.
+   */
   cutBelow(floor: LogEnd): void {
     this.#cold.cutBelow(floor.index);
     this.#reader.drop();
@@ -120,7 +126,7 @@ export class LogReads {
     });
   }
 
-  /** Reads and verifies the stored entries of a range. @throws if they are damaged or unreadable */
+  /** Reads a run of entries from disk, bypassing the caches, and verifies them. @throws if they are damaged or unreadable */
   verify({ first, last, limit }: Pick<LogRange, 'first' | 'last' | 'limit'>): Promise<readonly BatchInfo[]> {
     const range = { from: first.index, to: last, bytesMax: limit - first.position };
     return this.#reader.read(first, range, this.#onDisk);
@@ -147,7 +153,7 @@ export class LogReads {
     }
   }
 
-  /** Reports every range that a failed read covered as possibly damaged, because a disk error does not say which bytes failed. */
+  /** Reports the whole span of a failed read as possibly damaged, because a disk error does not say which bytes failed. */
   #suspectAround(near: EntryPlace, { bytesMax }: ReadRange): void {
     const base = segmentBase(near.position, this.#facts.segmentBytes);
     const end = Math.min(near.position + bytesMax + readAheadBytes, base + this.#facts.segmentBytes);
@@ -169,8 +175,8 @@ export class LogReads {
   }
 
   /**
-   * Counts the entries that fit into `bytesMax`, without I/O. The returned size is exact for cached entries. For older entries,
-   * it is an upper bound from the sparse index.
+   * Returns how many of the entries `from` to `last` fit into `bytesMax`, and their total size, without reading the disk. The
+   * size is exact for cached entries. For older entries, it is an upper bound from the sparse index.
    */
   fit(from: Index, last: Index, bytesMax: number): { count: number; bytes: number } {
     if (last < from) return { count: 0, bytes: 0 };
@@ -203,7 +209,10 @@ export class LogReads {
     return { count, bytes: end.position - start.position };
   }
 
-  /** Returns an entry that starts at or shortly before a position, if any. For a position below the floor, returns the first entry. */
+  /**
+   * Returns an entry that starts at or shortly before a CommitLog position, or undefined if the log is empty. For a position
+   * below the floor, returns the first retained entry.
+   */
   entryNear(position: number): EntryPlace | undefined {
     const { sparse, floorEnd } = this.#facts;
     return sparse.beforePosition(Math.max(position, floorEnd.end));
@@ -233,8 +242,9 @@ export class LogReads {
   }
 
   /**
-   * Returns up to `bytesMax` stored bytes, starting at a position that may be inside a batch. The bytes are verified, lie within
-   * one segment, and do not extend beyond entry `to`. The result is empty if the position is after the segment's last batch.
+   * Returns up to `bytesMax` raw bytes of the log, starting at a CommitLog position that may be inside a batch. The bytes are
+   * verified, lie within one segment, and do not extend beyond entry `to`. The result is empty if the position is after the last
+   * batch of its segment.
    * @throws FlotillaError INVALID_ARGUMENT if the position is outside the log or beyond entry `to`, or DATA_CORRUPT
    */
   async bytesAt(position: number, bytesMax: number, to: Index): Promise<Buffer> {
@@ -256,7 +266,10 @@ export class LogReads {
     return Buffer.concat(data).subarray(skipped, skipped + bytesMax);
   }
 
-  /** Scans from `near` to the batch that contains `offset`. Returns undefined if the segment's batches end before it. */
+  /**
+   * Reads forward from the entry `near` and returns the batch that contains the CommitLog position `offset`. Returns undefined if
+   * `offset` is after the last batch of the segment.
+   */
   async #load(near: EntryPlace, offset: number): Promise<BatchInfo | undefined> {
     for (let place = near; ;) {
       // A read stops before a batch that exceeds its byte limit, so several reads may be needed.

@@ -83,15 +83,21 @@ export interface WalkEnd {
   readonly last: LogEnd;
   /** The position of the first byte after the valid batches. */
   readonly position: number;
-  /** Describes the damage at `position`. Undefined if the data there is all zeros. */
+  /** Describes the damage that stopped the scan at `position`. It is undefined if the scan stopped at unused, zero-filled space. */
   readonly damage: Damage;
   /** The highest commit index recorded in the header of a valid batch. */
   readonly commitSeen: number;
 }
-/** Receives each batch. If `bodies` is false, a batch's `data` contains only the header, unless the batch is a config entry. */
+/**
+ * Called for each valid batch of a scan. If the scan's `bodies` option is false, `batch.data` contains only the header, except
+ * for Raft configuration entries.
+ */
 type WalkVisitor = (batch: BatchInfo) => void;
 
-/** Visits the batches of one segment, starting at the end of `after` or at the segment's base, whichever is later. */
+/**
+ * Verifies the batches of one segment in order, and calls `visit` for each valid one. The scan starts directly after the entry
+ * `after`, or at the start of the segment if that entry is in an earlier segment.
+ */
 export function walkSegment(
   file: SegmentFile,
   after: LogEnd,
@@ -140,7 +146,10 @@ export function* walkInSteps(
   }
 }
 
-/** Reads a batch whose header the caller has verified. If `bodies` is false, only a config entry's records are read. */
+/**
+ * Reads a batch whose header the caller has verified. If `bodies` is false, reads only the header, unless the batch is a Raft
+ * configuration entry.
+ */
 export function readWalked(file: SegmentFile, position: number, bodies: boolean): BatchInfo {
   const header = file.read(position, H.bytes);
   const isConfig = header.readUInt8(H.kind) === 3;
@@ -149,7 +158,7 @@ export function readWalked(file: SegmentFile, position: number, bodies: boolean)
   );
 }
 
-/** Checks that a valid batch starts at `position` and directly follows the entry `last`. */
+/** Checks that a valid batch starts at `position` and directly follows the entry `last`. Returns the problem, or undefined if none. */
 export function batchDamageAt(
   file: SegmentFile,
   position: number,

@@ -10,16 +10,17 @@ import { paths, type DataDir } from '../format/paths.ts';
 import { SegmentFile } from './scan.ts';
 
 /**
- * The index file of a sealed segment, which is derived from the log. It has this header, followed by three lists of (u64, u64)
- * pairs: sparse index points (index, position), term runs (term, first index), and config entries (index, position).
+ * The byte offsets of the header fields in a full segment's index file, which can be rebuilt from the log. Three lists of u64
+ * pairs follow the header: (index, position) for the entries in the sparse index, (term, index) for the first entry of each term,
+ * and (index, position) for the Raft configuration entries.
  */
 const layout = {
   /** u32 "FLX1" */ magic: 0,
   /** u32: crc32 of everything from byte 8 on */ crc: 4,
   /** 8 bytes: hash chain value of the segment's last batch, which must match the value in the segment's footer */ chain: 8,
-  /** u32 */ places: 16,
-  /** u32 */ terms: 20,
-  /** u32 */ configs: 24,
+  /** u32: number of sparse index pairs */ places: 16,
+  /** u32: number of term pairs */ terms: 20,
+  /** u32: number of configuration pairs */ configs: 24,
   /** u32 zero */ spare: 28,
   pairs: 32,
 } as const;
@@ -50,7 +51,10 @@ export function saveSegmentIndex(home: DataDir, base: number, footer: Footer, fa
   home.disk.rename(`${path}.tmp`, path);
 }
 
-/** Adds a sealed segment to `facts` from its index file. Returns false if no valid index file matches the footer. */
+/**
+ * Loads a full segment's index file into `facts`, the log's in-memory metadata. Returns false if the file is missing or damaged,
+ * or if it does not match the segment's footer.
+ */
 export function loadSegmentIndex(home: DataDir, base: number, footer: Footer, facts: LogFacts): boolean {
   const path = paths.segmentIndex(home.dir, base);
   if (!home.disk.exists(path)) return false;

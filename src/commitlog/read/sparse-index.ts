@@ -2,16 +2,13 @@ import { type Index, toIndex } from '../../raft/core/types.ts';
 
 const strideBytes = 64 * 1024;
 
-/** Where an entry starts. */
+/** A log entry's Raft index, and the CommitLog position at which the entry starts. */
 export interface EntryPlace {
   readonly index: Index;
   readonly position: number;
 }
 
-/**
- * Maps entry indexes to CommitLog positions. It stores a point for the first entry of each segment, and then one about every 64
- * KiB.
- */
+/** Maps Raft entry indexes to CommitLog positions. It lists the first entry of each segment, and then one entry about every 64 KiB. */
 export class SparseIndex {
   #indexes = new Float64Array(1024);
   #positions = new Float64Array(1024);
@@ -21,7 +18,7 @@ export class SparseIndex {
     return this.#count;
   }
 
-  /** Adds a point if the entry is far enough from the previous point or is the first one in its segment. */
+  /** Adds the entry to the index if it starts a segment or is at least 64 KiB after the previous indexed entry. */
   add(index: Index, position: number, segmentBytes: number): void {
     const before = this.#count === 0 ? -Infinity : (this.#positions[this.#count - 1] ?? 0);
     if (position - before >= strideBytes || position % segmentBytes === 0) this.put(index, position);
@@ -38,7 +35,7 @@ export class SparseIndex {
     while (this.#count > 0 && (this.#indexes[this.#count - 1] ?? 0) >= from) this.#count -= 1;
   }
 
-  /** Removes the points below a CommitLog position. */
+  /** Removes the indexed entries that start below a CommitLog position. */
   cutBelow(position: number): void {
     let below = this.#find(this.#positions, position) + 1;
     if (below > 0 && this.#positions[below - 1] === position) below -= 1;
@@ -47,22 +44,22 @@ export class SparseIndex {
     this.#count -= below;
   }
 
-  /** Returns the nearest point at or before the entry. */
+  /** Returns the last indexed entry whose Raft index is at most `index`. */
   atOrBefore(index: Index): EntryPlace | undefined {
     return this.#place(this.#find(this.#indexes, index));
   }
 
-  /** Returns the nearest point at or before the CommitLog position. */
+  /** Returns the last indexed entry that starts at or before the CommitLog position. */
   beforePosition(position: number): EntryPlace | undefined {
     return this.#place(this.#find(this.#positions, position));
   }
 
-  /** Returns the point that follows `place`. */
+  /** Returns the next indexed entry after `place`, or undefined if there is none. */
   after(place: EntryPlace): EntryPlace | undefined {
     return this.#place(this.#find(this.#indexes, place.index) + 1);
   }
 
-  /** Yields the points whose position is in [from, to). */
+  /** Yields the indexed entries whose CommitLog position is in [from, to). */
   *within(from: number, to: number): Generator<EntryPlace> {
     for (let i = Math.max(0, this.#find(this.#positions, from)); i < this.#count; i++) {
       const place = this.#place(i);

@@ -20,7 +20,7 @@ export class TailCache {
   get #size(): number {
     return this.#batches.length - this.#start;
   }
-  /** Oldest cached index; undefined when empty. */
+  /** The Raft index of the oldest cached batch, or undefined if the cache is empty. */
   get first(): Index | undefined {
     return this.#batches[this.#start]?.index;
   }
@@ -30,7 +30,10 @@ export class TailCache {
     this.#bytes += batch.data.length;
   }
 
-  /** Evicts the oldest batches until the cache is within its limit. Batches that extend beyond the position `onDisk` are kept. */
+  /**
+   * Evicts the oldest batches until the cache is within its byte limit. Keeps the batches that end after `onDisk`, the CommitLog
+   * position up to which the log is written.
+   */
   trim(onDisk: number): void {
     const bytesMax = buggify('emptyCache') ? 0 : this.#bytesMax;
     while (this.#bytes > bytesMax) {
@@ -46,7 +49,7 @@ export class TailCache {
     }
   }
 
-  /** Evicts the entries up to and including `last`. */
+  /** Evicts the batches whose Raft index is less than or equal to `last`. */
   cutBelow(last: Index): void {
     for (let first = this.first; first !== undefined && first <= last; first = this.first) {
       this.#bytes -= this.#batches[this.#start]?.data.length ?? 0;

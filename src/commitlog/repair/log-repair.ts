@@ -13,20 +13,23 @@ import { LogScrub } from './log-scrub.ts';
 import type { DataDir } from '../format/paths.ts';
 import { splice } from './splice.ts';
 
-/** The result of checking a range. `unreadable` means that a disk error occurred, so the data may still be intact. */
+/** The result of verifying a range of log entries. `unreadable` means that a disk error occurred, so the data may still be intact. */
 type RangeState =
   { readonly state: 'whole' } | { readonly state: 'damaged' | 'unreadable'; readonly why: string };
 
 const firstPauseMs = 250;
 const longestPauseMs = 30_000;
-/** How many requests in a row may fail before the repair gives up on a replica that has already sent part of a range. */
+/** After this many consecutive failed requests, a repair abandons a partly finished download and tries the next replica. */
 const failuresMax = 5;
 
 /** Provides intact copies of damaged entries from other replicas. */
 export interface RepairSource {
   /** Returns the replicas to fetch from, the most promising first. */
   peers(): readonly NodeId[];
-  /** Fetches verified bytes of committed entries from a position. The result is empty at the end of a segment's batches. */
+  /**
+   * Fetches verified bytes of committed entries from a replica's log, starting at a CommitLog position. The result is empty if
+   * the position is after the last batch of its segment.
+   */
   readonly fetch: (
     peer: NodeId,
     place: { readonly position: number; readonly bytes: number },
@@ -48,31 +51,32 @@ interface LogRepairDeps extends DataDir {
 
 /** Statistics since the log was opened. */
 interface RepairStats {
-  /** The number of ranges that were found damaged, and how many of them were repaired. */
+  /** The number of log ranges (runs of entries) that were found damaged. `repaired` counts how many of them were repaired. */
   readonly found: number;
   readonly repaired: number;
-  /** The number of ranges that are currently known to be damaged. */
+  /** The number of log ranges (runs of entries) that are damaged and not repaired yet. */
   readonly damaged: number;
-  /** The number of ranges that are currently unreadable because of disk errors. */
+  /** The number of log ranges (runs of entries) that are currently unreadable because of disk errors. */
   readonly unreadable: number;
   readonly scrubbedBytes: number;
 }
 
 /**
- * Repairs damaged entries. When a read fails, the affected range of entries becomes a suspect and is verified. If the range is
- * damaged, its entries are fetched from another replica. The fetched bytes are accepted only if they are identical to the
- * original bytes. This is checked against the hash chain value in the next entry's header, or at the end of the log.
+ * Repairs damaged log entries. When a read fails, this class verifies the range of entries around the failed position. If the
+ * range is damaged, it fetches the entries from another replica and overwrites the range. It accepts the fetched bytes only if
+ * they are identical to the original bytes, which it checks with the hash chain. The expected hash comes from the header of the
+ * entry after the range, or from memory if the range ends the log.
  */
 export class LogRepair {
   readonly #deps: LogRepairDeps;
   readonly #abort = new AbortController();
-  /** The start positions of the ranges to check. */
+  /** The start positions of the log ranges (runs of entries) that still have to be verified or repaired. */
   readonly #suspects = new Set<number>();
-  /** The start positions of the damaged ranges. */
+  /** The start positions of the log ranges (runs of entries) that are confirmed to be damaged. */
   readonly #damaged = new Set<number>();
-  /** The start positions of the ranges that are unreadable because of disk errors. */
+  /** The start positions of the log ranges (runs of entries) that are unreadable because of disk errors. */
   readonly #unreadable = new Set<number>();
-  /** Damaged ranges whose failed repair was already logged, so that each is logged only once. */
+  /** The start positions of the damaged ranges for which a failed repair was already logged, so that it is logged only once. */
   readonly #failureLogged = new Set<number>();
   #source: RepairSource | undefined;
   #scrub: LogScrub | undefined;
@@ -96,8 +100,8 @@ export class LogRepair {
   }
 
   /**
-   * Starts repairing damage.
-   * @param scrubBytesPerSecond the rate at which sealed segments are scanned for damage, or 0 to disable scrubbing
+   * Starts repairing damaged entries with copies from `source`, and starts the scrubber, which searches full segments for damage.
+   * @param scrubBytesPerSecond the scrubber's read rate, or 0 to disable the scrubber
    */
   start(source: RepairSource, scrubBytesPerSecond: number): void {
     this.#source = source;
@@ -107,7 +111,10 @@ export class LogRepair {
     this.#scrub = new LogScrub({ ...this.#deps, check, bytesPerSecond: scrubBytesPerSecond });
   }
 
-  /** Schedules a check of the range that contains this CommitLog position, because a read failed there. */
+  /**
+   * Reports a failed read at a CommitLog position. The surrounding entries are then verified in the background, and repaired if
+   * needed.
+   */
   suspect(position: number): void {
     const range = rangeAt(this.#deps.facts, position);
     if (range === undefined || this.#suspects.has(range.first.position)) return;
@@ -123,7 +130,7 @@ export class LogRepair {
     await this.#running;
   }
 
-  /** Returns whether the range is intact. Otherwise schedules the range for repair. */
+  /** Verifies a range of entries and returns whether it is intact. If it is not, schedules the range for repair. */
   async #check(range: LogRange): Promise<boolean> {
     const { state } = await this.#inspect(range);
     if (state !== 'whole') this.suspect(range.first.position);
@@ -174,7 +181,10 @@ export class LogRepair {
     await this.#repair(range, source);
   }
 
-  /** Records that a disk error prevents reading a range. The data may be intact, so it is checked again later and not overwritten. */
+  /**
+   * Records that a disk error prevents reading a range of entries. The data may be intact, so the range is not overwritten. It is
+   * verified again later.
+   */
   #markUnreadable({ first, last }: LogRange, why: string, source: RepairSource): void {
     const isFirst = this.#unreadable.size === 0;
     this.#unreadable.add(first.position);
@@ -258,8 +268,8 @@ export class LogRepair {
   }
 
   /**
-   * Fetches a range from a peer in parts. After a failed request, the fetch resumes with the missing part, because a large range
-   * might never arrive over a bad network if each failure started it over.
+   * Downloads a range of entries from a replica, in several requests if necessary. After a failed request, the download resumes
+   * where it stopped. If each failure restarted the download, a large range might never arrive over a bad network.
    */
   async #fetch(range: LogRange, peer: NodeId, source: RepairSource): Promise<Buffer> {
     const { signal } = this.#abort;
@@ -294,7 +304,7 @@ export class LogRepair {
   }
 }
 
-/** Checks that the verified batches cover the entire range. */
+/** Checks that the batches read from disk reach the range's last entry. Returns the problem, or undefined if there is none. */
 function endDamage(range: LogRange, batches: readonly BatchInfo[]): Damage {
   const last = batches.at(-1);
   if (last?.index !== range.last) return `entries after ${last?.index ?? 'the first'} are missing`;
@@ -302,7 +312,10 @@ function endDamage(range: LogRange, batches: readonly BatchInfo[]): Damage {
   return ends ? undefined : 'hash chain does not match the end of the log';
 }
 
-/** Returns why the fetched bytes do not match the range, or undefined if they match. */
+/**
+ * Checks that bytes fetched from another replica are exactly the entries of `range`, and that they end with the hash chain value
+ * `chain`. Returns the problem, or undefined if there is none.
+ */
 function mismatch(bytes: Buffer, range: LogRange, chain: Buffer): string | undefined {
   try {
     const batches = parseBatches(bytes);

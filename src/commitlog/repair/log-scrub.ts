@@ -11,9 +11,9 @@ import type { LogReads } from '../read/log-reads.ts';
 import type { LogSink } from '../log-sink.ts';
 import { paths, type DataDir } from '../format/paths.ts';
 
-/** The interval over which the rate limit is averaged. */
+/** The scrubber reads this many milliseconds' worth of its rate limit in one burst, and then pauses. */
 const turnMs = 1000;
-/** The pause between two passes over the log. */
+/** How long the scrubber waits after it has checked the whole log, before it starts again. */
 const passPauseMs = 600_000;
 
 interface LogScrubDeps extends DataDir {
@@ -21,7 +21,7 @@ interface LogScrubDeps extends DataDir {
   readonly logger: LogSink;
   readonly facts: LogFacts;
   readonly reads: LogReads;
-  /** Returns whether the range is intact. Otherwise starts repairing the range. */
+  /** Verifies a range of entries and returns whether it is intact. If it is not, starts repairing the range. */
   readonly check: (range: LogRange) => Promise<boolean>;
   /** The read rate limit, which must be greater than zero. */
   readonly bytesPerSecond: number;
@@ -29,7 +29,10 @@ interface LogScrubDeps extends DataDir {
   readonly onFailed: (error: Error) => void;
 }
 
-/** Repeatedly reads all sealed segments at a limited rate, to find damage while other replicas can still repair it. */
+/**
+ * The scrubber, which repeatedly reads all full segments at a limited rate. It finds damage early, while other replicas still
+ * have intact copies.
+ */
 export class LogScrub {
   readonly #deps: LogScrubDeps;
   readonly #abort = new AbortController();
@@ -93,7 +96,10 @@ export class LogScrub {
     await delay(this.#deps.clock, ms, this.#abort.signal);
   }
 
-  /** Rewrites the zero padding and footer of a sealed segment if they are damaged. Both can be derived from the batches. */
+  /**
+   * Rewrites the zero padding and the footer at the end of a full segment if they are damaged. No other replica is needed,
+   * because both can be derived from the segment's batches.
+   */
   async #seal(base: number): Promise<void> {
     const { disk, dir, logger } = this.#deps;
     const correct = await unlessRefused(this.#wrongEnd(base));
@@ -109,7 +115,10 @@ export class LogScrub {
     logger.warn({ base }, 'rewrote the damaged end of a sealed segment');
   }
 
-  /** Returns the correct padding and footer of a segment with their position, or undefined if no rewrite is needed. */
+  /**
+   * Compares the padding and footer at the end of a segment with what they should be. If they differ, returns the correct bytes
+   * and their CommitLog position. Returns undefined if they match or cannot be derived.
+   */
   async #wrongEnd(base: number): Promise<{ position: number; bytes: Buffer } | undefined> {
     const { disk, dir, facts, reads } = this.#deps;
     const { sparse, segmentBytes } = facts;

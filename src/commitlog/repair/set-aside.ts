@@ -5,8 +5,9 @@ import { segmentBase } from '../format/geometry.ts';
 import { listSegments, paths, type DataDir } from '../format/paths.ts';
 
 /**
- * Moves all data at or after a CommitLog position into the quarantine folder. The segment that contains the position is copied
- * instead of moved, because its first part stays in use. Later segments are moved, starting with the last one (S19).
+ * Saves all log data at or after a CommitLog position in the quarantine folder, which keeps damaged data for inspection. The
+ * segment that contains the position is copied, because its first part stays in use. Later segments are moved, starting with the
+ * last one (S19).
  */
 export function setAside(home: DataDir, position: number, segmentBytes: number): void {
   const { disk, dir } = home;
@@ -33,7 +34,7 @@ function copyAside(home: DataDir, base: number): void {
   disk.syncDirectory(paths.quarantine(dir));
 }
 
-/** Returns an unused path in the quarantine folder, so that files from earlier incidents are kept. */
+/** Returns an unused path for `name` in the quarantine folder, so that damaged data saved there earlier is not overwritten. */
 export function freeName({ disk, dir }: DataDir, name: string): string {
   const path = join(paths.quarantine(dir), name);
   let free = path;

@@ -7,7 +7,7 @@ import { paths, type DataDir } from '../format/paths.ts';
 import { freeName } from './set-aside.ts';
 
 interface Splice {
-  /** CommitLog position. */
+  /** The CommitLog position at which to write the correct bytes. */
   readonly position: number;
   /** The correct bytes, which must fall within one segment. */
   readonly bytes: Buffer;
@@ -15,9 +15,10 @@ interface Splice {
 }
 
 /**
- * Overwrites a damaged range with the correct bytes and syncs the file. A crash during the write cannot spread the damage,
- * because intact bytes are overwritten with the same values. The old bytes are first copied to the quarantine folder, unless they
- * are on a bad sector. If any other disk error prevents reading the old bytes, nothing is written.
+ * Overwrites a damaged part of a segment with the correct bytes and syncs the file. A crash during the write cannot spread the
+ * damage, because intact bytes are overwritten with the same values. The old bytes are first copied to the quarantine folder for
+ * inspection. If they are on a bad sector, the copy is skipped. If any other disk error prevents reading them, nothing is
+ * written.
  */
 export async function splice(
   home: DataDir & { readonly logger: LogSink },

@@ -18,33 +18,34 @@ import {
 } from '../format/state-files.ts';
 import { counter, opKind, syncTimesOf, type WriterOp, type WriterStart } from './writer-port.ts';
 
-/** The maximum size of a write group, which is a series of operations that share one sync. Further operations join the next group. */
+/** Limits the bytes that the log writer writes before it syncs. Operations beyond this limit wait for the next sync. */
 export const groupBytesMax: number = 4 * 1024 * 1024;
-/** How long the log must be without writes before `idle` is called. */
+/** After this long without a write, the log writer performs the syncs that it has deferred. See `LogExecutor.idle`. */
 export const idleSyncMs = 200;
-/** The longest time for which data stays unsynced with `page-cache` durability under steady load. */
+/** With `page-cache` durability, the longest time that written data stays unsynced while writes keep arriving. */
 const lazySyncMs = 500;
 /**
- * The minimum interval between flush mark writes. Writing the mark after every data sync would cost about 20 percent more. A
- * lagging mark is safe, because recovery still scans and verifies the entries after the mark.
+ * The minimum interval between writes of the flush mark, the file that records how far the log is synced. Writing that file after
+ * every data sync would cost about 20 percent more. An outdated flush mark is safe, because recovery still scans and verifies the
+ * entries after it.
  */
 const markEveryMs = 20;
-/** The longest time for which a written flush mark stays unsynced under steady load. */
+/** The longest time that an update of the flush mark file stays unsynced while writes keep arriving. */
 const markSyncMs = 1000;
 
 interface LogExecutorDeps {
   readonly disk: Disk;
   readonly clock: Clock;
-  /** The statistics, indexed by `counter`. The executor maintains all of them except `writtenSeq`. */
+  /** The writer's statistics, indexed by the values of `counter`. The executor updates all of them except `writtenSeq`. */
   readonly counters: Float64Array;
   readonly onRolled: (base: number, prepared: boolean) => void;
   readonly onFloor: (position: number) => void;
 }
 
 /**
- * Executes log operations in order with synchronous I/O. Operations that share one sync form a write group. The caller must call
- * `execute` for each operation of a write group, then `writeRun`, and then `finish`, which makes the write group durable. Any
- * exception makes the log unusable (S15).
+ * Executes the log's storage operations in order, with synchronous I/O. Operations that share one sync form a write group. For
+ * each write group, the caller must call `execute` for every operation, then `writeRun`, and then `finish`, which makes the write
+ * group durable. If any method throws, the log is unusable (S15).
  */
 export class LogExecutor {
   readonly #start: WriterStart;
@@ -54,20 +55,23 @@ export class LogExecutor {
   readonly #hardSlots: SlotWriter;
   readonly #markSlots: SlotWriter;
   #hard: HardState;
-  /** Whether the second copy of the hard state (the Raft term and vote) is durable too. */
+  /** The hard state file stores the Raft term and vote twice. This flag is false while the second copy is written but not synced. */
   #hardCopied = true;
   #truncFromOpen = Number.MAX_SAFE_INTEGER;
-  /** The flush mark that becomes valid with the next sync. The object is updated in place, because every batch changes it. */
+  /**
+   * Describes the last entry written. Once that entry is synced, this value can be saved as the flush mark, which records how far
+   * the log is durable. The object is updated in place, because every batch changes it.
+   */
   readonly #mark: { -readonly [field in keyof FlushMark]: FlushMark[field] };
   #markWritten = true;
-  /** When the oldest unsynced mark was written, or undefined if all marks are synced. */
+  /** The time of the oldest unsynced write to the flush mark file, or undefined if that file is synced. */
   #markUnsyncedSince: number | undefined;
   #markedAtMs = Number.NEGATIVE_INFINITY;
   #lazySince = 0;
   #damaged: WriterStart['damaged'];
   /**
-   * The lowest index that a new flush mark may have. This keeps the last acknowledged entry on record while the log is damaged
-   * (S14).
+   * The flush mark file is not updated until the log reaches this index. After damage, that file names the last entry that this
+   * broker may have acknowledged, and a lower index would erase that record (S14).
    */
   #markIndexMin: number;
   readonly #disk: Disk;
@@ -111,8 +115,8 @@ export class LogExecutor {
   }
 
   /**
-   * Executes one operation. Its data is the range of length `bytes` at offset `start` of `op.data`. The caller may reuse the
-   * operation object immediately, but must not modify the data before it calls `writeRun`.
+   * Executes one storage operation, whose data is the `bytes` bytes at offset `start` of `op.data`. The caller may reuse the `op`
+   * object immediately, but must not modify the data until it has called `writeRun`.
    */
   execute(op: WriterOp, start: number, bytes: number): void {
     switch (op.kind) {
@@ -147,7 +151,7 @@ export class LogExecutor {
     }
   }
 
-  /** Writes the adjacent data that `execute` has collected, in one call. */
+  /** Writes the pending data to the segment file. `execute` collects the data of adjacent operations, so that one write is enough. */
   writeRun(): void {
     if (this.#runBytes === 0) return;
     const run = this.#runData.subarray(this.#runStart, this.#runStart + this.#runBytes);
@@ -156,7 +160,10 @@ export class LogExecutor {
     this.#runBytes = 0;
   }
 
-  /** Makes the write group durable. The flush mark is written only after the data is synced (S13). */
+  /**
+   * Syncs the data of the executed operations, unless `page-cache` durability defers the sync. The flush mark, which records how
+   * far the log is durable, advances only after the data is synced (S13).
+   */
   finish(): void {
     if (this.#start.syncData) this.#segments.sync();
     else this.#lazySync();
@@ -164,7 +171,10 @@ export class LogExecutor {
     this.#count(counter.groups, 1);
   }
 
-  /** Performs the deferred syncs: `page-cache` data, the flush mark, and the second copy of the hard state. */
+  /**
+   * Performs the syncs that are deferred under load: the log data (with `page-cache` durability), the flush mark file, and the
+   * second copy of the Raft term and vote.
+   */
   idle(): void {
     this.#segments.sync();
     this.#noteSynced();
@@ -185,7 +195,10 @@ export class LogExecutor {
     this.#markSlots.close();
   }
 
-  /** Coalesces adjacent data into one write. */
+  /**
+   * Adds an operation's data to the pending write. If the data does not directly continue the pending write, executes that write
+   * first.
+   */
   #data(op: WriterOp, start: number, bytes: number): void {
     const joins =
       op.data === this.#runData &&
@@ -214,8 +227,9 @@ export class LogExecutor {
   }
 
   /**
-   * Quarantines the damaged end of the log to make room for the leader's entries. The last damaged entry is first recorded in the
-   * flush mark, because this broker must keep refusing its vote to candidates that lack that entry.
+   * Moves the damaged end of the log to the quarantine folder, to make room for the leader's entries. The last damaged entry is
+   * first recorded in the flush mark file, because even after a restart this broker must not vote for a candidate that lacks that
+   * entry.
    */
   #setDamagedAside(): void {
     const damaged = this.#damaged;
@@ -228,7 +242,10 @@ export class LogExecutor {
     this.#segments.truncate(damaged.position);
   }
 
-  /** Records a lost entry in the flush mark, so that recovery detects after each restart that the log is too short. */
+  /**
+   * Records in the flush mark file that this broker acknowledged an entry that its log has lost. Recovery then detects after each
+   * restart that the log is too short.
+   */
   #claim({ index, term }: WriterOp): void {
     if (index <= this.#mark.index) return;
     this.#setDamagedAside();
@@ -262,8 +279,8 @@ export class LogExecutor {
   }
 
   /**
-   * Truncates the log. The truncation is first recorded in the hard state, so that recovery does not trust an older flush mark
-   * (S12).
+   * Truncates the log. The truncation is first recorded in the hard state file. Otherwise, after a crash, recovery could find an
+   * older flush mark that lists the truncated entries as synced, and report them as lost (S12).
    */
   #truncate(op: WriterOp): void {
     this.#truncFromOpen = Math.min(this.#truncFromOpen, op.extra);
@@ -278,7 +295,7 @@ export class LogExecutor {
     this.#noteSynced();
   }
 
-  /** Deletes segments only after the new floor is durable (S9). */
+  /** Saves the new floor durably, and only then deletes the segments below it (S9). */
   #advanceFloor(op: WriterOp, start: number, bytes: number): void {
     this.#writeFloor(op.data.subarray(start, start + bytes), false);
     this.#segments.removeBelow(op.position);
@@ -308,7 +325,10 @@ export class LogExecutor {
     writeSlot(this.#disk, paths.floor(this.#start.dir), floorSlots, state);
   }
 
-  /** Advances the flush mark if all written data is synced. With `page-cache` durability, the data is often not synced yet. */
+  /**
+   * If all written data is synced, records that in the flush mark file, at a limited rate. With `page-cache` durability, the data
+   * is often not synced yet, and the method does nothing.
+   */
   #markSynced(): void {
     if (this.#segments.dirty) return;
     this.#noteSynced();

@@ -26,13 +26,16 @@ import {
   type WriterStart,
 } from './writer-port.ts';
 
-/** The size of the staging ring, a shared buffer that passes data to the writer thread. Data that does not fit waits in its Buffer. */
+/**
+ * The size of the staging ring, a shared ring buffer that passes data to the writer thread. Data that does not fit yet waits on
+ * the main thread.
+ */
 const stagingBytes = 8 * 1024 * 1024;
 const closeTimeoutMs = 30_000;
 /** The size of the writer thread's V8 young generation. The thread allocates little, so a larger size would waste memory. */
 const writerYoungMebibytes = 4;
 
-/** Creates a writer that runs in its own thread and uses the real file system. */
+/** Creates a log writer that runs in a worker thread and uses the real file system. */
 export const threadWriter: LogWriterFactory = (start, events) => new LogWriter(start, events);
 
 /** The main thread's interface to the writer thread. It copies data into shared memory and receives progress reports. */
@@ -41,7 +44,10 @@ class LogWriter implements LogWriterPort {
   readonly #events: LogWriterEvents;
   readonly #worker: Worker;
   readonly #exited: Promise<void>;
-  /** For each operation slot, the position in the staging ring at which that operation's data ends. */
+  /**
+   * For each operation passed to the writer thread, where its data ends in the shared ring buffer. The ring is free up to that
+   * position once the thread has executed the operation.
+   */
   readonly #stagedEnd = new Float64Array(opSlots);
   #waiting: WriterOp[] = [];
   #waitingFrom = 0;
@@ -54,7 +60,7 @@ class LogWriter implements LogWriterPort {
   #stageTail = 0;
   #writtenSeq = 0;
   #state: 'open' | 'closing' | 'closed' | 'failed' = 'open';
-  /** Fires when no operation has been pushed for `idleSyncMs`. */
+  /** Fires when no operation has been queued for `idleSyncMs`, and makes the writer thread perform its deferred syncs. */
   readonly #quiet: NodeJS.Timeout;
 
   constructor(start: WriterStart, events: LogWriterEvents) {
@@ -138,7 +144,10 @@ class LogWriter implements LogWriterPort {
     return opSlots - ((this.#published - this.#consumed) | 0);
   }
 
-  /** Copies the operation's bytes to the staging ring, in several parts if necessary. Returns false if some bytes do not fit yet. */
+  /**
+   * Copies an operation's data into the ring buffer shared with the writer thread, in several parts if necessary. Returns false
+   * if some of the data does not fit yet, in which case the next call continues with the rest.
+   */
   #publish(op: WriterOp): boolean {
     const { staging } = this.#channel;
     do {

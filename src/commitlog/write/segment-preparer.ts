@@ -3,7 +3,7 @@ import type { AsyncDiskFile } from '../../runtime/disk.ts';
 import { paths, type DataDir } from '../format/paths.ts';
 
 const chunk = Buffer.alloc(1024 * 1024);
-/** The number of bytes written between syncs. Syncing more at once would delay the syncs of the active segment. */
+/** How many bytes of zeros the preallocation writes between two syncs. A larger sync would delay the syncs of the log's own writes. */
 const syncBytes = 8 * chunk.length;
 const pauseMs = 4;
 
@@ -13,9 +13,9 @@ interface SegmentPreparerOptions extends DataDir {
 }
 
 /**
- * Preallocates the next segment by filling it with zeros, which makes later syncs of that file cheaper (S22). The zeros are
- * written gradually, as the active segment fills up. This avoids a burst that would starve log writes, and an idle broker does no
- * work.
+ * Preallocates the next segment file by filling it with zeros, which makes later syncs of that file cheaper (S22). The zeros are
+ * written gradually, as the current segment fills up. A single burst would starve the log's writes. An idle broker writes no
+ * zeros.
  */
 export class SegmentPreparer {
   readonly #options: SegmentPreparerOptions;
@@ -36,8 +36,8 @@ export class SegmentPreparer {
   }
 
   /**
-   * Continues the preallocation based on the active segment's used bytes, aiming to finish when that segment is three quarters
-   * full.
+   * Advances the preallocation of the next segment in proportion to `usedBytes`, the filled part of the current segment. The goal
+   * is to finish when the current segment is three quarters full.
    */
   follow(usedBytes: number): void {
     this.#wanted = Math.min(this.#segmentBytes, Math.ceil((usedBytes * 4) / 3));
@@ -51,7 +51,10 @@ export class SegmentPreparer {
       });
   }
 
-  /** Called when the log rolls over. `prepared` is false if the writer had to create the segment itself. */
+  /**
+   * Called when the log starts a new segment. `prepared` is false if no preallocated file was ready, so the writer created one
+   * itself.
+   */
   rolled(prepared: boolean): void {
     const isInFlight = this.#file !== undefined || this.#running !== undefined;
     if (isInFlight && !prepared && !this.#isGivenUp) return;
@@ -89,7 +92,10 @@ export class SegmentPreparer {
     if (this.#zeroed === this.#segmentBytes) await this.#offer(file);
   }
 
-  /** Creates a new file. A file left by a crash is not reused, because it may contain non-zero bytes. */
+  /**
+   * Creates the file to preallocate. A partial file left by a crash is deleted instead of reused, because it may contain non-zero
+   * bytes.
+   */
   async #create(): Promise<AsyncDiskFile> {
     const { disk, dir } = this.#options;
     await disk.removeTree(paths.preparing(dir));

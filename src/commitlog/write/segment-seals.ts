@@ -6,8 +6,8 @@ import type { DataDir } from '../format/paths.ts';
 import { removeSegmentIndex, saveSegmentIndex } from '../read/segment-index.ts';
 
 /**
- * Seals full segments. Creates a segment's footer, and writes the segment's index file once the writer has started the next
- * segment.
+ * Seals a segment when it is full. This class creates the segment's footer at once, and writes the segment's index file after the
+ * log writer has started the next segment.
  */
 export class SegmentSeals {
   readonly #home: DataDir;
@@ -51,7 +51,10 @@ export class SegmentSeals {
     }
   }
 
-  /** Unseals the segments that extend beyond the truncation point. */
+  /**
+   * Called when the log is truncated at position `end`. Discards the pending footers of the segments that are no longer full, and
+   * deletes the index file of the segment that contains `end`.
+   */
   cut(end: number): void {
     const { segmentBytes } = this.#facts;
     for (const base of this.#sealed.keys()) if (base + segmentBytes > end) this.#sealed.delete(base);

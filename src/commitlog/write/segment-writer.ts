@@ -14,7 +14,10 @@ interface SegmentWriterOptions extends DataDir {
   readonly onRoll: (base: number, prepared: boolean) => void;
 }
 
-/** Writes to segment files by CommitLog position, on behalf of the log writer. The caller must not use it after a failure (S15). */
+/**
+ * Writes bytes to the segment files, addressed by CommitLog position. The caller must not use this object after a method throws
+ * (S15).
+ */
 export class SegmentWriter {
   readonly #options: SegmentWriterOptions;
   #base = -1;
@@ -46,7 +49,10 @@ export class SegmentWriter {
     onSync(clock.monotonicMs() - startMs);
   }
 
-  /** Truncates the log at `cut`: deletes all later segments, newest first, then zeroes the tail of the one that contains `cut` (S19). */
+  /**
+   * Truncates the log at the CommitLog position `cut`. Deletes all later segments, newest first, and then overwrites the rest of
+   * the segment that contains `cut` with zeros (S19).
+   */
   truncate(cut: number): void {
     const { disk, dir, segmentBytes } = this.#options;
     const keep = segmentBase(cut, segmentBytes);
@@ -81,7 +87,7 @@ export class SegmentWriter {
     this.#syncDirectory();
   }
 
-  /** Closes the file without syncing it. */
+  /** Closes the current segment file without syncing it. */
   close(): void {
     this.#file?.close();
     this.#file = undefined;
@@ -89,7 +95,10 @@ export class SegmentWriter {
     this.#dirty = false;
   }
 
-  /** Returns the open file of the segment at `base`. When switching segments, it syncs and closes the previous one. */
+  /**
+   * Returns the open file of the segment that starts at `base`, and creates the file if necessary. If another segment is open,
+   * syncs and closes that segment first.
+   */
   #segment(base: number): DiskFile {
     if (this.#file !== undefined && base === this.#base) return this.#file;
     this.sync();

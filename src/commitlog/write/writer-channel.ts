@@ -5,15 +5,21 @@ import { counter, type WriterFailure, type WriterStart } from './writer-port.ts'
  * and the writer advances `consumed` when it has executed them. Only the `notified` flag is written by both threads.
  */
 
-/** The indexes of the shared Int32 values. `published` and `consumed` count operations and wrap around on overflow. */
+/**
+ * The positions of the shared values in the Int32 array `words`. `published` counts the operations that the main thread has
+ * submitted, and `consumed` counts those that the writer thread has executed. Both wrap around on overflow.
+ */
 export const word = { published: 0, consumed: 1, notified: 2, count: 4 } as const;
 
-/** Float64 fields of an operation; see WriterOp. */
+/** The positions of one operation's fields in the shared Float64 array `ops`. WriterOp describes the fields. */
 export const opField = {
   kind: 0,
-  /** For an operation that was split, every part except the last has seq 0. */
+  /**
+   * The operation's sequence number. If the operation was split into parts, only the last part has the number, and the others
+   * have 0.
+   */
   seq: 1,
-  /** The offset and length of the data in the staging ring. */
+  /** The offset of the operation's data in the shared ring buffer `staging`. `bytes` is the length of the data. */
   staged: 2,
   bytes: 3,
   position: 4,
@@ -61,7 +67,7 @@ export function openChannel(memory: WriterMemory): WriterChannel {
   };
 }
 
-/** Start parameters of the writer thread. */
+/** The `workerData` with which the main thread starts the log writer thread. */
 export interface WriterThreadStart extends WriterStart {
   readonly memory: WriterMemory;
 }

@@ -14,15 +14,24 @@ export const opKind = {
   idle: 9,
 } as const;
 
-/** One operation for the log writer. */
+/** A storage operation that the main thread queues for the log writer, such as an append or a truncation. */
 export interface WriterOp {
-  /** See opKind. */
+  /** One of the values of `opKind`. */
   readonly kind: number;
-  /** The sequence number to report once the operation is durable, or 0 for a part of a larger operation. */
+  /**
+   * The sequence number that the writer reports once this operation is durable. It is 0 if there is nothing to report, for
+   * example for an early part of a larger operation.
+   */
   readonly seq: number;
-  /** The bytes to write (`data` operations), the vote (`hardState`), or the result of encodeFloor (`floor` and `replace`). */
+  /**
+   * The payload, which depends on the kind of operation: the bytes to write for `data`, the vote for `hardState`, and the result
+   * of encodeFloor for `floor` and `replace`.
+   */
   readonly data: Buffer;
-  /** The CommitLog position at which to write (`data`), to truncate (`truncate`), or to start the log (`floor` and `replace`). */
+  /**
+   * A CommitLog position. A `data` operation writes there, a `truncate` operation cuts the log there, and a `floor` or `replace`
+   * operation makes the log start there.
+   */
   readonly position: number;
   /**
    * An entry index whose meaning depends on the kind of operation:
@@ -43,7 +52,7 @@ export interface WriterOp {
 
 const noBytes = Buffer.alloc(0);
 
-/** An operation with default values, for use with object spread. */
+/** A log writer operation with default values. Callers spread it and override only the fields that they need. */
 export const emptyOp: WriterOp = {
   kind: opKind.nothing,
   seq: 0,
@@ -57,14 +66,15 @@ export const emptyOp: WriterOp = {
   extra: 0,
 };
 
-/** The indexes of a writer's statistics: totals since it started, and its current progress. */
+/** The position of each log writer statistic in the `counters` array. The statistics are totals since startup and current progress. */
 export const counter = {
   writtenSeq: 0,
   syncs: 1,
   bytes: 2,
   groups: 3,
   syncedIndex: 4,
-  /** The first of the `histogramCells` cells of the sync time histogram. */ syncTimes: 5,
+  /** The position at which the histogram of sync durations starts. The histogram occupies `histogramCells` array elements. */
+  syncTimes: 5,
   count: 5 + histogramCells,
 } as const;
 
@@ -73,19 +83,22 @@ export function syncTimesOf(counters: Float64Array): DurationHistogram {
   return new DurationHistogram(counters.subarray(counter.syncTimes, counter.count));
 }
 
-/** The writer's initial state, as recovery left it on disk. Buffers in it arrive in the writer thread as plain Uint8Arrays. */
+/**
+ * The log writer's initial state, which describes the files as recovery left them. When this object is sent to the writer thread,
+ * its Buffers become plain Uint8Arrays.
+ */
 export interface WriterStart {
   readonly dir: string;
   readonly segmentBytes: number;
   /** Whether to sync data before reporting it as written. False with `page-cache` durability. */
   readonly syncData: boolean;
-  /** Fault injection for tests: skip all syncs but report the data as durable. */
+  /** Injects a fault for tests. If true, the writer skips all syncs but still reports the data as durable. */
   readonly skipFsync: boolean;
   readonly hardState: SlotStart;
   readonly mark: SlotStart;
   /**
-   * The lowest index that a new flush mark may have. This keeps the last acknowledged entry on record while the log is damaged
-   * (S14).
+   * The writer does not update the flush mark file until the log reaches this index. After damage, that file names the last entry
+   * that this broker may have acknowledged, and a lower index would erase that record (S14).
    */
   readonly markIndexMin: number;
   /** The damaged end of the log, if any. The damaged bytes are kept until a leader sends the entries that replace them. */
@@ -94,7 +107,10 @@ export interface WriterStart {
 export interface DamagedTail {
   /** CommitLog position after the last valid entry. */
   readonly position: number;
-  /** An encoded flush mark that records the last entry that may have been acknowledged. See encodeFlushMark. */
+  /**
+   * The content to write to the flush mark file before the damaged bytes are removed. It names the last entry that this broker
+   * may have acknowledged. See encodeFlushMark.
+   */
   readonly claim: Uint8Array;
 }
 interface SlotStart {
@@ -102,7 +118,7 @@ interface SlotStart {
   readonly payload: Uint8Array;
 }
 
-/** The callbacks of a writer. They are never invoked synchronously from a call to the writer. */
+/** The callbacks through which the log writer reports progress. They are never invoked synchronously from a call to the writer. */
 export interface LogWriterEvents {
   /** Called when all operations up to `seq` are durable. */
   readonly onWritten: (seq: Seq) => void;
@@ -113,13 +129,13 @@ export interface LogWriterEvents {
   readonly onFailed: (error: Error) => void;
 }
 
-/** Executes operations in order and makes them durable. */
+/** The log writer, which executes storage operations in order and makes them durable. */
 export interface LogWriterPort {
   /** The sequence number of the latest durable operation. */
   readonly writtenSeq: number;
-  /** Bytes that were queued and are not durable yet. */
+  /** The number of bytes that are queued for writing and are not durable yet. */
   readonly pendingBytes: number;
-  /** Queues an operation. Operations run in the order of these calls, and are dropped after a failure. */
+  /** Queues an operation. Operations run in the order in which they were queued. After the writer has failed, they are dropped. */
   push(op: WriterOp): void;
   counterValue(which: keyof typeof counter): number;
   readonly syncTimes: DurationHistogram;

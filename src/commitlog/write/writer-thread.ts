@@ -13,7 +13,10 @@ import {
 } from './writer-channel.ts';
 import { counter, emptyOp, opKind, writerFailure, type WriterOp } from './writer-port.ts';
 
-/** Passes operations from the channel to the executor, and blocks this thread while the channel is empty. */
+/**
+ * The writer thread's main loop. It executes the operations that the main thread puts in shared memory, and blocks while there
+ * are none.
+ */
 class LogWriterLoop {
   readonly #channel: WriterChannel;
   readonly #report: (report: WriterReport) => void;
@@ -51,7 +54,10 @@ class LogWriterLoop {
     }
   }
 
-  /** Executes the available operations as one write group with one sync. Operations that arrive meanwhile form the next group (S5). */
+  /**
+   * Executes the waiting operations, up to `groupBytesMax` bytes, and then syncs once for all of them. Operations that arrive in
+   * the meantime share the next sync (S5).
+   */
   #execute(from: number, published: number): { next: number; seq: number; closing: boolean } {
     const { ops } = this.#channel;
     let next = from;

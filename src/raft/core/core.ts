@@ -42,7 +42,7 @@ import type {
   SoftState,
 } from './types.ts';
 
-/** Inputs that report progress or a change in the local storage. */
+/** The Raft core's inputs that report progress or a change in this node's storage. */
 type StorageInput = Extract<
   Input,
   { kind: 'written' | 'applied' | 'floorAdvanced' | 'seedFetched' | 'diskFull' }
@@ -103,13 +103,16 @@ export class RaftCore {
     return proposal.entryKind === 'data' ? proposeData(this.#s, proposal) : proposeConfig(this.#s, proposal);
   }
 
-  /** Makes this node the only member after a majority of the members is lost. A refusal guarantees that nothing changed (R61). */
+  /**
+   * Makes this node the only member of its broker group, after a majority of the members is lost (R61). Returns the reason if the
+   * node refuses, in which case nothing has changed.
+   */
   recover(steps: readonly ConfigProposal[], now: Millis): RecoveryRefusal | undefined {
     this.#advanceClock(now);
     return recover(this.#s, steps);
   }
 
-  /** Returns all effects produced since the previous call. */
+  /** Returns the storage operations, messages and other effects that the core has produced since the previous call. */
   drain(): Output {
     const s = this.#s;
     if (s.lead !== undefined) {
@@ -131,7 +134,7 @@ export class RaftCore {
     };
   }
 
-  /** The active configuration. The getter returns the same object until the configuration changes. */
+  /** The active Raft configuration (the member list). The getter returns the same object until the configuration changes. */
   get config(): GroupConfig {
     return this.#s.configs.latest;
   }
@@ -155,8 +158,8 @@ export class RaftCore {
   }
 
   /**
-   * Advances the core's time. The first call counts as contact with a leader, so that this node refuses votes right after a
-   * restart. A leader's lease may rely on that refusal (R14).
+   * Advances the core's time to `now`. The first call after a start counts as contact with a leader, so this node refuses to vote
+   * for one election timeout. A leader may be serving lease reads that rely on that refusal (R14).
    */
   #advanceClock(now: Millis): void {
     const s = this.#s;
@@ -245,8 +248,8 @@ export class RaftCore {
   }
 
   /**
-   * Handles a process pause by deferring elections and quorum checks. Messages that were queued during the pause may show that
-   * the leader or the quorum is still alive (R17).
+   * Handles a pause of this process by postponing the next election and, on a leader, the next quorum check. Messages that
+   * arrived during the pause are still queued, and may show that the leader or the quorum is alive (R17).
    */
   #onPaused(): void {
     const s = this.#s;
@@ -266,7 +269,10 @@ export class RaftCore {
     if (s.lead !== undefined) advanceCommit(s, s.lead);
   }
 
-  /** Allows a damaged node to lead again once every entry that it may have acknowledged is durable and committed (S14). */
+  /**
+   * Clears this node's damaged state once every entry that it may have acknowledged is durable and committed. The node may then
+   * lead again (S14).
+   */
   #healFaulty(): void {
     const { faulty, log } = this.#s;
     if (faulty === undefined) return;
@@ -275,8 +281,8 @@ export class RaftCore {
 
   /**
    * Handles damage to the local log. A leader steps down, because it cannot replicate entries that it cannot read. The node does
-   * not campaign until all entries now in its log are committed (S17). A single replica keeps running, because no other node has
-   * the entries.
+   * not campaign until all entries now in its log are committed (S17). In a broker group with one voter, nothing changes, because
+   * no other node has the entries.
    */
   #onDamaged(): void {
     const s = this.#s;
@@ -299,14 +305,14 @@ export class RaftCore {
       return;
     }
     if (!isOfOurEpoch(s, m)) return;
-    // A message from the leader that was presumed dead proves that it is running again, so elections must wait for its vote.
+    // The leader that was presumed dead has sent a message, so it is running again, and elections must wait for its vote.
     if (m.from === s.goneLeader) s.goneLeader = undefined;
     if (m.term > s.term && changesTerm(m)) adoptTerm(s, m.term);
     if (m.term < s.term) this.#onStale(m);
     else this.#onCurrent(m);
   }
 
-  /** Responds to a request from an older term with our current term, so that the sender catches up (R1). */
+  /** Responds to a request from an older term. The response contains this node's term, so that the sender can update its own (R1). */
   #onStale(m: Message): void {
     const s = this.#s;
     if (m.kind === 'append') follower.rejectStaleAppend(s, m);
@@ -362,8 +368,8 @@ export class RaftCore {
 }
 
 /**
- * Whether this node adopts the message's term if that term is higher (R2). Vote requests are excluded, because this node may
- * refuse them without adopting the term. Granted pre-votes are excluded, because they only echo the requested term.
+ * Whether a higher term in this message makes the node adopt that term (R2). A vote request does not, because the node may refuse
+ * it without adopting the term. A granted pre-vote does not, because it only echoes the term that this node requested.
  */
 function changesTerm(m: Message): boolean {
   if (m.kind === 'voteReq' || m.kind === 'preVoteReq') return false;

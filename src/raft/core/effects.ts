@@ -6,7 +6,10 @@ interface Held {
   readonly message: Message;
 }
 
-/** Collects effects until the next `RaftCore.drain` call. Holds back a message until the writes it depends on are durable (I9). */
+/**
+ * Collects the Raft core's outgoing messages, storage operations and results until the next `RaftCore.drain` call. A message that
+ * depends on a disk write is held back until that write is durable (I9).
+ */
 export class Effects {
   readonly storage: StorageOp[] = [];
   messages: Message[] = [];
@@ -18,7 +21,7 @@ export class Effects {
     this.messages.push(message);
   }
 
-  /** Holds the message until operation `needSeq` is durable. Replaces any held message of the same kind to the same peer. */
+  /** Delays a message until storage operation `needSeq` is durable. Replaces any delayed message of the same kind to the same peer. */
   hold(needSeq: Seq, message: Message): void {
     this.#held = this.#held.filter((h) => h.message.kind !== message.kind || h.message.to !== message.to);
     this.#held.push({ needSeq, message });
@@ -34,14 +37,17 @@ export class Effects {
     this.#held = this.#held.filter((held) => held.needSeq > writtenSeq);
   }
 
-  /** Drops held messages when the term changes. This is safe because the network could have lost them too. */
+  /**
+   * Drops the messages that are still waiting for a disk write. Called when the term changes. Dropping them is safe, because the
+   * network could have lost them too.
+   */
   dropHeld(): void {
     this.#held = [];
   }
 
   /**
-   * Drops a leader's unsent messages when the leader steps down. Appends must go because they refer to entries by index, and the
-   * next leader may replace those entries. Heartbeats must go because they would delay the next election (R15).
+   * Drops a leader's unsent messages when the leader steps down. Appends must be dropped because they refer to entries by index,
+   * and the next leader may replace those entries. Heartbeats must be dropped because they would delay the next election (R15).
    */
   dropLeaderMessages(): void {
     this.messages = this.messages.filter(
@@ -49,7 +55,10 @@ export class Effects {
     );
   }
 
-  /** Drops all messages after a disk failure. Results of reads are still returned (S15). */
+  /**
+   * Drops all unsent messages after a disk failure. The results of linearizable reads are kept and still reach their callers
+   * (S15).
+   */
   dropMessages(): void {
     this.messages = [];
     this.dropHeld();

@@ -12,12 +12,13 @@ const requests: ReadonlySet<Message['kind']> = new Set([
 ]);
 
 /**
- * Accepts a message only if it is addressed to us and the sender's disk id matches the id in our configuration (R0). The check
- * applies to leaders too. Otherwise a majority that lost its disks could bootstrap a new, empty broker group and make the
- * remaining members discard their logs.
- * The exception is a member whose disk was replaced while we were offline, called a successor. We accept a successor's requests,
- * so it can lead us or ask for our vote. We ignore its responses until our own log lists the new disk, because only listed disks
- * may count towards a majority.
+ * Whether to accept a Raft message. It must be addressed to this node, and the sender's disk id must match the id in this node's
+ * configuration (R0). The check applies to leaders too. Otherwise a majority that lost its disks could bootstrap a new, empty
+ * broker group and make the remaining members discard their logs.
+ *
+ * The exception is a member whose disk was replaced while this node was offline, called a successor. This node accepts a
+ * successor's requests, so that the successor can lead or ask for a vote. It ignores the successor's responses until its own log
+ * lists the new disk, because only listed disks may count towards a majority.
  */
 export function isForUs(s: CoreState, m: Message): boolean {
   if (m.to !== s.id || m.from === s.id) return false;
@@ -35,15 +36,15 @@ function isRequest({ kind }: Message): boolean {
   return requests.has(kind);
 }
 
-/** Returns false for a message that only a faulty sender could produce. */
+/** Whether a Raft message is internally consistent. Only a faulty sender can produce a message that fails this check. */
 export function isWellFormed(m: Message): boolean {
   if (m.kind === 'append') return areConsecutive(m);
   return m.kind !== 'installFloor' || isFloorOf(m);
 }
 
 /**
- * Whether the offered floor is valid. It must be committed and not from a later term than the message, and its configuration must
- * have distinct members and at least one voter.
+ * Whether the floor in a seed offer is valid. The floor entry must be committed, and its term must not exceed the message's term.
+ * The floor's configuration must have at least one voter and no duplicate members.
  */
 function isFloorOf({ floor, term, leaderCommit }: InstallFloor): boolean {
   const { members } = floor.config;
@@ -56,7 +57,7 @@ function isFloorOf({ floor, term, leaderCommit }: InstallFloor): boolean {
   );
 }
 
-/** Checks that the entries follow `prevIndex` without gaps, and that their terms never decrease or exceed the message's term (I4). */
+/** Whether an append's entries follow `prevIndex` without gaps, and their terms never decrease or exceed the message's term (I4). */
 function areConsecutive(m: Append): boolean {
   let next = m.prevIndex + 1;
   let term = m.prevTerm;

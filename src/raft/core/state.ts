@@ -26,7 +26,10 @@ import {
   type Term,
 } from './types.ts';
 
-/** A read that waits for a quorum to confirm this leader. `index` is set once the first entry of the term is committed. */
+/**
+ * A linearizable read that waits for a quorum to confirm that this node still leads. `index` is the commit index that the read
+ * must see. It is undefined until the leader has committed the first entry of its term.
+ */
 export interface PendingRead {
   readonly token: number;
   readId: number;
@@ -36,7 +39,7 @@ export interface PendingRead {
 interface Transfer {
   readonly target: NodeId;
   readonly deadline: number;
-  /** True once the target has nearly caught up. The leader then refuses proposals until the transfer ends (R48). */
+  /** True once the transfer's target has nearly caught up. The leader then refuses proposals until the transfer ends (R48). */
   draining: boolean;
   sent: boolean;
 }
@@ -47,7 +50,7 @@ export interface Seed {
   sendAt: number;
 }
 
-/** The range of lost entries: (after, upTo]. */
+/** The entries that this node acknowledged and then lost. Their indexes are greater than `after` and at most `upTo`. */
 export interface Forgotten {
   readonly after: Index;
   readonly upTo: Index;
@@ -61,14 +64,20 @@ export class LeaderState {
   readonly ownBytes = new NumberQueue();
   uncommittedBytes = 0;
   nextHeartbeatAt = -Infinity;
-  /** The quorum check is suspended until this time, because responses may still be queued after a process pause (R17). */
+  /**
+   * The leader does not step down for lack of a quorum before this time. The time is set after a process pause, when responses
+   * from followers may still be queued (R17).
+   */
   quorumGraceUntil: number;
   reads: PendingRead[] = [];
-  /** The id of the latest heartbeat round that reads are waiting for, and the id of the latest round that was sent. */
+  /** The id of the latest heartbeat round that linearizable reads are waiting for. `sentReadId` is the latest round that was sent. */
   readId = 0;
   sentReadId = 0;
   transfer: Transfer | undefined;
-  /** True once this leader has sent `timeoutNow`. The leader then serves no lease reads for the rest of the term (R50). */
+  /**
+   * True once this leader has told a transfer target to campaign. The leader then serves no lease reads for the rest of the term
+   * (R50).
+   */
   leaseGivenUp = false;
   /** The time of the last process pause. Heartbeats sent before the pause do not count towards the leader's lease (R17). */
   leaseFloor = -Infinity;
@@ -76,11 +85,11 @@ export class LeaderState {
   diskTransferAt = -Infinity;
   /** When to next check whether the preferred leader can take over (R51). */
   preferAt = Infinity;
-  /** When to next try to transfer leadership because this node is drained (R62). */
+  /** When to next try to transfer leadership because an operator has drained this broker (R62). */
   drainTransferAt = -Infinity;
   drainAttempts = 0;
   seed: Seed | undefined;
-  /** The latest seed id of this term. */
+  /** The id of the latest seed that this leader has offered in its term. Each new offer increments it. */
   seedId = 0;
 
   constructor(termStart: Index, now: Millis) {
@@ -90,8 +99,8 @@ export class LeaderState {
 }
 
 /**
- * All state of one replica, shared by the modules in this folder. Fields that Raft's safety depends on change only through
- * methods.
+ * All state of one Raft replica, shared by the modules in this folder. Fields that Raft's safety depends on, such as the term and
+ * vote, can be changed only through methods.
  */
 export class CoreState {
   readonly id: NodeId;
@@ -106,49 +115,55 @@ export class CoreState {
   leader: NodeId | undefined;
   lead: LeaderState | undefined;
 
-  /** When a leader last contacted us. Startup counts as contact (R14). Undefined before the first input. */
+  /** When a leader last contacted this node. Startup counts as contact (R14). Undefined until the core has handled its first input. */
   lastContactAt: number | undefined;
   electionDeadline = Infinity;
   lastTickAt: Millis | undefined;
-  /** A former leader whose process is known to be dead. Cleared when there is a leader again. */
+  /** A former leader that is presumed dead, so elections do not wait for its vote. It is cleared when there is a leader again. */
   goneLeader: NodeId | undefined;
-  /** The votes of the current pre-vote or election, including our own. */
+  /** Whether each voter granted or refused its vote in this node's current pre-vote or election, including this node itself. */
   readonly votes = new Map<NodeId, boolean>();
-  /** The storage operation that must be durable before this node's vote for itself counts (R4). */
+  /** The sequence number of the disk write that saves this node's vote for itself. The vote counts only once it is durable (R4). */
   selfVoteSeq = toSeq(0);
 
-  /** An acknowledgement to the leader is waiting for a disk write (R34). */
+  /** True if this follower owes the leader an acknowledgement that is waiting for a disk write (R34). */
   ackDue = false;
-  /** Highest index acknowledged to the leader of this term. */
+  /** The highest entry index that this follower has acknowledged to the leader of the current term. */
   ackedTo = toIndex(0);
-  /** The id of the latest heartbeat round received from the current term's leader. */
+  /**
+   * The id of the latest heartbeat round received from the current leader. Responses echo it to confirm the leader's pending
+   * reads.
+   */
   readIdSeen = 0;
 
   poisoned = false;
   faulty: RestoredState['faulty'];
-  /** Acknowledged entries that a heartbeat revealed to be missing. Kept until the process exits (S14). */
+  /** The entries that this node acknowledged and then lost, as revealed by a heartbeat. Kept until the process exits (S14). */
   forgotten: Forgotten | undefined;
   diskFull: DiskFullLevel = 'none';
   /** Set while this node fetches the state snapshot for a seed. The node rejects appends during that time. */
   seeding: (SeedOrder & { readonly leaderCommit: Index }) | undefined;
-  /** The leader's commit index when the last seed started. This node cannot campaign until its own commit index reaches this value. */
+  /** The leader's commit index when this node's last seed started. The node cannot campaign until its own commit index reaches it. */
   catchUpTo = toIndex(0);
-  /** The index of the committed configuration that removed this node, according to the latest removal notice (R60). */
+  /** The log index of the configuration that removed this node from the broker group, as reported by another member (R60). */
   removedAt = toIndex(0);
-  /** True if an operator recovered the broker group without this node, which is therefore in an earlier epoch (R61). */
+  /**
+   * True if an operator recovered the broker group without this node after a lost majority. The node then stops participating
+   * (R61).
+   */
   outdated = false;
-  /** When each non-member was last sent a removal notice. */
+  /** When this node last notified each non-member of its removal. Used to limit the rate of those notices. */
   readonly notices = new Map<NodeId, Millis>();
   /**
-   * The number of attempts to transfer leadership to the preferred broker. It is reset when that broker leads, or when this node
-   * is drained and follows another leader (R51, R62).
+   * How many times this node has tried to transfer leadership to the preferred broker, which determines the backoff. The count is
+   * reset when that broker leads, or when this node is drained and follows another leader (R51, R62).
    */
   preferAttempts = 0;
-  /** Counts messages that were malformed, addressed to another node, or sent from the wrong disk (R0). */
+  /** The number of Raft messages dropped because they were malformed, misaddressed, or sent from an unexpected disk id (R0). */
   dropped = 0;
-  /** The index of the last entry that `drain` has handed to the driver for writing. */
+  /** The index of the last entry that `RaftCore.drain` has handed to the driver for writing. */
   emittedLast: Index;
-  /** The latest commit index that `drain` has returned or that an installed floor has set. */
+  /** The last commit index that `RaftCore.drain` reported to the driver. Installing a seed sets it to the floor without a report. */
   emittedCommit: Index;
 
   readonly #random: CoreDeps['random'];
@@ -181,7 +196,7 @@ export class CoreState {
   get vote(): NodeId | undefined {
     return this.#vote;
   }
-  /** The storage operation that last saved the term and vote. Votes and acknowledgements are held back until it is durable (I9). */
+  /** The sequence number of the last write of the term and vote. Votes and acknowledgements wait until that write is durable (I9). */
   get hardStateSeq(): Seq {
     return this.#hardStateSeq;
   }
@@ -213,7 +228,7 @@ export class CoreState {
     this.seeding = undefined;
   }
 
-  /** This node's entry in the configuration. Undefined if the node is not listed, or is listed with a different disk id (R0). */
+  /** This node's entry in the member list. Undefined if the node is not listed, or is listed with a different disk id (R0). */
   get ownMember(): Member | undefined {
     const member = this.configs.member(this.id);
     const bound = member?.diskId ?? this.options.diskId;
@@ -226,7 +241,10 @@ export class CoreState {
     return oldest !== undefined && this.now - oldest > this.options.diskStallMs;
   }
 
-  /** Whether too many bytes are waiting to be written, or the disk is stalled or full. A busy node receives no entries (S8). */
+  /**
+   * Whether this node must refuse new entries, because too many bytes are waiting to be written or the disk is stalled or full
+   * (S8).
+   */
   get busy(): boolean {
     return this.log.unstableBytes > this.options.unstableBytesMax || this.stalled || this.diskFull === 'hard';
   }
@@ -249,9 +267,9 @@ export class CoreState {
   }
 
   /**
-   * Picks a random election deadline between one and two election timeouts from now, to make split votes rare (R5). If the
-   * preferred leader's log is up to date, its deadline is one heartbeat interval earlier, but still at least one timeout away
-   * (R19). A drained node waits one extra timeout (R62).
+   * Picks a random election deadline between one and two election timeouts from now, to make split votes rare (R5). If this node
+   * is the preferred leader and its log is up to date, the deadline is one heartbeat interval earlier, but still at least one
+   * timeout away (R19). If an operator has drained this node, the deadline is one timeout later (R62).
    */
   resetElectionTimer(): void {
     const { electionTimeoutMs, heartbeatIntervalMs, preferredLeader } = this.options;
@@ -262,8 +280,8 @@ export class CoreState {
   }
 
   /**
-   * Schedules an early election because the leader is known to be dead. The voters campaign at staggered times, so the first one
-   * usually wins before the next one starts, provided that its log is up to date.
+   * Schedules an early election because the leader is presumed dead. The voters campaign 50 ms apart, in member list order. The
+   * first voter usually wins before the next one starts, provided that its log is up to date.
    */
   scheduleEarlyElection(): void {
     const { members } = this.configs.latest;
@@ -288,7 +306,7 @@ export class CoreState {
     this.electionDeadline = this.now + 2 * heartbeatIntervalMs + (this.#random.nextU32() % electionTimeoutMs);
   }
 
-  /** Returns the last index that a member has stored. For this node, only durable entries count (R25). */
+  /** Returns the index of the last entry that a member has stored. For this node, only durable entries count (R25). */
   readonly matchOf = (id: NodeId): number =>
     id === this.id ? this.log.durable : (this.lead?.peers.get(id)?.match ?? 0);
 }

@@ -27,7 +27,7 @@ export interface CoreStatus {
   readonly durable: Index;
   readonly commit: Index;
   readonly applied: Index;
-  /** The first entry of the current term. Set only on a leader. */
+  /** The index of the first entry of the current term. Undefined unless this node is the leader. */
   readonly termStart: Index | undefined;
   readonly config: GroupConfig;
   readonly configIndex: Index;
@@ -40,19 +40,25 @@ export interface CoreStatus {
   readonly poisoned: boolean;
   readonly stalled: boolean;
   readonly removed: boolean;
-  /** True if an operator recovered the broker group without this node (R61). */
+  /**
+   * True if an operator recovered the broker group without this node after a lost majority, so the node no longer participates
+   * (R61).
+   */
   readonly outdated: boolean;
   /** Why this node would refuse to continue alone after the loss of a majority. Undefined if the node would accept (R61). */
   readonly aloneRefusal: RecoveryRefusal | undefined;
   readonly diskFull: DiskFullLevel;
-  /** On a follower, the seed that is being fetched. */
+  /** The seed that this follower is currently fetching, if any. */
   readonly seeding: SeedOrder | undefined;
-  /** On a leader, the highest index that retention may delete while peers catch up after a seed. Undefined if no peer is doing so. */
+  /**
+   * The highest index that retention may delete without removing entries that a seeded follower still needs. Undefined unless
+   * this node leads and a follower is being seeded or is catching up after a seed.
+   */
   readonly seedFloor: Index | undefined;
   readonly unstableBytes: number;
   readonly uncommittedBytes: number;
   readonly pendingReads: number;
-  /** Counts messages that were malformed, addressed to another node, or sent from the wrong disk (R0). */
+  /** The number of Raft messages dropped because they were malformed, misaddressed, or sent from an unexpected disk id (R0). */
   readonly dropped: number;
   /** On a leader, the progress of each peer. */
   readonly peers: readonly PeerStatus[];

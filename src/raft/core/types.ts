@@ -4,7 +4,7 @@ import { InvariantError } from '../../errors/flotilla-error.ts';
 export type Index = number & { readonly unit: 'Index' };
 /** A Raft term. The term is 0 before the first election. */
 export type Term = number & { readonly unit: 'Term' };
-/** Monotonic milliseconds of one process. */
+/** A time in milliseconds on one process's monotonic clock. Values from different processes cannot be compared. */
 export type Millis = number & { readonly unit: 'Millis' };
 /** The sequence number of a storage operation. `written(seq)` means that all operations up to `seq` are durable (S1). */
 export type Seq = number & { readonly unit: 'Seq' };
@@ -49,7 +49,7 @@ function unknownTerm(value: number): Term {
 export type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader';
 export type EntryKind = 'data' | 'termStart' | 'config';
 
-/** Consecutive entries of one term. `bytes` is their total size. */
+/** A series of consecutive log entries that have the same term. `bytes` is their total size. */
 export interface Run {
   readonly firstIndex: Index;
   readonly count: number;
@@ -60,14 +60,14 @@ export interface Run {
 export interface Member {
   readonly id: NodeId;
   readonly role: 'voter' | 'learner';
-  /** The id of the member's disk, or undefined until a configuration has recorded that id (R0). */
+  /** The id of the member's data directory, or undefined until a Raft configuration has recorded that id (R0). */
   readonly diskId: string | undefined;
   /** The last known host:port of the member's peer port. If undefined, the address comes from configuration files. */
   readonly address: string | undefined;
-  /** If set, the member hands leadership to another voter as soon as one has caught up (R62). Absent for a normal member. */
+  /** Set if an operator has drained or closed the member. The member then hands leadership to a caught-up voter (R62). */
   readonly mode?: 'drained' | 'closed';
 }
-/** The complete member list, never a delta (R53). The list is empty on a node that is waiting to join a broker group (R59). */
+/** A Raft configuration: the full member list, never a delta (R53). The list is empty on a node that is waiting to join (R59). */
 export interface GroupConfig {
   readonly version: number;
   readonly members: readonly Member[];
@@ -75,7 +75,7 @@ export interface GroupConfig {
   readonly format?: number;
 }
 
-/** The entry just before the first retained entry. In a new log, the floor has index 0 and term 0. */
+/** Describes the last entry that retention has deleted. The log continues after it. In a new log, the index and term are 0. */
 export interface Floor {
   readonly index: Index;
   readonly term: Term;
@@ -92,14 +92,14 @@ export interface VoteRequest extends Envelope {
   readonly kind: 'preVoteReq' | 'voteReq';
   readonly lastIndex: Index;
   readonly lastTerm: Term;
-  /** The election results from a leadership transfer, so voters need not wait for the leader's lease to expire (R12). */
+  /** True if a leadership transfer started the election. Voters then vote even if a leader contacted them recently (R12). */
   readonly transfer: boolean;
 }
 export interface VoteResponse extends Envelope {
   readonly kind: 'preVoteResp' | 'voteResp';
   readonly granted: boolean;
 }
-/** Replicates entries. The core only names them: the sender's driver attaches the bytes, and the receiver finds them in `payload`. */
+/** Raft's AppendEntries request. The core lists only indexes and terms. The sender's driver attaches the entries' bytes. */
 export interface Append extends Envelope {
   readonly kind: 'append';
   readonly prevIndex: Index;
@@ -107,7 +107,7 @@ export interface Append extends Envelope {
   readonly runs: readonly Run[];
   readonly leaderCommit: Index;
   readonly readId: number;
-  /** The config entries in this append, which the follower activates as soon as it appends them (R53). */
+  /** The Raft configurations among this append's entries. The follower activates each one as soon as it appends it (R53). */
   readonly configs: readonly { readonly index: Index; readonly config: GroupConfig }[];
   /** The received entries. The core does not read them, and passes them on in the follower's storage operation. */
   readonly payload?: unknown;
@@ -126,10 +126,10 @@ export interface AppendResponse extends Envelope {
       };
   readonly floorIndex: Index;
   readonly readId: number;
-  /** The follower cannot accept entries now, for example because too many bytes are waiting to be written (S8). */
+  /** True if the follower cannot accept entries now, for example because too many bytes are waiting to be written (S8). */
   readonly busy: boolean;
 }
-/** An acknowledged entry and the disk that acknowledged it. */
+/** Identifies a log entry that a follower has acknowledged, and the disk on which the follower stored it. */
 export interface Confirmed {
   readonly index: Index;
   readonly term: Term;
@@ -140,16 +140,16 @@ export interface Heartbeat extends Envelope {
   readonly commit: Index;
   readonly readId: number;
   readonly sentAt: Millis;
-  /** The highest entry that the receiver has acknowledged to this leader. If it is missing, the receiver has lost data (S14). */
+  /** The last entry that the follower acknowledged to this leader. A follower that lacks this entry has lost data (S14). */
   readonly confirmed: Confirmed | undefined;
 }
 export interface HeartbeatResponse extends Envelope {
   readonly kind: 'heartbeatResp';
   readonly readId: number;
-  /** Echoes the heartbeat's timestamp, which is from the leader's clock. */
+  /** The heartbeat's send time on the leader's clock, echoed back so that the leader can compute its read lease. */
   readonly sentAt: Millis;
   readonly busy: boolean;
-  /** The follower needs an append, because it has not matched its log with the leader's up to the commit index (R33). */
+  /** True if the follower needs an append to verify that its log matches the leader's log up to the commit index (R33). */
   readonly unverified: boolean;
 }
 /** Completes a leadership transfer by making the target campaign immediately (R49). */
@@ -161,7 +161,7 @@ export interface TimeoutNow extends Envelope {
 export interface InstallFloor extends Envelope {
   readonly kind: 'installFloor';
   readonly floor: Floor;
-  /** Unique within the sender's term. A resent offer has the same id. */
+  /** Identifies the seed offer within the leader's term. A resent offer has the same id. */
   readonly seedId: number;
   readonly leaderCommit: Index;
   /** The data that the receiver's log needs to install the floor. The core does not read it. */
@@ -171,13 +171,13 @@ export interface InstallFloorResponse extends Envelope {
   readonly kind: 'installFloorResp';
   readonly seedId: number;
   readonly ok: boolean;
-  /** The last index that is durable and matches the leader's log, or 0 if `ok` is false. */
+  /** The index up to which the follower's log is durable and matches the leader's log, or 0 if `ok` is false. */
   readonly match: Index;
 }
-/** Notifies a candidate that the sender's committed configuration does not include it (R60). */
+/** Notifies a candidate that it was removed from the broker group, according to the sender's committed configuration (R60). */
 export interface Removed extends Envelope {
   readonly kind: 'removed';
-  /** The index of the sender's committed configuration. */
+  /** The log index of the sender's latest committed Raft configuration. */
   readonly configIndex: Index;
 }
 export type Message =
@@ -192,17 +192,17 @@ export type Message =
   | InstallFloorResponse
   | Removed;
 
-/** At `soft`, the broker refuses client data. At `hard`, it writes only the entries that keep the broker group running (S16). */
+/** How full the disk is. `soft` refuses client data, and `hard` allows only entries that keep the broker group running (S16). */
 export type DiskFullLevel = 'none' | 'soft' | 'hard';
 
-/** All events that the core handles. The current time is a separate argument of `step`. */
+/** An event for the Raft core to handle. The current time is passed to `RaftCore.step` as a separate argument. */
 export type Input =
   | { readonly kind: 'tick' }
   | { readonly kind: 'message'; readonly message: Message }
   /** All storage operations up to `seq` are durable. */
   | { readonly kind: 'written'; readonly seq: Seq }
   | { readonly kind: 'applied'; readonly index: Index }
-  /** The stream to the peer broke, so the leader must probe it again (R40). */
+  /** The stream to the peer broke and may have lost appends, so the leader must resend the unacknowledged entries (R40). */
   | { readonly kind: 'unreachable'; readonly peer: NodeId }
   /** The peer is presumed dead, because its stream broke and its port refuses connections. An election can start early. */
   | { readonly kind: 'peerGone'; readonly peer: NodeId }
@@ -211,14 +211,14 @@ export type Input =
   | { readonly kind: 'transfer'; readonly target: NodeId }
   /** All entries up to `floor` were durably removed from this disk. */
   | { readonly kind: 'floorAdvanced'; readonly floor: Floor }
-  /** The state requested by a `SeedOrder` was fetched and verified, or the fetch failed. */
+  /** The download of a seed's state snapshot has ended. `ok` is true if the snapshot was fetched and verified. */
   | { readonly kind: 'seedFetched'; readonly term: Term; readonly seedId: number; readonly ok: boolean }
   | { readonly kind: 'diskFull'; readonly level: DiskFullLevel }
   /** The process was paused or the VM suspended (R17). */
   | { readonly kind: 'paused' }
-  /** Stored entries are damaged, and no other broker could take over leadership (S17). */
+  /** Entries in this node's log are damaged, and no other broker could take over leadership (S17). */
   | { readonly kind: 'damaged' }
-  /** The peer's disk was replaced after the configuration at `configIndex`, and the new disk has this broker group's log (R0). */
+  /** The peer has a new disk that the configuration at `configIndex` does not list. That disk holds this broker group's log (R0). */
   | {
       readonly kind: 'diskSucceeded';
       readonly peer: NodeId;
@@ -230,17 +230,17 @@ export type Input =
 
 /** Why a proposal was refused. A refusal guarantees that nothing was appended (R21). */
 export type ProposalRefusal = 'notLeader' | 'transferring' | 'overloaded' | 'diskFull' | 'poisoned';
-/** Why a configuration was refused. */
+/** Why the leader refused a change to the Raft configuration. */
 export type ConfigRefusal =
   /** The leader has not committed an entry of its term yet. Retry shortly. */
   | 'termNotCommitted'
   /** An earlier change is not committed yet. Retry shortly. */
   | 'configPending'
-  /** The change is based on a different version than the active configuration. */
+  /** The change is based on a configuration version other than the active one. */
   | 'staleVersion'
   | 'nothingChanged'
   | 'duplicateMember'
-  /** The change binds an existing member to a different disk. Remove the member and add it again instead. */
+  /** The change gives an existing member a different disk id. Remove the member and add it again instead. */
   | 'memberRebound'
   /** The data format cannot decrease, and a voter cannot become a learner (remove it and add it again instead). */
   | 'olderFormat'
@@ -249,7 +249,7 @@ export type ConfigRefusal =
   | 'oneVoterAtATime'
   /** The leader cannot remove itself. Transfer leadership first. */
   | 'transferFirst'
-  /** The learner to be promoted has no disk in the configuration. */
+  /** The learner cannot become a voter, because the configuration does not record its disk id yet. */
   | 'learnerUnbound'
   /** The learner to be promoted has not responded for an election timeout. */
   | 'learnerInactive'
@@ -267,15 +267,15 @@ export type TransferFailure =
   | 'inactive'
   /** The target is over its memory limit, or its disk is full or stalled. */
   | 'busy'
-  /** The leader is still probing or seeding the target. */
+  /** The target is not replicating normally yet. The leader is still finding the end of the target's log, or seeding it. */
   | 'catchingUp'
   /** The target did not take over within an election timeout; this node still leads. */
   | 'timedOut'
   /** A transfer to a different target replaced this one. */
   | 'replaced'
-  /** This node lost leadership before it sent `timeoutNow` to the target. */
+  /** This node lost leadership before it told the target to start an election. */
   | 'deposed';
-/** `ok` means that this node sent `timeoutNow` to the target and is no longer the leader. */
+/** The outcome of a leadership transfer. `ok` means that this node told the target to campaign and is no longer the leader. */
 export type TransferResult =
   | { readonly target: NodeId; readonly ok: true }
   | { readonly target: NodeId; readonly ok: false; readonly reason: TransferFailure };
@@ -291,7 +291,7 @@ export type StorageOp =
   | { readonly kind: 'truncate'; readonly seq: Seq; readonly from: Index }
   /** Records that the log has lost this acknowledged entry. The log counts as damaged until the entry is stored again (S14). */
   | { readonly kind: 'claim'; readonly seq: Seq; readonly index: Index; readonly term: Term }
-  /** Entries that a follower received. `payload` is the message's payload, and writing starts at `firstIndex`. */
+  /** Writes entries that this follower received. `payload` is the Append's payload. Entries below `firstIndex` are skipped. */
   | {
       readonly kind: 'append';
       readonly seq: Seq;
@@ -299,7 +299,7 @@ export type StorageOp =
       readonly lastIndex: Index;
       readonly payload: unknown;
     }
-  /** An entry that this leader created. `payload` is the value passed to `propose`, or undefined for `termStart`. */
+  /** Writes an entry that this leader created. `payload` is the value passed to `propose`, or undefined for `termStart`. */
   | {
       readonly kind: 'appendOwn';
       readonly seq: Seq;
@@ -321,21 +321,21 @@ export interface SeedOrder {
   readonly payload: unknown;
 }
 
-/** The effects returned by one `drain()`. The driver must execute them in the order of these fields. */
+/** The effects that one `RaftCore.drain` call returns. The driver must execute them in the order of these fields. */
 export interface Output {
   /** Storage operations come first, because an Append in `messages` may refer to the entries that they write. */
   readonly storage: readonly StorageOp[];
   /** Messages that are safe to send now. The core holds a message back until the writes it depends on are durable. */
   readonly messages: readonly Message[];
-  /** The new commit index, if it advanced. Installing a floor does not set this field. */
+  /** The new commit index, or undefined if it has not advanced. Installing a seed advances it without setting this field. */
   readonly commit: Index | undefined;
   readonly reads: readonly (
     | { readonly token: number; readonly ok: true; readonly index: Index }
     | { readonly token: number; readonly ok: false }
   )[];
-  /** Present if the role, term, leader or removal status changed. */
+  /** The node's new role, term, leader and removal status, or undefined if none of them has changed. */
   readonly soft: SoftState | undefined;
-  /** Present if the seed to fetch has changed. The driver must cancel any earlier fetch. */
+  /** Set if the node must fetch a different seed, or none. The driver must then cancel any earlier fetch. */
   readonly seed: { readonly order: SeedOrder | undefined } | undefined;
   readonly transfers: readonly TransferResult[];
 }
@@ -343,7 +343,7 @@ export interface SoftState {
   readonly role: Role;
   readonly term: Term;
   readonly leader: NodeId | undefined;
-  /** A member notified this node that it was removed (R60). The node still votes but does not campaign. */
+  /** True if another member reported that this node was removed (R60). The node still votes but does not campaign. */
   readonly removed: boolean;
 }
 
@@ -360,7 +360,7 @@ export interface CoreOptions {
   readonly windowBytesMax: number;
   readonly unstableBytesMax: number;
   readonly uncommittedBytesMax: number;
-  /** Enables lease reads (R45). All members must use the same value. */
+  /** Whether the leader may serve linearizable reads from a time-based lease (R45). All members must use the same value. */
   readonly leaseReads: boolean;
   /** The member that should lead whenever it can (R51). All members must use the same value. */
   readonly preferredLeader: NodeId | undefined;
@@ -376,24 +376,24 @@ export interface RestoredState {
   readonly applied: Index;
   /** The first index of each term among the entries above the floor, in ascending order. */
   readonly terms: readonly { readonly term: Term; readonly firstIndex: Index }[];
-  /** Config entries in (floor, last], ascending. */
+  /** The Raft configurations in the retained log, each with the index of its entry, in log order. */
   readonly configs: readonly { readonly index: Index; readonly config: GroupConfig }[];
-  /** Set if entries up to this one are damaged or missing. The node must not lead, or vote for a candidate that lacks them (S14). */
+  /** Set if entries up to `claimedLast` are lost. The node must not lead, or vote for a candidate that lacks them (S14). */
   readonly faulty: { readonly claimedLast: Index; readonly claimedTerm: Term } | undefined;
 }
 
 export interface CoreDeps {
-  /** Uniform 32-bit random numbers; used for election jitter only. */
+  /** A source of uniform 32-bit random numbers. The core uses it only to randomize election timeouts. */
   readonly random: { nextU32(): number };
   readonly log: LogSizes;
   /** Computes the commit index from the last durable index of each voter. @default the highest index that a majority has */
   readonly commitRule?: CommitRule | undefined;
 }
 
-/** Computes the commit index. An entry is committed only if each set of voters in `sets` has a quorum that stores it. */
+/** Computes the commit index from each voter's last stored index (`matchOf`). Each set in `sets` must have its own quorum. */
 export type CommitRule = (sets: readonly (readonly NodeId[])[], matchOf: (id: NodeId) => number) => number;
 
-/** Provides the sizes of stored entries synchronously. */
+/** Lets the Raft core look up the sizes of stored entries synchronously, so that it can limit the size of an append. */
 export interface LogSizes {
   /** Counts the entries in [from, last] that fit into `bytesMax`. The count is at least 1, and `bytes` may be an upper bound. */
   fit(from: Index, last: Index, bytesMax: number): { readonly count: number; readonly bytes: number };

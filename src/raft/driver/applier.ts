@@ -17,7 +17,7 @@ interface ApplierEvents {
   onFailed(error: Error): void;
 }
 
-/** The maximum size of one disk read while the state machine catches up. */
+/** The maximum number of bytes that the applier reads from disk at once, when the entries to apply are no longer cached. */
 const catchUpBytesMax = 4 << 20;
 /** The delay before retrying a failed read, which gives the background repair time to fix damaged entries. */
 const unreadablePauseMs = 200;
@@ -35,7 +35,7 @@ export class Applier {
   #applied: Index;
   #target: Index;
   #catchingUp: Promise<void> | undefined;
-  /** Incremented by `restartAt`, so that the result of an in-flight read is discarded. */
+  /** Incremented when a seed replaces the log (`restartAt`), so that entries from a read that was already in flight are discarded. */
   #restarts = 0;
 
   constructor(deps: ApplierDeps, applied: Index, events: ApplierEvents) {
@@ -51,14 +51,17 @@ export class Applier {
     return this.#applied;
   }
 
-  /** Applies entries up to the commit index `index`. Does nothing if the checkpoint loaded at startup is already past that index. */
+  /**
+   * Applies entries up to the commit index `index`. Does nothing if the state already includes that entry, which can happen after
+   * the state was loaded from a checkpoint at startup.
+   */
   applyTo(index: Index): void {
     if (index <= this.#target) return;
     this.#target = index;
     if (this.#catchingUp === undefined) this.#advance();
   }
 
-  /** Resumes from `index` after a seed has replaced the log and the state. */
+  /** Continues with the entry after `index`. Called after a seed has replaced the log and the state. */
   restartAt(index: Index): void {
     this.#applied = index;
     this.#target = index;

@@ -6,12 +6,12 @@ import type { StateMachine } from './state-machine.ts';
 import type { FetchRequest, Transport } from './transport/transport.ts';
 
 export interface RaftNodeOptions extends CoreOptions {
-  /** The tick interval. An election that is due between two ticks gets its own timer. */
+  /** The interval at which the Raft core checks its timers. An election that is due between two ticks triggers an extra tick. */
   readonly tickMs: number;
-  /** A leader proposes no new batch while this many entries are uncommitted. */
+  /** Limits pipelining. While this many entries are uncommitted, the leader proposes no new batch. */
   readonly uncommittedBatchesMax: number;
   readonly batchBytesMax: number;
-  /** The capacity of the mailbox, the node's input queue. Messages from peers are dropped while the mailbox is full. */
+  /** The maximum number of events in the node's input queue. Messages from peers are dropped while the queue is full. */
   readonly mailboxMax: number;
 }
 
@@ -23,9 +23,12 @@ export interface RaftNodeDeps {
   readonly logger: StallLogger;
   readonly random: CoreDeps['random'];
   readonly commitRule?: CoreDeps['commitRule'];
-  /** Serves fetch requests from peers. @throws FlotillaError */
+  /** Returns the log or snapshot bytes that a peer requests for a repair or a seed. @throws FlotillaError */
   readonly serveFetch: (request: FetchRequest) => Promise<Buffer>;
-  /** Starts fetching a seed and cancels any earlier fetch. The callback must report the result with a `seedFetched` event. */
+  /**
+   * Called to cancel any seed download in progress and, if `order` is defined, to start a new one. The callback must report the
+   * download's result with a `seedFetched` event.
+   */
   readonly onSeed: (order: SeedOrder | undefined) => void;
   /** Called once, when the node must stop because the disk failed or an invariant is broken. */
   readonly onFatal: (error: Error) => void;

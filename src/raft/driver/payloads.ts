@@ -2,7 +2,7 @@ import type { ConfigProposal } from '../core/leader/proposal.ts';
 import type { GroupConfig } from '../core/types.ts';
 import type { BatchDraft, BatchInfo } from './raft-log.ts';
 
-/** The payload of a follower's append, opaque to the core. */
+/** Wraps the batches that a follower received from the leader. The Raft core passes them on to the log without reading them. */
 export class ReceivedBatches {
   readonly batches: readonly BatchInfo[];
   constructor(batches: readonly BatchInfo[]) {
@@ -10,7 +10,7 @@ export class ReceivedBatches {
   }
 }
 
-/** The payload of a leader's own append, opaque to the core. */
+/** Wraps the records of an entry that the leader proposes. The Raft core passes them on to the log without reading them. */
 export class OwnDraft {
   readonly draft: BatchDraft;
   constructor(draft: BatchDraft) {

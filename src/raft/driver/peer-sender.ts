@@ -13,8 +13,9 @@ interface SenderContext {
 }
 
 /**
- * Attaches the stored entries to the Appends for one peer and sends them. Entries that are no longer cached are read from disk,
- * and later Appends queue behind that read. The queue is bounded, because the core limits the number of unacknowledged Appends.
+ * Sends the leader's Append messages to one peer. The Raft core lists only the entries' indexes, so this class attaches their
+ * bytes. Entries that are no longer cached are read from disk, and later Appends queue behind that read. The queue is bounded,
+ * because the core limits the number of unacknowledged Appends.
  */
 export class PeerSender {
   readonly #log: Pick<RaftLog, 'recent' | 'read'>;

@@ -11,7 +11,7 @@ import type {
 /** The outcome of a proposed configuration change. */
 export type ChangeOutcome =
   | { readonly kind: 'committed'; readonly index: Index }
-  /** The configuration was definitely not appended. */
+  /** The leader refused the change, which guarantees that the configuration was not appended to the log. */
   | { readonly kind: 'refused'; readonly reason: ProposalRefusal | ConfigRefusal }
   /** The leader appended the entry and then lost leadership. The next leader may commit or remove the entry. */
   | { readonly kind: 'unknown'; readonly index: Index };
@@ -22,7 +22,10 @@ interface PendingConfig {
   resolve(outcome: ChangeOutcome): void;
 }
 
-/** Tracks the callers waiting for a configuration change or a leadership transfer. At most one change is pending (R54). */
+/**
+ * Tracks the callers that wait for a Raft configuration change or a leadership transfer. At most one configuration change is
+ * pending at a time (R54).
+ */
 export class PendingChanges {
   #config: PendingConfig | undefined;
   readonly #transfers = new Map<NodeId, ((result: TransferResult) => void)[]>();
@@ -42,8 +45,9 @@ export class PendingChanges {
   }
 
   /**
-   * Ends the pending change with an unknown outcome if this node has lost leadership. The caller must call this method before
-   * `committed`, so that another leader's entry at the same index is not mistaken for the pending change (I12).
+   * If this node has lost leadership, resolves the pending configuration change with an unknown outcome. The caller must call
+   * this method before `committed`, so that another leader's entry at the same index is not mistaken for the pending change
+   * (I12).
    */
   softChanged({ role, term }: SoftState): void {
     const config = this.#config;

@@ -1,9 +1,15 @@
 import type { Index, Output } from '../core/types.ts';
 
-/** Called once with the confirmed and applied index, or with undefined if leadership could not be confirmed. */
+/**
+ * The callback of a linearizable read, called once. It receives the read's commit index after that entry is applied, or undefined
+ * if this node's leadership could not be confirmed.
+ */
 export type ReadReply = (index: Index | undefined) => void;
 
-/** Linearizable reads that wait first for leadership confirmation, and then for their index to be applied (R43). */
+/**
+ * Tracks linearizable reads. Each read first waits for the Raft core to confirm that this node leads, and then for the state
+ * machine to apply the entries that were committed when the read started (R43).
+ */
 export class PendingReads {
   readonly #byToken = new Map<number, ReadReply>();
   #waitingForApply: { readonly index: Index; readonly reply: ReadReply }[] = [];

@@ -21,31 +21,34 @@ export function isUnreadable(error: unknown): boolean {
 
 /** The records that a leader wants to append. `RaftLog.appendOwn` adds a header and stores them as one batch. */
 export interface BatchDraft {
-  /** When concatenated in order, the parts form complete records. */
+  /** The encoded records, split across buffers. When concatenated in order, the buffers form complete records. */
   readonly parts: readonly Buffer[];
   readonly recordCount: number;
   /** Sum of the lengths of `parts`. */
   readonly bytes: number;
   /** The wall-clock time of the batch. Timestamps in the log never decrease (R46). */
   readonly storeTimestampMs: number;
-  /** Accept the batch even if the disk is almost full, because it helps to delete old messages (S16). @default false */
+  /**
+   * Whether to accept the batch even if the disk is almost full. Set for batches that help to delete old messages (S16).
+   * @default false
+   */
   readonly essential?: boolean;
 }
 
-/** A batch in its stored form, with the decoded header fields. */
+/** One Raft entry, which is a batch of records. It has the stored bytes and the decoded header fields. */
 export interface BatchInfo {
   readonly index: Index;
   readonly term: Term;
   readonly kind: EntryKind;
   readonly recordCount: number;
-  /** The total size, including the header. */
+  /** The size of the batch in bytes, including its header. */
   readonly bytes: number;
-  /** Position of the first header byte in the CommitLog (equal on all replicas). */
+  /** The CommitLog position at which the batch starts. It is the same on all replicas. */
   readonly offset: number;
   readonly storeTimestampMs: number;
-  /** Header and records, exactly as stored. */
+  /** The batch's header and records, exactly as they are stored in the log. */
   readonly data: Buffer;
-  /** Present when `kind` is 'config'. */
+  /** The decoded Raft configuration, if `kind` is 'config'. */
   readonly config?: GroupConfig | undefined;
 }
 
@@ -60,22 +63,26 @@ export interface LogIdentity {
 }
 
 /**
- * The storage interface of the driver, implemented by src/commitlog. All methods are called on one thread. Write methods only
- * queue operations. The log executes the operations in order, and `onWritten` reports the latest durable sequence number.
+ * The log storage that a Raft node uses, implemented by src/commitlog. All methods are called on one thread. Write methods only
+ * queue an operation under a sequence number. The log executes the operations in order, and reports the latest durable sequence
+ * number to `onWritten`.
  */
 export interface RaftLog extends LogSizes {
   readonly identity: LogIdentity;
   readonly restored: RestoredState;
   readonly floor: Floor;
 
-  /** The driver sets both callbacks before the first write. Nothing is written after `onFailed` (S15). */
+  /**
+   * Reports that all operations up to `seq` are durable. The Raft node sets this callback and `onFailed` before the first write.
+   * After the log has called `onFailed`, it writes nothing more (S15).
+   */
   onWritten: (seq: Seq) => void;
   onFailed: (error: Error) => void;
 
   /** Synchronously and durably records that entries may now use this data format. Older releases then refuse to open the directory. */
   useFormat(format: number): void;
   saveHardState(seq: Seq, state: { term: Term; vote: NodeId | undefined }): void;
-  /** Removes all entries starting at `from`. */
+  /** Removes entry `from` and all later entries. */
   truncate(seq: Seq, from: Index): void;
   /**
    * Records that the log has lost this acknowledged entry. After each restart, `restored.faulty` reports the loss until the entry
@@ -88,20 +95,26 @@ export interface RaftLog extends LogSizes {
     draft: BatchDraft,
     at: { index: Index; term: Term; kind: EntryKind; commit: Index },
   ): BatchInfo;
-  /** Creates the single record of a `termStart` entry. */
+  /** Creates the content of the entry that a new leader appends at the start of its term. */
   termStartDraft(leader: NodeId, storeTimestampMs: number): BatchDraft;
-  /** Creates the single record of a `config` entry. */
+  /** Creates the content of an entry that stores a Raft configuration. */
   configDraft(config: GroupConfig, storeTimestampMs: number): BatchDraft;
-  /** Queues batches returned by `parse` for writing. Throws if their position or hash chain does not follow the log's last entry. */
+  /**
+   * Queues batches from the leader, as returned by `parse`, for writing. Throws if their position or hash chain value does not
+   * continue from the log's last entry.
+   */
   append(seq: Seq, batches: readonly BatchInfo[]): void;
   /** Splits received bytes into batches and verifies their checksums and lengths. Throws if they are damaged. */
   parse(frame: Buffer): BatchInfo[];
 
-  /** Returns the payload that another replica passes to `installFloor` to start its log at our floor. */
+  /**
+   * Encodes this log's floor for a seed offer. The receiving replica passes the bytes to `installFloor` to start its log at that
+   * floor.
+   */
   floorPayload(): Buffer;
-  /** Decodes the floor from a received payload. Throws if the payload is damaged. */
+  /** Decodes the floor from the payload of a received seed offer. Throws if the payload is damaged. */
   parseFloor(payload: Buffer): Floor;
-  /** Replaces the whole log with an empty one that starts at the floor in `payload`. */
+  /** Installs a seed by replacing the whole log with an empty log that starts at the floor that `payload` encodes. */
   installFloor(seq: Seq, floor: Floor, payload: Buffer): void;
 
   /** Returns entries [from, to] from memory, or undefined if some of them are only on disk. */
@@ -112,6 +125,6 @@ export interface RaftLog extends LogSizes {
    */
   read(from: Index, to: Index, bytesMax: number): Promise<readonly BatchInfo[]>;
 
-  /** Reports the commit index, which the log uses as a hint for the flush mark and its caches. */
+  /** Passes the current commit index to the log. The log uses it as a hint for its caches, and stores it as a hint for recovery. */
   setCommit(index: Index): void;
 }

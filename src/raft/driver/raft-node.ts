@@ -37,16 +37,16 @@ type BrokerEvent = Extract<
 >;
 
 /**
- * The minimum size of a batch that is proposed while an earlier batch is uncommitted. A smaller batch waits for that commit,
- * because a Raft round costs about the same regardless of its size. If all batches are committed, data is proposed without
- * waiting.
+ * While an earlier batch is uncommitted, the leader proposes another batch only if at least this many bytes are waiting. Less
+ * data waits for the commit, because a Raft round costs about the same at any size. If all batches are committed, no minimum
+ * applies.
  */
 const secondBatchBytesMin = 64 << 10;
 
 /**
- * Drives the Raft core and executes its effects. Every event goes into one input queue, the mailbox. The node works in turns that
- * never block. Each turn passes the queued events to the core, proposes any waiting data, and executes the effects that `drain`
- * returns.
+ * Runs the Raft core and performs the disk writes and network sends that the core requests. Every event goes into one input
+ * queue, the mailbox. The node works in turns that never block. Each turn passes the queued events to the core, proposes any
+ * waiting data, and executes the effects that `RaftCore.drain` returns.
  */
 export class RaftNode implements AsyncDisposable {
   readonly #options: RaftNodeOptions;
@@ -66,7 +66,7 @@ export class RaftNode implements AsyncDisposable {
   #stopped = false;
   #droppedFrames = 0;
   #leaderCommit = 0;
-  /** The configuration last passed to the transport. */
+  /** The Raft configuration that was last passed to the transport. It is kept to detect changes. */
   #followed: GroupConfig | undefined;
   readonly #served: ServedFetches;
 
@@ -116,7 +116,7 @@ export class RaftNode implements AsyncDisposable {
   get leaderCommit(): number {
     return this.#leaderCommit;
   }
-  /** Counts received frames that were dropped because they were invalid or the mailbox was full. */
+  /** The number of Raft messages from peers that were dropped because they were invalid or the input queue was full. */
   get droppedFrames(): number {
     return this.#droppedFrames;
   }
@@ -135,7 +135,7 @@ export class RaftNode implements AsyncDisposable {
   get diskFull(): DiskFullLevel {
     return this.#core.diskFull;
   }
-  /** Builds a snapshot of the node's state for operators. */
+  /** Returns this node's current Raft status, such as its role, log indexes and peer progress, for display to operators. */
   status(): ReturnType<RaftCore['status']> {
     return this.#core.status();
   }
@@ -152,7 +152,7 @@ export class RaftNode implements AsyncDisposable {
     this.#push({ kind: 'tick' });
   }
 
-  /** Schedules a turn because the state machine may have data to propose. */
+  /** Makes the node check soon whether the state machine has new data to propose. */
   wake(): void {
     this.#schedule();
   }
@@ -170,7 +170,7 @@ export class RaftNode implements AsyncDisposable {
     this.#push({ kind: 'readIndex', token: this.#reads.open(reply) });
   }
 
-  /** Transfers leadership. Resolves within about an election timeout. */
+  /** Transfers leadership to `target`. Resolves with the outcome within about an election timeout. */
   async transferTo(target: NodeId): Promise<TransferResult> {
     if (this.#stopped) return { target, ok: false, reason: 'notLeader' };
     const result = this.#changes.transfer(target);
@@ -178,7 +178,7 @@ export class RaftNode implements AsyncDisposable {
     return result;
   }
 
-  /** Passes an event about disks or seeds from the broker to the core. */
+  /** Passes an event that the broker detected, such as a full disk or a completed seed download, to the Raft core. */
   notify(event: BrokerEvent): void {
     this.#push(event);
   }
@@ -193,7 +193,10 @@ export class RaftNode implements AsyncDisposable {
     return this.#changes.config(result.index, result.term);
   }
 
-  /** Appends these configurations without a quorum, after a majority of the members is lost. The node then elects itself (R61). */
+  /**
+   * Makes this node the only member after a majority of the members is lost. The node appends the configurations in `steps`
+   * without a quorum, and then elects itself (R61). Returns the reason if the node refuses.
+   */
   recover(steps: readonly GroupConfig[]): RecoveryRefusal | undefined {
     const { log, clock } = this.#deps;
     const proposals = steps.map((config) => configProposal(config, log.configDraft(config, clock.wallMs())));
@@ -221,7 +224,7 @@ export class RaftNode implements AsyncDisposable {
     this.#schedule();
   }
 
-  /** Queues a message from a peer, or drops it if the mailbox is full. Raft tolerates message loss, because senders retry. */
+  /** Queues a message from a peer, or drops it if the input queue is full. Raft tolerates message loss, because senders retry. */
   #received(message: Message, frame: Buffer): void {
     if (this.#mailbox.length >= this.#options.mailboxMax) {
       this.#droppedFrames++;
@@ -256,7 +259,10 @@ export class RaftNode implements AsyncDisposable {
     });
   }
 
-  /** Handles a tick and runs a turn synchronously. Most ticks have no work, so scheduling the turn would cost more than running it. */
+  /**
+   * Handles a timer tick and processes the input queue at once. Most ticks have no work, so scheduling that step for later would
+   * cost more than running it.
+   */
   #tick(): void {
     if (this.#stopped) return;
     if (this.#suspendWatch.check()) this.#mailbox.push({ kind: 'paused' });
@@ -286,11 +292,12 @@ export class RaftNode implements AsyncDisposable {
   }
 
   /**
-   * Proposes the waiting data as one batch, and returns whether it did. This implements group commit, because data accumulates
-   * while earlier batches wait for their quorum (S5).
+   * Proposes the state machine's waiting data as one batch, and returns whether it did. This implements group commit, because
+   * data accumulates while earlier batches wait for their quorum (S5).
+   *
    * `before` is the applied index at the start of this turn. If the turn has applied more entries, a small batch waits for the
-   * next turn. Those entries can trigger leases for consumers, and the leases then join the batch instead of needing another Raft
-   * round.
+   * next turn. The applied entries can make the broker lease messages to consumers, and those leases then join the batch instead
+   * of needing another Raft round.
    */
   #gather(now: Millis, before: Index): boolean {
     if (this.#soft.value.role !== 'leader') return false;

@@ -2,10 +2,13 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { buggify } from '../../marks/buggify.ts';
 import type { FetchRequest } from './transport/transport.ts';
 
-/** The maximum number of concurrent fetches. Further fetches are refused, so that bulk reads do not starve log writes. */
+/**
+ * How many fetch requests from peers this node serves at once. It refuses further requests, so that bulk reads do not starve log
+ * writes.
+ */
 const servedMax = 2;
 
-/** Serves fetch requests from peers with limited concurrency. */
+/** Serves peers' requests for log or snapshot bytes, and limits how many run at once. */
 export class ServedFetches {
   readonly #serve: (request: FetchRequest) => Promise<Buffer>;
   #running = 0;

@@ -3,18 +3,23 @@ import type { Index, NodeId, Term } from '../core/types.ts';
 import type { Transport } from './transport/transport.ts';
 
 const checkIntervalMs = 1000;
-/** The minimum stall timeout. It is longer than 10 s, so that the transport can first replace a silent connection by itself. */
+/**
+ * The watchdog waits at least this long before it resets the connections to a stalled follower. The value is above 10 s, so that
+ * the transport can first replace a silent connection by itself.
+ */
 const timeoutMsMin = 15_000;
 /**
- * The minimum stall timeout, in election timeouts. A healthy follower can be silent for four: its acknowledgement may wait for
- * two disk writes, and each write may take two election timeouts before the follower reports that it is busy.
+ * The watchdog waits at least this many election timeouts before it resets the connections to a stalled follower. A healthy
+ * follower can go four election timeouts without acknowledging. Its acknowledgement may wait for two disk writes, and each write
+ * may take two election timeouts before the follower reports that it is busy.
  */
 const electionTimeoutsMin = 5;
-/** The stall timeout doubles after each connection reset that did not help, at most this many times. */
+/** If a connection reset does not help a stalled follower, the wait before the next reset doubles, at most this many times. */
 const doublingsMax = 4;
 /**
- * How many frame pieces a follower may receive without acknowledging an entry before it is presumed to be dropping them. The
- * value exceeds the number of pieces in the largest frame plus a full flow control window.
+ * Large appends are sent in pieces. If a follower receives more than this many pieces without acknowledging an entry, the
+ * watchdog assumes that it is dropping them. The value exceeds the number of pieces in the largest frame plus a full flow control
+ * window.
  */
 const piecesMax = 1024;
 
@@ -32,25 +37,31 @@ interface WatchdogDeps {
   readonly logger: StallLogger;
 }
 
-/** Tracks a lagging follower for as long as its match index does not change. */
+/** Describes a follower that is behind the leader. The record is discarded as soon as the follower's acknowledged index changes. */
 interface Lag {
   readonly term: Term;
   readonly match: Index;
-  /** How long the follower has lagged without a known reason. Counted in check intervals, to exclude suspensions of this process. */
+  /**
+   * How long the follower has lagged without a known reason. The watchdog adds one interval per check instead of reading a clock,
+   * so that suspensions of this process do not count.
+   */
   ms: number;
-  /** The value of `ms` at which the current timeout started. */
+  /** The value of `ms` when the wait for the next connection reset began. */
   timeoutFromMs: number;
   resets: number;
-  /** The transport's count of delivered pieces at the last check, and at the last reset or the start of the lag. */
+  /**
+   * How many pieces of large appends had reached the follower at the last check. `piecesAtReset` is that count at the last
+   * connection reset, or at the start of the lag if there was no reset.
+   */
   pieces: number;
   piecesAtReset: number;
-  /** False while the lag has a known reason: the follower is unresponsive, busy or being seeded. */
+  /** True if the lag has no known reason. It is false while the follower is unresponsive, busy or being seeded. */
   unexplained: boolean;
 }
 
 /**
  * Resets the leader's connections to a follower that responds to heartbeats but acknowledges no entries (R63). The watchdog
- * monitors the follower's match index, so it also catches faults that the transport cannot detect.
+ * monitors the follower's last acknowledged index, so it also catches faults that the transport cannot detect.
  */
 export class StallWatchdog {
   readonly #electionTimeoutMs: number;
@@ -69,7 +80,10 @@ export class StallWatchdog {
     return new Map(stalled.map(([id, lag]) => [id, lag.ms]));
   }
 
-  /** @param now monotonic time in ms */
+  /**
+   * Checks the followers for stalls, at most about once a second.
+   * @param now monotonic time in ms
+   */
   tick(now: number): void {
     if (now < this.#checkAt) return;
     // Keeps the schedule when a tick is slightly late, but does not make up for missed checks.

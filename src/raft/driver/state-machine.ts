@@ -5,17 +5,26 @@ import type { Index, ProposalRefusal, SoftState } from '../core/types.ts';
 export interface StateMachine {
   /** Applies committed entries in order. Each entry is passed exactly once during the lifetime of the process. */
   apply(batches: readonly BatchInfo[]): void;
-  /** Returns a promise that resolves when more entries may be applied, or undefined if they may be applied now. */
+  /**
+   * Lets the state machine apply backpressure to the log. Returns undefined if it can accept entries now, and otherwise a promise
+   * that resolves when it can.
+   */
   blocked(): Promise<void> | undefined;
   /** Replaces the state with the snapshot as of entry `index`. The snapshot must already have been fetched from another replica. */
   install(index: Index): void;
-  /** Leader only. The approximate number of bytes available to `gather`. */
+  /** The approximate size in bytes of the data that is waiting to be proposed. Used only on the leader. */
   readonly waitingBytes: number;
-  /** Leader only. Returns the next batch to append, of up to about `bytesMax`, or undefined if there is nothing to append. */
+  /**
+   * Returns the next batch to propose, of up to about `bytesMax` bytes, or undefined if no data is waiting. Called only on the
+   * leader.
+   */
   gather(bytesMax: number): BatchDraft | undefined;
-  /** Called when the draft was appended as entry `index` in this leader's term. */
+  /**
+   * Called when a batch that `gather` returned was appended as entry `index` in this leader's term. The entry is not committed
+   * yet.
+   */
   proposed(draft: BatchDraft, index: Index): void;
-  /** Called when the draft was refused. The draft was not appended and never will be. */
+  /** Called when the Raft core refuses a batch that `gather` returned. The batch was not appended and never will be. */
   refused(draft: BatchDraft, reason: ProposalRefusal): void;
   /** Called when the role, term or known leader changes. */
   softChanged(soft: SoftState): void;

@@ -14,7 +14,7 @@ export interface StorageDeps {
   readonly self: NodeId;
 }
 
-/** Executes one of the core's storage operations on the log, unwrapping the payload that was opaque to the core. */
+/** Executes a storage operation that the Raft core requested, by calling the matching method of the log. */
 export function performStorage(op: StorageOp, deps: StorageDeps): void {
   const { log } = deps;
   switch (op.kind) {

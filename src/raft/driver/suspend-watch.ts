@@ -20,12 +20,18 @@ export class SuspendWatch {
     this.#aheadMs = clock.bootMs() - nowMs;
   }
 
-  /** Returns true once per suspension. The clocks are compared only once a second, so this method is cheap to call on every tick. */
+  /**
+   * Returns true once after each machine suspension. It compares the clocks only once a second, so it is cheap to call on every
+   * tick.
+   */
   check(): boolean {
     return this.#clock.monotonicMs() >= this.#nextCheckMs && this.checkNow();
   }
 
-  /** Compares the clocks immediately. Short suspensions accumulate until they exceed the tolerance. */
+  /**
+   * Returns whether the machine was suspended, like `check`, but always compares the clocks. Short suspensions add up, and are
+   * reported once their total exceeds the tolerance.
+   */
   checkNow(): boolean {
     const nowMs = this.#clock.monotonicMs();
     this.#nextCheckMs = nowMs + checkIntervalMs;

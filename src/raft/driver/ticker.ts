@@ -1,6 +1,9 @@
 import type { Clock, Scheduled } from '../../runtime/clock.ts';
 
-/** Ticks at a fixed interval, and also when an election is due between two ticks, which shortens a failover. */
+/**
+ * Calls the Raft node's `tick` at a fixed interval. It adds a tick when an election is due between two ticks, to shorten a
+ * failover.
+ */
 export class Ticker implements Disposable {
   readonly #clock: Clock;
   readonly #tickMs: number;

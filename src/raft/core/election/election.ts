@@ -33,7 +33,10 @@ export function mayCampaign(s: CoreState): boolean {
   return s.ownMember?.role === 'voter';
 }
 
-/** Starts a pre-vote, which tests whether this node could win an election without disrupting the peers with a higher term (R7). */
+/**
+ * Starts a pre-vote, in which this node asks the voters whether it could win an election. A pre-vote does not raise the term, so
+ * it cannot disrupt a working leader (R7).
+ */
 export function startPreVote(s: CoreState): void {
   becomeFollower(s, undefined);
   s.role = 'preCandidate';
@@ -43,7 +46,10 @@ export function startPreVote(s: CoreState): void {
   countVotes(s);
 }
 
-/** Starts an election. Saves the new term and this node's own vote in one write, and sends vote requests once it is durable (R4). */
+/**
+ * Starts an election. Saves the new term and this node's own vote in one write, and sends the vote requests once that write is
+ * durable (R4).
+ */
 function startVote(s: CoreState, transfer: boolean): void {
   becomeFollower(s, undefined);
   s.saveHardState(toTerm(s.term + 1), s.id);
@@ -80,8 +86,9 @@ function requestVotes(s: CoreState, kind: VoteRequest['kind'], transfer: boolean
 }
 
 /**
- * Grants the vote if no leader has contacted us recently (R12), we have not voted for another node, and the candidate's log is at
- * least as up to date as ours (R8). Membership is not checked, because our configuration may be outdated (R9).
+ * Handles a vote or pre-vote request. This node grants it if no other leader has contacted it recently (R12), it has not voted
+ * for another candidate in that term, and the candidate's log is at least as up to date as its own (R8). It does not check that
+ * the candidate is a member, because its own configuration may be outdated (R9).
  */
 export function onVoteRequest(s: CoreState, m: VoteRequest): void {
   const lease = s.leaseHolds && s.leader !== m.from && !m.transfer;
@@ -94,8 +101,8 @@ export function onVoteRequest(s: CoreState, m: VoteRequest): void {
 }
 
 /**
- * Whether this node has a configuration. A joining node without one must not vote, because it would vote for any candidate, even
- * a removed broker. No election needs that vote, because a learner becomes a voter only after it has received the log (R55).
+ * Whether this node has a member list. A joining node that has none must not vote, because it would vote for any candidate, even
+ * a removed broker. No election needs its vote, because a learner becomes a voter only after it has received the log (R55).
  */
 function hasConfig(s: CoreState): boolean {
   return s.configs.latest.members.length > 0;
@@ -112,7 +119,10 @@ function castVote(s: CoreState, m: VoteRequest, granted: boolean): void {
   if (granted) s.resetElectionTimer();
 }
 
-/** Compares the candidate's log with every entry we may have acknowledged, including entries our disk has lost (S14). */
+/**
+ * Whether the candidate's log is at least as up to date as this node's log. Entries that this node may have acknowledged count
+ * even if its disk has lost them (S14).
+ */
 function upToDate(s: CoreState, m: VoteRequest): boolean {
   const last = { index: s.log.last, term: s.log.lastTerm };
   if (!reaches(m, last)) return false;
@@ -152,7 +162,7 @@ export function onVoteResponse(s: CoreState, m: VoteResponse): void {
   countVotes(s);
 }
 
-/** Counts the self-vote once it is durable, provided that the election is still in progress (R4). */
+/** Counts a candidate's vote for itself once that vote is durable, provided that the election is still in progress (R4). */
 export function onHardStateWritten(s: CoreState): void {
   if (s.role === 'follower' && s.vote === s.id && s.log.writtenSeq === s.selfVoteSeq)
     mark('selfVoteAfterLosing');
@@ -172,7 +182,10 @@ function countVotes(s: CoreState): void {
   else becomeLeader(s);
 }
 
-/** Returns a voter's vote. A leader that is presumed dead counts as voting no, so that the election does not wait for its response. */
+/**
+ * Returns whether a voter granted its vote, or undefined if it has not responded. A former leader that is presumed dead counts as
+ * a refusal, so that the election does not wait for its response.
+ */
 function voteOf(s: CoreState, id: NodeId): boolean | undefined {
   return s.votes.get(id) ?? (id === s.goneLeader ? false : undefined);
 }
@@ -198,14 +211,17 @@ function isVoterIn({ members }: GroupConfig, id: NodeId): boolean {
   return members.some((member) => member.id === id && member.role === 'voter');
 }
 
-/** Asserts that a majority elected this node. The count uses the member list instead of `voterSets`, so the check is independent. */
+/** Asserts that a majority elected this node. To check the election code independently, it counts members instead of `voterSets`. */
 function assertMajority(s: CoreState): void {
   const voters = s.configs.latest.members.filter((member) => member.role === 'voter');
   const granted = voters.filter((member) => s.votes.get(member.id) === true).length;
   assert(2 * granted > voters.length, `only ${granted} of ${voters.length} voters elected this leader (I15)`);
 }
 
-/** Handles a leadership transfer to this node. If we have the leader's whole log, we campaign without a pre-vote (R49). */
+/**
+ * Handles the leader's request that this node take over leadership. If this node has the leader's whole log, it starts an
+ * election at once, without a pre-vote (R49).
+ */
 export function onTimeoutNow(s: CoreState, m: TimeoutNow): void {
   if (s.log.last < m.minLast || !mayCampaign(s)) {
     mark('timeoutNowIgnored');
@@ -216,9 +232,9 @@ export function onTimeoutNow(s: CoreState, m: TimeoutNow): void {
 }
 
 /**
- * Handles a peer that is presumed dead, because its stream broke and its port refuses connections. If the peer was our leader, we
- * campaign before the election timeout. The early election is disabled with lease reads: a firewall can also refuse connections
- * to a live leader, and that leader could then serve stale reads (R45).
+ * Handles a peer that is presumed dead, because its stream broke and its port refuses connections. If the peer was the leader,
+ * this node campaigns without waiting for the election timeout. It does not do so if lease reads are enabled, because a firewall
+ * can also refuse connections to a live leader, and that leader could then serve stale reads (R45).
  */
 export function onPeerGone(s: CoreState, peer: NodeId): void {
   if (s.leader !== peer || s.role === 'leader' || s.options.leaseReads) return;

@@ -3,7 +3,7 @@ import { failReads } from '../leader/read-index.ts';
 import type { CoreState } from '../state.ts';
 import type { NodeId, Term, TransferFailure } from '../types.ts';
 
-/** Becomes a follower in the current term. The vote is kept, because voting twice could elect two leaders (R3). */
+/** Makes this node a follower in the current term. The node keeps its vote, because voting twice could elect two leaders (R3). */
 export function becomeFollower(s: CoreState, leader: NodeId | undefined): void {
   if (s.lead !== undefined) leaveLeadership(s);
   if (s.role !== 'follower') s.resetElectionTimer();
@@ -15,8 +15,9 @@ export function becomeFollower(s: CoreState, leader: NodeId | undefined): void {
 }
 
 /**
- * Enters a higher term as a follower, saving the term and the optional `vote` in one write (R2). A follower's election timer is
- * not reset, so that a candidate that cannot win does not delay the other candidates (R10).
+ * Makes this node a follower in a higher term, and saves the term and the optional `vote` in one write (R2). If the node was
+ * already a follower, its election timer keeps running. Otherwise a candidate that cannot win could keep delaying the other
+ * candidates (R10).
  */
 export function adoptTerm(s: CoreState, term: Term, vote?: NodeId): void {
   s.saveHardState(term, vote);

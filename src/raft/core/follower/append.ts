@@ -30,8 +30,9 @@ export function onLeaderContact(s: CoreState, from: NodeId): void {
 }
 
 /**
- * Accepts an append if our log has the preceding entry with the same term, which proves that both logs match up to that entry.
- * Conflicting entries are truncated first (R32). Appends are rejected during a seed, because the seed replaces the log.
+ * Handles an append from the leader. The follower accepts it if its own log has the preceding entry with the same term, which
+ * proves that both logs match up to that entry. It truncates any conflicting entries before it stores the new ones (R32). It
+ * rejects appends while it fetches a seed, because the seed will replace the log.
  */
 export function onAppend(s: CoreState, m: Append): void {
   onLeaderContact(s, m.from);
@@ -51,7 +52,7 @@ export function onAppend(s: CoreState, m: Append): void {
   acknowledge(s, end);
 }
 
-/** Whether our log has the entry that precedes the append. A committed entry always matches the leader's entry (I5). */
+/** Whether this node's log has the entry that precedes the append's entries. A committed entry always matches the leader's (I5). */
 function holdsPrevious({ log }: CoreState, m: Append): boolean {
   const isSame = log.termAt(m.prevIndex) === m.prevTerm;
   if (m.prevIndex >= log.commit) return isSame;
@@ -73,9 +74,9 @@ function countOf(m: Append): number {
 }
 
 /**
- * Returns the index of the append's first entry that our log lacks or has with a different term. Entries at or below the floor
- * are skipped, because they are committed (R30). Returns undefined if our log has all of the entries. The caller then truncates
- * nothing, even if our log is longer, because the append may be stale (R32).
+ * Finds the first entry in an append that this node's log lacks or has with a different term, and returns its index. Entries at
+ * or below the floor are skipped, because they are committed (R30). Returns undefined if the log already has all of the entries.
+ * The caller then truncates nothing, even if the log is longer, because the append may be stale (R32).
  */
 function firstNew(s: CoreState, m: Append): Index | undefined {
   const { log } = s;
@@ -94,19 +95,22 @@ function firstNew(s: CoreState, m: Append): Index | undefined {
   return undefined;
 }
 
-/** Advances the commit index, but only over entries known to match the leader's log. Later entries may be an old leader's (R33). */
+/**
+ * Advances the follower's commit index towards the leader's, but only over entries that are known to match the leader's log. Any
+ * later entries may come from a previous leader (R33).
+ */
 function commitMatched(s: CoreState, leaderCommit: Index): void {
   const reached = toIndex(Math.min(leaderCommit, s.log.matched));
   if (reached > s.log.commit) s.log.commitTo(reached);
 }
 
-/** Acknowledges the entries once they are durable. One response covers all earlier appends (R34). */
+/** Acknowledges the entries up to `end` to the leader as soon as they are durable. One response covers all earlier appends (R34). */
 function acknowledge(s: CoreState, end: Index): void {
   s.ackDue = true;
   if (s.log.durable >= end) sendDueAck(s);
 }
 
-/** Sends the pending acknowledgement, if any. Called whenever more of the log becomes durable. */
+/** Sends the leader the acknowledgement that was waiting for a disk write, if any. Called whenever more of the log becomes durable. */
 export function sendDueAck(s: CoreState): void {
   if (!s.ackDue || s.leader === undefined || s.role !== 'follower' || !s.hardStateDurable) return;
   const match = toIndex(Math.min(s.log.durable, s.log.matched));
@@ -117,8 +121,8 @@ export function sendDueAck(s: CoreState): void {
 }
 
 /**
- * Rejects an append. The response names the last entry that could still match, so the leader can skip a whole term per retry
- * (R31).
+ * Rejects an append. The response names this node's last entry that could still match the leader's log. With that hint, the
+ * leader can step back a whole term per retry instead of one entry (R31).
  */
 function rejectAppend(s: CoreState, m: Append, full: boolean): void {
   const hintIndex = toIndex(Math.max(s.log.lastAtMost(m.prevIndex, m.prevTerm), s.log.floor.index));

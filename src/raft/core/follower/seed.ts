@@ -38,7 +38,10 @@ function fastForward(s: CoreState, { from, floor, seedId }: InstallFloor): void 
   respond(s, s.log.lastSeq, { to: from, seedId, match: floor.index });
 }
 
-/** Installs the fetched state if it belongs to the current leader's latest offer. */
+/**
+ * Handles the end of a seed's snapshot download. If the download succeeded, installs the snapshot and replaces the log. Then
+ * reports the result to the leader. A download for an earlier term or an earlier offer is ignored.
+ */
 export function onSeedFetched(
   s: CoreState,
   fetched: { readonly term: Term; readonly seedId: number; readonly ok: boolean },
@@ -57,13 +60,13 @@ export function onSeedFetched(
   respond(s, s.log.lastSeq, { to, seedId, match: floor.index });
 }
 
-/** Sends the response once `needSeq` is durable (I9). */
+/** Sends the result of a seed to the leader once storage operation `needSeq` is durable (I9). */
 function respond(s: CoreState, needSeq: Seq, result: SeedResult): void {
   s.effects.hold(needSeq, response(s, result));
   s.effects.release(s.log.writtenSeq);
 }
 
-/** Rejects an offer from an older term, so that the sender learns our term (R1). */
+/** Rejects a seed offer from the leader of an older term. The response contains this node's term, so the sender steps down (R1). */
 export function rejectStaleInstall(s: CoreState, { from: to, seedId }: InstallFloor): void {
   s.effects.send(response(s, { to, seedId, match: undefined }));
 }
@@ -71,7 +74,7 @@ export function rejectStaleInstall(s: CoreState, { from: to, seedId }: InstallFl
 interface SeedResult {
   readonly to: NodeId;
   readonly seedId: number;
-  /** Undefined if the floor was not installed. */
+  /** The index up to which this node's log now matches the leader's log, or undefined if the seed failed. */
   readonly match: Index | undefined;
 }
 

@@ -29,8 +29,9 @@ function hasRoom(s: CoreState, peer: PeerProgress): boolean {
 }
 
 /**
- * Sends the commit index to idle peers (R39). Called once per tick instead of once per commit, which would double the number of
- * messages in a quiet broker group. Under load, the next append carries the commit index anyway.
+ * Sends the current commit index to the followers that have no entries left to receive (R39). Called once per tick, because
+ * sending it after every commit would double the number of messages in a quiet broker group. Under load, the next append carries
+ * the commit index anyway.
  */
 export function announceCommit(s: CoreState, lead: LeaderState): void {
   for (const peer of lead.peers.values()) {
@@ -39,7 +40,10 @@ export function announceCommit(s: CoreState, lead: LeaderState): void {
   }
 }
 
-/** Sends an append that starts at the peer's `next` index. An empty append announces the commit index or probes the peer. */
+/**
+ * Sends a peer an append that starts at the peer's `next` index. If `entries` is false, the append is empty, and only announces
+ * the commit index or checks where the peer's log ends.
+ */
 export function sendAppend(
   s: CoreState,
   lead: LeaderState,
@@ -103,8 +107,8 @@ function takeEntries(s: CoreState, lead: LeaderState, from: Index): Taken {
 }
 
 /**
- * Counts how many entries of the same term, starting at `from`, fit into `bytesMax`. Entry sizes come from the log, except for
- * new entries that the driver has not received yet, whose sizes are in the leader state.
+ * Counts how many entries of the same term, starting at `from`, fit into `bytesMax`. The sizes normally come from the log. New
+ * entries that have not been handed to the log yet take their sizes from `lead.ownBytes`.
  */
 function fitOneRun(
   s: CoreState,

@@ -5,7 +5,7 @@ import { confirmReads, startQueuedReads } from './read-index.ts';
 import type { CoreState, LeaderState } from '../state.ts';
 import { toIndex, type EntryKind, type Index } from '../types.ts';
 
-/** Appends one of this leader's own entries and counts its bytes as uncommitted. */
+/** Appends a new entry to the leader's log, and adds its size to the leader's count of uncommitted bytes. */
 export function leaderAppend(
   s: CoreState,
   lead: LeaderState,

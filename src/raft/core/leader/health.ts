@@ -5,8 +5,8 @@ import type { CoreState, LeaderState } from '../state.ts';
 import { beginTransfer } from './transfer.ts';
 
 /**
- * Steps down if no quorum has responded for an election timeout, because another leader may exist. Stepping down also stops this
- * node's heartbeats. Otherwise the followers that still receive them could not elect a new leader (R15).
+ * Makes the leader step down if no quorum has responded for an election timeout, because another leader may exist. Stepping down
+ * also stops this node's heartbeats. Otherwise the followers that still receive them could not elect a new leader (R15).
  */
 export function checkQuorum(s: CoreState, lead: LeaderState): void {
   if (s.now < lead.quorumGraceUntil) return;
@@ -19,9 +19,9 @@ export function checkQuorum(s: CoreState, lead: LeaderState): void {
 }
 
 /**
- * Transfers leadership if the disk is stalled or full (R16). If no other voter can take over, a leader with a stalled disk steps
- * down, because its heartbeats would block an election. A leader with a full disk keeps leading, because reads and retention need
- * a leader.
+ * Transfers leadership if the leader's disk is stalled or full (R16). If no other voter can take over, a leader with a stalled
+ * disk steps down, because its heartbeats would block an election. A leader with a full disk keeps leading, because reads and
+ * retention need a leader.
  */
 export function checkDisk(s: CoreState, lead: LeaderState): void {
   if (!s.stalled && s.diskFull !== 'hard') {

@@ -2,7 +2,10 @@ import { assert } from '../../../errors/flotilla-error.ts';
 import { NumberQueue } from '../log/number-queue.ts';
 import type { Index } from '../types.ts';
 
-/** The flow control window of one peer: its unacknowledged non-empty appends, limited by count and by bytes (R26). */
+/**
+ * The leader's flow control window for one follower. It tracks the appends with entries that the follower has not acknowledged
+ * yet, and limits their number and total size (R26).
+ */
 export class Inflights {
   readonly #messagesMax: number;
   readonly #bytesMax: number;
@@ -35,7 +38,7 @@ export class Inflights {
     this.#bytes += bytes;
   }
 
-  /** Frees every append that ends at or below `match`, because acknowledgements are cumulative. */
+  /** Removes from the window every append whose last entry is at or below index `match`, because acknowledgements are cumulative. */
   freeTo(match: Index): void {
     while (this.#ends.length > 0 && this.#ends.at(0) <= match) {
       this.#ends.shift();

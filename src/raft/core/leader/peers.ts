@@ -2,7 +2,10 @@ import { isNear, PeerProgress } from './progress.ts';
 import type { CoreState, LeaderState } from '../state.ts';
 import { toIndex, type NodeId } from '../types.ts';
 
-/** Starts replicating to added members and stops replicating to removed ones as soon as a configuration is appended (R56). */
+/**
+ * Starts replicating to added members and stops replicating to removed members. The leader does this as soon as it appends a
+ * configuration, without waiting for the commit (R56).
+ */
 export function followConfig(s: CoreState, lead: LeaderState): void {
   const { members } = s.configs.latest;
   for (const id of lead.peers.keys()) if (s.configs.member(id) === undefined) lead.peers.delete(id);
@@ -28,7 +31,10 @@ export function watchPeers(s: CoreState, lead: LeaderState): void {
   }
 }
 
-/** Probes the peer again, because a broken stream may have lost appends (R40). Seed offers have their own retry timer. */
+/**
+ * Restarts replication to a peer from its last acknowledged entry, because the broken stream to it may have lost appends (R40). A
+ * peer that needs a seed is skipped, because seed offers have their own retry timer.
+ */
 export function onUnreachable(s: CoreState, peerId: NodeId): void {
   const peer = s.lead?.peers.get(peerId);
   if (peer !== undefined && peer.state !== 'seed') peer.probe();

@@ -4,8 +4,8 @@ import type { CoreState, LeaderState } from '../state.ts';
 import { beginTransfer } from './transfer.ts';
 
 /**
- * This module moves leadership to the preferred broker, and away from a drained broker, once the new leader has caught up (R51,
- * R62). The preference never affects how a node votes (R19).
+ * This module transfers leadership to the preferred broker, and away from a broker that an operator has drained. A transfer
+ * starts once the target has nearly caught up (R51, R62). The preference never affects how a node votes (R19).
  */
 
 const checkMs = 1000;
@@ -13,8 +13,8 @@ const cooldownMsMax = 300_000;
 const drainBackoffMsMax = 30_000;
 
 /**
- * Returns the delay before the next attempt to transfer leadership to the preferred broker. The delay starts at ten election
- * timeouts and doubles with each attempt, until that broker becomes the leader.
+ * Returns the delay in ms before the next attempt to transfer leadership to the preferred broker. The delay starts at ten
+ * election timeouts and doubles with each attempt, until that broker becomes the leader.
  */
 export function preferCooldown(s: CoreState): number {
   return Math.min(10 * s.options.electionTimeoutMs * 2 ** s.preferAttempts, cooldownMsMax);
@@ -36,8 +36,9 @@ export function followPreference(s: CoreState, lead: LeaderState): void {
 }
 
 /**
- * Transfers leadership from a drained leader to a voter that has nearly caught up, trying the voters in turn (R62). Attempts back
- * off exponentially, because a failed transfer blocks proposals for an election timeout. Called once per tick.
+ * If an operator has drained this leader, transfers leadership to a voter that has nearly caught up (R62). Each attempt starts
+ * with a different voter. Attempts back off exponentially, because a failed transfer blocks proposals for an election timeout.
+ * Called once per tick.
  */
 export function transferIfDrained(s: CoreState, lead: LeaderState): void {
   if (!s.configs.isDrained(s.id) || s.now < lead.drainTransferAt) return;

@@ -20,14 +20,17 @@ import {
  */
 export type ProgressState = 'probe' | 'replicate' | 'seed';
 
-/** A peer's replication progress in the current term. `next` is the next entry to send, and `match` the last acknowledged one. */
+/**
+ * The leader's record of one peer's replication progress in the current term. `next` is the index of the next entry to send to
+ * the peer, and `match` is the index of the last entry that the peer acknowledged.
+ */
 export class PeerProgress {
   readonly id: NodeId;
   readonly inflights: Inflights;
   /** The id of the peer's disk, or undefined if the configuration does not record a disk for the peer yet (R0). */
   readonly diskId: string | undefined;
   state: ProgressState = 'probe';
-  /** While paused, the leader sends only heartbeats. Any response from the peer ends the pause. */
+  /** True while the leader waits for the peer's response to a probe, and sends it only heartbeats. Any response clears the flag. */
   paused = false;
   /**
    * True if the peer is over its memory limit or its disk is stalled or full. A busy peer receives no entries and is not a target
@@ -36,23 +39,29 @@ export class PeerProgress {
   busy = false;
   /** The highest commit index sent to the peer. */
   sentCommit = toIndex(0);
-  /** The highest index that this leader has sent to the peer. Acknowledgements from the peer are capped at this index (R36). */
+  /**
+   * The highest entry index that this leader has sent to the peer. The leader caps the peer's acknowledgements at this index
+   * (R36).
+   */
   offered = toIndex(0);
   /** The highest entry that the peer has acknowledged to this leader. Unlike `match`, it does not decrease if the peer loses data. */
   confirmed: Confirmed | undefined;
-  /** When the peer last responded in this term (R15). */
+  /** When the peer last responded in this term. The leader steps down if too few peers have responded recently (R15). */
   lastAckAt: Millis;
-  /** The send time of the latest heartbeat that the peer responded to (R45). */
+  /** When the leader sent the latest heartbeat that the peer has responded to. The leader's read lease is computed from it (R45). */
   ackedSendTime = -Infinity;
-  /** The id of the latest heartbeat round that the peer has responded to, which confirms the reads waiting for that round (R43). */
+  /**
+   * The id of the latest heartbeat round that the peer has responded to. A linearizable read completes once a quorum has
+   * responded to the read's round (R43).
+   */
   readAck = 0;
-  /** Since when the peer has been nearly caught up, as defined by `isNear` (R55). Updated once per tick. */
+  /** The time since which the peer has been nearly caught up (see `isNear`), or undefined if it lags. Updated once per tick (R55). */
   nearSince: Millis | undefined;
   /** True if the peer has installed a seed and has not caught up yet. */
   seeded = false;
-  /** The latest seed offer. It becomes obsolete when the floor moves. */
+  /** The latest seed that the leader offered to this peer. If the leader's floor moves, the leader makes a new offer. */
   seedOffer: { readonly seedId: number; readonly floor: Index } | undefined;
-  /** After a failed seed, the earliest time for the next attempt. */
+  /** The earliest time at which the leader may offer this peer another seed after a failed one. */
   seedAfter = -Infinity;
   #match = toIndex(0);
   #next: Index;
@@ -79,7 +88,7 @@ export class PeerProgress {
     if (readId > this.readAck) this.readAck = readId;
   }
 
-  /** Records that an append with entries up to `end` was sent. */
+  /** Records that the leader sent the peer an append whose last entry has index `end`. */
   sent(end: Index, bytes: number): void {
     if (end >= this.#next) this.#sentEntries(end, bytes);
     else if (this.state === 'probe') this.paused = true;
@@ -109,8 +118,8 @@ export class PeerProgress {
   }
 
   /**
-   * Records that the peer's disk has stored entry `index`. Ignores entries below our floor, which are committed and have no known
-   * term.
+   * Remembers that the peer's disk has stored entry `index`. Heartbeats repeat this entry, so that the peer can detect lost data.
+   * An entry below the leader's floor is ignored, because it is committed and its term is no longer known.
    */
   confirm(index: Index, term: Term, diskId: string): void {
     const known = this.confirmed?.diskId === diskId ? this.confirmed.index : 0;
@@ -128,7 +137,7 @@ export class PeerProgress {
     this.probe();
   }
 
-  /** Records that the peer replaced its log with one that starts at `floor`. Later entries are replicated normally. */
+  /** Records that the peer has installed a seed, so its log now starts at `floor`. The leader replicates later entries normally. */
   installed(floor: Index): void {
     if (floor > this.#match) this.#match = floor;
     this.seeded = true;
@@ -136,7 +145,7 @@ export class PeerProgress {
     this.probe();
   }
 
-  /** Restarts replication after the last acknowledged entry, because later appends may have been lost (R40). */
+  /** Restarts replication from the entry after the peer's last acknowledged one, because later appends may have been lost (R40). */
   probe(): void {
     this.probeAt(toIndex(this.#match + 1));
   }

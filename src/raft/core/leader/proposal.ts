@@ -10,7 +10,7 @@ import type { ConfigRefusal, GroupConfig, ProposeResult, ProposalRefusal } from 
 export interface DataProposal {
   readonly entryKind: 'data';
   readonly bytes: number;
-  /** Accept the entry even if the disk is almost full. Retention needs this to free space (S16). @default false */
+  /** Whether to accept the entry even if the disk is almost full. Retention needs such entries to free space (S16). @default false */
   readonly essential?: boolean;
   readonly payload: unknown;
 }
@@ -21,7 +21,7 @@ export interface ConfigProposal {
   readonly config: GroupConfig;
 }
 
-/** Appends data if this node is the leader and has capacity. A refusal guarantees that nothing was appended (R21). */
+/** Appends a data entry if this node is the leader and within its limits. A refusal guarantees that nothing was appended (R21). */
 export function proposeData(
   s: CoreState,
   { bytes, essential = false, payload }: DataProposal,
@@ -38,8 +38,8 @@ export function proposeData(
 }
 
 /**
- * Appends a configuration, which takes effect immediately (R53). The change is allowed even if the disk is full, because adding a
- * member may be the remedy.
+ * Appends a Raft configuration, which takes effect at once, before it is committed (R53). The change is allowed even if the disk
+ * is full, because adding a member may be the remedy.
  */
 export function proposeConfig(
   s: CoreState,
@@ -67,7 +67,10 @@ function dataRefusal(
   return isOverloaded(s, lead, bytes) || buggify('refuseProposal') ? 'overloaded' : undefined;
 }
 
-/** Whether the entry would exceed a memory limit. An entry of any size is accepted if no other entry is pending. */
+/**
+ * Whether a new entry of size `bytes` would exceed the limit on uncommitted bytes or on bytes waiting for the disk. A limit
+ * applies only if other entries already count towards it, so that one oversized entry is still accepted.
+ */
 function isOverloaded(s: CoreState, lead: LeaderState, bytes: number): boolean {
   const { uncommittedBytesMax, unstableBytesMax } = s.options;
   if (lead.uncommittedBytes > 0 && lead.uncommittedBytes + bytes > uncommittedBytesMax) return true;

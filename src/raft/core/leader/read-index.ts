@@ -3,11 +3,11 @@ import { quorumValue } from '../membership/quorum.ts';
 import type { CoreState, LeaderState, PendingRead } from '../state.ts';
 import type { NodeId } from '../types.ts';
 
-/** The maximum number of reads waiting for confirmation (I28). */
+/** The maximum number of linearizable reads that may wait for a quorum to confirm this leader. Further reads fail (I28). */
 const pendingReadsMax = 65_536;
-/** The tolerated clock drift between nodes, as a fraction. */
+/** How much faster one node's clock may run than another's, as a fraction. The leader shortens its read lease by this fraction. */
 const driftShare = 0.01;
-/** The leader's lease is shortened by this margin, to cover rounding errors and short suspensions that the clocks miss. */
+/** The leader shortens its read lease by this margin, to allow for rounding errors and for machine suspensions too short to detect. */
 export const leaseGuardMs = 50;
 
 /**
@@ -35,14 +35,17 @@ export function readIndex(s: CoreState, token: number): void {
   confirmReads(s);
 }
 
-/** Starts the reads that waited for the term's first commit. Before that commit, a new leader's commit index may be stale. */
+/**
+ * Starts the linearizable reads that were waiting for the first commit of this leader's term. They had to wait because, before
+ * that commit, a new leader's commit index may be stale.
+ */
 export function startQueuedReads(s: CoreState): void {
   const { lead } = s;
   if (lead === undefined || s.log.commit < lead.termStart) return;
   for (const read of lead.reads) if (read.index === undefined) register(s, lead, read);
 }
 
-/** Completes the reads that a quorum, including this leader, has confirmed. */
+/** Completes each pending linearizable read whose heartbeat round a quorum has responded to. The leader counts towards the quorum. */
 export function confirmReads(s: CoreState): void {
   const { lead } = s;
   if (lead === undefined || lead.reads.length === 0) return;
@@ -77,7 +80,7 @@ export function restartReads(s: CoreState): void {
   for (const read of lead.reads) if (read.index !== undefined) read.readId = lead.readId;
 }
 
-/** Fails all pending reads when the leader steps down or transfers leadership. Callers retry on the next leader (R44). */
+/** Fails all pending linearizable reads when the leader steps down or transfers leadership. Callers retry on the next leader (R44). */
 export function failReads(s: CoreState): void {
   if (s.lead === undefined) return;
   if (s.lead.reads.length > 0) mark('readFailed');

@@ -5,7 +5,7 @@ import { toIndex, type Index, type InstallFloorResponse } from '../types.ts';
 
 /** The leader's side of seeding (snapshot transfer): a peer that needs deleted entries receives the state at the floor instead. */
 
-/** Seeds one peer at a time, and resends the offer every election timeout until the peer responds. Called once per tick. */
+/** Offers a seed to one peer at a time, and resends the offer every election timeout until the peer responds. Called once per tick. */
 export function advanceSeeds(s: CoreState, lead: LeaderState): void {
   if (lead.seed !== undefined && !isDue(s, lead, lead.seed.peer)) lead.seed = undefined;
   lead.seed ??= nextSeed(s, lead);
@@ -58,8 +58,8 @@ function nextSeed(s: CoreState, lead: LeaderState): Seed | undefined {
 }
 
 /**
- * Handles the result of a seed. If the seed failed, the next offer waits for an election timeout, so that other peers can go
- * first.
+ * Handles a peer's response to a seed offer. If the seed failed, the leader waits an election timeout before it makes that peer
+ * another offer, so that other peers can go first.
  */
 export function onInstallFloorResponse(s: CoreState, lead: LeaderState, m: InstallFloorResponse): void {
   const peer = lead.peers.get(m.from);

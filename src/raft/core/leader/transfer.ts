@@ -5,7 +5,7 @@ import { endTransfer } from '../election/role.ts';
 import type { CoreState, LeaderState } from '../state.ts';
 import type { NodeId, TransferFailure } from '../types.ts';
 
-/** Returns the reason why `target` cannot take over soon (R47), or undefined if it can. */
+/** Returns the reason why `target` cannot take over leadership soon (R47), or undefined if it can. */
 function targetRefusal(s: CoreState, lead: LeaderState, target: NodeId): TransferFailure | undefined {
   const peer = lead.peers.get(target);
   if (peer === undefined || !s.configs.isVoter(target)) return 'notVoter';
@@ -14,7 +14,10 @@ function targetRefusal(s: CoreState, lead: LeaderState, target: NodeId): Transfe
   return peer.state === 'replicate' ? undefined : 'catchingUp';
 }
 
-/** Handles a leadership transfer request from an operator or this process. Reports a refusal, and ignores a duplicate request. */
+/**
+ * Handles a request to transfer leadership, which comes from an operator or from this broker. If the transfer cannot start,
+ * reports the reason. A request for the transfer that is already in progress is ignored.
+ */
 export function onTransfer(s: CoreState, target: NodeId): void {
   const reason = s.lead === undefined ? 'notLeader' : beginTransfer(s, s.lead, target);
   if (reason === undefined) return;
@@ -35,8 +38,8 @@ export function beginTransfer(s: CoreState, lead: LeaderState, target: NodeId): 
 
 /**
  * Advances the leadership transfer in progress (R48). The leader accepts proposals until the target has nearly caught up, and
- * refuses them from then on. Once the target has the whole log, the leader sends it `timeoutNow`. Called once per
- * `RaftCore.drain`.
+ * refuses them from then on. Once the target has the whole log, the leader sends it a `timeoutNow` message, which makes it start
+ * an election. Called once per `RaftCore.drain`.
  */
 export function advanceTransfer(s: CoreState, lead: LeaderState): void {
   const { transfer } = lead;
@@ -61,8 +64,9 @@ export function advanceTransfer(s: CoreState, lead: LeaderState): void {
 }
 
 /**
- * Cancels an overdue transfer, so this node remains the leader. If `timeoutNow` was already sent, this node serves no more lease
- * reads in this term, because the target may still receive that message and win an election (R50).
+ * Cancels a leadership transfer that has passed its deadline, and returns whether it did. This node remains the leader. If it had
+ * already told the target to campaign (`timeoutNow`), it serves no more lease reads in this term, because the target may still
+ * receive that message and win an election (R50).
  */
 export function expireTransfer(s: CoreState, lead: LeaderState): boolean {
   if (lead.transfer === undefined || s.now < lead.transfer.deadline) return false;

@@ -10,7 +10,7 @@ import {
   type Term,
 } from '../types.ts';
 
-/** Removes all entries starting at `from`, including any configurations among them (R53). */
+/** Removes entry `from` and all later entries. Any Raft configurations among those entries stop being in effect (R53). */
 export function truncateLog(s: CoreState, from: Index): void {
   mark(s.log.runEnd(from) < s.log.last ? 'truncationOfTerms' : 'truncation');
   if (s.configs.latestIndex >= from) mark('configTruncated');
@@ -21,14 +21,17 @@ export function truncateLog(s: CoreState, from: Index): void {
   saveClaim(s);
 }
 
-/** Persists the last entry that a damaged node may have acknowledged (S14). Called again whenever the log is truncated or replaced. */
+/**
+ * If this node's log is damaged, saves the index and term of the last entry that the node may have acknowledged, so that the node
+ * remembers the loss after a restart (S14). Must be called again whenever the log is truncated or replaced.
+ */
 export function saveClaim(s: CoreState): void {
   if (s.faulty === undefined) return;
   const { claimedLast: index, claimedTerm: term } = s.faulty;
   s.effects.storage.push({ kind: 'claim', seq: s.log.issue(s.now), index, term });
 }
 
-/** Appends the entries of a leader's message, starting at `first`. */
+/** Adds the entries of a leader's append to this follower's log, skipping those below index `first`. */
 export function appendReceived(s: CoreState, message: Append, first: Index): void {
   let bytes = 0;
   for (const run of message.runs) bytes += extendByRun(s, run, first);
@@ -44,8 +47,8 @@ export function appendReceived(s: CoreState, message: Append, first: Index): voi
 }
 
 /**
- * Replaces the log with an empty log that starts at `floor`, and adopts the floor's configuration. `drain` does not report the
- * new commit index, because there are no entries to apply.
+ * Installs a seed: replaces the log with an empty log that starts at `floor`, and adopts the floor's Raft configuration.
+ * `RaftCore.drain` does not report the new commit index, because there are no entries to apply.
  */
 export function installFloor(s: CoreState, floor: Floor, payload: unknown): void {
   const seq = s.log.installFloor(floor, s.now);

@@ -16,8 +16,8 @@ import {
 } from '../types.ts';
 
 /**
- * The core's view of the log: indexes, terms and pending storage operations, but not the entries themselves. It maintains floor
- * <= applied <= commit <= last and floor <= durable <= last (I3).
+ * The Raft core's view of the log. It holds indexes, terms and pending storage operations, but not the entries themselves. It
+ * keeps the indexes in the order floor <= applied <= commit <= last, and floor <= durable <= last (I3).
  */
 export class LogView {
   #floor: Floor;
@@ -31,7 +31,10 @@ export class LogView {
 
   #lastSeq = toSeq(0);
   #writtenSeq = toSeq(0);
-  /** One value per pending storage operation: the last index for an append, the negated first index for a truncation, otherwise 0. */
+  /**
+   * Describes how each pending storage operation changes the log, oldest first. An append is stored as its last index, a
+   * truncation as the negative of its first removed index, and any other operation as 0.
+   */
   readonly #opEnds = new NumberQueue();
   readonly #opBytes = new NumberQueue();
   readonly #opTimes = new NumberQueue();
@@ -84,11 +87,11 @@ export class LogView {
   get writtenSeq(): Seq {
     return this.#writtenSeq;
   }
-  /** Bytes of appends that are not durable yet. */
+  /** The total size in bytes of the appended entries that are not durable yet. */
   get unstableBytes(): number {
     return this.#unstableBytes;
   }
-  /** When the oldest operation that is not durable was issued (R16). */
+  /** When the oldest pending storage operation was issued, or undefined if none is pending. Used to detect a stalled disk (R16). */
   get oldestWriteAt(): number | undefined {
     return this.#opTimes.length === 0 ? undefined : this.#opTimes.at(0);
   }
@@ -98,18 +101,24 @@ export class LogView {
     return index < this.#floor.index || index > this.#last ? UNKNOWN_TERM : this.#terms.termAt(index);
   }
 
-  /** Returns the largest i <= min(index, last) whose term is at most `term`, or an index below the floor if there is none. */
+  /**
+   * Returns the index of the last entry at or before `index` whose term is at most `term`. If there is none, returns an index
+   * below the floor.
+   */
   lastAtMost(index: Index, term: Term): number {
     const from = toIndex(Math.min(index, this.#last));
     return from < this.#floor.index ? from : this.#terms.lastAtMost(from, term);
   }
 
-  /** Returns the last index that has the same term as `index`. */
+  /** Returns the index of the last entry that has the same term as entry `index`. */
   runEnd(index: Index): Index {
     return this.#terms.runEnd(index, this.#last);
   }
 
-  /** Returns the first index of `run` that is missing or has a different term, or undefined if the log has the whole run. */
+  /**
+   * Compares `run`, a series of entries of one term, with the log. Returns the index of the first entry that the log lacks or has
+   * with a different term, or undefined if the log has all of them.
+   */
   firstMissing(run: Run): Index | undefined {
     const end = run.firstIndex + run.count - 1;
     if (this.termAt(run.firstIndex) !== run.term) return run.firstIndex;
@@ -117,7 +126,7 @@ export class LogView {
     return have >= end ? undefined : toIndex(have + 1);
   }
 
-  /** Assigns a sequence number to an operation that appends nothing, such as a hard state write. */
+  /** Assigns a sequence number to a storage operation that appends no entries, such as saving the term and vote. */
   issue(now: Millis): Seq {
     return this.#issue(0, 0, now);
   }
@@ -132,7 +141,7 @@ export class LogView {
     this.#last = last;
   }
 
-  /** Assigns a sequence number to the write of all entries up to the current end of the log. */
+  /** Assigns a sequence number to the storage operation that writes the entries just added with `extend`. */
   issueAppend(bytes: number, now: Millis): Seq {
     return this.#issue(this.#last, bytes, now);
   }
@@ -179,7 +188,10 @@ export class LogView {
     return seq;
   }
 
-  /** Truncates the log. The indexes change immediately, so that nothing relies on entries that are about to be removed (S20). */
+  /**
+   * Removes entry `from` and all later entries, and returns the storage operation's sequence number. The in-memory indexes change
+   * at once, so that nothing relies on entries that are about to leave the disk (S20).
+   */
   truncate(from: Index, now: Millis): Seq {
     assert(
       from > this.#commit,
@@ -199,9 +211,9 @@ export class LogView {
   }
 
   /**
-   * Records that all operations up to `seq` are durable, and advances the durable index to the end of the last completed append.
-   * The durable index stays below any truncation that is still pending, because the disk still holds the old entries from there
-   * on (S2).
+   * Records that all storage operations up to `seq` are durable, and advances the durable index to the end of the last completed
+   * append. If a truncation is still pending, the durable index stays below the truncation point, because the disk still holds
+   * the old entries from there on (S2).
    */
   written(seq: Seq): void {
     assert(seq <= this.#lastSeq, `operation ${seq} is durable, but only ${this.#lastSeq} were issued (S1)`);
@@ -235,7 +247,10 @@ export class LogView {
     if (this.#matched < index) this.#matched = index;
   }
 
-  /** Advances the applied index. Ignores an index below the floor, which is a late report from before a seed installed that floor. */
+  /**
+   * Advances the applied index. An index below the floor is ignored, because it is a late report from before a seed replaced the
+   * log.
+   */
   appliedTo(index: Index): void {
     if (index < this.#floor.index) return;
     assert(

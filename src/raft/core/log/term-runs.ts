@@ -2,9 +2,9 @@ import { assert } from '../../../errors/flotilla-error.ts';
 import { toIndex, type Floor, type Index, type Term } from '../types.ts';
 
 /**
- * The terms of all entries, run-length encoded as (first index, term) pairs. The first run starts at the floor, so the table is
- * never empty. The table does not store where the log ends, so the caller must pass only indexes from the floor to the last
- * entry.
+ * Stores the term of every log entry compactly, as one (first index, term) pair for each run of entries with the same term. The
+ * first run starts at the floor, so the table is never empty. The table does not store where the log ends, so the caller must
+ * pass only indexes from the floor to the last entry.
  */
 export class TermRuns {
   readonly #firsts: Index[];
@@ -20,7 +20,7 @@ export class TermRuns {
     return this.#term(this.#terms.length - 1);
   }
 
-  /** Records that the entries starting at `first` have `term`. */
+  /** Records that entry `first` and the entries after it belong to `term`. */
   append(first: Index, term: Term): void {
     const top = this.#terms.length - 1;
     assert(
@@ -32,7 +32,7 @@ export class TermRuns {
     this.#terms.push(term);
   }
 
-  /** Removes all entries starting at `from`. */
+  /** Forgets the terms of entry `from` and all later entries. */
   cut(from: Index): void {
     assert(from > this.#first(0), `truncating at ${from} would remove the floor ${this.#first(0)} (I5)`);
     while (this.#first(this.#firsts.length - 1) >= from) {
@@ -41,7 +41,7 @@ export class TermRuns {
     }
   }
 
-  /** Removes all entries before `floor`, which must be in the table. */
+  /** Forgets the terms of the entries before index `floor`. The caller must pass an index that the table covers. */
   cutBefore(floor: Index): void {
     const run = this.#runOf(floor);
     this.#firsts.splice(0, run);
@@ -59,13 +59,16 @@ export class TermRuns {
     return this.#term(this.#runOf(index));
   }
 
-  /** Returns the last index of the run that contains `index`, in a log that ends at `last`. */
+  /** Returns the index of the last entry that has the same term as entry `index`. `last` is the index at which the log ends. */
   runEnd(index: Index, last: Index): Index {
     const next = this.#firsts[this.#runOf(index) + 1];
     return next === undefined || next > last ? last : toIndex(next - 1);
   }
 
-  /** Returns the largest i <= index whose term is at most `term`, or floor - 1 if there is none (R31, R37). */
+  /**
+   * Returns the index of the last entry at or before `index` whose term is at most `term`. If there is none, returns the floor's
+   * index minus 1 (R31, R37).
+   */
   lastAtMost(index: Index, term: Term): number {
     let run = this.#runOf(index);
     if (this.#term(run) <= term) return index;
@@ -73,7 +76,10 @@ export class TermRuns {
     return this.#term(run) <= term ? this.#first(run + 1) - 1 : this.#first(0) - 1;
   }
 
-  /** Finds the run that contains `index`. The search starts at the end, because nearly all lookups are for recent entries. */
+  /**
+   * Returns the position in the table of the term that entry `index` belongs to. The search starts at the end, because nearly all
+   * lookups are for recent entries.
+   */
   #runOf(index: Index): number {
     let run = this.#firsts.length - 1;
     while (run > 0 && this.#first(run) > index) run--;

@@ -15,7 +15,10 @@ export function configRefusal(
   return stepRefusal(before, after, s.id) ?? promotionRefusal(s, lead, promoted(before, after));
 }
 
-/** Validates a configuration change against the rules that do not depend on the state of the log or the peers. */
+/**
+ * Checks that the Raft configuration `after` may directly follow `before`, and returns the reason if it may not. This function
+ * applies only the rules that do not depend on the state of the log or the peers.
+ */
 export function stepRefusal(
   before: GroupConfig,
   after: GroupConfig,
@@ -44,8 +47,8 @@ function byId({ members }: GroupConfig): ReadonlyMap<NodeId, Member> {
 }
 
 /**
- * Validates the change to one member. A member cannot change its disk, because the disk id is the member's identity (R0). The
- * address may change, because it is only a hint.
+ * Checks the change to one member, and returns the reason if it is not allowed. A member's disk id cannot change, because that id
+ * is the member's identity (R0). The address may change, because it is only a hint.
  */
 function memberRefusal(old: Member | undefined, member: Member): ConfigRefusal | undefined {
   if (old === undefined) return member.role === 'voter' ? 'learnerFirst' : undefined;
@@ -71,7 +74,10 @@ function promoted(before: GroupConfig, after: GroupConfig): Member | undefined {
   );
 }
 
-/** Refuses to promote a lagging or unreachable learner, which would delay commits and reduce fault tolerance (R55). */
+/**
+ * Returns the reason why a learner cannot become a voter yet, or undefined if it can. A lagging or unreachable voter would delay
+ * commits and reduce fault tolerance (R55).
+ */
 function promotionRefusal(
   s: CoreState,
   lead: LeaderState,

@@ -10,18 +10,18 @@ interface Entry {
 const none: readonly Entry[] = [];
 
 /**
- * The configurations in the log, starting with the configuration at the floor. A configuration takes effect as soon as it is
- * appended, even before it is committed, and truncating its entry restores the previous one (R53). Quorums are always derived
- * from the member list (R57).
+ * The Raft configurations (member lists) in the log, oldest first, starting with the one in effect at the floor. A configuration
+ * takes effect as soon as it is appended, even before it is committed. Truncating its entry restores the previous configuration
+ * (R53). Quorums are always derived from the member list (R57).
  */
 export class ConfigStack {
   #entries: Entry[];
   #members = new Map<NodeId, Member>();
   /** The new disk id of each member whose disk was replaced after the active configuration was written. */
   readonly #successors = new Map<NodeId, string>();
-  /** A decision requires a majority of each of these sets. */
+  /** The voters of the active configuration, as a list of sets. An election or a commit requires a majority of each set. */
   voterSets: readonly VoterSet[] = [];
-  /** The largest number of voters in any configuration on the stack. */
+  /** The largest number of voters in any Raft configuration from the floor on. */
   peakVoters = 0;
 
   constructor(restored: RestoredState) {
@@ -49,7 +49,10 @@ export class ConfigStack {
     return isDrained(this.#members.get(id));
   }
 
-  /** Records that a member's disk was replaced. The record is dropped at the next configuration, which lists the current disks. */
+  /**
+   * Records the new disk id of a member whose disk was replaced. The next configuration change discards this record, because each
+   * configuration lists the members' current disks.
+   */
   succeed({ peer, diskId, configIndex }: Extract<Input, { kind: 'diskSucceeded' }>): void {
     if (configIndex === this.latestIndex) this.#successors.set(peer, diskId);
   }
@@ -58,18 +61,18 @@ export class ConfigStack {
     return this.#successors.get(id) === diskId;
   }
 
-  /** Returns the latest configuration at or below `index`. */
+  /** Returns the Raft configuration that is in effect at log index `index`, together with the index of its entry. */
   at(index: Index): Entry {
     return this.#entries.findLast((entry) => entry.index <= index) ?? this.#top;
   }
 
-  /** Counts the configurations above `commit`. */
+  /** Counts the Raft configurations that are not committed, given the commit index `commit`. */
   above(commit: Index): number {
     if (this.latestIndex <= commit) return 0;
     return this.#entries.filter((entry) => entry.index > commit).length;
   }
 
-  /** Returns the configurations appended in [from, to]. */
+  /** Returns the Raft configurations whose log index is in [from, to]. */
   between(from: Index, to: Index): readonly Entry[] {
     if (this.latestIndex < from) return none;
     return this.#entries.filter((entry) => entry.index >= from && entry.index <= to);
@@ -96,7 +99,7 @@ export class ConfigStack {
     this.#refresh();
   }
 
-  /** Replaces the configurations at or below the new floor with the floor's configuration. */
+  /** Called when retention moves the floor. Replaces all configurations up to the new floor with the one in effect at that floor. */
   advanceFloor({ index, config }: Floor): void {
     const { version } = this.at(index).config;
     assert(
@@ -131,7 +134,7 @@ export class ConfigStack {
   }
 }
 
-/** Returns the newest data format that entries may use. */
+/** Returns the newest data format that log entries may use under this Raft configuration. */
 export function formatOf({ format = 1 }: GroupConfig): number {
   return format;
 }
@@ -140,7 +143,7 @@ export function isDrained(member: Member | undefined): boolean {
   return member?.mode !== undefined;
 }
 
-/** Counts the voters that are in only one of the two configurations. */
+/** Counts how many voters are added or removed between two Raft configurations. */
 export function votersChanged(before: GroupConfig, after: GroupConfig): number {
   const had = new Set(before.members.filter((m) => m.role === 'voter').map((m) => m.id));
   const has = new Set(after.members.filter((m) => m.role === 'voter').map((m) => m.id));

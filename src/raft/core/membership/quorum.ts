@@ -1,6 +1,6 @@
 import type { NodeId } from '../types.ts';
 
-/** The voters of one configuration. Given a list of sets, a decision requires a majority of each set. */
+/** The ids of the voters in one Raft configuration. Where a function takes several sets, a quorum is a majority of each set. */
 export type VoterSet = readonly NodeId[];
 type VoteResult = 'won' | 'lost' | 'pending';
 
@@ -8,7 +8,10 @@ export function majority(size: number): number {
   return (size >> 1) + 1;
 }
 
-/** Returns the largest value that a majority of every voter set has reached. The sets are small, so plain loops replace sorting. */
+/**
+ * Returns the largest value, such as a log index, that a majority of each voter set has reached. `valueOf` returns one voter's
+ * value. The sets are small, so the function uses plain loops instead of sorting.
+ */
 export function quorumValue(sets: readonly VoterSet[], valueOf: (id: NodeId) => number): number {
   let result = Infinity;
   for (const set of sets) result = Math.min(result, majorityValue(set, valueOf));

@@ -7,8 +7,8 @@ import { toIndex, toTerm, type GroupConfig, type Member, type Message, type Term
 import { sendRemovalNotice } from './removal.ts';
 
 /**
- * The number of terms in an epoch, which is more than elections can ever use up. A broker group that has lost a majority of its
- * disks cannot make progress, so an operator lets one surviving broker continue alone in the next epoch. The new epoch's higher
+ * Raft terms are divided into ranges of this size, called epochs. Elections alone can never use up an epoch. If a broker group
+ * loses a majority of its disks, an operator lets one surviving broker continue alone in the next epoch. The new epoch's higher
  * terms supersede any entries that the lost members may have. NameServers also prefer the new epoch, because they follow the
  * highest term (R61).
  */
@@ -18,12 +18,12 @@ export function epochOf(term: Term): number {
   return Math.floor(term / epochTerms);
 }
 
-/** Returns the first term of the next epoch. */
+/** Returns the term in which a recovered broker group continues: the first term of the epoch (range of terms) after that of `last`. */
 export function recoveredTerm(last: Term): Term {
   return toTerm((epochOf(last) + 1) * epochTerms);
 }
 
-/** The reasons why a node refuses to continue as the only member. */
+/** The reasons why a node may refuse to continue as the only member of a broker group that has lost its majority. */
 export type RecoveryRefusal = 'leaderHeard' | 'notMember' | 'outdated' | 'damaged' | 'diskFailed';
 
 export function recoveryRefusal(s: CoreState): RecoveryRefusal | undefined {
@@ -54,7 +54,10 @@ export function stepsToOne(before: GroupConfig, self: Member, format: number): r
   }));
 }
 
-/** Appends the configurations in a new epoch. The last configuration lists only this node, which then wins a normal election. */
+/**
+ * Makes this node the only member of a broker group that has lost its majority. The node jumps to the next epoch (range of terms)
+ * and appends the configurations in `steps`, the last of which lists only this node. The node then wins a normal election.
+ */
 export function recover(s: CoreState, steps: readonly ConfigProposal[]): RecoveryRefusal | undefined {
   const refusal = recoveryRefusal(s);
   if (refusal !== undefined) return refusal;
@@ -72,9 +75,10 @@ export function recover(s: CoreState, steps: readonly ConfigProposal[]): Recover
 }
 
 /**
- * Whether to process a message, based on the epoch of its term. If the sender is in an earlier epoch, this node only replies with
- * a removal notice. If the sender is in a later epoch, this node stops participating and keeps its data, because its log may
- * conflict with the recovered broker group's log. A joining node with an empty disk accepts any later epoch.
+ * Whether to process a message, based on its epoch: the range of terms that changes when an operator recovers the broker group.
+ * If the sender is in an earlier epoch, this node only replies with a removal notice. If the sender is in a later epoch, this
+ * node stops participating and keeps its data, because its log may conflict with the recovered broker group's log. A joining node
+ * with an empty disk accepts any later epoch.
  */
 export function isOfOurEpoch(s: CoreState, m: Message): boolean {
   const later = epochOf(m.term) - epochOf(s.term);

@@ -3,13 +3,13 @@ import { becomeFollower } from '../election/role.ts';
 import type { CoreState } from '../state.ts';
 import { toIndex, toTerm, type Index, type NodeId, type Removed } from '../types.ts';
 
-/** The maximum number of non-members for which we remember the time of the last removal notice. */
+/** Limits the size of `CoreState.notices`, which records when this node last notified each non-member of its removal. */
 const noticesMax = 64;
 
 /**
- * Lets a member that cannot campaign, such as a learner or a damaged voter, find out whether it was removed (R60). Peers send a
- * removal notice only in response to a vote request, so the member sends pre-vote requests at each election timeout. It does not
- * become a candidate: the requests claim an empty log, and granted pre-votes are ignored.
+ * Lets a member that cannot campaign, such as a learner or a damaged voter, find out whether it was removed (R60). Peers report a
+ * removal only in response to a vote request, so the member sends pre-vote requests at each election timeout. The member cannot
+ * win this way, because its requests claim an empty log and it ignores granted pre-votes.
  */
 export function checkMembership(s: CoreState): void {
   s.resetElectionTimer();
@@ -29,7 +29,7 @@ export function checkMembership(s: CoreState): void {
   }
 }
 
-/** Sends a removal notice to a candidate that is not in the committed configuration (R60). */
+/** Notifies a candidate that it was removed from the broker group, if this node's committed configuration does not list it (R60). */
 export function notifyIfRemoved(s: CoreState, to: NodeId): void {
   if (s.configs.member(to) !== undefined) return;
   const { index, config } = s.configs.at(s.log.commit);
@@ -55,8 +55,8 @@ export function sendRemovalNotice(s: CoreState, to: NodeId, configIndex: Index):
 }
 
 /**
- * Accepts a removal notice from a member that has a later configuration. This node counts as removed until its own log reaches
- * that configuration.
+ * Handles a member's notice that this node was removed from the broker group. The notice is accepted only if it refers to a later
+ * configuration than this node has. This node then counts as removed until its own log reaches that configuration.
  */
 export function onRemoved(s: CoreState, m: Removed): void {
   if (s.role === 'leader' || s.configs.member(m.from) === undefined) return;

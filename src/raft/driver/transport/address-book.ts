@@ -1,18 +1,18 @@
 import type { Member, NodeId } from '../../core/types.ts';
 
-/** The maximum number of inbound peers (members or not) to remember. A broker group has few members. */
+/** Limits how many peers with an open stream to this broker are remembered, including non-members. A broker group has few members. */
 const callersMax = 16;
 
-/** What a peer advertised when it opened a stream to us. */
+/** The disk id and addresses that a peer advertised when it opened a Raft stream to this broker. */
 export interface CallingPeer {
   readonly diskId: string;
-  /** The host:port of the peer's peer port, or '' if the peer does not want us to connect back. */
+  /** The host:port of the peer's replication port, or '' if the peer does not want this broker to connect back. */
   readonly address: string;
   /** The host:port of the peer's client port, or undefined if the peer did not advertise one. */
   readonly clientAddress: string | undefined;
 }
 
-/** The disk and address at which a member was reached. */
+/** The address at which a member of the broker group was reached, and the disk id that the member presented there. */
 export interface Found {
   readonly diskId: string;
   /** host:port */
@@ -20,12 +20,13 @@ export interface Found {
 }
 
 /**
- * Decides which peers to connect to, and at which addresses. The peers are the members of the latest configuration, plus any
- * non-member that has a stream open to us. Non-members need responses in two cases: our configuration may not list a newly added
- * broker yet, and a removed broker requests votes until it is notified of its removal.
- * A peer is identified by its disk id, and an address is only a hint. A peer may therefore have several addresses. A wrong
- * address costs a connection attempt but never affects a vote. docs/membership.md explains the order in which the addresses are
- * tried.
+ * Decides which peers this broker connects to, and at which addresses. The peers are the members of the latest Raft
+ * configuration, plus any non-member that has a stream open to this broker. Non-members need responses in two cases. A newly
+ * added broker may be missing from this broker's configuration, and a removed broker requests votes until it is notified of its
+ * removal.
+ *
+ * A peer is identified by its disk id. An address is only a hint, so a peer may have several. A wrong address costs a connection
+ * attempt but never affects a vote. docs/membership.md explains the order in which the addresses are tried.
  */
 export class AddressBook {
   readonly #self: NodeId;
@@ -42,7 +43,10 @@ export class AddressBook {
     this.#configured = configured;
   }
 
-  /** Sets the members. Returns the previous members that were removed or now have a different disk, and discards their addresses. */
+  /**
+   * Updates the member list. Returns the ids of the previous members that were removed or now have a different disk, and discards
+   * the addresses learned for them.
+   */
   setMembers(members: readonly Member[]): readonly NodeId[] {
     const before = [...this.#members.values()];
     this.#members = new Map(
@@ -56,12 +60,12 @@ export class AddressBook {
     return gone;
   }
 
-  /** Sets the host:port of each broker according to a NameServer. */
+  /** Stores the host:port that a NameServer lists for each broker, as one more address to try. */
   setListed(addresses: ReadonlyMap<NodeId, string>): void {
     this.#listed = addresses;
   }
 
-  /** Records that a peer opened a stream to us. */
+  /** Records that a peer opened a stream to this broker, so that this broker can connect back at the peer's advertised address. */
   streamOpened(peer: NodeId, caller: CallingPeer): void {
     const { address, diskId } = caller;
     if (address === '' || peer === this.#self) return;
@@ -85,7 +89,10 @@ export class AddressBook {
     this.#callers.delete(key);
   }
 
-  /** Records that a peer responded at an address. Returns false if the peer's disk id differs from the id in the configuration. */
+  /**
+   * Records that a peer responded at an address. Returns false, and records nothing, if the Raft configuration lists a different
+   * disk id for that peer.
+   */
   reached(peer: NodeId, found: Found): boolean {
     if (!this.isSeatOf(peer, found.diskId)) return false;
     if (this.isMember(peer)) this.#found.set(peer, found);
@@ -97,8 +104,8 @@ export class AddressBook {
   }
 
   /**
-   * Whether the peer is a member. A broker advertises its address only to members, because otherwise two non-members would keep
-   * each other's connections open permanently.
+   * Whether the peer is a member of the broker group. A broker advertises its address only to members. Otherwise two non-members
+   * would keep connecting back to each other, and their connections would never close.
    */
   isMember(peer: NodeId): boolean {
     return this.#members.has(peer);
@@ -131,7 +138,7 @@ export class AddressBook {
     return this.#callerFor(peer)?.clientAddress ?? this.#clientAddresses.get(peer);
   }
 
-  /** Whether the disk id matches the member's id in the configuration. Any id matches if the configuration has none yet. */
+  /** Whether `diskId` is the disk that the Raft configuration lists for this peer. Any disk id matches if none is listed yet. */
   isSeatOf(peer: NodeId, diskId: string): boolean {
     const bound = this.#members.get(peer)?.diskId;
     return bound === undefined || bound === diskId;

@@ -8,7 +8,7 @@ import { encodeFetch } from './fetch-wire.ts';
 import { linkMetadata, raftPath, type TransportIdentity } from './link.ts';
 import { fetchBytesMax, type FetchRequest } from './transport.ts';
 
-/** The gRPC trailer that contains the Flotilla error code of a refused fetch. */
+/** The name of the gRPC trailer in which a broker returns the Flotilla error code when it refuses a peer's fetch request. */
 export const fetchCodeTrailer = 'flotilla-code';
 const defaultTimeoutMs = 10_000;
 const partBytesMin = 64 << 10;
@@ -24,8 +24,8 @@ export interface FetchTarget {
 }
 
 /**
- * Fetches bulk data from one peer over a separate connection, so that a fetch never delays heartbeats. On a slow link, the client
- * reduces the request size until responses arrive in time.
+ * Downloads log or snapshot bytes from one peer. The client uses its own connection, so that a download never delays heartbeats.
+ * On a slow link, it reduces the request size until responses arrive in time.
  */
 export class FetchClient {
   readonly #target: FetchTarget;

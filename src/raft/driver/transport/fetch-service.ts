@@ -6,7 +6,10 @@ import { decodeFetch } from './fetch-wire.ts';
 import { acceptLink, type TransportIdentity } from './link.ts';
 import type { TransportEvents } from './transport.ts';
 
-/** Creates the handler of the Fetch RPC. `events` returns undefined while replication is not running on this node. */
+/**
+ * Creates the handler of the Fetch RPC, with which peers download log or snapshot bytes. The handler refuses requests while
+ * `events` returns undefined, which means that replication is not running on this broker.
+ */
 export function fetchService(
   self: TransportIdentity,
   events: () => Pick<TransportEvents, 'fetch'> | undefined,

@@ -3,8 +3,9 @@ import { isSafeU64, readU64, writeU64 } from '../../../bytes/u64.ts';
 import { fetchBytesMax, type FetchRequest } from './transport.ts';
 
 /**
- * The payload of a fetch request has 28 bytes, little-endian: u32 kind (1 log, 2 state), u64 position or base, u64 offset (zero
- * for log), u64 bytes requested. The response payload is the raw bytes, which the requester must verify.
+ * The size of an encoded fetch request. Its little-endian fields are a u32 kind (1 for log bytes, 2 for a state snapshot), a u64
+ * log position or segment start, a u64 offset in the snapshot (zero for log bytes), and the u64 number of bytes requested. The
+ * response contains only the raw bytes, which the requester must verify.
  */
 const requestBytes = 28;
 const kindLog = 1;

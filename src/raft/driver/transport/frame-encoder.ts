@@ -1,13 +1,19 @@
 import { encodeFrame } from '../../../proto/frame.ts';
 import type { BatchInfo } from '../raft-log.ts';
 
-/** Encodes frames for all peers. Caught-up followers receive identical appends, so the last frame is cached and reused. */
+/**
+ * Encodes Raft messages as network frames for all peers. Caught-up followers receive identical appends, so the encoder caches the
+ * last frame and reuses it.
+ */
 export class FrameEncoder {
   #fixed: Buffer = Buffer.alloc(0);
   #batches: readonly BatchInfo[] = [];
   #frame: Buffer = Buffer.alloc(0);
 
-  /** @param fixed the message without its batches */
+  /**
+   * Returns the frame for a Raft message and the batches that it carries.
+   * @param fixed the encoded message without its batches
+   */
   encode(fixed: Buffer, batches: readonly BatchInfo[]): Buffer {
     if (batches.length === 0) return encodeFrame([fixed]);
     if (!this.#isCached(fixed, batches)) {
@@ -18,7 +24,10 @@ export class FrameEncoder {
     return this.#frame;
   }
 
-  /** Compares batches by identity, because the log returns the same object for an entry as long as it is cached. */
+  /**
+   * Whether the cached frame encodes this message and these batches. Batches are compared by identity, because the log returns
+   * the same object for an entry as long as the entry is cached.
+   */
   #isCached(fixed: Buffer, batches: readonly BatchInfo[]): boolean {
     const last = this.#batches;
     if (batches.length !== last.length || !fixed.equals(this.#fixed)) return false;

@@ -31,8 +31,9 @@ import type { FetchRequest, Transport, TransportEvents } from './transport.ts';
 import { encodeRaftMessage, type LinkIdentity, decodeRaftMessage } from './wire.ts';
 
 /**
- * The limits of each stream type. A stream drops new frames while it buffers more than `bufferedBytesMax`. The Append stream has
- * higher limits, because it must buffer a whole flow control window and its frames can be several MiB.
+ * The buffer and liveness limits of the two streams to each peer. A stream drops new frames while it buffers more than
+ * `bufferedBytesMax`. The Append stream has higher limits, because it must buffer all unacknowledged appends, and its frames can
+ * be several MiB.
  */
 const limits: Readonly<
   Record<LinkName, Pick<PeerLinkOptions, 'bufferedBytesMax' | 'echoEveryMs' | 'silentTurnsMax'>>
@@ -51,12 +52,15 @@ interface GrpcTransportOptions {
 }
 
 interface PeerLinks {
-  /** Whether we advertise our address to the peer. The peer can then respond even if its configuration does not list us yet. */
+  /**
+   * Whether this broker advertises its address to the peer. With that address, the peer can respond even if its own Raft
+   * configuration does not list this broker yet.
+   */
   readonly announced: boolean;
   readonly append: PeerLink;
   readonly control: PeerLink;
   readonly bulk: FetchClient;
-  /** The last non-empty append that was sent. */
+  /** The last append with entries that was sent to the peer. It is kept to recognize a retransmission. */
   lastAppend: Append | undefined;
 }
 
@@ -101,8 +105,8 @@ export class GrpcTransport implements Transport {
   }
 
   /**
-   * Sets the host:port addresses that a NameServer lists. They are needed for members that have not connected to us and are not
-   * in our configuration file.
+   * Stores the broker addresses (host:port) that a NameServer lists. This broker needs them to reach a member that has not
+   * connected to it and is missing from its configuration file.
    */
   setListed(addresses: ReadonlyMap<NodeId, string>): void {
     this.#book.setListed(addresses);
@@ -117,7 +121,7 @@ export class GrpcTransport implements Transport {
   }
 
   /**
-   * Sends an append, unless it is a retransmission and the original is still in flight on a slow link. Either the original
+   * Sends an append to a peer. A retransmission is skipped if the original is still in flight on a slow link. Either the original
    * arrives or the stream breaks, so a duplicate would only delay later messages.
    */
   #sendAppend(links: PeerLinks, message: Append, batches: readonly BatchInfo[]): void {
@@ -151,7 +155,7 @@ export class GrpcTransport implements Transport {
     return this.#book.found(peer);
   }
 
-  /** Returns the candidate addresses of a member's peer port. */
+  /** Returns the host:port addresses at which a member may accept Raft connections, the most likely first. */
   placesOf(peer: NodeId): readonly string[] {
     return this.#book.places(peer);
   }
@@ -194,7 +198,7 @@ export class GrpcTransport implements Transport {
     return Promise.resolve();
   }
 
-  /** Opens and closes links according to the address book. */
+  /** Opens connections to the peers that the address book lists, and closes the connections to peers that it no longer lists. */
   #redial(): void {
     if (this.#events === undefined || this.#closed) return;
     const { peers } = this.#book;
@@ -316,7 +320,10 @@ function refuse(call: ServerDuplexStream<Buffer, Buffer>, details: string): void
   call.emit('error', { code: status.FAILED_PRECONDITION, details });
 }
 
-/** Whether the append starts at the same entry as the previous append. A retransmission may contain more entries than the original. */
+/**
+ * Whether an append is a retransmission, which means that it starts at the same entry as the previous append in the same term. A
+ * retransmission may contain more entries than the original.
+ */
 function isResend({ runs, prevIndex, term }: Append, last: Append | undefined): boolean {
   return runs.length > 0 && prevIndex === last?.prevIndex && term === last.term;
 }

@@ -10,10 +10,13 @@ import {
   type AdvertisedFormats,
 } from '../../../proto/format-headers.ts';
 
-/** The two streams to a peer. Appends use their own connection, so that a large append never delays a vote or a heartbeat. */
+/**
+ * The two streams to a peer. `Append` carries log entries, and `Control` carries all other Raft messages. Each has its own
+ * connection, so that a large append never delays a vote or a heartbeat.
+ */
 export type LinkName = 'Append' | 'Control';
 
-/** An empty message that the receiver echoes back. */
+/** The empty message with which a broker checks that a Raft stream is alive. The receiver sends it back. */
 export const echo: Buffer = Buffer.alloc(0);
 
 export interface TransportIdentity {
@@ -21,11 +24,11 @@ export interface TransportIdentity {
   readonly groupId: string;
   readonly nodeId: NodeId;
   readonly diskId: string;
-  /** The advertised host:port of our peer port, or '' to advertise none. */
+  /** The host:port at which peers can connect to this broker, or '' to advertise no address. */
   readonly address: string;
-  /** The advertised host:port of our client port, or undefined to advertise none. */
+  /** The host:port at which clients can connect to this broker, or undefined to advertise no client address. */
   readonly clientAddress?: string | undefined;
-  /** The data format of our disk. @default the first format */
+  /** The data format of this broker's data directory. @default the first format */
   readonly format?: number;
 }
 
@@ -43,7 +46,7 @@ const openerKeys = [
 ] as const;
 const responseKeys = ['flotilla-disk-id'] as const;
 const checkKey = 'flotilla-crc32';
-/** Brokers of version 0.1.0 neither send nor check the client address. */
+/** The client address has its own checksum header, because brokers of version 0.1.0 neither send nor check that address. */
 const clientKeys = ['flotilla-client-address'] as const;
 const clientCheckKey = 'flotilla-client-crc32';
 
@@ -60,7 +63,10 @@ function checkOf(metadata: Metadata, keys: readonly string[]): string {
   return String(crc32(keys.map((key) => only(metadata, key)).join('\n')));
 }
 
-/** Builds the request headers, which identify the sender and the intended receiver. The receiver checks both (R0). */
+/**
+ * Builds the gRPC request headers for a call to a peer. They identify the sender and the intended receiver, and the receiver
+ * checks both (R0).
+ */
 export function linkMetadata(self: TransportIdentity, peer: NodeId): Metadata {
   const metadata = new Metadata();
   metadata.set('flotilla-cluster', self.clusterId);
@@ -78,7 +84,7 @@ export function linkMetadata(self: TransportIdentity, peer: NodeId): Metadata {
   return metadata;
 }
 
-/** Builds the response headers, which describe the receiver of a stream. */
+/** Builds the gRPC response headers with which this broker accepts a peer's stream. They include its disk id and data formats. */
 export function responseMetadata(self: TransportIdentity): Metadata {
   const metadata = new Metadata();
   metadata.set('flotilla-disk-id', self.diskId);
@@ -88,13 +94,13 @@ export function responseMetadata(self: TransportIdentity): Metadata {
   return metadata;
 }
 
-/** The peer that accepted a stream. */
+/** The disk id and data formats that a peer reported when it accepted a stream from this broker. */
 export interface Responder {
   readonly diskId: string;
   readonly formats: AdvertisedFormats;
 }
 
-/** Returns undefined if the response headers were corrupted in transit. */
+/** Reads the peer's disk id and data formats from its response headers. Returns undefined if the headers were corrupted in transit. */
 export function readResponse(response: Metadata): Responder | undefined {
   if (only(response, checkKey) !== checkOf(response, responseKeys)) return undefined;
   return { diskId: only(response, 'flotilla-disk-id'), formats: advertisedFormats(response) };

@@ -27,18 +27,21 @@ import {
 const reopenMsMin = 50;
 const reopenMsMax = 500;
 /**
- * After this many liveness checks without a response, the link tries the peer's other addresses, because another program may be
- * listening on the current address.
+ * If a connection has not opened after this many liveness checks, the link tries the peer's other addresses, because another
+ * program may be listening on the current address.
  */
 const connectTurnsMax = 3;
 /**
- * The link requests an extra echo after sending this many bytes, so that a slow but busy connection is not mistaken for a dead
- * one.
+ * After sending this many bytes, the link asks the peer for an extra echo (a liveness reply). This keeps a slow but busy
+ * connection from being mistaken for a dead one.
  */
 const echoEveryBytes = 256 << 10;
-/** On a fast link, frames up to this size, such as the appends of a busy leader, are not split into pieces. */
+/** The largest frame that a responsive link sends as one message instead of in pieces. The size fits the appends of a busy leader. */
 const quickWholeBytesMax = (1024 + 64) << 10;
-/** After a liveness check finds no echo, large frames are split into pieces for this many checks, even across a reconnect. */
+/**
+ * If a liveness check receives no reply, the link may be slow. It then sends large frames in small pieces for this many further
+ * checks, even if it reconnects in the meantime.
+ */
 const carefulTurnsMax = 60;
 
 const linkOptions: ChannelOptions = {
@@ -66,24 +69,29 @@ export interface PeerLinkOptions {
   /** Returns the data format of the broker group. */
   readonly format: () => number;
   readonly name: LinkName;
-  /** Frames are dropped while the stream buffers more than this, because stale control messages are worse than lost ones. */
+  /**
+   * The link drops new frames while its stream buffers more than this many bytes, because a stale control message is worse than a
+   * lost one.
+   */
   readonly bufferedBytesMax: number;
-  /** The interval between liveness checks, also called a turn. The link expects an echo from the peer in each interval. */
+  /** The interval between liveness checks. In each interval, the link expects the peer to echo at least one message. */
   readonly echoEveryMs: number;
   /**
-   * The connection is replaced after this many liveness checks without an echo. Each piece of a frame must arrive within that
-   * time.
+   * The link replaces its connection after this many liveness checks without a reply from the peer. A large frame is sent in
+   * pieces, and each piece must arrive within that time.
    */
   readonly silentTurnsMax: number;
 }
 
 /**
- * One outgoing stream to one peer, on its own connection. The link reconnects after every failure until it is closed.
+ * One outgoing Raft stream to one peer, on its own connection. The link reconnects after every failure until it is closed.
+ *
  * A corrupted length field can leave the receiver waiting for the rest of a message. The connection then still responds to HTTP/2
  * pings but delivers no data. To detect this, the link sends empty messages on the stream, and the peer echoes them back. The
  * link replaces a connection that delivers no echoes or does not open in time.
+ *
  * Corruption can also drop or add a single echo without breaking the stream. Echoes are not numbered, so the echo count would
- * stay wrong and mislead `checkArrival`. The link replaces the connection in that case too: see `#checkLiveness` and `#onEcho`.
+ * stay wrong and mislead `checkArrival`. The link replaces the connection in that case too. See `#checkLiveness` and `#onEcho`.
  */
 export class PeerLink {
   readonly #options: PeerLinkOptions;
@@ -98,18 +106,27 @@ export class PeerLink {
   #closed = false;
   #reopenMs = reopenMsMin;
   #timer: Scheduled | undefined;
-  /** The number of liveness checks since the last echo. Counting checks instead of time excludes suspensions of this process. */
+  /**
+   * The number of liveness checks since the peer last replied. The link counts checks instead of time, so that a suspension of
+   * this process does not look like a silent peer.
+   */
   #silentTurns = 0;
-  /** The number of liveness checks for which large frames will still be split into pieces. */
+  /**
+   * While this count is above zero, the link is treated as slow and sends large frames in pieces. Each timely liveness check
+   * lowers it.
+   */
   #carefulTurns = 0;
   #bytesSinceEcho = 0;
-  /** The numbers of echoes requested and received. */
+  /** How many echoes (empty replies that confirm delivery) this connection has requested from the peer, and how many have arrived. */
   #echoesRequested = 0;
   #echoesReceived = 0;
-  /** The value that `#echoesReceived` will have when the peer has confirmed the last piece sent. */
+  /**
+   * A large frame is sent in pieces, which the peer confirms with echoes. This is the value that `#echoesReceived` will reach
+   * when the peer has confirmed all pieces sent so far.
+   */
   #lastPieceEcho = 0;
   #deliveredPieces = 0;
-  /** The bytes in the stream's write buffer. The link counts them itself, because the stream counts only messages. */
+  /** The number of bytes in the stream's write buffer. The link counts them itself, because the gRPC stream counts only messages. */
   #bufferedBytes = 0;
 
   constructor(options: PeerLinkOptions, events: LinkEvents) {
@@ -129,14 +146,14 @@ export class PeerLink {
   }
 
   /**
-   * A progress counter for frames that are sent in pieces. It counts each echo that confirms a piece or data queued ahead of a
-   * piece, and is not reset by a reconnect.
+   * A counter that increases while a large frame, which is sent in pieces, is reaching the peer. It counts the peer's
+   * confirmations of pieces and of data queued before them. A reconnect does not reset it.
    */
   get deliveredPieces(): number {
     return this.#deliveredPieces;
   }
 
-  /** Returns false if the frame was dropped because the link is down or its buffer is full. */
+  /** Sends a frame to the peer. Returns false if the frame was dropped because the link is down or its buffer is full. */
   send(frame: Buffer): boolean {
     const stream = this.#stream;
     if (!this.#open || stream === undefined) return false;
@@ -148,7 +165,10 @@ export class PeerLink {
     return true;
   }
 
-  /** Returns whether the peer has confirmed all data sent so far. Requests an echo if data was sent since the last echo request. */
+  /**
+   * Returns whether the peer has confirmed that all data sent so far has arrived. If data was sent since the last request for a
+   * confirmation (an echo), this method sends a new request.
+   */
   checkArrival(): boolean {
     const stream = this.#stream;
     if (this.#bytesSinceEcho > 0 && stream !== undefined) this.#requestEcho(stream);
@@ -231,9 +251,9 @@ export class PeerLink {
   }
 
   /**
-   * Replaces the connection if it has been silent for too long, and otherwise requests an echo. No echo is requested while an
-   * earlier request is outstanding, unless more data was sent since. If the earlier echo was lost, later echoes would hide the
-   * loss and keep the connection open permanently.
+   * Replaces the connection if the peer has been silent for too long. Otherwise, asks the peer to echo an empty message. While an
+   * earlier echo is outstanding, no new one is requested unless more data was sent since. If the earlier echo was lost, later
+   * echoes would hide the loss and keep the damaged connection open permanently.
    */
   #checkLiveness(stream: ClientDuplexStream<Buffer, Buffer>): void {
     if (this.#silentTurns > 0) this.#carefulTurns = carefulTurnsMax;

@@ -1,4 +1,7 @@
-/** Chooses the address that a link tries next: first the address where the peer was last reached, then each candidate in turn. */
+/**
+ * Chooses which of a peer's addresses to try for the next connection. It starts with the address where the peer was last reached,
+ * and then tries each candidate address in turn.
+ */
 export class Search {
   readonly #places: () => readonly string[];
   #round: readonly string[] = [];

@@ -3,25 +3,28 @@ import type { BatchInfo } from '../raft-log.ts';
 import type { Member, Message, NodeId } from '../../core/types.ts';
 import type { AdvertisedFormats } from '../../../proto/format-headers.ts';
 
-/** A request for bulk data from another replica. All numbers are in bytes. */
+/** A request to download log or snapshot bytes from another replica. All positions and sizes are in bytes. */
 export type FetchRequest =
-  /** Stored log bytes, starting at a CommitLog position. */
+  /** Requests bytes of the log as they are stored, starting at a CommitLog position. */
   | { readonly kind: 'log'; readonly position: number; readonly bytes: number }
-  /** Part of the state snapshot for the segment that starts at `base`. */
+  /** Requests part of the state snapshot file for the segment that starts at the CommitLog position `base`. */
   | { readonly kind: 'state'; readonly base: number; readonly offset: number; readonly bytes: number };
 
-/** The maximum size of a fetch response. */
+/** The maximum number of bytes that a replica returns for one fetch request. */
 export const fetchBytesMax: number = 1 << 20;
 
-/** Events on this node's links. Handlers should only enqueue work. */
+/** The callbacks through which the transport reports messages and connection failures. A callback should only enqueue work. */
 export interface TransportEvents {
-  /** Delivers a message. `frame` holds an Append's batches exactly as stored or an InstallFloor's payload, and is otherwise empty. */
+  /**
+   * Called for each Raft message from a peer. For an Append, `frame` holds the batches exactly as stored. For an InstallFloor, it
+   * holds the seed offer's payload. Otherwise it is empty.
+   */
   message(message: Message, frame: Buffer): void;
-  /** A stream to the peer broke. */
+  /** Called when a stream to the peer breaks, which means that messages to the peer may have been lost. */
   unreachable(peer: NodeId): void;
-  /** The stream broke and the peer's port refuses connections, so its process is presumed dead. */
+  /** Called when a stream to the peer has broken and the peer's port refuses connections, so its process is presumed dead. */
   gone(peer: NodeId): void;
-  /** Serves a peer's fetch with at most `request.bytes` bytes. @throws FlotillaError */
+  /** Returns the log or snapshot bytes that a peer requests, at most `request.bytes` of them. @throws FlotillaError */
   fetch(from: NodeId, request: FetchRequest): Promise<Buffer>;
 }
 
@@ -30,24 +33,32 @@ export interface Transport extends AsyncDisposable {
   /** Starts connecting to peers and reporting to `events`. */
   start(events: TransportEvents): void;
   /**
-   * Updates the links to match the latest configuration. A non-member gets a link for as long as it has a stream open to us.
-   * There is no link to a broker whose release does not support the broker group's data format.
+   * Opens and closes connections to match the latest member list. The transport also stays connected to a non-member for as long
+   * as that broker has a stream open to this one. It does not connect to a broker whose release does not support `format`, the
+   * broker group's data format.
    */
   setMembers(members: readonly Member[], format?: number): void;
   /** Sends a message, or drops it if the link is down or its buffer is full. `batches` are the entries of an Append. */
   send(message: Message, batches: readonly BatchInfo[]): void;
   /** Replaces the connections that carry messages to the peer, and reports the peer as `unreachable`. Fetches are not affected. */
   resetLinks(peer: NodeId): void;
-  /** Returns a counter that increases while the pieces of a large append are reaching the peer. */
+  /**
+   * Returns a counter that increases while a large append, which is sent in pieces, is reaching the peer. The counter
+   * distinguishes a slow connection from a stalled one.
+   */
   deliveredPieces(peer: NodeId): number;
   /**
-   * Fetches up to 1 MiB from a peer. The response may be shorter than requested, and the caller must verify it.
+   * Downloads up to 1 MiB of log or snapshot bytes from a peer. The response may be shorter than requested, and the caller must
+   * verify it.
    * @throws FlotillaError UNREACHABLE, CLOSED if the signal aborts, or the code with which the peer refused
    */
   fetch(peer: NodeId, request: FetchRequest, signal: AbortSignal): Promise<Buffer>;
-  /** Returns the disk id that the peer presented, or undefined if it has not connected since it became a member. */
+  /** Returns the disk id that the peer presented when it connected, or undefined if it has not connected since it became a member. */
   diskOf(peer: NodeId): string | undefined;
-  /** Returns the address and disk at which a member was last reached, or undefined if it has not been reached yet. */
+  /**
+   * Returns the address at which a member was last reached and the disk id that it presented, or undefined if it was never
+   * reached.
+   */
   found(peer: NodeId): Found | undefined;
   /** Returns the client host:port that a member advertised, or undefined if it has not advertised one yet. */
   clientAddressOf(peer: NodeId): string | undefined;

@@ -16,13 +16,13 @@ import type { BatchInfo } from '../raft-log.ts';
 import { assert, FlotillaError, unreachable } from '../../../errors/flotilla-error.ts';
 
 /**
- * The payload of a Raft frame starts with a fixed part of 56 bytes, little-endian: u8 kind, u8 flags (1 granted/ok, 2 transfer, 4
- * busy, 8 lost, 16 unverified), two zero bytes, u32 crc32 of the fixed part with this field zeroed, u64 term, and five u64 fields
- * that depend on the kind.
+ * The size of the fixed part that starts every encoded Raft message. Its little-endian fields are: u8 kind, u8 flags (1
+ * granted/ok, 2 transfer, 4 busy, 8 lost, 16 unverified), two zero bytes, u32 crc32 of the fixed part with this field zeroed, u64
+ * term, and five u64 fields that depend on the kind.
  *
- * The rest is the batches of an Append exactly as stored, the payload of an InstallFloor, or the disk id in a Heartbeat's
- * `confirmed` field. Batches and floors have their own checksums. The sender, the receiver and the sender's disk id are sent once
- * per stream, not in each frame.
+ * Three kinds of message continue after the fixed part. An Append adds its batches exactly as stored, and an InstallFloor adds
+ * its payload. Both of those have their own checksums. A Heartbeat adds the disk id from its `confirmed` field. The sender, the
+ * receiver and the sender's disk id are sent once per stream, not in each message.
  */
 const fixedBytes = 56;
 const crcAt = 4;
@@ -114,14 +114,14 @@ function confirmedFieldsOf({ confirmed }: Heartbeat): readonly number[] {
   return confirmed === undefined ? [] : [confirmed.index, confirmed.term];
 }
 
-/** Computes the checksum of the fixed part, with the checksum field treated as zero. */
+/** Computes the checksum of an encoded Raft message's first 56 bytes, with the checksum field treated as zero. */
 function fixedCrc(payload: Buffer): number {
   for (let i = 0; i < fixedBytes; i++) crcInput[i] = payload[i] ?? 0;
   crcInput.writeUInt32LE(0, crcAt);
   return crc32(crcInput);
 }
 
-/** Encodes the payload of a frame. For an Append, the caller adds the batches after it. */
+/** Encodes a Raft message. For an Append, the result does not include the batches, so the caller must add them after it. */
 export function encodeRaftMessage(m: Message): Buffer {
   const fixed = Buffer.alloc(fixedBytes);
   fixed[0] = kinds.indexOf(m.kind);
@@ -143,8 +143,8 @@ export interface LinkIdentity {
 }
 
 /**
- * Decodes a frame. An Append's runs and a floor's configuration are left empty. The caller must read them from the returned
- * `frame`.
+ * Decodes a Raft message, and returns the bytes after its fixed-size part as `frame`. An Append's entry lists and a seed offer's
+ * configuration are left empty. The caller must fill them in from `frame`, using `withBatches` or `withFloor`.
  */
 export function decodeRaftMessage(payload: Buffer, link: LinkIdentity): { message: Message; frame: Buffer } {
   const kind = kinds[payload[0] ?? 255];
@@ -172,11 +172,14 @@ interface Parts {
   readonly envelope: LinkIdentity & { readonly term: Term };
   readonly flags: number;
   readonly field: (i: number) => number;
-  /** The bytes after the fixed part. */
+  /** The bytes that follow the message's 56-byte fixed part. */
   readonly rest: Buffer;
 }
 
-/** Decodes a heartbeat's `confirmed` field. The disk id needs no checksum, because a corrupted id matches no disk and is ignored. */
+/**
+ * Decodes the field in which a heartbeat names the follower's last acknowledged entry. The disk id in that field needs no
+ * checksum, because a corrupted id matches no disk, so the follower ignores the field.
+ */
 function decodeConfirmed({ field, rest }: Parts): Confirmed | undefined {
   if (field(3) === 0) return undefined;
   return { index: toIndex(field(3)), term: toTerm(field(4)), diskId: rest.toString() };
@@ -282,7 +285,7 @@ function decodeAppend({ envelope, field }: Pick<Parts, 'envelope' | 'field'>): A
 }
 
 /**
- * Completes a received InstallFloor with the floor from its payload.
+ * Completes a received seed offer by adding the full floor, which the caller has decoded from the offer's payload.
  * @throws FlotillaError INVALID_ARGUMENT if the message and the payload name different floors, which happens if the sender's
  * floor moved while it was sending
  */
@@ -292,7 +295,7 @@ export function withFloor(message: InstallFloor, floor: Floor, payload: Buffer):
   return { ...message, floor, payload };
 }
 
-/** Completes a received Append with the runs and configurations from its batches. */
+/** Completes a received Append from its decoded batches, by listing their indexes and terms and any Raft configurations among them. */
 export function withBatches(message: Omit<Append, 'payload'>, batches: readonly BatchInfo[]): Append {
   const runs: { firstIndex: BatchInfo['index']; count: number; term: Term; bytes: number }[] = [];
   const configs: { index: BatchInfo['index']; config: NonNullable<BatchInfo['config']> }[] = [];
