@@ -4,11 +4,11 @@ import { type AccessRule, actions, effects, matches, resources, type RuleKey } f
 
 /** A user that can authenticate. User objects are immutable, so a change creates a new object. */
 export interface User {
-  /** The access key. */
+  /** The user's name, which clients send as their access key. */
   readonly name: string;
   /** The secret key, encrypted by a gateway. The store cannot decrypt it. */
   readonly sealedSecret: Buffer;
-  /** Whether the user may do everything, regardless of the rules. */
+  /** Whether the user may perform every action, regardless of the access rules. */
   readonly administrator: boolean;
   readonly enabled: boolean;
   readonly rules: readonly AccessRule[];
@@ -28,12 +28,12 @@ type NewChange =
   | { readonly kind: 'deleteRule'; readonly user: string; readonly rule: RuleKey };
 
 export type AccessChange =
-  /** From data format 3 on, the leader that accepts the change assigns its version. */
+  /** `stamp` is the version that orders concurrent changes. From data format 3 on, the leader that accepts the change assigns it. */
   | (NewChange & { readonly stamp?: RecordVersion })
-  /** Merges a user from another broker group. `record` is a whole record in the format of `encodeUserRecord`. */
+  /** Merges a user from another broker group into the local user table. `record` is the output of `encodeUserRecord`. */
   | { readonly kind: 'adoptUser'; readonly user: string; readonly record: Buffer };
 
-/** The encoding version of `AccessChange`, and of user records from before data format 3. */
+/** The version byte that starts an encoded `AccessChange`. User records written before data format 3 also start with this byte. */
 export const userVersion = 1;
 const changeKinds = ['setUser', 'deleteUser', 'setRule', 'deleteRule', 'adoptUser'] as const;
 
@@ -103,7 +103,10 @@ export function readFlags(reader: Reader): Pick<User, 'administrator' | 'enabled
   return { administrator: flags % 2 === 1, enabled: flags >= 2 };
 }
 
-/** Writes one byte each for effect, resource and match, then the name, then one bit per action. */
+/**
+ * Writes an access rule: one byte each for `effect`, `resource` and `match`, then the resource name, then a bit mask of the
+ * actions.
+ */
 export function writeRule(writer: Writer, rule: AccessRule): void {
   writer.u8(effects.indexOf(rule.effect)).u8(resources.indexOf(rule.resource));
   writer.u8(matches.indexOf(rule.match)).string(rule.name);

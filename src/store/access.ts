@@ -57,7 +57,7 @@ function digestOf(users: Iterable<User>): string {
   return hash.digest('hex');
 }
 
-/** Sorts by UTF-16 code units, so that every replica has the same order. */
+/** Sorts users by name. Names are compared by UTF-16 code units, so that every replica produces the same order. */
 export function sortedUsers(users: Iterable<User>): readonly User[] {
   return [...users].toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }

@@ -6,36 +6,46 @@ import type { QueuePosition } from '../proto/read-wire.ts';
 
 export { notInQueue } from '../proto/produce-wire.ts';
 
-/** Receives the outcome of a request, exactly once. There is one callback per RPC or frame, never one per message. */
+/**
+ * A callback that is called exactly once with the outcome of a request. One callback covers all messages of an RPC or stream
+ * frame.
+ */
 export type Reply<T> = (outcome: Outcome<T>) => void;
 
 /** The messages of one RPC or stream frame. All belong to one topic and are stored atomically, in one log entry. */
 export interface SendRequest {
   readonly topic: string;
   /**
-   * `count` concatenated message records (layout.ts) whose queue id, offset and timestamp are still zero. The store takes
+   * The encoded message records (layout.ts), concatenated. Their queue id, offset and timestamp are still zero. The store takes
    * ownership of the buffer.
    */
   readonly records: Buffer;
   readonly count: number;
-  /** The placement version that the gateway used to route the send. Absent if this broker group hosts the whole topic. */
+  /**
+   * The version of the topic's placement that the gateway used to route this send. Absent if this broker group hosts the whole
+   * topic.
+   */
   readonly placement?: number;
   /** Whether another broker group could store the messages instead. If so, the leader may reply with SEND_ELSEWHERE. */
   readonly isRedirectable?: boolean;
   /**
-   * Whether to report duplicates, and to refuse the id of a recalled message or an ended transaction (see `checkIdsHeader`).
+   * If true, the result lists the messages that were duplicates. The leader also refuses a message that reuses the id of a
+   * recalled message or of an ended transaction (see `checkIdsHeader`).
    * @default false
    */
   readonly checksIds?: boolean;
 }
-/** The special queue offset that the dedup window stores for the id of an expired transaction. */
+/** Marks a message id as belonging to an expired transaction. The dedup window stores this value in place of the queue offset. */
 export const expiredOffset = 1;
 
 /** The queue and offset of each sent message. A delayed or uncommitted message has the queue id `notInQueue` and offset 0. */
 export interface SendResult {
   readonly queueIds: readonly number[];
   readonly queueOffsets: readonly number[];
-  /** The indexes of the records that were duplicates. Absent if there are none, or if `checksIds` was not set. */
+  /**
+   * The indexes, within the request, of the messages that were duplicates. Absent if there are none, or if `checksIds` was not
+   * set.
+   */
   readonly duplicates?: readonly number[] | undefined;
 }
 
@@ -48,26 +58,33 @@ export interface ReceiveRequest {
   /** Whether the server renews the lease while the client is connected. */
   readonly autoRenew: boolean;
   readonly clientId: string;
-  /** Identifies the receive. A client reuses the id when it retries after a lost response. '' if the client sends no id. */
+  /**
+   * The client's id for this receive request, or '' if it has none. The client reuses the id when it retries after a lost
+   * response.
+   */
   readonly attemptId: string;
-  /** How long to wait for the first message. With 0, the response is immediate. */
+  /** The long-poll timeout: how long to wait if no message is available. With 0, the leader responds immediately. */
   readonly pollMs: number;
   /**
-   * The approximate size limit of the response. If set, consecutive messages share one `Delivery`, packs are not unpacked, and a
-   * response may hold thousands of messages. If absent, a response holds at most 32 messages, each in its own `Delivery`.
+   * The approximate maximum size of the response. If this field is set, a response may hold thousands of messages: consecutive
+   * messages share one `Delivery`, and packs stay packed. If it is absent, a response holds at most 32 messages, each in its own
+   * `Delivery`.
    */
   readonly runBytes?: number;
   /** Whether the consumer group tried to receive from the topic before the topic existed. @default false */
   readonly isEarly?: boolean;
 }
-/** Asks whether messages are available for a receive, without leasing any. */
+/** A request that checks whether a receive would return messages, without leasing any. */
 export interface PeekRequest extends ReceiveRequest {
   /** Whether the consumer group has started to consume the topic in another broker group. @default unknown */
   readonly hasBegunElsewhere?: boolean;
 }
-/** Reports whether a broker group has messages available for a receive. */
+/** The response to a peek, which checks whether a broker group has messages for a consumer without leasing them. */
 export interface PeekResult {
-  /** The value `attempt` means that this broker group has already leased messages under the request's attempt id. */
+  /**
+   * Whether messages are available. 'attempt' means that this broker group has already leased messages to a receive with the same
+   * `attemptId`, so the request is a retry.
+   */
   readonly has: 'nothing' | 'messages' | 'attempt';
   /** For a PRIORITY topic, the id of the highest-priority queue that has messages. For other topics, 0. */
   readonly queueId: number;
@@ -76,7 +93,7 @@ export interface PeekResult {
 export interface Delivery {
   /** The stored message record. For several messages, either their concatenated records or a pack of exactly those messages. */
   readonly record: Buffer;
-  /** The delivery number, starting at 1. */
+  /** The number of this delivery attempt. The first delivery is attempt 1. */
   readonly attempt: number;
   /** The receipt handle of the first message. */
   readonly handle: string;
@@ -85,7 +102,11 @@ export interface Delivery {
 export interface AckEntry {
   readonly handle: string;
   readonly messageId: string;
-  /** The number of consecutive messages, starting at the handle's offset, that were leased together. @default 1 */
+  /**
+   * The number of consecutive messages to acknowledge, starting at the handle's offset. The messages must have been leased
+   * together.
+   * @default 1
+   */
   readonly count?: number;
 }
 export interface AckRequest {
@@ -93,7 +114,7 @@ export interface AckRequest {
   readonly topic: string;
   readonly entries: readonly AckEntry[];
 }
-/** The result for each message, in request order. `invalid` means that the handle is no longer valid. */
+/** The result of an ack request for each message, in request order. 'invalid' means that the receipt handle is no longer valid. */
 export type AckResult = readonly ('ok' | 'invalid')[];
 
 export interface ChangeInvisibleRequest {
@@ -109,12 +130,12 @@ export interface ChangeInvisibleRequest {
 export interface ReadMessagesRequest {
   readonly topic: string;
   readonly filter: FilterExpression;
-  /** The start offset in each queue to read, in the order in which the queues are served. */
+  /** The queues to read and the start offset in each. The store reads the queues in the order of this list. */
   readonly positions: readonly QueuePosition[];
   readonly maxMessages: number;
   /** The approximate size limit of the response. */
   readonly maxBytes: number;
-  /** How long to wait for the first message. With 0, the response is immediate. */
+  /** The long-poll timeout: how long to wait if no message is available. With 0, the store responds immediately. */
   readonly pollMs: number;
 }
 export interface ReadMessagesResult {
@@ -125,8 +146,8 @@ export interface ReadMessagesResult {
   /** The topic's number of queues. */
   readonly queues: number;
   /**
-   * For each position, the number of the log's history. A restore or recovery starts a new history, in which offsets may be
-   * reused.
+   * For each entry of `positions`, a number that identifies the log that was read. The number changes when a broker group is
+   * restored or recovered, after which offsets may be reused for different messages.
    */
   readonly histories: readonly number[];
 }
@@ -155,43 +176,45 @@ export interface DeadLetterRequest {
 /** Cancels a delayed message before it is delivered. */
 export interface RecallRequest {
   readonly topic: string;
-  /** The `messageRecord.idHash` of the message's record. */
+  /** The hash of the delayed message's id, as stored in the `idHash` field of the message record. */
   readonly idHash: Buffer;
 }
 
-/** The outcome of a transaction. */
 export type Resolution = 'commit' | 'rollback';
 export interface EndTransactionRequest {
   readonly topic: string;
-  /** The `messageRecord.idHash` of the transaction's uncommitted message. */
+  /** The hash of the transactional message's id, as stored in the `idHash` field of the message record. */
   readonly idHash: Buffer;
   readonly resolution: Resolution;
 }
-/** Polls for the transactions that are due for a check, so that the caller can ask their producers for the outcome. */
+/**
+ * A long poll for open transactions that are due for a check. In a check, the caller asks a producer whether to commit or roll
+ * back.
+ */
 export interface PollChecksRequest {
-  /** The topics whose producers the caller can reach. */
+  /** The topics for which the caller has a connected producer to ask. */
   readonly topics: readonly string[];
-  /** How long to wait for the first check. With 0, the response is immediate. */
+  /** The long-poll timeout: how long to wait if no transaction is due for a check. With 0, the leader responds immediately. */
   readonly pollMs: number;
 }
 export interface TransactionCheck {
   /** The transaction's message record. Its queue id and offset are zero because the message is not in a queue yet. */
   readonly record: Buffer;
-  /** The number of earlier checks of this transaction. */
+  /** How many times a producer has already been asked for this transaction's outcome. */
   readonly checks: number;
 }
 
-/** A transaction check that reached a producer. */
+/** Reports that a producer has been asked for the outcome of one open transaction. */
 export interface CheckedEntry {
   /** The message's 16-byte id hash. */
   readonly idHash: Buffer;
-  /** The number of earlier checks. The entry has no effect if this number differs from the leader's count. */
+  /** How many checks of the transaction preceded this one. The leader ignores the report if its own count differs. */
   readonly checks: number;
 }
 
 /** All users of the broker group. */
 export interface AccessSnapshot {
   readonly digest: string;
-  /** Undefined if the digest in the request shows that the caller already has the current users. */
+  /** All users, or undefined if the caller sent a matching digest and therefore already has the current users. */
   readonly users: readonly User[] | undefined;
 }

@@ -19,7 +19,10 @@ export function unacknowledged(
   return fresh + leasedFrom(progress, kept);
 }
 
-/** Counts the leases at or above an offset, including FIFO messages that wait behind a delivered one. */
+/**
+ * Counts a consumer group's leases at or above the queue offset `from`. The count includes undelivered FIFO messages that wait
+ * for an earlier message of their message group.
+ */
 function leasedFrom(progress: QueueProgress | undefined, from: number): number {
   if (progress === undefined) return 0;
   let below = 0;
@@ -38,7 +41,10 @@ export interface ConsumerBacklog {
   readonly messages: number;
   /** How many of the unacknowledged messages have been delivered. */
   readonly inFlight: number;
-  /** When the oldest unacknowledged message was stored, in ms since 1970. Undefined if the backlog is empty or unreadable. */
+  /**
+   * When the oldest unacknowledged message was stored, in ms since 1970. Undefined if there is no backlog or that message is
+   * unreadable.
+   */
   readonly oldestMs: number | undefined;
 }
 
@@ -47,7 +53,7 @@ interface Sources {
   readonly log: RecordReader;
 }
 
-/** Yields the backlog of every consumer group on every topic, except dead-letter topics, which need not be consumed. */
+/** Yields the backlog of every consumer group on every topic. Dead-letter topics are skipped, because they need not be consumed. */
 export async function* consumerBacklogs(
   store: Sources & { readonly state: Pick<ReplicatedState, 'topics'> },
 ): AsyncGenerator<ConsumerBacklog> {
@@ -85,7 +91,10 @@ export async function lagMs(
   return oldestMs === undefined ? undefined : Math.max(0, nowMs - oldestMs);
 }
 
-/** Returns when the oldest unacknowledged message was stored. The log is in time order, so that message has the lowest position. */
+/**
+ * Returns the time at which a consumer group's oldest unacknowledged message was stored. The CommitLog is in time order, so the
+ * function compares the CommitLog positions of the candidates and reads only the first record.
+ */
 async function oldestOf(
   store: Sources,
   topics: readonly TopicState[],

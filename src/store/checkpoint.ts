@@ -16,7 +16,7 @@ const formatVersion = 5;
 const metaKey = 'meta';
 const blockIds = 4096;
 const blockKey = (block: number): string => `d/${String(block).padStart(13, '0')}`;
-/** The key prefixes under which blocks of delayed messages and open transactions are stored. */
+/** The database key prefixes for the checkpointed blocks of delayed messages and open transactions. */
 const slotPrefixes = { delays: 'w', transactions: 'x' } as const;
 const slotsKey = (prefix: string, block: number): string => `${prefix}/${String(block).padStart(13, '0')}`;
 const idNumberBytes = 8;
@@ -26,7 +26,7 @@ const groupKey = (name: string): string => `g/${name}`;
 const brokerGroupKey = (name: string): string => `b/${name}`;
 const progressKey = ({ ref }: QueueProgress): string => `p/${ref.topic}/${ref.group}/${ref.queueId}`;
 
-/** The encoded changes to the state up to one applied index, ready to be written. */
+/** The database writes that bring the checkpoint up to date with the replicated state at the log index `index`. */
 export interface StateSnapshot {
   readonly index: Index;
   /** Whether the writes contain the whole state and replace everything that was stored before. */
@@ -42,7 +42,7 @@ export interface StateSnapshot {
  */
 export class StateFile implements AsyncDisposable {
   readonly #db: StateDb;
-  /** The dedup ids with sequence numbers below this value are already stored in complete blocks. */
+  /** The checkpoint stores the dedup window in blocks of ids. All blocks below this sequence number are full and already stored. */
   #storedIds = 0;
   #firstBlock = 0;
 
@@ -192,7 +192,7 @@ export class StateFile implements AsyncDisposable {
   }
 }
 
-/** Returns the writes for the dirty records, and clears the set. */
+/** Returns a database write for each record that is named in `dirty`, and clears `dirty`. */
 function recordWrites<R extends SyncedRecord>(
   dirty: Set<string>,
   records: SyncedRecords<R>,
@@ -208,7 +208,7 @@ function recordWrites<R extends SyncedRecord>(
   });
 }
 
-/** State that is kept in numbered slots. */
+/** A table of delayed messages or open transactions, in which each message occupies a numbered slot. */
 interface SlotTable {
   /** The index after the highest slot in use. */
   readonly end: number;
@@ -216,7 +216,10 @@ interface SlotTable {
   encode(from: number, to: number): Buffer;
 }
 
-/** Writes whole blocks of slots, so that a million messages need only a few thousand keys. */
+/**
+ * Adds a database write for each block of table slots that has changed. Storing a whole block under one key means that a million
+ * messages need only a few thousand keys.
+ */
 function encodeSlots(prefix: string, table: SlotTable, writes: StateWrite[]): void {
   const { end, dirtyBlocks } = table;
   for (const block of dirtyBlocks) {
@@ -232,7 +235,7 @@ function rangeOf(prefix: string): { gte: string; lt: string } {
   return { gte: `${prefix}/`, lt: `${prefix}0` };
 }
 
-/** Encodes the first id's sequence number as an f64, followed by the ids. */
+/** Encodes the dedup window's ids with the sequence numbers [from, to). The result starts with `from` as an f64. */
 function encodeBlock(ids: DedupWindow, from: number, to: number): Buffer {
   const number = Buffer.allocUnsafe(idNumberBytes);
   number.writeDoubleLE(from);

@@ -14,12 +14,12 @@ export interface QueueRef {
   readonly queueId: number;
 }
 
-/** Leases messages of one queue to one client, and advances the consumer group's next offset. */
+/** Leases messages of one queue to one client, and advances the offset from which the consumer group receives new messages. */
 export interface LeaseCommand extends QueueRef {
   readonly kind: 'lease';
   /**
-   * The consumer group's expected next offset. If the actual offset differs when the command is applied, `fresh` and `next` are
-   * ignored.
+   * The offset of the consumer group's next new message when the leader built this command. If that offset has changed by the
+   * time the command is applied, `fresh` and `next` are ignored.
    */
   readonly fromNext: number;
   readonly next: number;
@@ -27,29 +27,32 @@ export interface LeaseCommand extends QueueRef {
   readonly autoRenew: boolean;
   readonly clientId: string;
   readonly attemptId: string;
-  /** First deliveries, as flat pairs of first offset and count, in ascending order within [fromNext, next). */
+  /**
+   * The messages that are delivered for the first time, as a flat array of (first offset, count) pairs. The offset ranges are in
+   * ascending order and lie within [fromNext, next).
+   */
   readonly fresh: readonly number[];
-  /** Redeliveries, as flat triples of offset, generation of the lease to replace, and attempt number. */
+  /** The messages that are redelivered, as a flat array of (offset, generation of the lease to replace, attempt number) triples. */
   readonly again: readonly number[];
 }
 /** The lease command for FIFO topics, in which a new message may have to wait for earlier messages of its message group. */
 export interface FifoLeaseCommand extends Omit<LeaseCommand, 'kind' | 'fresh'> {
   readonly kind: 'leaseFifo';
   /**
-   * New messages, as flat triples of offset, message group hash, and 1 (leased) or 0 (waiting), in ascending order within
-   * [fromNext, next).
+   * The new messages, as a flat array of (offset, message group hash, flag) triples. The flag is 1 if the message is leased, and
+   * 0 if it waits for an earlier message. The offsets are in ascending order and lie within [fromNext, next).
    */
   readonly fresh: readonly number[];
 }
 export interface AckCommand extends QueueRef {
   readonly kind: 'ack';
-  /** Flat pairs of offset and generation. */
+  /** The leases to acknowledge, as a flat array of (queue offset, lease generation) pairs. */
   readonly entries: readonly number[];
 }
-/** Stops the renewal of leases whose messages may never have reached the client. */
+/** Stops the automatic renewal of some leases, because their messages may never have reached the client. */
 export interface DoubtLeasesCommand extends QueueRef {
   readonly kind: 'doubtLeases';
-  /** Flat pairs of offset and generation. */
+  /** The leases that are no longer renewed, as a flat array of (queue offset, lease generation) pairs. */
   readonly entries: readonly number[];
 }
 export interface ChangeInvisibleCommand extends QueueRef {
@@ -65,7 +68,7 @@ interface RecallCommand {
   /** The message's 16-byte id hash. */
   readonly idHash: Buffer;
 }
-/** Ends a transaction and discards its message. A commit needs no command, because it stores the message in a queue. */
+/** Ends a transaction and discards its message. There is no commit command, because storing the message in a queue commits it. */
 export interface RollbackCommand {
   readonly kind: 'rollback';
   /** The message's 16-byte id hash. */
@@ -73,11 +76,11 @@ export interface RollbackCommand {
   /** Whether the transaction expired because no producer reported its outcome in time. */
   readonly expired: boolean;
 }
-/** Records that producers were asked for the outcomes of these transactions. */
+/** Records that producers have been asked whether to commit or roll back the listed transactions. */
 export interface CheckedCommand {
   readonly kind: 'checked';
   readonly entries: readonly CheckedEntry[];
-  /** When the next check is due, in ms since 1970. */
+  /** When producers should next be asked about these transactions, in ms since 1970. */
   readonly nextMs: number;
 }
 /**
@@ -88,7 +91,7 @@ interface MigrateCommand {
   readonly kind: 'carry';
   /** The message's 16-byte id hash. */
   readonly idHash: Buffer;
-  /** The destination broker group, as an index into the `groups` of the topic's placement. */
+  /** The destination broker group, as an index into the topic's `placement.groups`. */
   readonly part: number;
 }
 /** Records that the destination broker group has stored a migrated message. */
@@ -96,10 +99,10 @@ interface MigratedCommand {
   readonly kind: 'carried';
   readonly idHash: Buffer;
 }
-/** Allows all segments below a boundary to be deleted (S9). */
+/** Advances the floor, which allows every replica to delete the segments below the new floor (S9). */
 export interface AdvanceFloorCommand {
   readonly kind: 'advanceFloor';
-  /** The index of the last entry before the first retained segment. */
+  /** The Raft index of the last log entry before the first retained segment. */
   readonly index: number;
   /** The CommitLog position of the first retained segment. */
   readonly position: number;
@@ -107,7 +110,7 @@ export interface AdvanceFloorCommand {
 /** The commands that affect pending messages: delayed or uncommitted messages that are not in a queue yet. */
 export type PendingCommand =
   RecallCommand | RollbackCommand | CheckedCommand | MigrateCommand | MigratedCommand;
-/** The commands that change the settings synced between all broker groups. */
+/** The commands that change cluster-wide settings: users, consumer group settings and the list of broker groups. */
 export type SettingsCommand =
   | { readonly kind: 'changeAccess'; readonly change: AccessChange }
   | { readonly kind: 'changeGroup'; readonly change: GroupChange }
@@ -124,7 +127,7 @@ export type Command =
   | SettingsCommand
   | PendingCommand;
 
-/** The encoding version of commands, and the position of a command's fields within its record. */
+/** `commandVersion` is the encoding version of command records. `bodyStart` is the byte offset of a command's fields in its record. */
 const commandVersion = 1;
 const bodyStart = 7;
 const kinds = [

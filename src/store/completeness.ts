@@ -3,8 +3,8 @@ import type { QueueIndex } from './sources.ts';
 
 /**
  * Returns the name of the first ConsumeQueue that lacks entries, or undefined if all ConsumeQueues are complete. Entries below
- * the floor do not count as missing, because retention deletes them. `floorState` returns the state at the floor, and is called
- * only if entries are absent.
+ * the floor do not count as missing, because retention deletes them.
+ * @param floorState returns the replicated state as of the floor; called only if a ConsumeQueue appears to lack entries
  */
 export function incompleteQueue(
   state: ReplicatedState,

@@ -41,7 +41,7 @@ export interface DeadLetterFacts {
 
 /** The user properties that the server adds to a dead letter. These properties are the message's last fields, in this order. */
 const addedProperties = ['DLQ_GROUP', 'DLQ_ATTEMPTS', 'DLQ_REASON'] as const;
-/** This property precedes `addedProperties` if the consumer reported an error. */
+/** The user property that holds the consumer's error, if one was reported. It is placed just before the `addedProperties`. */
 const errorProperty = 'DLQ_ERROR';
 
 /** Builds a dead letter from the record of a message that its consumer group cannot process. */
@@ -62,8 +62,9 @@ export function expiredRecord(record: Buffer, into: Resource, reason: string): B
 }
 
 /**
- * Copies a stored message for another topic. The copy keeps the id, properties and body, records its origin in system_properties,
- * and gains the given user properties. The copy's queue, offset and timestamp are zero, as in a new send.
+ * Copies a stored message so that it can be sent to another topic. The copy keeps the id, properties and body, and gains the
+ * given user properties. Its system_properties field records the original topic and id. The copy's queue id, offset and timestamp
+ * are zero, as in a new send.
  */
 function keptRecord(record: Buffer, into: Resource, properties: readonly Buffer[]): Buffer {
   const system = Buffer.concat([systemOf(record), originField(record)]);
@@ -94,7 +95,10 @@ export function originOf(
   }
 }
 
-/** Restores the original message from a dead letter, addressed to `topic`. The result has its own dedup key. */
+/**
+ * Rebuilds the original message from a dead letter, so that a redrive can send it to `topic`. The result has a new dedup key, so
+ * it is not mistaken for a duplicate of the original send.
+ */
 export function redrivenRecord(deadLetter: Buffer, topic: string): Buffer {
   const system = systemOf(deadLetter);
   const origin = lastOrigin(system);
@@ -110,9 +114,9 @@ export function redrivenRecord(deadLetter: Buffer, topic: string): Buffer {
 }
 
 /**
- * Returns the dedup key for a redriven message that another broker group will store. The key includes the name of the local
- * broker group, because all broker groups use the same queue ids and offsets for dead letters. Without the name, a later redrive
- * of the same message in the other broker group could be mistaken for a duplicate.
+ * Returns the dedup key for a redriven message that is sent to another broker group. The key includes the local broker group's
+ * name, because dead letters in different broker groups can have the same queue id and offset. Without the name, the destination
+ * could mistake its own later redrive of that message for a duplicate.
  */
 export function keyElsewhere(copy: Buffer, brokerGroup: string): Buffer {
   return createHash('md5')
@@ -121,14 +125,17 @@ export function keyElsewhere(copy: Buffer, brokerGroup: string): Buffer {
     .digest();
 }
 
-/** Returns the payload of system_properties. */
+/** Returns the encoded contents of the message's system_properties field. */
 function systemOf(record: Buffer): Buffer {
   const message = messageView.message(record, 0);
   const start = record.readUInt32LE(at.systemPropertiesStart);
   return message.subarray(start, start + record.readUInt32LE(at.systemPropertiesBytes));
 }
 
-/** Finds the last dead_letter_queue field. The server appends its field at the end, so any earlier field came from the producer. */
+/**
+ * Finds the last dead_letter_queue field in a message's system properties. The server appends that field when it creates a dead
+ * letter, so any earlier occurrence came from the producer.
+ */
 function lastOrigin(system: Buffer): { readonly start: number; readonly field: Buffer } | undefined {
   let found: { readonly start: number; readonly field: Buffer } | undefined;
   for (let start = 0; start < system.length;) {
@@ -142,7 +149,7 @@ function lastOrigin(system: Buffer): { readonly start: number; readonly field: B
 interface Changes {
   readonly into: Resource;
   readonly system: Buffer;
-  /** The fields to append to the message. */
+  /** Encoded protobuf fields to append to the copied message. */
   readonly tail: Buffer;
   /** The number of trailing user properties to remove from the message. */
   readonly dropped: number;
@@ -188,7 +195,10 @@ function propertyName(message: Buffer, start: number): string {
   return entry.remaining > 0 && entry.varint() === propertyTag.key ? entry.string() : '';
 }
 
-/** Builds a record from the original record's fixed header, the new topic and the message, and updates the changed header fields. */
+/**
+ * Builds the record for a copied message from the original record's fixed header, the new topic name and the new encoded message.
+ * Updates the header fields that differ in the copy.
+ */
 function frame(
   record: Buffer,
   parts: {
@@ -212,9 +222,9 @@ function frame(
 }
 
 /**
- * Returns the dedup key of a copied message. The key includes the original's queue and offset, so that each copy has a new key.
- * Otherwise a redriven message would count as a duplicate of the producer's send, and a second dead letter as a duplicate of the
- * first.
+ * Returns the dedup key for a copy of a message, such as a dead letter. The key includes the original's queue and offset, so that
+ * each copy has a new key. Otherwise a redriven message would count as a duplicate of the producer's send, and a message's second
+ * dead letter would count as a duplicate of its first.
  */
 function idHashOfCopy(record: Buffer, topic: string): Buffer {
   const place = `${messageView.topic(record, 0)}/${messageView.queueId(record, 0)}/${messageView.queueOffset(record, 0)}`;

@@ -5,9 +5,9 @@ const initialCapacity = 1024;
 const imageBytes = 28;
 
 /**
- * A ring of the most recent message ids in log order. The ring maps each 16-byte id hash to the message's queue and offset, and
- * evicts the oldest id first. To avoid allocating an object per id, it uses typed arrays that grow by doubling and a hash table
- * with linear probing.
+ * Remembers the most recent message ids, so that the leader can detect duplicate sends. The window is a ring buffer in log order
+ * that maps each 16-byte id hash to the message's queue and offset. It evicts the oldest id first. To avoid allocating an object
+ * per id, it uses typed arrays that grow by doubling and a hash table with linear probing.
  */
 export class DedupWindow {
   readonly #max: number;
@@ -15,7 +15,10 @@ export class DedupWindow {
   #words: Uint32Array;
   #queueIds: Uint32Array;
   #queueOffsets: Float64Array;
-  /** Each entry is a ring slot + 1, or 0 if free. The table is twice the ring's capacity, so it is at most half full. */
+  /**
+   * The hash table. Each entry is an index into the ring buffer plus 1, or 0 if the entry is free. The table has twice the ring
+   * buffer's capacity, so it is at most half full.
+   */
   #table: Int32Array;
   #first = 0;
   #end = 0;
@@ -40,12 +43,15 @@ export class DedupWindow {
     return this.#end;
   }
 
-  /** Returns the slot of the id hash at `data[at, at + 16)`, or -1. The slot is valid until the window changes. */
+  /**
+   * Looks up the 16-byte id hash that starts at `data[at]`. Returns its slot in the ring buffer, or -1 if the window does not
+   * contain the id. The slot is valid until the window changes.
+   */
   find(data: Buffer, at: number): number {
     return this.#entry(this.#probe(data, at)) - 1;
   }
 
-  /** Returns the sequence number of the id in a slot. Later ids have higher numbers. */
+  /** Returns the sequence number of the id in a ring buffer slot. Ids are numbered in the order in which they were added. */
   numberAt(slot: number): number {
     return this.#first + ((slot - this.#first) & (this.#capacity - 1));
   }
@@ -56,7 +62,10 @@ export class DedupWindow {
     return this.#queueOffsets[slot] ?? 0;
   }
 
-  /** Adds the id at `data[at, at + 16)`, evicting the oldest if the window is full. An id added twice maps to its newest position. */
+  /**
+   * Adds the 16-byte id hash that starts at `data[at]`, and evicts the oldest id if the window is full. If an id is added twice,
+   * lookups return the newer queue and offset.
+   */
   push(data: Buffer, at: number, queueId: number, queueOffset: number): void {
     if (this.#end - this.#first === this.#capacity) {
       if (this.#capacity < this.#max) this.#grow();
@@ -81,7 +90,10 @@ export class DedupWindow {
     for (let i = 0; i < count; i++) this.#unlink(--this.#end & (this.#capacity - 1));
   }
 
-  /** Encodes the ids [from, to). Each takes 32 bytes: the hash, a u32 queue id, a u32 zero and an f64 queue offset. */
+  /**
+   * Encodes the ids with the sequence numbers [from, to). Each id takes 32 bytes: the hash, a u32 queue id, a u32 zero and an f64
+   * queue offset.
+   */
   encode(from: number, to: number): Buffer {
     const data = Buffer.allocUnsafe((to - from) * entryBytes);
     for (let number = from, at = 0; number < to; number++, at += entryBytes) {
@@ -94,14 +106,14 @@ export class DedupWindow {
     return data;
   }
 
-  /** Makes room for `count` ids. Growing is cheapest while the ring is empty. */
+  /** Grows the ring buffer so that it can hold `count` ids. Growing is cheapest while the window is empty. */
   reserve(count: number): void {
     while (this.#capacity < Math.min(count, this.#max)) this.#grow();
   }
 
   /**
-   * Restores a block of ids that `encode` wrote, numbered from `from`. The caller must load the blocks in order into an empty
-   * ring.
+   * Adds the ids from one output of `encode`, where `from` is the sequence number of the first id. The caller must start with an
+   * empty window and load the outputs in order.
    */
   load(from: number, data: Buffer): void {
     if (this.#end === 0) {
@@ -131,7 +143,7 @@ export class DedupWindow {
     return image;
   }
 
-  /** Fills an empty ring with the ids [first, end) from the output of `image`. */
+  /** Fills an empty window from the output of `image()`. The ids get the sequence numbers [first, end). */
   loadImage(first: number, end: number, image: Buffer): void {
     const count = end - first;
     assert(
@@ -194,7 +206,10 @@ export class DedupWindow {
     this.#table[probe] = slot + 1;
   }
 
-  /** Removes the slot from the hash table, if present, and shifts later entries back so that probing still finds them. */
+  /**
+   * Removes the hash table entry that points to a ring buffer slot, if there is one. Later entries are shifted back into the gap,
+   * so that linear probing still finds them.
+   */
   #unlink(slot: number): void {
     const mask = this.#table.length - 1;
     let hole = this.#home(slot);
@@ -204,7 +219,7 @@ export class DedupWindow {
     }
     for (let probe = (hole + 1) & mask; this.#entry(probe) !== 0; probe = (probe + 1) & mask) {
       const home = this.#home(this.#entry(probe) - 1);
-      // An entry may move into the hole only if its home index is not in (hole, probe].
+      // An entry may move into the hole only if the index at which its probing starts is not in (hole, probe].
       if (((probe - home) & mask) < ((probe - hole) & mask)) continue;
       this.#table[hole] = this.#entry(probe);
       hole = probe;

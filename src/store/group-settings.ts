@@ -4,15 +4,18 @@ import { consumeStarts, type GroupSettings, type RetryPolicy } from '../model/gr
 
 export type GroupChange = (
   | { readonly kind: 'set'; readonly group: string; readonly settings: GroupSettings }
-  /** Removes the settings and all progress. */
+  /** Removes the consumer group's settings and its progress on all topics. */
   | { readonly kind: 'delete'; readonly group: string }
   /**
-   * Removes only the settings. Used when another broker group deleted a consumer group that still has clients in this broker
-   * group.
+   * Removes the consumer group's settings but keeps its progress. A leader uses this change when another broker group has deleted
+   * a consumer group that may be in use again here.
    */
   | { readonly kind: 'unset'; readonly group: string }
 ) & {
-  /** From data format 3 on, the leader that accepts the change assigns this version. An outdated change has no effect. */
+  /**
+   * The version that orders concurrent changes. From data format 3 on, the leader that accepts the change assigns it. A change
+   * that is older than the stored settings has no effect.
+   */
   readonly stamp?: RecordVersion;
 };
 

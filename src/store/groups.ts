@@ -4,7 +4,7 @@ import { later, readVersion, unversioned, writeVersion } from './settings/versio
 import { readSettings, writeSettings, type GroupChange } from './group-settings.ts';
 import { defaultGroupSettings, type GroupSettings } from '../model/groups.ts';
 
-/** A consumer group's synced settings. `settings` is undefined if the consumer group was deleted. */
+/** A consumer group's settings, as synced between broker groups. `settings` is undefined if the consumer group was deleted. */
 interface GroupRecord extends SyncedRecord {
   readonly settings: GroupSettings | undefined;
 }
@@ -60,14 +60,14 @@ export function recordOf(change: GroupChange): GroupRecord {
   return { name, stamp, deleted: settings === undefined, settings };
 }
 
-/** Returns the change that another broker group must apply to adopt this record. */
+/** Converts a consumer group's record into the change that brings another broker group up to date with that record. */
 export function changeOf({ name: group, stamp, settings }: GroupRecord): GroupChange {
   return settings === undefined ? { kind: 'delete', group, stamp } : { kind: 'set', group, settings, stamp };
 }
 
 const deletedVersion = 0;
 
-/** Encodes the name, the settings and, if there is one, the version (docs/file-formats.md). */
+/** Encodes a consumer group's name and settings, followed by the record's version if it has one (docs/file-formats.md). */
 export function encodeGroup({ name, stamp, settings }: GroupRecord): Buffer {
   const writer = new Writer().string(name);
   if (settings === undefined) writer.u8(deletedVersion);

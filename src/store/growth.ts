@@ -1,8 +1,8 @@
 import type { Reader, Writer } from '../bytes/bytes.ts';
 
 /**
- * The point in the log at which queues were added to a FIFO topic. Adding queues changes the mapping of message groups to queues.
- * To keep each message group in order, a consumer group must consume all messages from before that point first.
+ * The point in the log at which queues were added to a FIFO topic. Adding queues changes which queue each message group uses. To
+ * keep message groups in order, a consumer group must consume all earlier messages before it receives any later message.
  */
 export interface Growth {
   /** The CommitLog position of the command that added the queues. All earlier messages have lower positions. */
@@ -11,7 +11,10 @@ export interface Growth {
   readonly ends: readonly number[];
 }
 
-/** The maximum number of `Growth` records per topic. Each is kept until retention has deleted all messages that precede it. */
+/**
+ * The maximum number of queue additions that a FIFO topic remembers. The topic remembers an addition until retention has deleted
+ * all earlier messages.
+ */
 export const growthsMax = 32;
 
 export function writeGrowths(writer: Writer, growths: readonly Growth[]): void {

@@ -12,7 +12,10 @@ const dot = 0x2e;
 const radix = 36;
 const digitsMax = 11;
 
-/** The prefix of a broker group's handles. The last prefix is cached, because most handles belong to the same broker group. */
+/**
+ * The text with which all receipt handles of one broker group start. The module caches the most recently used prefix, because
+ * most handles belong to the same broker group.
+ */
 interface Beginning {
   readonly brokerGroup: string;
   readonly text: string;
@@ -61,7 +64,10 @@ function parseBrokerGroup(text: string): string | undefined {
   }
 }
 
-/** Parses the four numbers from `start` to the end of the text. Every ack calls this function, so it uses a fast character loop. */
+/**
+ * Parses the four base-36 numbers that end a receipt handle, starting at `text[start]`. Every ack calls this function, so it
+ * loops over the characters for speed.
+ */
 function parseNumbers(text: string, start: number): number[] | undefined {
   const numbers: number[] = [];
   let value = 0;

@@ -8,18 +8,22 @@ export const leaseLimits = {
   /** The maximum duration of an auto-renewed lease, even if its client stays connected. */
   autoRenewMaxMs: 3 * 3_600_000,
   /**
-   * The period before a leader or gateway failure in which responses may have been lost. A silent gateway is detected within 25
-   * s. Leases granted in this period are not renewed, because their messages could otherwise stay hidden for hours.
+   * When a leader or gateway fails, receive responses from this long before the failure may have been lost. (A silent gateway is
+   * detected within 25 s.) Leases granted in this period are not renewed, because their messages could otherwise stay hidden for
+   * hours.
    */
   lostResponsesMs: 30_000,
   /**
-   * The period before a client's Telemetry stream breaks in which responses may have been lost. A silent connection is detected
-   * within 80 s.
+   * When a RocketMQ client's Telemetry stream breaks, receive responses from this long before the break may have been lost. A
+   * silent connection is detected within 80 s.
    */
   lostResponsesAfterConnectionMs: 90_000,
   /** How soon a client's auto-renewed leases expire after it signs off. */
   afterGoodbyeMs: 1000,
-  /** How long delivery pauses after a reset, so that SDK consumers detect the reset first (see the SDK's `verifiedForMs`). */
+  /**
+   * How long delivery pauses after a consumer group reset, so that SDK consumers can detect the reset and drop their prefetched
+   * messages first (see the SDK's `verifiedForMs`).
+   */
   afterResetMs: 1200,
   /** The maximum invisible time that a client may request. */
   invisibleMaxMs: 12 * 3_600_000,

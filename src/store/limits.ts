@@ -3,7 +3,8 @@ import { defaultAvoidTable, type AvoidTable } from '../config/avoid-table.ts';
 /** The limits of the store. A request that would exceed a limit is refused, never queued indefinitely. */
 export interface StoreLimits {
   /**
-   * The number of message ids in the dedup window. The number must be a power of two, and equal on all brokers of a broker group.
+   * How many recent message ids the broker remembers in order to detect duplicate sends. The number must be a power of two, and
+   * equal on all brokers of a broker group.
    * @default 1,048,576
    */
   readonly dedupWindow: number;
@@ -26,11 +27,14 @@ export interface StoreLimits {
   readonly maxPendingDelays: number;
   /** The maximum number of open transactions. Each uses 76 bytes of memory. @default 262,144 */
   readonly maxOpenTransactions: number;
-  /** The time until a transaction's first check, unless its message specifies another time. @default 6 s */
+  /**
+   * How long after a transaction starts a producer is first asked for its outcome, unless the message specifies another time.
+   * @default 6 s
+   */
   readonly firstCheckMs: number;
-  /** The time between two checks of a transaction. @default 30 s */
+  /** How long to wait before asking a producer again for the outcome of an open transaction. @default 30 s */
   readonly checkIntervalMs: number;
-  /** How many checks may reach a producer before the transaction expires. @default 15 */
+  /** How many times a producer is asked for a transaction's outcome before the transaction expires. @default 15 */
   readonly maxChecks: number;
   /** The age at which a transaction expires. @default 24 h */
   readonly maxTransactionAgeMs: number;
@@ -47,8 +51,9 @@ export interface StoreLimits {
 }
 
 /**
- * The space that a client's send must leave free in a log entry. The server may have to store the message again with added
- * properties, for example as a dead letter. Half of this space is for the commands in the same entry.
+ * The space that a client's send must leave free in a log entry, because the server may have to store the message again with
+ * added properties, for example as a dead letter. Half of this space is reserved for the commands that share the copy's log
+ * entry.
  */
 export const copyRoomBytes = 8192;
 

@@ -1,8 +1,11 @@
 import type { Reader, Writer } from '../bytes/bytes.ts';
 
-/** The end of a queue at the time it moved to another broker group. */
+/** The offset at which a FIFO queue ended in one broker group when the queue moved to another broker group. */
 export interface QueueEnd {
-  /** The queue id, which also identifies the broker group. */
+  /**
+   * The queue's id at the former owner. Each broker group uses its own range of queue ids, so the id also identifies the broker
+   * group.
+   */
   readonly queueId: number;
   /** The offset after the last message. */
   readonly end: number;
@@ -13,11 +16,17 @@ export interface QueueEnd {
  * nothing from the local offset `from` onwards until it has acknowledged every message below `end` in the remote queue.
  */
 export interface OrderingBarrier extends QueueEnd {
-  /** The first local offset that is held back. Lower offsets may be older than the remote messages, so holding them could deadlock. */
+  /**
+   * The first offset in the local queue that is held back. Messages at lower offsets may be older than the messages in the other
+   * broker group, so holding them back could cause a deadlock.
+   */
   readonly from: number;
 }
 
-/** A moved queue that is being opened for writes, and its end offsets at its former owners. */
+/**
+ * A FIFO queue that has moved to this broker group and is being opened for writes. `ends` holds its end offsets at its former
+ * owners.
+ */
 export interface TakenQueue {
   readonly queueId: number;
   readonly ends: readonly QueueEnd[];
@@ -27,8 +36,9 @@ const noBarriers: readonly OrderingBarrier[] = [];
 
 /**
  * Preserves the order of a FIFO topic whose queues move between broker groups. A queue that moves here accepts messages only
- * after its former owner has reported the queue's end offset. That offset becomes an ordering barrier. So do the end offsets at
- * all earlier owners, because each of them may still hold unconsumed messages.
+ * after its former owner has reported the queue's end offset. An ordering barrier then holds the new messages back until the
+ * messages below that offset are consumed. The queue also gets a barrier for each earlier owner, because any of them may still
+ * hold unconsumed messages.
  */
 export class QueueBarriers {
   /** The queues that are moving here and do not accept messages yet. Maps each local queue id to the queue id at the former owner. */
@@ -44,7 +54,10 @@ export class QueueBarriers {
     return this.#barriers.get(queueId) ?? noBarriers;
   }
 
-  /** Opens an arriving queue for writes and adds its barriers. `from` is the queue's next offset. */
+  /**
+   * Opens a queue that has moved here for writes, and adds its ordering barriers. `from` is the offset of the queue's next
+   * message.
+   */
   take({ queueId, ends }: TakenQueue, from: number): void {
     if (!this.arriving.delete(queueId)) return;
     const known = this.of(queueId);
@@ -56,7 +69,10 @@ export class QueueBarriers {
     if (barriers.length > 0) this.#barriers.set(queueId, barriers);
   }
 
-  /** Removes the barriers that wait for a remote queue up to `end`. Called when the remote messages below `end` no longer exist. */
+  /**
+   * Removes the ordering barriers that wait for another broker group's messages below the offset `end` of the queue `queueId`.
+   * Called when those messages no longer exist.
+   */
   open({ queueId, end }: QueueEnd): void {
     for (const [own, barriers] of this.#barriers) {
       const remaining = barriers.filter((barrier) => barrier.queueId !== queueId || barrier.end > end);
@@ -94,7 +110,7 @@ export class QueueBarriers {
   }
 }
 
-/** Returns the highest end of each queue. */
+/** Returns one end offset per queue id. If `ends` lists a queue several times, the highest offset is kept. */
 export function highestEnds(ends: readonly QueueEnd[]): readonly QueueEnd[] {
   const highest = new Map<number, number>();
   for (const { queueId, end } of ends) highest.set(queueId, Math.max(end, highest.get(queueId) ?? 0));

@@ -17,19 +17,19 @@ const numberDigits = 8;
 
 /** The positions of a message's fields within its pack. */
 interface Fields {
-  /** The payload of system_properties. */
+  /** Where the contents of the message's system_properties field start and end. */
   systemStart: number;
   systemEnd: number;
   bodyStart: number;
   bodyEnd: number;
-  /** All fields except topic and system_properties, as flat pairs of start and end. */
+  /** The byte ranges of all protobuf fields except topic and system_properties, as a flat array of (start, end) pairs. */
   readonly rest: number[];
   restBytes: number;
 }
 
 /**
- * Converts the messages of a stored pack into standalone records. Adjacent messages are usually read together, so their common
- * parts are built only once.
+ * Converts the messages of a stored pack into standalone records. Adjacent messages are usually read together, so the bytes that
+ * all the records share are built only once.
  */
 export class PackedRecords {
   readonly count: number;
@@ -37,11 +37,11 @@ export class PackedRecords {
   readonly #parts: ReturnType<typeof packParts>;
   readonly #firstOffset: number;
   readonly #firstNumber: number;
-  /** The common start of each record: the fixed part, the topic key and the message's `topic` field. */
+  /** The bytes with which every unpacked record starts: the fixed header, the topic name and the message's protobuf `topic` field. */
   readonly #head: Buffer;
-  /** The common end of each message's system properties: the born timestamp and the message id. */
+  /** The bytes that end every unpacked message's system properties: the producer's timestamp and the message id. */
   readonly #tail: Buffer;
-  /** The bytes that are hashed into the dedup key: the topic key, 0x00 and the message id. */
+  /** The input for a message's dedup key hash: the topic name, a zero byte and the message id. */
   readonly #identity: Buffer;
 
   constructor(pack: Buffer) {
@@ -125,7 +125,10 @@ export class PackedRecords {
     return fields;
   }
 
-  /** Writes the message's number, which forms the end of its id. */
+  /**
+   * Updates the message id in `#tail` and `#identity` for the message at `index`. The ids in a pack differ only in their last 8
+   * hex digits.
+   */
   #writeNumber(index: number): void {
     let number = (this.#firstNumber + index) >>> 0;
     for (let digit = 1; digit <= numberDigits; digit++, number >>>= 4) {

@@ -32,17 +32,17 @@ import type {
  * message group also has a lease. Messages that were leased together share one `Lease` object, so never modify a lease in place.
  */
 export interface Lease {
-  /** The delivery number, starting at 1. The value is 0 if the message was never delivered, or was given back unprocessed. */
+  /** The number of the delivery attempt, starting at 1. It is 0 if the message was never delivered, or was given back unprocessed. */
   readonly attempt: number;
   /**
-   * Identifies the command that granted the lease. Receipt handles include the generation, so a new lease invalidates older
-   * handles.
+   * A counter value that identifies the command that granted the lease. Receipt handles include the generation, so a new lease
+   * invalidates older handles.
    */
   readonly generation: number;
   readonly deadlineMs: number;
   readonly leasedAtMs: number;
   readonly autoRenew: boolean;
-  /** Whether the client may never have received the message. A doubtful lease is not renewed, but its handle stays valid. */
+  /** Whether the client may never have received the message. Such a lease is not renewed, but its receipt handle stays valid. */
   readonly doubtful: boolean;
   readonly clientId: string;
   readonly attemptId: string;
@@ -78,13 +78,16 @@ export class QueueProgress {
   /** The leases by offset. The map iterates in ascending order, because offsets are inserted in order and later updated in place. */
   readonly leases = new Map<number, Lease>();
   /**
-   * The offsets leased under each recent attempt id, as flat pairs of first offset and count. This map is derived from the
-   * leases, and lets a retried receive get the same batch.
+   * Maps the attempt id of each recent receive request to the offsets that it leased, as a flat array of (first offset, count)
+   * pairs. The map is derived from the leases, and lets a retried receive get the same messages.
    */
   readonly attempts = new Map<string, number[]>();
-  /** The number of leases whose attempt is 0. */
+  /** The number of leases with attempt number 0, such as those of FIFO messages that wait behind an earlier message. */
   waiting = 0;
-  /** A lower bound on the time at which a leased message can next be redelivered. The leader raises the bound after each scan. */
+  /**
+   * No leased message can be redelivered before this time, so the leader need not scan the leases until then. Each scan updates
+   * it.
+   */
   nextExpiryMs = 0;
 
   constructor(ref: QueueRef, next: number) {

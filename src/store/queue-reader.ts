@@ -19,7 +19,7 @@ interface Place {
 
 /** One or more consecutive messages of a queue. */
 export interface StoredRun {
-  /** A single message record, or a pack that contains the whole run. */
+  /** A single message record, or a pack that contains all `count` messages. */
   readonly record: Buffer;
   readonly count: number;
 }
@@ -63,7 +63,10 @@ export class QueueReader {
     return this.#neighbour(place) ?? this.#read(place, (stored) => this.#messageAt(stored, place));
   }
 
-  /** Reads a message like `record`. For a packed message, returns a pack of up to `most` messages that starts with that message. */
+  /**
+   * Reads the message that the i-th ConsumeQueue entry points to, like `record()`. If the message is in a pack, the result is a
+   * pack of up to `most` messages that starts with that message.
+   */
   run(
     topic: TopicState,
     queueId: number,
@@ -98,9 +101,9 @@ export class QueueReader {
   }
 
   /**
-   * Verifies that a ConsumeQueue entry which points below the floor is not damaged, because skipping its message would then lose
-   * data. The method reads the entry and its predecessor again. Positions never decrease within a queue, so a higher position
-   * reveals damage.
+   * Checks a ConsumeQueue entry that points below the floor, and throws if the entry is damaged, because skipping its message
+   * would then lose data. The method reads the entry and its predecessor again. CommitLog positions never decrease within a
+   * queue, so if either read returns a higher position, the entry is damaged.
    */
   async #confirmDeleted({ topic, queueId, queueOffset, at }: Place): Promise<undefined> {
     const first = minOffset(topic, this.#queues, queueId);
@@ -119,7 +122,10 @@ export class QueueReader {
     return isSame && place.queueId === queueId ? pack.at(queueOffset) : undefined;
   }
 
-  /** Returns the expected message, which is either the record itself or one message of a pack. */
+  /**
+   * Extracts the message that `place` describes from a stored record or pack. Throws DATA_CORRUPT if the record does not hold
+   * that message.
+   */
   #messageAt(record: Buffer, place: Place): Buffer {
     const { topic, queueId, queueOffset } = place;
     if (!isPack(record)) {
@@ -134,8 +140,8 @@ export class QueueReader {
   }
 
   /**
-   * Converts a read error. INVALID_ARGUMENT means that the intact log has no record at that position, so the ConsumeQueue is
-   * damaged.
+   * Converts an error from reading the CommitLog into the error to throw. INVALID_ARGUMENT means that the log is intact but has
+   * no record at the position, so the method reports the ConsumeQueue as damaged.
    */
   #blame(error: unknown, topic: TopicState, queueId: number): Error {
     if (error instanceof FlotillaError && error.code === 'INVALID_ARGUMENT')

@@ -1,7 +1,7 @@
 import { messageView } from '../model/message/message-record.ts';
 import { packRecord, isPack } from '../model/message/pack/layout.ts';
 
-/** Counts the messages of a delivery, whose record is a single message, concatenated messages or a pack. */
+/** Counts the messages in a delivery's buffer, which holds a single message record, several concatenated records or a pack. */
 export function messagesIn(record: Buffer): number {
   if (isPack(record)) return record.readUInt32LE(packRecord.count);
   let count = 0;

@@ -3,17 +3,17 @@ import type { BatchInfo } from '../raft/driver/raft-log.ts';
 import type { TopicState } from './topics.ts';
 
 /**
- * Consecutive ConsumeQueue entries, which the code calls units. There may be fewer than requested, and there are none if the
- * first requested entry is below the floor or does not exist yet.
+ * The result of reading consecutive ConsumeQueue entries, which the code calls units. It may hold fewer entries than requested.
+ * It is empty if the first requested entry is below the floor or does not exist yet.
  */
 export interface QueueUnits {
   /** The queue offset of the first entry. */
   readonly from: number;
   readonly count: number;
-  /** Returns the CommitLog position of the i-th record. */
+  /** Returns the CommitLog position of the record that the i-th entry points to. */
   recordOffset(i: number): number;
   recordBytes(i: number): number;
-  /** Returns the 8-byte tag hash, which is zero for a message without a tag. */
+  /** Returns the 8-byte hash of the i-th message's tag. The hash is zero for a message without a tag. */
   tagHash(i: number): Buffer;
 }
 
@@ -26,19 +26,28 @@ export interface QueueIndex {
   append(topic: string, recordOffset: number, data: Buffer, at: number): void;
   /** Reads entries starting at the offset `from`. Returns a promise only if they are not in memory. May reject with DATA_CORRUPT. */
   read(topic: string, queueId: number, from: number, maxUnits: number): QueueUnits | Promise<QueueUnits>;
-  /** Returns the offset of the first retained entry. For an empty queue, the result is arbitrary, so the caller must clamp it. */
+  /**
+   * Returns the offset of a queue's first retained entry. For an empty queue the result is arbitrary, so the caller must clamp it
+   * to the queue's start and end offsets.
+   */
   minOffset(topic: string, queueId: number): number;
-  /** Hides the entries whose records are below the CommitLog position. */
+  /** Moves the floor to a CommitLog position. ConsumeQueue entries that point below the floor can no longer be read. */
   advanceFloor(position: number): void;
-  /** Whether the files for the entries [from, to) are missing or too short. */
+  /** Whether the ConsumeQueue files for the offsets [from, to) are missing or too short. */
   lacks(topic: string, queueId: number, from: number, to: number): boolean;
-  /** Marks a queue as damaged, so that the next start treats all its entries as missing. */
+  /** Marks a ConsumeQueue as damaged, so that the broker treats all its entries as missing at its next start. */
   distrust(topic: string, queueId: number): void;
   /** Makes everything appended so far durable. */
   flush(): Promise<void>;
-  /** Makes the running flush and all later ones reject with CLOSED. The next start replays the log into the queues. */
+  /**
+   * Makes the running `flush` and all later ones reject with CLOSED. At its next start, the broker restores the unflushed entries
+   * by replaying the log.
+   */
   abandon(): void;
-  /** Removes all entries of the matching topics. Each of their queues then starts at the next entry that is appended. */
+  /**
+   * Removes all ConsumeQueue entries of the topics for which `isGone` returns true. Each affected queue restarts at the offset of
+   * the next entry that is appended.
+   */
   drop(isGone: (topic: string) => boolean): void;
 }
 
@@ -59,13 +68,13 @@ export interface RecordReader {
 /** The interface for reading entries from the CommitLog, which searches and traces use. */
 export interface EntryReader {
   /**
-   * Returns an entry that starts at or shortly before the position, or the first entry if the position is below the floor.
-   * Returns undefined if the log is empty.
+   * Returns the index and position of a log entry that starts at or shortly before `position`. Returns the first entry if
+   * `position` is below the floor, and undefined if the log is empty.
    */
   entryNear(position: number): { readonly index: Index; readonly position: number } | undefined;
   /**
-   * Reads the entries `from` to `to`, up to about `bytesMax` bytes but at least one entry. The result is empty if the entry
-   * `from` is deleted or does not exist yet.
+   * Reads the log entries with the indexes `from` to `to`, up to about `bytesMax` bytes but at least one entry. The result is
+   * empty if the entry `from` is deleted or does not exist yet.
    */
   read(from: Index, to: Index, bytesMax: number): Promise<readonly BatchInfo[]>;
 }

@@ -45,12 +45,12 @@ function unsealIfAny(key: string, sealed: Buffer | undefined): Buffer | undefine
   return sealed === undefined ? undefined : unseal(key, sealed);
 }
 
-/** The key that stores the digest of all other entries. */
+/** The database key under which the combined checksum of all other entries is stored. */
 const digestKey = '!';
 
 /**
- * The sum of the checksums of all entries, which is stored with each batch in order to detect a lost batch. LevelDB skips damaged
- * blocks in its own log, so it could lose one batch and keep a later one.
+ * The sum of the checksums of all database entries. It is stored with every write batch, so that a lost batch can be detected.
+ * LevelDB skips damaged blocks in its write-ahead log, so it could lose one batch and keep a later one.
  */
 class Digest {
   readonly #crcs = new Map<string, number>();
@@ -122,7 +122,10 @@ class LevelDb implements StateDb {
     this.#db = db;
   }
 
-  /** @throws FlotillaError DATA_CORRUPT if the stored entries do not match the digest */
+  /**
+   * Reads all database entries and verifies them against the stored sum of their checksums.
+   * @throws FlotillaError DATA_CORRUPT if an entry is damaged or missing
+   */
   async check(): Promise<void> {
     let stored: Buffer | undefined;
     for await (const [key, sealed] of prefetched(this.#db.iterator())) {
@@ -146,8 +149,8 @@ class LevelDb implements StateDb {
 
   /**
    * Writes a batch and syncs it to disk. Without the sync, a power loss could drop one batch and keep a later one, because
-   * LevelDB skips damaged blocks when it replays its log. The later batch would not make up for the loss, because each holds only
-   * changes.
+   * LevelDB skips damaged blocks when it replays its write-ahead log. The later batch would not make up for the loss, because a
+   * batch holds only the changes since the previous batch.
    */
   async write(writes: readonly StateWrite[]): Promise<void> {
     const sealed = writes.map((write) =>

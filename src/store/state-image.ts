@@ -9,14 +9,14 @@ import type { ReplicatedState } from './state.ts';
 import { TopicState } from './topics.ts';
 
 const firstVersion = 4;
-/** The image version that also contains the broker groups, which exist from data format 3 on. */
+/** The version of the state image encoding that also contains the table of broker groups, which exists from data format 3 on. */
 const brokerGroupsVersion = 5;
 
 /**
- * Encodes the whole state as an image. Replicas that applied the same log produce equal bytes (S11). The image starts with the
- * topics and their progress, the users, the consumer group settings and the broker groups, each sorted by name. The delayed
- * messages, open transactions and dedup ids follow in their in-memory layout, so that copying them blocks the event loop only
- * briefly.
+ * Serializes the whole replicated state. Replicas that applied the same log produce equal bytes (S11). The resulting image starts
+ * with the topics and their progress, the users, the consumer group settings and the broker groups, each sorted by name. The
+ * delayed messages, open transactions and dedup ids follow in their in-memory layout, so that copying them blocks the event loop
+ * only briefly.
  */
 export function encodeImage(state: ReplicatedState): readonly Buffer[] {
   const writer = new Writer({ capacity: 64 * 1024 });
@@ -58,7 +58,7 @@ function order(a: string, b: string): number {
   return a < b ? -1 : Number(a > b);
 }
 
-/** Decodes an image into an empty state. */
+/** Loads the output of `encodeImage` into `state`, which must be empty. */
 export function decodeImage(image: Buffer, state: ReplicatedState): void {
   const reader = new Reader(image);
   const version = reader.u8();

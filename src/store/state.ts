@@ -40,8 +40,8 @@ import type { TopicState } from './topics.ts';
 import { messageRecord, messageView } from '../model/message/message-record.ts';
 
 /**
- * The replicated state, which is a pure function of the log. The same batches must produce the same state on every replica, so
- * nothing here may depend on a clock, on random numbers or on the timing of asynchronous operations.
+ * The replicated state, which is a pure function of the log. The same log entries must produce the same state on every replica,
+ * so nothing here may depend on a clock, on random numbers or on the timing of asynchronous operations.
  */
 export class ReplicatedState {
   readonly topics = new TopicTable();
@@ -54,9 +54,9 @@ export class ReplicatedState {
   readonly transactions = new OpenTransactions();
   readonly #queues: QueueIndex;
   appliedIndex: Index = toIndex(0);
-  /** The store timestamp of the newest batch. The timestamp never decreases. */
+  /** The newest store timestamp of any applied log entry, in ms since 1970. The value never decreases. */
   lastTimestampMs = 0;
-  /** The newest lease generation in the broker group. */
+  /** The newest lease generation. Every command that grants or changes leases increments this counter. */
   generation = 0;
   /** The most recently logged floor. The local log may still contain segments below this floor. */
   floor: { readonly index: Index; readonly position: number } = { index: toIndex(0), position: 0 };
@@ -66,7 +66,7 @@ export class ReplicatedState {
   readonly dirtyUsers = new Set<string>();
   readonly dirtyGroups = new Set<string>();
   readonly dirtyBrokerGroups = new Set<string>();
-  /** The topics that have new messages or have changed. The leader session clears this set. */
+  /** The topics that have new messages or have changed. The leader clears this set when it wakes the waiting consumers. */
   readonly touched = new Set<TopicState>();
   #lastTopic: TopicState | undefined;
 
@@ -75,7 +75,7 @@ export class ReplicatedState {
     this.ids = new DedupWindow(dedupWindow);
   }
 
-  /** Applies the next batch of the log. */
+  /** Applies the next log entry. The caller must apply the entries in order and without gaps. */
   apply(batch: BatchInfo): void {
     assert(batch.index === this.appliedIndex + 1, `apply of ${batch.index} after ${this.appliedIndex}`);
     if (batch.kind === 'data') this.#applyRecords(batch);
@@ -181,7 +181,7 @@ export class ReplicatedState {
     return this.delays.find(idHash, 0) >= 0 ? this.delays : this.transactions.messages;
   }
 
-  /** Whether any pending message is stored below the CommitLog position. */
+  /** Whether the record of any delayed or uncommitted message lies below the CommitLog position. */
   hasPendingBelow(position: number): boolean {
     const { delays, transactions } = this;
     return [delays, transactions.messages].some((pending) => pending.below(position, 1).length > 0);

@@ -26,8 +26,8 @@ export interface StoreOptions extends Partial<StoreLimits> {
   readonly boundaries: BoundaryStates;
   readonly segmentBytes: number;
   /**
-   * The floor of the log. If the checkpoint is older than the floor, the state saved at the floor's segment boundary is loaded
-   * instead.
+   * The start of the local log. If the checkpoint is older than this floor, the store instead loads the copy of the state that
+   * was saved at the start of the first retained segment.
    */
   readonly floor: { readonly index: Index; readonly position: number };
   /** Counts the requests that leader sessions refuse. @default a new counter */
@@ -35,8 +35,8 @@ export interface StoreOptions extends Partial<StoreLimits> {
 }
 
 /**
- * The store saves its state at each segment boundary, and one state can be tens of MiB. Applying the log pauses while the
- * unwritten states exceed this size.
+ * The store saves a copy of its whole state at the start of each segment, and one copy can be tens of MiB. The store stops
+ * applying the log while the copies that are not on disk yet exceed this size.
  */
 const boundaryBytesMax = 256 * 1024 * 1024;
 
@@ -53,19 +53,22 @@ export class Store implements AsyncDisposable {
   readonly log: RecordReader & EntryReader;
   readonly queues: QueueIndex;
   readonly refusals: Refusals;
-  /** The traffic counters of all leader sessions. */
+  /** The traffic counters, which accumulate over all terms in which this broker is the leader. */
   readonly traffic: Traffic = new Traffic();
   readonly #file: StateFile;
   readonly #boundaries: BoundaryStates;
   readonly #segmentBytes: number;
   #state: ReplicatedState;
-  /** A state decoded from another replica that has not been installed yet. */
+  /** A state that `prepare` has decoded, for example from a seed, and that `install` has not made current yet. */
   #prepared: ReplicatedState | undefined;
   /** Whether `install` has replaced the state, in which case the next checkpoint must rewrite the whole stored state. */
   #replaced = false;
   #persisted: Index;
   #unsavedBytes = 0;
-  /** An encoded snapshot that waits for its index to become durable in the local log (I11). A later checkpoint writes the snapshot. */
+  /**
+   * An encoded checkpoint that must not be written until the local log is durable up to the checkpoint's index (I11). A later
+   * call of `checkpoint` writes it.
+   */
   #waiting: StateSnapshot | undefined;
   #running: Promise<void> | undefined;
 
@@ -124,11 +127,11 @@ export class Store implements AsyncDisposable {
   get appliedIndex(): Index {
     return this.state.appliedIndex;
   }
-  /** The newest index whose effects are durable in both the stored state and the ConsumeQueues. */
+  /** The newest log index whose effects are durable in both the checkpoint and the ConsumeQueues. */
   get persistedIndex(): Index {
     return this.#persisted;
   }
-  /** Whether an encoded checkpoint is waiting for its index to become durable. */
+  /** Whether an encoded checkpoint is waiting to be written until the local log is durable up to the checkpoint's index. */
   get hasCheckpoint(): boolean {
     return this.#waiting !== undefined;
   }
@@ -139,12 +142,12 @@ export class Store implements AsyncDisposable {
   get topics(): ReadonlyMap<string, TopicConfig> {
     return this.state.topics.live;
   }
-  /** Changes whenever `topics` does. */
+  /** A counter that changes whenever a topic is created, changed or deleted. */
   get topicsVersion(): number {
     return this.state.topics.version;
   }
 
-  /** Applies the next committed batch synchronously. */
+  /** Applies the next committed log entry synchronously. */
   apply(batch: BatchInfo): void {
     const { offset } = batch;
     if (offset > 0 && offset % this.#segmentBytes === 0)
@@ -153,12 +156,15 @@ export class Store implements AsyncDisposable {
     this.#unsavedBytes += batch.bytes;
   }
 
-  /** Returns a promise if too many segment boundary states are unwritten. The caller must await it before applying more batches. */
+  /**
+   * Returns a promise if too many of the state copies saved at segment boundaries are still waiting to be written to disk. The
+   * caller must await that promise before it applies more log entries.
+   */
   blocked(): Promise<void> | undefined {
     return this.#boundaries.pendingBytes > boundaryBytesMax ? this.#boundaries.settled() : undefined;
   }
 
-  /** Decodes another replica's state as of `index`, in preparation for `install`. */
+  /** Decodes a serialized state as of the log index `index`, for example from a seed. `install` then makes it the current state. */
   prepare(image: Buffer, index: Index): void {
     const prepared = new ReplicatedState(this.queues, this.limits.dedupWindow);
     decodeImage(image, prepared);
@@ -169,7 +175,7 @@ export class Store implements AsyncDisposable {
     this.#prepared = prepared;
   }
 
-  /** Switches to the prepared state. The caller must first call `prepare` with the same `index`. */
+  /** Replaces the current state with the state that `prepare` decoded. The caller must first call `prepare` with the same `index`. */
   install(index: Index): void {
     const prepared = this.#prepared;
     assert(prepared?.appliedIndex === index, `the state as of ${index} was not prepared`);
@@ -182,8 +188,9 @@ export class Store implements AsyncDisposable {
   }
 
   /**
-   * Writes the changes since the last checkpoint, unless they are ahead of the local durable log (I11). A call made while a
-   * checkpoint is running joins that checkpoint.
+   * Writes the state changes since the last checkpoint to disk. The write is postponed if those changes come from log entries
+   * that are not yet durable locally (I11). If a checkpoint is already running, the call waits for that checkpoint instead of
+   * starting another.
    * @param durable the newest index that is durable in the local log
    */
   checkpoint(durable: Index): Promise<void> {
@@ -240,7 +247,7 @@ export class Store implements AsyncDisposable {
     return records;
   }
 
-  /** Starts a leader session. The caller must first apply the term's first entry, because only then is the state up to date. */
+  /** Starts a leader session. The caller must first apply the term's first log entry, because only then is the state up to date. */
   lead(options: SessionOptions): LeaderSession {
     return new LeaderSession(this, options);
   }

@@ -11,8 +11,8 @@ import {
 } from '../model/topics.ts';
 
 /**
- * Flags added to the permission byte. Older releases never set these flags, so their topics keep unconsumed messages and have no
- * quotas.
+ * Flag bits that are stored in the same byte as a topic's permission. Older releases never set these bits, so topics that they
+ * wrote keep unconsumed messages and have no quotas.
  */
 const topicFlag = { quotas: 0x40, dropsUnconsumed: 0x80 } as const;
 
@@ -26,8 +26,8 @@ export function readIndex(reader: Reader): TopicIndex | undefined {
 }
 
 /**
- * Writes the settings that `writeTopic` omits. The caller must write nothing after them, because the reader consumes all
- * remaining bytes.
+ * Writes the topic settings that `writeTopic` omits: `index` and the placement. The caller must write nothing after them, because
+ * the decoder treats all remaining bytes as part of these settings.
  */
 export function writeLaterSettings(writer: Writer, { index, placement }: TopicConfig): void {
   writeIndex(writer, { index: placement === undefined ? index : (index ?? 'on') });
@@ -39,7 +39,10 @@ export function readLaterSettings(reader: Reader, config: TopicConfig): TopicCon
   return reader.remaining === 0 ? indexed : { ...indexed, placement: readPlacement(reader) };
 }
 
-/** Writes a topic with all its settings. The caller must write nothing after the topic. */
+/**
+ * Writes a topic's whole configuration. The caller must write nothing after it, because the decoder reads to the end of the
+ * buffer.
+ */
 export function writeLastTopic(writer: Writer, config: TopicConfig): void {
   writeTopic(writer, config);
   writeLaterSettings(writer, config);
@@ -49,7 +52,7 @@ export function readLastTopic(reader: Reader): TopicConfig {
   return readLaterSettings(reader, readTopic(reader));
 }
 
-/** Writes a topic without the settings that were added in later releases. */
+/** Writes a topic's configuration, except for `index` and the placement, which were added in later releases. */
 export function writeTopic(writer: Writer, config: TopicConfig): void {
   writer.string(config.name).u8(topicTypes.indexOf(config.type)).varint(config.queues);
   const { maxSendRate = 0, maxSendBytes = 0 } = config;
@@ -77,11 +80,14 @@ export function readTopic(reader: Reader): TopicConfig {
   });
 }
 
-/** The flags that say which settings an encoded change contains. */
+/** The flag bits that say which settings an encoded topic change contains. */
 const named = { queues: 1, permission: 2, unconsumed: 4, maxSendRate: 8, maxSendBytes: 16 } as const;
 const allNamed = 31;
 
-/** Writes a topic change. The caller must write nothing after the change. */
+/**
+ * Writes a change to a topic's settings. The caller must write nothing after it, because the decoder reads to the end of the
+ * buffer.
+ */
 export function writeTopicChange(writer: Writer, change: TopicChange): void {
   const { name, queues, permission, unconsumed, maxSendRate, maxSendBytes } = change;
   const flags =

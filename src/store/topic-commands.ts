@@ -17,7 +17,7 @@ export type TopicCommand =
   /** Creates a topic that spans broker groups, or updates its placement. `part` is the local broker group's index in the placement. */
   | { readonly kind: 'placeTopic'; readonly config: TopicConfig; readonly part: number }
   | { readonly kind: 'deleteTopic'; readonly name: string }
-  /** Opens for writes the FIFO queues that this placement version moved to this broker group. */
+  /** Opens FIFO queues for writes after they have moved to this broker group. `version` identifies the placement that moved them. */
   | {
       readonly kind: 'takeQueues';
       readonly name: string;
@@ -26,7 +26,10 @@ export type TopicCommand =
     }
   /** Removes a FIFO topic's ordering barriers, because the messages that they wait for no longer exist in the other broker groups. */
   | { readonly kind: 'openGates'; readonly name: string; readonly ends: readonly QueueEnd[] }
-  /** Records that at least `elapsedMs` have passed since every broker group of the topic stored this placement version. */
+  /**
+   * Records the progress of the cooldown after a slice move: at least `elapsedMs` have passed since all of the topic's broker
+   * groups stored the placement with this version.
+   */
   | {
       readonly kind: 'advanceCooldown';
       readonly name: string;

@@ -4,8 +4,8 @@ import type { DedupWindow } from './dedup-window.ts';
 import type { TopicState } from './topics.ts';
 
 /**
- * Returns the dedup key that marks a topic's deletion. The key cannot clash with a message's key, because only the hash input of
- * a message contains a zero byte.
+ * Returns the key that marks a topic's deletion in the dedup window, which is a hash of the topic name alone. It cannot clash
+ * with a message's key, because a message's key is hashed from text that contains a zero byte.
  */
 function deletionKey(topic: string): Buffer {
   return createHash('md5').update(topic).digest();
@@ -17,8 +17,8 @@ export function rememberDeletion(ids: DedupWindow, topic: string): void {
 }
 
 /**
- * Returns the slot of the id hash at `data[at, at + 16)`, or -1 if the id is unknown or belongs to a deleted topic of the same
- * name.
+ * Looks up a message in the dedup window by the 16-byte id hash that starts at `data[at]`, and returns its slot in the window.
+ * Returns -1 if the id is unknown, or if the message was sent to an earlier, deleted topic of the same name.
  */
 export function findInIncarnation(
   ids: DedupWindow,

@@ -32,7 +32,7 @@ export class TopicTable {
     }
     return this.#unlisted.names;
   }
-  /** Returns all topics, including tombstones. */
+  /** Returns all topics, including deleted ones, which are kept as tombstones. */
   all(): IterableIterator<TopicState> {
     return this.#all.values();
   }
@@ -93,8 +93,8 @@ export class TopicTable {
   }
 
   /**
-   * Opens for writes the queues that arrived from other broker groups.
-   * @param version the version of the placement that moved them
+   * Opens FIFO queues for writes after they have moved here from other broker groups.
+   * @param version the version of the placement that moved the queues
    */
   takeQueues(name: string, version: number, queues: readonly TakenQueue[]): TopicState | undefined {
     const topic = this.get(name);
@@ -109,7 +109,10 @@ export class TopicTable {
     return topic;
   }
 
-  /** Records the elapsed time of a placement's cooldown. Has no effect if the topic's placement version has changed. */
+  /**
+   * Records how much of the cooldown after a slice move has elapsed. Has no effect if the topic's placement no longer has this
+   * version.
+   */
   advanceCooldown(name: string, version: number, elapsedMs: number): TopicState | undefined {
     const topic = this.get(name);
     if (topic === undefined || versionOf(topic.config) !== version) return undefined;
@@ -157,7 +160,10 @@ export class TopicTable {
     return removed;
   }
 
-  /** Returns the progress for `ref`, creating it if necessary. A consumer group is therefore created by its first lease command. */
+  /**
+   * Returns a consumer group's progress on a queue. If there is none, creates progress that starts at the offset `next`, which is
+   * how a consumer group's first lease command creates the consumer group.
+   */
   progressFor(ref: QueueRef, next: number): QueueProgress | undefined {
     const topic = this.get(ref.topic);
     if (topic === undefined) return undefined;

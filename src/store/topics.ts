@@ -24,7 +24,7 @@ interface QueueEnds {
 export class TopicState {
   config: TopicConfig;
   deleted = false;
-  /** The name in UTF-8, for comparison with records. */
+  /** The topic name in UTF-8, so that it can be compared with the name in a record without decoding that name. */
   readonly nameBytes: Buffer;
   /** The consecutive, ascending ids of the topic's queues in this broker group. */
   queueIds: readonly number[] = [];
@@ -34,13 +34,16 @@ export class TopicState {
   #base: number[];
   /** The next offset of each queue, in queue id order. */
   #max: number[];
-  /** The next offsets of the local queues that deleted topics of this name had under other part numbers, keyed by part number. */
+  /**
+   * The end offsets left by earlier, deleted topics of this name in which this broker group had a different index in the
+   * placement, and therefore different queue ids. The map is keyed by that index.
+   */
   readonly #former: Map<number, number[]>;
   /** The points at which queues were added to a FIFO topic, oldest first. */
   growths: Growth[] = [];
   /** The ordering barriers of the FIFO queues that moved here from other broker groups. */
   readonly barriers = new QueueBarriers();
-  /** A lower bound on the elapsed time of the current placement's cooldown. Only the topic's home tracks this time. */
+  /** How much of the cooldown after the last slice move is known to have elapsed. Only the topic's home tracks this time. */
   cooldownElapsedMs = 0;
   /** Maps each consumer group to its progress on each queue, in queue id order. */
   readonly groups = new Map<string, (QueueProgress | undefined)[]>();
@@ -76,9 +79,9 @@ export class TopicState {
   }
 
   /**
-   * Adopts a placement, or returns false if it is not newer than the current placement. While slices are moving, broker groups
-   * other than the home also adopt the home's topic settings. After the move, the local settings are kept, because they either
-   * match the home's or are being changed by a topic update.
+   * Applies a new placement from `config`. Returns false if that placement is not newer than the current one. While slices are
+   * moving, broker groups other than the home also copy the topic's other settings from `config`. After the move they keep their
+   * local settings, which either match the home's or are being changed by a topic update.
    */
   place(config: TopicConfig): boolean {
     if (versionOf(config) <= versionOf(this.config)) return false;
@@ -94,8 +97,9 @@ export class TopicState {
   }
 
   /**
-   * Adds to `barriers.arriving` the FIFO queues that the placement has just created or moved here. A newly created queue must
-   * wait for the queue that held its message groups under the previous number of queues.
+   * Closes the FIFO queues that the placement has just created or moved here, until their former owner reports its end offsets.
+   * For a newly created queue, the relevant end offset is that of the queue that held its message groups before queues were
+   * added.
    */
   expectQueues(queuesBefore: number): void {
     const { type, placement } = this.config;
@@ -122,7 +126,10 @@ export class TopicState {
     );
   }
 
-  /** @param position the command's position in the CommitLog */
+  /**
+   * Applies a change to the topic's settings.
+   * @param position the CommitLog position of the command that makes the change
+   */
   change(change: TopicChange, position: number): void {
     const { type, queues } = this.config;
     this.config = changedTopic(this.config, change);
@@ -131,7 +138,10 @@ export class TopicState {
     this.#extend();
   }
 
-  /** Removes the growths at or below the floor position, whose earlier messages are gone. Returns whether any growth was removed. */
+  /**
+   * Forgets the points at which queues were added if they are at or below the floor `position`, because all earlier messages are
+   * gone. Returns whether any point was removed.
+   */
   forgetGrowths(position: number): boolean {
     const kept = this.growths.filter((growth) => growth.position > position);
     const forgot = kept.length < this.growths.length;
@@ -159,7 +169,7 @@ export class TopicState {
   advance(queueId: number, next: number): void {
     this.#max[queueId - this.firstQueue] = next;
   }
-  /** Whether the offset belongs to a deleted topic of the same name. */
+  /** Whether the message at this queue offset was sent to an earlier, deleted topic of the same name. */
   isBefore(queueId: number, offset: number): boolean {
     const base = this.#base[queueId - this.firstQueue];
     return base === undefined || offset < base;

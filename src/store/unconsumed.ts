@@ -14,8 +14,9 @@ interface OldestUnconsumed {
 }
 
 /**
- * Finds the oldest unacknowledged message of any consumer group, in the topics that keep unconsumed messages. A queue on which a
- * consumer group has no progress counts as entirely unconsumed. The scan stops early at a message below the position `enough`.
+ * Finds the oldest message that any consumer group has not acknowledged, in the topics that keep unconsumed messages. A queue on
+ * which a consumer group has no progress counts as entirely unconsumed. The scan stops as soon as it finds a message below the
+ * CommitLog position `enough`.
  *
  * ConsumeQueue entries have no checksums, and a position that is too high would let retention delete unconsumed messages. Each
  * position at or above `enough` is therefore verified against the log, and counts as 0 if the check fails.

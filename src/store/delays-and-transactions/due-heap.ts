@@ -1,4 +1,7 @@
-/** A binary min-heap of slots with a caller-defined order. It tracks each slot's position, so that any slot can be removed. */
+/**
+ * A binary min-heap of slots (indexes into a table of messages), ordered by a comparison that the caller supplies. The heap
+ * tracks where each slot is stored, so that any slot can be removed.
+ */
 export class DueHeap {
   readonly #before: (a: number, b: number) => boolean;
   #slots: Int32Array;
@@ -6,7 +9,7 @@ export class DueHeap {
   #places: Int32Array;
   #size = 0;
 
-  /** @param before compares two slots; a slot's sort key must not change while the slot is in the heap */
+  /** @param before returns whether slot `a` sorts before slot `b`; the result must not change while both slots are in the heap */
   constructor(capacity: number, before: (a: number, b: number) => boolean) {
     this.#before = before;
     this.#slots = new Int32Array(capacity);
@@ -22,7 +25,7 @@ export class DueHeap {
     return (this.#places[slot] ?? 0) > 0;
   }
 
-  /** Returns the smallest slot, or -1 if the heap is empty. */
+  /** Returns the slot that sorts first, without removing it. Returns -1 if the heap is empty. */
   peek(): number {
     return this.#size === 0 ? -1 : this.#at(0);
   }

@@ -1,13 +1,16 @@
 /**
- * Maps 16-byte id hashes to slots, using open addressing with linear probing. The caller stores the hashes in a typed array, so
- * the table allocates no object per id.
+ * A hash table with linear probing that maps 16-byte message id hashes to slots (indexes into the caller's arrays). The caller
+ * stores the hashes in a typed array, so the table allocates no object per id.
  */
 export class IdTable {
-  /** Each entry is a slot + 1, or 0 if free. The table is twice the slot capacity, so it is at most half full. */
+  /**
+   * The hash table. Each entry is a slot number plus 1, or 0 if the entry is free. There are twice as many entries as slots, so
+   * the table is at most half full.
+   */
   #entries: Int32Array;
   #words: Uint32Array;
 
-  /** @param words the id hashes, four words per slot; the number of slots must be a power of two */
+  /** @param words the id hashes, as four 32-bit words per slot; the number of slots must be a power of two */
   constructor(words: Uint32Array) {
     this.#words = words;
     this.#entries = new Int32Array(words.length / 2);
@@ -21,7 +24,7 @@ export class IdTable {
     for (const entry of old) if (entry > 0) this.link(entry - 1);
   }
 
-  /** Returns the slot of the id hash at `data[at, at + 16)`, or -1. */
+  /** Looks up the 16-byte id hash that starts at `data[at]`. Returns its slot number, or -1 if the table does not contain it. */
   find(data: Buffer, at: number): number {
     const first = data.readUInt32LE(at);
     const mask = this.#entries.length - 1;
@@ -38,14 +41,17 @@ export class IdTable {
     this.#entries[probe] = slot + 1;
   }
 
-  /** Removes a linked slot, and shifts later entries back so that probing still finds them. */
+  /**
+   * Removes a slot from the hash table, and shifts later entries back so that linear probing still finds them. The caller must
+   * ensure that the slot is in the table.
+   */
   unlink(slot: number): void {
     const mask = this.#entries.length - 1;
     let hole = this.#home(slot);
     while (this.#entry(hole) !== slot + 1) hole = (hole + 1) & mask;
     for (let probe = (hole + 1) & mask; this.#entry(probe) !== 0; probe = (probe + 1) & mask) {
       const home = this.#home(this.#entry(probe) - 1);
-      // An entry may move into the hole only if its home index is not in (hole, probe].
+      // An entry may move into the hole only if the index at which its probing starts is not in (hole, probe].
       if (((probe - home) & mask) < ((probe - hole) & mask)) continue;
       this.#entries[hole] = this.#entry(probe);
       hole = probe;

@@ -6,7 +6,7 @@ const initialCapacity = 1024;
 /** The fields of a transaction at the time its message is first stored. */
 interface OpenTransaction {
   readonly topic: string;
-  /** When the first check is due, in ms since 1970. */
+  /** When to first ask a producer for the transaction's outcome, in ms since 1970. */
   readonly checkMs: number;
   readonly startedMs: number;
   /** The CommitLog position and length of the message's record. */
@@ -15,9 +15,9 @@ interface OpenTransaction {
 }
 
 /**
- * The uncommitted messages of open transactions, which are part of the replicated state. Each message is kept in
- * `PendingMessages`, with the next check as its due time. The start time and the number of checks take another 12 bytes per
- * transaction.
+ * The table of open transactions, which is part of the replicated state. `PendingMessages` holds each uncommitted message, and
+ * the message's due time is when a producer should next be asked for the outcome. This class adds the start time and the number
+ * of checks, which take another 12 bytes per transaction.
  */
 export class OpenTransactions {
   readonly messages = new PendingMessages();
@@ -34,23 +34,26 @@ export class OpenTransactions {
   startedAt(slot: number): number {
     return this.#startedMs[slot] ?? 0;
   }
-  /** Returns how many checks of the transaction have reached a producer. */
+  /** Returns how many times a producer has been asked for the outcome of the transaction in this table slot. */
   checksAt(slot: number): number {
     return this.#checks[slot] ?? 0;
   }
 
-  /** Opens the transaction whose id hash is `data[at, at + 16)`. The caller must ensure that the transaction is not open already. */
+  /**
+   * Opens a transaction for the message whose 16-byte id hash starts at `data[at]`. The caller must ensure that the transaction
+   * is not already open.
+   */
   open(data: Buffer, at: number, { checkMs, startedMs, ...half }: OpenTransaction): void {
     this.#fill(this.messages.add(data, at, { ...half, dueMs: checkMs }), startedMs, 0);
   }
 
-  /** Counts a check and schedules the next one for `nextMs`. */
+  /** Records that a producer was asked for the transaction's outcome, and schedules the next check for the time `nextMs`. */
   checked(slot: number, nextMs: number): void {
     this.#checks[slot] = this.checksAt(slot) + 1;
     this.messages.reschedule(slot, nextMs);
   }
 
-  /** Returns the slots of the open transactions that started before `ms`. */
+  /** Returns the table slots of up to `countMax` open transactions that started before the time `ms`. */
   startedBefore(ms: number, countMax: number): number[] {
     const slots: number[] = [];
     for (let slot = 0; slot < this.end && slots.length < countMax; slot++)
@@ -58,7 +61,10 @@ export class OpenTransactions {
     return slots;
   }
 
-  /** Encodes the slots [from, to): the length-prefixed pending messages, then the start times, then the check counts. */
+  /**
+   * Encodes the transactions in the table slots [from, to). The result holds the length-prefixed output of
+   * `PendingMessages.encode`, then the start times, then the check counts.
+   */
   encode(from: number, to: number): Buffer {
     const columns = Buffer.alloc((to - from) * 12);
     for (let slot = from; slot < to; slot++) {
@@ -70,7 +76,7 @@ export class OpenTransactions {
     return Buffer.concat([new Writer().bytes(this.messages.encode(from, to)).finish(), columns]);
   }
 
-  /** Loads the output of `encode` into the free slots that start at `from`. */
+  /** Restores transactions from the output of `encode` into the table slots that start at `from`. Those slots must be free. */
   load(from: number, data: Buffer): void {
     const reader = new Reader(data);
     this.messages.load(from, reader.bytes());

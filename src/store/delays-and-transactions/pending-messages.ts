@@ -5,27 +5,33 @@ import { IdTable } from './id-table.ts';
 import { Slots } from './slots.ts';
 
 const initialCapacity = 1024;
-/** The number of slots that a checkpoint stores under one key. */
+/** A checkpoint stores the pending messages in blocks, one block per database key. This is the number of table slots in a block. */
 export const blockSlots = 256;
 
 /** A message that is stored in the log but is not in a queue yet. */
 interface PendingMessage {
   readonly topic: string;
-  /** When the message is due, in ms since 1970. For a migrating message, the value is `-1 - part` instead (see `migrate`). */
+  /**
+   * When the message is due, in ms since 1970. While the message is migrating to another broker group, this field instead holds
+   * -1 minus the destination's index in the topic's placement (see `migrate`).
+   */
   readonly dueMs: number;
-  /** The CommitLog position and length of the message's newest record. */
+  /**
+   * The CommitLog position and length of the message's record. If retention has rewritten the record, they refer to the newest
+   * copy.
+   */
   readonly position: number;
   readonly bytes: number;
 }
 
 /**
- * The stored messages that wait for their delivery time or transaction outcome. The table is part of the replicated state. It
- * uses typed arrays indexed by slot, so each message costs 64 bytes and no objects. Slots are allocated deterministically, so
- * equal states encode to equal bytes on all replicas.
+ * A table of the messages that wait for their delivery time or for a transaction outcome. The table is part of the replicated
+ * state. Each message occupies a slot, which is an index into several typed arrays, so a message costs 64 bytes and no objects.
+ * Slots are allocated deterministically, so equal states encode to equal bytes on all replicas.
  */
 export class PendingMessages {
   #due = new Float64Array(initialCapacity);
-  /** Each message's number, which is the CommitLog position at which it was first stored. Numbers are unique and follow log order. */
+  /** The CommitLog position at which each message was first stored. It serves as a unique message number that follows log order. */
   #numbers = new Float64Array(initialCapacity);
   #positions = new Float64Array(initialCapacity);
   #bytes = new Uint32Array(initialCapacity);
@@ -41,7 +47,10 @@ export class PendingMessages {
   #size = 0;
   #totalBytes = 0;
   readonly #migrating = new Set<number>();
-  /** The blocks of slots that have changed since the last checkpoint. */
+  /**
+   * The numbers of the blocks that have changed since the last checkpoint. A block consists of `blockSlots` consecutive table
+   * slots.
+   */
   readonly dirtyBlocks = new Set<number>();
 
   get size(): number {
@@ -63,12 +72,14 @@ export class PendingMessages {
     return this.#counts[this.#nameNumbers.get(topic) ?? -1] ?? 0;
   }
 
-  /** Returns the slot of the id hash at `data[at, at + 16)`, or -1. The slot is valid until its message is removed. */
+  /**
+   * Looks up a message by the 16-byte id hash that starts at `data[at]`. Returns the message's table slot, or -1 if the message
+   * is not pending. The slot is valid until the message is removed.
+   */
   find(data: Buffer, at: number): number {
     return this.#ids.find(data, at);
   }
 
-  /** Returns the id hash of the message in a slot. */
   idAt(slot: number): Buffer {
     const id = Buffer.allocUnsafe(16);
     for (let i = 0; i < 4; i++) id.writeUInt32LE(this.#words[slot * 4 + i] ?? 0, i * 4);
@@ -77,7 +88,10 @@ export class PendingMessages {
   dueAt(slot: number): number {
     return this.#due[slot] ?? 0;
   }
-  /** Returns the message's number, which distinguishes it from earlier messages in the same slot. */
+  /**
+   * Returns the unique number of the message in a table slot. Slots are reused, so callers use the number to recognize the
+   * message.
+   */
   numberAt(slot: number): number {
     return this.#numbers[slot] ?? 0;
   }
@@ -90,16 +104,18 @@ export class PendingMessages {
   topicAt(slot: number): string {
     return this.#names[this.#topics[slot] ?? 0] ?? '';
   }
-  /** Whether the slot holds a message. */
   has(slot: number): boolean {
     return this.#slots.has(slot);
   }
-  /** Whether the slot holds the message with this number. */
+  /** Whether the table slot still holds the message for which `numberAt` returned `number`. */
   holds(slot: number, number: number): boolean {
     return this.#slots.has(slot) && this.#numbers[slot] === number;
   }
 
-  /** Adds the message whose id hash is `data[at, at + 16)` and returns its slot. The caller must not add a message twice. */
+  /**
+   * Adds a message and returns its table slot. The message's 16-byte id hash starts at `data[at]`. The caller must not add a
+   * message twice.
+   */
   add(data: Buffer, at: number, message: PendingMessage): number {
     const slot = this.#slots.lowestFree();
     for (let i = 0; i < 4; i++) this.#reserve(slot)[slot * 4 + i] = data.readUInt32LE(at + i * 4);
@@ -108,13 +124,13 @@ export class PendingMessages {
     return slot;
   }
 
-  /** Records that the message was rewritten at a later position in the log. */
+  /** Updates the message's CommitLog position after its record has been rewritten later in the log. */
   move(slot: number, position: number): void {
     this.#positions[slot] = position;
     this.dirtyBlocks.add(Math.floor(slot / blockSlots));
   }
 
-  /** Changes the message's due time. If `take` has removed the message from the due heap, the message is put back. */
+  /** Changes the message's due time. If `take` has already returned the message, `take` can return it again at the new time. */
   reschedule(slot: number, dueMs: number): void {
     if (this.#heap.has(slot)) this.#heap.remove(slot);
     this.#due[slot] = dueMs;
@@ -122,7 +138,10 @@ export class PendingMessages {
     this.dirtyBlocks.add(Math.floor(slot / blockSlots));
   }
 
-  /** Marks the message as migrating to the broker group with the index `part` in the placement. The message no longer becomes due. */
+  /**
+   * Marks the message as migrating to another broker group, so that it never becomes due here. `part` is the destination's index
+   * in the topic's placement.
+   */
   migrate(slot: number, part: number): void {
     if (this.#heap.has(slot)) this.#heap.remove(slot);
     this.#due[slot] = -1 - part;
@@ -130,7 +149,10 @@ export class PendingMessages {
     this.dirtyBlocks.add(Math.floor(slot / blockSlots));
   }
 
-  /** Returns the placement index of the broker group to which the message is migrating, or undefined if it is not migrating. */
+  /**
+   * Returns the destination of a migrating message, as an index into the broker groups of the topic's placement. Returns
+   * undefined if the message is not migrating.
+   */
   migratedTo(slot: number): number | undefined {
     return this.#migrating.has(slot) ? -1 - this.dueAt(slot) : undefined;
   }
@@ -152,7 +174,6 @@ export class PendingMessages {
     this.dirtyBlocks.add(Math.floor(slot / blockSlots));
   }
 
-  /** Removes all messages of a topic. */
   removeTopic(topic: string): void {
     const number = this.#nameNumbers.get(topic);
     if (number === undefined || this.#counts[number] === 0) return;
@@ -160,15 +181,16 @@ export class PendingMessages {
       if (this.#slots.has(slot) && this.#topics[slot] === number) this.remove(slot);
   }
 
-  /** The earliest due time in the due heap, or Infinity if the heap is empty. */
+  /** When the next message is due, or Infinity if there is none. Migrating messages and messages returned by `take` do not count. */
   get nextDueMs(): number {
     const slot = this.#heap.peek();
     return slot < 0 ? Infinity : this.dueAt(slot);
   }
 
   /**
-   * Removes the earliest due message from the due heap and returns its slot, or -1 if no message is due. The message stays
-   * pending, and `putBack` returns it to the heap. Only the leader calls this method, and the stored state does not change.
+   * Returns the table slot of the earliest message that is due at `nowMs`, or -1 if no message is due. The message stays in the
+   * table, but this method does not return it again until `putBack` is called. Only the leader calls this method, and the stored
+   * state does not change.
    */
   take(nowMs: number): number {
     const slot = this.#heap.peek();
@@ -185,7 +207,7 @@ export class PendingMessages {
     if (this.isTaken(slot)) this.#heap.add(slot);
   }
 
-  /** Returns the slots whose newest record is below a CommitLog position. */
+  /** Returns the table slots of up to `countMax` messages whose newest record lies below a CommitLog position. */
   below(position: number, countMax = Infinity): number[] {
     const slots: number[] = [];
     for (let slot = 0; slot < this.end && slots.length < countMax; slot++)
@@ -193,7 +215,7 @@ export class PendingMessages {
     return slots;
   }
 
-  /** Encodes the slots [from, to): the topic names, followed by one column per field. */
+  /** Encodes the messages in the table slots [from, to). The result holds the topic names, followed by one array per message field. */
   encode(from: number, to: number): Buffer {
     const names = new Map<number, number>();
     const topics = new Uint32Array(to - from);
@@ -215,7 +237,7 @@ export class PendingMessages {
     ]);
   }
 
-  /** Loads the output of `encode` into the free slots that start at `from`. */
+  /** Restores messages from the output of `encode` into the table slots that start at `from`. Those slots must be free. */
   load(from: number, data: Buffer): void {
     const reader = new Reader(data);
     const count = reader.varint();
@@ -265,7 +287,7 @@ export class PendingMessages {
     return difference < 0 || (difference === 0 && this.numberAt(a) < this.numberAt(b));
   }
 
-  /** Grows the arrays to include the slot, and returns the array of id hashes. */
+  /** Grows the typed arrays until `slot` is a valid index, and returns the array of id hashes. */
   #reserve(slot: number): Uint32Array {
     if (slot < this.#slots.capacity) return this.#words;
     let capacity = this.#slots.capacity;

@@ -1,12 +1,15 @@
-/** Tracks which slots are in use. It always allocates the lowest free slot, so that all replicas use the same slots. */
+/**
+ * Tracks which slots (array indexes) of a table are in use. The lowest free slot is always allocated first, so that all replicas
+ * put a message in the same slot.
+ */
 export class Slots {
-  /** One bit per slot. */
+  /** A bitmap with one bit per slot. A set bit means that the slot is in use. */
   #used: Uint32Array;
-  /** The words of `#used` below this index have no free slot. */
+  /** The index in `#used` at which the search for a free slot starts. All earlier words of the bitmap are full. */
   #firstWord = 0;
   #end = 0;
 
-  /** @param capacity a multiple of 32 */
+  /** @param capacity the number of slots, which must be a multiple of 32 */
   constructor(capacity: number) {
     this.#used = new Uint32Array(capacity / 32);
   }

@@ -10,11 +10,11 @@ import {
   type QueueRef,
 } from '../commands.ts';
 
-/** The trace step that a command represents for one message. */
+/** One step in a message's trace, such as a delivery or an ack, as derived from a command in the log. */
 export type CommandStep = Pick<TraceStep, 'step' | 'group'> &
   Partial<Pick<TraceStep, 'clientId' | 'attempt' | 'untilMs'>>;
 
-/** One stored message. */
+/** Identifies a stored message by its topic, queue and offset. */
 export interface QueuedMessage {
   readonly topic: string;
   readonly queueId: number;
@@ -33,7 +33,7 @@ function isAbout(ref: QueueRef, { topic, queueId }: QueuedMessage): boolean {
  */
 export class CommandSteps {
   readonly #message: QueuedMessage;
-  /** The latest attempt number of each consumer group. */
+  /** Maps each consumer group to the attempt number with which it last received the message. */
   readonly #attempts = new Map<string, number>();
 
   constructor(message: QueuedMessage) {
@@ -81,13 +81,16 @@ export class CommandSteps {
   }
 }
 
-/** Whether the flat pairs of offset and generation include the message. */
+/** Whether `entries`, a flat array of (queue offset, lease generation) pairs, includes the message's offset. */
 function names(entries: readonly number[], { queueOffset }: QueuedMessage): boolean {
   for (let i = 0; i < entries.length; i += 2) if (entries[i] === queueOffset) return true;
   return false;
 }
 
-/** Reports what the command does with a new message: leases it, skips it, or makes it wait for earlier FIFO messages. */
+/**
+ * Returns what a lease command does with the undelivered message at `offset`. The command leases the message, skips it
+ * ('passed'), or makes it wait for earlier FIFO messages.
+ */
 function freshness({ kind, fresh }: Lease, offset: number): 'leased' | 'passed' | 'waits' {
   if (kind === 'lease') {
     for (let i = 0; i < fresh.length; i += 2) {
@@ -101,7 +104,10 @@ function freshness({ kind, fresh }: Lease, offset: number): 'leased' | 'passed' 
   return 'passed';
 }
 
-/** Whether an ack is part of a consumer group reset. A reset logs the ack in the same entry as an empty lease without a client id. */
+/**
+ * Whether an ack command in this log entry is part of a consumer group reset. A reset can be recognized because the same entry
+ * also holds a lease command that has no client id and leases no messages.
+ */
 function isReset(entry: BatchInfo, { group, topic, queueId }: QueueRef): boolean {
   let found = false;
   forEachRecord(entry, (data, at, _bytes, kind) => {

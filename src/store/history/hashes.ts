@@ -1,6 +1,9 @@
 import { producerBytes } from '../../model/message/pack/layout.ts';
 
-/** One hash seed per kind of key, so that equal bytes with different meanings get different hashes. */
+/**
+ * The initial hash value for each kind of index key. The values differ so that, for example, a message id and a message key with
+ * the same bytes get different hashes.
+ */
 const seeds = { id: 1, key: 2, producer: 3, queue: 4, waiting: 5, run: 6, passedOver: 7 } as const;
 
 /** Wraps bytes in a DataView for the hash functions. A DataView reads whole words, whereas a Buffer reads single bytes. */
@@ -54,31 +57,40 @@ export function keyHash(topic: number, key: DataView, start = 0, end = key.byteL
   return murmur3(topic, key, start, end);
 }
 
-/** Hashes the dedup key of a delayed or transactional message. */
+/** Returns the index hash for a delayed or transactional message, computed from the 16-byte id hash in the message's record. */
 export function waitingHash(idKey: DataView, start = 0): number {
   return murmur3(seeds.waiting, idKey, start, start + 16);
 }
 
-/** Returns the hash that marks a log entry as containing unindexed records of a topic. The topic '' stands for any topic. */
+/**
+ * Returns the index hash for a marker that says that a log entry contains records of `topic` that were not indexed. If `topic` is
+ * '', the marker says that the entry contains unindexed records of any topic.
+ */
 export function passedOverHash(topic: string): number {
   const name = viewOfText(topic);
   return murmur3(seeds.passedOver, name, 0, name.byteLength);
 }
 
-/** Returns a hash that identifies a queue. Pass it as `name` to `hashesOfRun` or `runHashes` to hash the queue's offsets. */
+/**
+ * Returns a hash that identifies a queue. To index or look up offsets in that queue, pass the hash to `hashesOfRun` or
+ * `runHashes`.
+ */
 export function queueName(topic: number, queueId: number): number {
   return finished(topic ^ seeds.queue) ^ Math.imul(queueId + 1, 0x9e3779b1);
 }
 
 /**
- * Returns a hash that identifies a producer of packs. Pass it as `name` to `hashesOfRun` or `runHashes` to hash its message
- * numbers.
+ * Returns a hash that identifies the producer of a pack. The ids of packed messages end in a sequence number. To index or look up
+ * those numbers, pass the hash to `hashesOfRun` or `runHashes`.
  */
 export function producerName(data: DataView, start = 0): number {
   return murmur3(seeds.producer, data, start, start + producerBytes);
 }
 
-/** The base-2 logarithms of the block sizes. Blocks hold 1, 16, 256, … consecutive numbers. */
+/**
+ * The index stores a range of numbers, such as queue offsets, as aligned blocks of 1, 16, 256 or more consecutive numbers. These
+ * are the base-2 logarithms of the block sizes.
+ */
 const levels = [0, 4, 8, 12, 16, 24, 32, 52] as const;
 
 function blockHash(name: number, level: number, block: number): number {
@@ -87,9 +99,9 @@ function blockHash(name: number, level: number, block: number): number {
 }
 
 /**
- * Returns the hashes under which the range of numbers from `first` to `last` is indexed. The function picks the smallest block
- * size that is at least the range's length, and hashes the one or two aligned blocks that cover the range. A long range therefore
- * costs no more than a short range.
+ * Returns the hashes under which to index the numbers from `first` to `last`, such as a range of queue offsets. The function
+ * covers the range with one or two aligned blocks, and returns one hash per block. It uses the smallest block size that is at
+ * least the range's length, so a long range needs no more hashes than a short range.
  */
 export function hashesOfRun(name: number, first: number, last: number): readonly number[] {
   const level = levels.find((bits) => last - first < 2 ** bits) ?? 52;
@@ -99,7 +111,10 @@ export function hashesOfRun(name: number, first: number, last: number): readonly
   return to === from ? [hash] : [hash, blockHash(name, level, to)];
 }
 
-/** Returns the hashes of all blocks that contain the number, one per block size. */
+/**
+ * Returns the hashes to look up in order to find every indexed range that contains `number`. There is one hash for each block
+ * size that `hashesOfRun` can use.
+ */
 export function runHashes(name: number, number: number): number[] {
   return levels.map((level) => blockHash(name, level, Math.floor(number / 2 ** level)));
 }

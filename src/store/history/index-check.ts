@@ -12,16 +12,19 @@ import { listEntry, type Unlisted } from './listing.ts';
 
 /** The result of checking a stopped broker's message index. */
 export interface IndexReport {
-  /** The number of blocks that match the log. */
+  /** The number of index blocks whose contents match the log. */
   readonly blocks: number;
-  /** The segments whose index files were damaged by a crash or by the disk. The broker rebuilds them when it detects the damage. */
+  /**
+   * The segments whose index files were damaged by a crash or by the disk. The broker rebuilds such files when it detects the
+   * damage.
+   */
   readonly damagedSegments: readonly number[];
   readonly problems: readonly IndexProblem[];
 }
 
 /**
- * Compares the message index on disk with the log, by rebuilding each index block from the log and comparing the two. Missing
- * blocks at the end are not an error, because the broker builds them when it starts.
+ * Checks the message index on disk by rebuilding each index block from the log and comparing the result with the stored block.
+ * Missing blocks at the end of the index are not an error, because the broker builds them when it starts.
  */
 export class IndexCheck {
   readonly #home: DataDir;
@@ -30,7 +33,7 @@ export class IndexCheck {
   readonly #problems: IndexProblem[] = [];
   #blocks = 0;
   #base = -1;
-  /** The index blocks on disk for the segment that starts at `#base`. */
+  /** Iterates over the stored index blocks of the current segment, which starts at the CommitLog position `#base`. */
   #written: Generator<WrittenBlock, undefined> | undefined;
   #current: { readonly written: WrittenBlock; readonly expected: IndexBlock } | undefined;
 
@@ -55,13 +58,16 @@ export class IndexCheck {
     expected.to = written.to;
   }
 
-  /** @param end the position at which the log ends */
+  /**
+   * Finishes the check and returns its result.
+   * @param end the CommitLog position at which the log ends
+   */
   report(end: number): IndexReport {
     this.#compareBelow(end);
     return { blocks: this.#blocks, damagedSegments: this.#damaged, problems: this.#problems };
   }
 
-  /** Compares the blocks that end at or before the position. */
+  /** Compares the stored and the rebuilt version of each index block that covers only the log below `position`. */
   #compareBelow(position: number): void {
     for (let at = this.#current; at !== undefined && at.written.to <= position; at = this.#current) {
       const { written, expected } = at;
@@ -83,7 +89,10 @@ export class IndexCheck {
   }
 }
 
-/** Returns the topics that were excluded from indexing when the block was written, according to the block's own markers. */
+/**
+ * Returns the topics of a log entry that were excluded from indexing when the index block was written. The block contains a
+ * marker for each such topic.
+ */
 function unlistedIn({ offset, bytes }: BatchInfo, written: WrittenBlock): Unlisted {
   const isPassedOver = (topic: string): boolean => written.has(passedOverHash(topic), offset + bytes - 1);
   return isPassedOver('') ? { size: 1, has: (topic) => topic !== '' && isPassedOver(topic) } : nothing;

@@ -22,9 +22,9 @@ const lastNumber = 0xffffffff;
 export type Unlisted = Pick<ReadonlySet<string>, 'size' | 'has'>;
 
 /**
- * Indexes the records of a log entry. Messages are indexed by id, and by topic and key. Commands are indexed by the messages that
- * they affect. For a topic that is excluded from the index, the function only adds a marker, at the position of the entry's last
- * byte, to show that the entry contains the topic.
+ * Adds the records of a log entry to the message index. Messages are indexed by id, and by topic and key. Commands are indexed by
+ * the messages that they affect. If a record's topic is excluded from the index, the function adds only a marker that shows that
+ * the entry contains that topic. The marker points to the entry's last byte.
  */
 export function listEntry(entry: BatchInfo, unlisted: Unlisted, list: RecordList): void {
   const { kind, data, recordCount, offset, bytes } = entry;
@@ -41,13 +41,13 @@ export function listEntry(entry: BatchInfo, unlisted: Unlisted, list: RecordList
   for (const topic of topics.passedOver) list.add(passedOverHash(topic), offset + bytes - 1);
 }
 
-/** Decides which records of an entry to index, and collects the topics of the records that it skips. */
+/** Decides which records of a log entry to index, and collects the topics of the skipped records. */
 class ListedTopics {
-  /** The skipped topics, plus '' if any topic was skipped. */
+  /** The topics whose records were not indexed. If there is any such topic, the set also contains '', which stands for "any topic". */
   readonly passedOver = new Set<string>();
   readonly #listing: Listing;
   readonly #unlisted: Unlisted;
-  /** The last message checked. Adjacent messages usually share a topic, so this cache avoids decoding most topic names. */
+  /** The result for the previous message. Adjacent messages usually share a topic, so this cache avoids decoding most topic names. */
   #last: { readonly at: number; readonly isListed: boolean } | undefined;
 
   constructor(listing: Listing, unlisted: Unlisted) {
@@ -100,8 +100,8 @@ function listMessage(listing: Listing, at: number): void {
 }
 
 /**
- * Returns the index hashes for a pack's message ids. The ids end in consecutive numbers, which wrap around to 0 after
- * `lastNumber`.
+ * Returns the hashes under which to index the message ids of a pack. The ids end in consecutive 32-bit numbers, which may wrap
+ * around to 0 within the pack.
  */
 function hashesOfPackedIds(data: Buffer, view: DataView, at: number): readonly number[] {
   const producer = producerName(view, at + packRecord.producer);

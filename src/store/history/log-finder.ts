@@ -5,12 +5,12 @@ import type { Listed } from '../../commitlog/message-index/index-files.ts';
 import { passedOverHash } from './hashes.ts';
 import type { LogHistory } from './log-history.ts';
 
-/** How many bytes to read before yielding to the event loop. */
+/** How many bytes of the log a search scans before it yields to the event loop. */
 const stepBytes = 2 * 1024 * 1024;
 
 const nothing: Listed = { positions: [], to: 0 };
 
-/** Looks up record positions by hash. The result also reports the position up to which the log is indexed. */
+/** Looks up the CommitLog positions of records by hash. The result also reports the position up to which the log is indexed. */
 export interface RecordIndex {
   find(hashes: readonly number[], from: number): Promise<Listed>;
 }
@@ -22,17 +22,20 @@ export interface LogFinderDeps {
   readonly pause: () => Promise<void>;
 }
 
-/** Visits the record at `at` in an entry. Returns whether to continue. */
+/**
+ * A callback for each record that a search finds. The record starts at byte `at` of the log entry. Returning false stops the
+ * search.
+ */
 type Visitor = (entry: BatchInfo, at: number) => boolean;
 
-/** One pass over the log. */
+/** The state of one search through the log, between the CommitLog positions `from` and `until`. */
 interface Pass {
   readonly visitor: Visitor;
   readonly from: number;
   readonly until: number;
-  /** The number of bytes read so far. */
+  /** The number of log bytes that the search has read so far. */
   read: number;
-  /** The position at which a limit or the visitor stopped the pass. */
+  /** The CommitLog position at which the read limit or the visitor stopped the search. */
   endedAt?: number;
 }
 
@@ -45,9 +48,9 @@ export class LogFinder {
   }
 
   /**
-   * Visits, in log order, the records of a topic ('' for any) that are indexed under one of the hashes. The visitor may also be
-   * called for records that do not match. Returns the CommitLog position at which a limit or the visitor stopped the pass, or
-   * undefined if the pass reached the end.
+   * Calls `visitor`, in log order, for each record of `topic` that is indexed under one of the hashes. The topic '' matches any
+   * topic. The visitor may also be called for records that do not match. Returns the CommitLog position at which the read limit
+   * or the visitor stopped the search, or undefined if the search reached the end.
    */
   async visit(
     { topic, hashes }: { readonly topic: string; readonly hashes: readonly number[] },
@@ -75,7 +78,10 @@ export class LogFinder {
     if (entry === undefined || !visitRecord(entry, position, pass.visitor)) pass.endedAt = position;
   }
 
-  /** Visits the next unindexed entries. Returns the position at which they end, or Infinity if the pass is over. */
+  /**
+   * Scans the next unindexed log entries from the CommitLog position `place`. Returns the position at which to continue, or
+   * Infinity if the search is over.
+   */
   async #visitNext(place: number, pass: Pass): Promise<number> {
     if (pass.read >= searchLimits.readBytes) pass.endedAt = place;
     const entries = pass.endedAt === undefined ? await this.#deps.history.entriesAt(place, stepBytes) : [];

@@ -13,7 +13,7 @@ const leastBytes = 64 * 1024;
 export class LogHistory {
   readonly #log: EntryReader;
   readonly #applied: () => Index;
-  /** The entry that follows the last entry read. Applied entries never move, so a sequential reader can resume here. */
+  /** The location of the log entry after the one last read. Applied entries never move, so a sequential reader can resume here. */
   #next: EntryPlace | undefined;
 
   constructor(log: EntryReader, applied: () => Index) {
@@ -21,7 +21,7 @@ export class LogHistory {
     this.#applied = applied;
   }
 
-  /** `oldest` and `newest` are CommitLog positions near the first and the last entry. */
+  /** `oldest` is a CommitLog position near the first log entry, and `newest` is a position near the last log entry. */
   get oldest(): number {
     return this.#log.entryNear(0)?.position ?? 0;
   }
@@ -63,7 +63,7 @@ export class LogHistory {
     return (await this.#first(({ storeTimestampMs }) => storeTimestampMs >= ms)).position;
   }
 
-  /** Returns the broker that led in a term, or undefined if the term's first entry has been deleted. */
+  /** Returns the broker that was the leader in a Raft term, or undefined if the term's first log entry has been deleted. */
   async leaderOf(term: Term): Promise<string | undefined> {
     const { entry } = await this.#first((other) => other.term >= term);
     if (entry?.kind !== 'termStart' || entry.term !== term) return undefined;
@@ -71,8 +71,8 @@ export class LogHistory {
   }
 
   /**
-   * Binary-searches for the first entry that satisfies `isIt`, and returns the end of the log if no entry does. The caller must
-   * ensure that `isIt` is also true for all later entries.
+   * Finds the first log entry for which `isIt` returns true, using a binary search. If there is no such entry, returns the
+   * position at which the log ends. The caller must ensure that `isIt` is also true for all entries after the first match.
    */
   async #first(
     isIt: (entry: BatchInfo) => boolean,

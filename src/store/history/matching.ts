@@ -8,7 +8,7 @@ import { PackedRecords } from '../packed-records.ts';
 import { idHash, producerName, runHashes, viewOf, viewOfText } from './hashes.ts';
 import { systemTag } from '../../model/message/fields.ts';
 
-/** The id of a packed message: `01`, followed by the producer's bytes and the message's number in hex. */
+/** Matches the id of a message in a pack: `01`, followed by the producer's id and the message's sequence number, both in hex. */
 const packedIdPattern = /^01[0-9A-F]{32}$/;
 
 /** Returns the hashes under which a message with this id may be indexed. */
@@ -19,7 +19,10 @@ export function idHashes(messageId: string): readonly number[] {
   return [...hashes, ...runHashes(producerName(viewOf(id), 1), id.readUInt32BE(1 + producerBytes))];
 }
 
-/** A matching message as a standalone record, and its index within its pack (0 if the message is not packed). */
+/**
+ * A message that matches a search. `record` holds only this message. `index` is the message's index in its pack, or 0 if the
+ * message is not packed.
+ */
 export interface Match {
   readonly record: Buffer;
   readonly index: number;
@@ -41,17 +44,20 @@ export class Matcher {
     this.#tagHash = tag === '' ? undefined : tagHash(tag);
   }
 
-  /** Whether a message may match, judging only by the tag hash in its ConsumeQueue entry. */
+  /** Whether a message with this tag hash may match the search. The hash is in the ConsumeQueue, so the check needs no record. */
   mayHave(hash: Buffer): boolean {
     return this.#tagHash?.equals(hash) ?? true;
   }
 
-  /** Whether the record of a single message matches. */
+  /** Whether a record that holds a single message matches the search. */
   has(record: Buffer): boolean {
     return this.#isOfTopic(record, 0) && this.#hasId(record, 0) && this.#hasTagAndKey(record);
   }
 
-  /** Returns the matching messages in the record that starts at `at`, which may be of any kind. */
+  /**
+   * Returns the messages that match the search in the record at `data[at]`. The record may be of any kind, such as a pack or a
+   * command.
+   */
   in(data: Buffer, at: number): readonly Match[] {
     const kind = data[at + recordPrefix.kind];
     const isSingle = kind === recordKind.message || kind === recordKind.delayed || kind === recordKind.half;

@@ -7,15 +7,15 @@ import { listEntry } from './listing.ts';
 import type { LogHistory } from './log-history.ts';
 
 const tickMs = 100;
-/** How many bytes to index before yielding to the event loop. */
+/** How many bytes of the log to index in one step, before yielding to the event loop. */
 const stepBytes = 1024 * 1024;
 /** The pause between two indexing steps on an old segment. The pause leaves most of the disk and CPU time for client requests. */
 const pauseMs = 5;
-/** The pause after a disk error. */
+/** How long indexing pauses after a disk error. */
 const failurePauseMs = 10_000;
 /**
- * An index block is written once it has `blockEntries` entries or covers `blockBytes` of the log. These limits bound the
- * reindexing after a crash.
+ * Index entries are collected in memory and written to disk in blocks. A block is written once it has `blockEntries` entries or
+ * covers `blockBytes` of the log. These limits bound how much must be reindexed after a crash.
  */
 const blockEntries = 64 * 1024;
 const blockBytes = 64 * 1024 * 1024;
@@ -28,29 +28,30 @@ interface MessageIndexDeps {
   /** Returns the topics whose messages are excluded from the index. */
   readonly unlisted: () => ReadonlySet<string>;
   readonly logger: LogSink;
-  /** The CommitLog position up to which the log is certain to be unchanged since the index files were written. */
+  /** The index files are trusted up to this CommitLog position. Beyond it, the log may have changed since the files were written. */
   readonly certainTo: number;
 }
 
-/** A segment that is being indexed. */
+/** The indexing state of one segment: the index block that is being filled in memory, and the part that is already on disk. */
 interface Open {
   block: IndexBlock;
   written: Awaited<ReturnType<IndexFiles['written']>>;
 }
 
 /**
- * Indexes applied entries in the background, so that no request waits for indexing. The newest segment is indexed first, followed
- * by any older segments that lack an index, such as segments written by an older release.
+ * Builds the index that finds messages by id or key. Applied log entries are indexed in the background, so that no request waits
+ * for indexing. The newest segment is indexed first, followed by any older segments that lack an index, such as segments written
+ * by an older release.
  */
 export class MessageIndex implements AsyncDisposable {
   readonly #deps: MessageIndexDeps;
   readonly #abort = new AbortController();
   readonly #timer: Disposable;
-  /** The newest segment. */
+  /** The indexing state of the newest segment. */
   #newest: Open | undefined;
-  /** The older segment that is being indexed. */
+  /** The indexing state of the older segment whose missing index is being built. */
   #older: Open | undefined;
-  /** The segments whose index may be incomplete. They are processed from the end of the array. */
+  /** The start positions of the older segments whose index may be incomplete. The last element is processed first. */
   #unchecked: number[] = [];
   #floor = 0;
   #pausedUntilMs = 0;
@@ -66,7 +67,10 @@ export class MessageIndex implements AsyncDisposable {
     });
   }
 
-  /** Returns the positions indexed under the hashes, from the position `from` to the end of its segment. */
+  /**
+   * Returns the CommitLog positions of the records that are indexed under any of the hashes. The lookup covers the log from the
+   * position `from` to the end of that segment.
+   */
   async find(hashes: readonly number[], from: number): Promise<Listed> {
     const base = segmentBase(from, this.#deps.segmentBytes);
     const listed = await this.#deps.files.find(hashes, from);
@@ -76,8 +80,8 @@ export class MessageIndex implements AsyncDisposable {
       return { positions: [], to: from };
     }
     const open = [this.#newest, this.#older].find((other) => other?.block.base === base);
-    // A gap before the open block means that a block was written during this lookup. The next lookup finds that block in the
-    // file.
+    // If the in-memory block starts after the end of the file's results, another block was written to the file during this
+    // lookup. The next lookup finds that block in the file.
     if (open === undefined || open.block.from > listed.to) return listed;
     const positions = ascending([...listed.positions, ...open.block.find(hashes)], from);
     return { positions, to: Math.max(listed.to, open.block.to) };
@@ -91,7 +95,7 @@ export class MessageIndex implements AsyncDisposable {
     await this.#deps.files.close();
   }
 
-  /** Writes the open blocks, so that the next start does not have to rebuild them. */
+  /** Writes the index blocks that are still in memory, so that the broker does not have to rebuild them at its next start. */
   async #writeRest(): Promise<void> {
     for (const open of [this.#newest, this.#older]) {
       if (open === undefined || open.block.to === open.block.from) continue;
@@ -120,7 +124,7 @@ export class MessageIndex implements AsyncDisposable {
     }
   }
 
-  /** Indexes the next entries of the newest segment. Returns whether there are more. */
+  /** Indexes the next log entries of the newest segment. Returns whether more entries remain to be indexed. */
   async #followNewest(): Promise<boolean> {
     const open = (this.#newest ??= await this.#openNewest());
     const end = await this.#list(open);
@@ -140,7 +144,7 @@ export class MessageIndex implements AsyncDisposable {
     return this.#open(base);
   }
 
-  /** Indexes the next entries of an older segment. Returns whether there may be more. */
+  /** Indexes the next log entries of an older segment. Returns whether more entries may remain to be indexed. */
   async #listOlder(): Promise<boolean> {
     this.#older ??= await this.#openOlder();
     if (this.#older === undefined) return false;
@@ -157,15 +161,18 @@ export class MessageIndex implements AsyncDisposable {
     }
   }
 
-  /** @param used a block that has already been written and can be reused */
+  /**
+   * Prepares to index the segment that starts at `base`, continuing where its index file ends.
+   * @param used an index block that is already on disk, and whose memory can be reused
+   */
   async #open(base: number, used?: IndexBlock): Promise<Open> {
     const written = await this.#deps.files.written(base);
     return { block: new IndexBlock(base, written.to, used), written };
   }
 
   /**
-   * Indexes the next entries. The result says why indexing stopped: at the end of the log, at the end of the segment, or after
-   * one step.
+   * Indexes the next log entries of a segment. Returns 'log' at the end of the log, 'segment' at the end of the segment, and
+   * 'step' if more entries may follow.
    */
   async #list(open: Open): Promise<'log' | 'segment' | 'step'> {
     const { history, segmentBytes, unlisted } = this.#deps;

@@ -15,16 +15,17 @@ const { keys: keyTag } = systemTag;
 /** A log entry, and the list into which its records are indexed. */
 export interface Listing {
   readonly data: Buffer;
-  /** A view of `data`. */
+  /** A DataView over the same bytes as `data`. */
   readonly view: DataView;
-  /** The CommitLog position of the entry. */
+  /** The CommitLog position of the log entry. */
   readonly offset: number;
   readonly list: RecordList;
 }
 
 /**
- * Indexes the message record at `at` under its topic and each of its keys. Every stored message passes through this function or
- * `listPackedKeys`, so both avoid allocations and closures. They also skip validation, which the gateway has already done.
+ * Indexes the message record at `at` once for each of its keys, under a hash of the topic and the key. Every stored message
+ * passes through this function or `listPackedKeys`, so both functions avoid allocations and closures. They also skip validation,
+ * which the gateway has already done.
  */
 export function listKeys({ data, view, offset, list }: Listing, at: number): void {
   let field = messageStart(view, at) + view.getUint32(at + messageRecord.systemPropertiesStart, true);
@@ -40,8 +41,8 @@ export function listKeys({ data, view, offset, list }: Listing, at: number): voi
 }
 
 /**
- * Indexes a pack under its topic and the keys of its messages. A single loop over all fields is a third cheaper than nested loops
- * over the messages and their system properties.
+ * Indexes a pack once for each key of its messages, under a hash of the topic and the key. The function uses a single loop over
+ * all protobuf fields, which costs a third less than nested loops over the messages and their system properties.
  */
 export function listPackedKeys({ data, view, offset, list }: Listing, at: number): void {
   const topic = topicHashAt(view, at);
@@ -50,7 +51,8 @@ export function listPackedKeys({ data, view, offset, list }: Listing, at: number
   const columnEnd = ends + data.readUInt32LE(at + packRecord.count) * packColumn.end;
   let end = messages;
   for (let column = ends; column < columnEnd; column += packColumn.end) {
-    // Read each message's start from the offset column, so that the CPU need not wait until the previous message is parsed.
+    // Read the message boundaries from the pack's offset table, so that the CPU need not wait until the previous message is
+    // parsed.
     let field = end;
     end = messages + view.getUint32(column, true);
     let systemEnd = 0;
@@ -68,7 +70,7 @@ export function listPackedKeys({ data, view, offset, list }: Listing, at: number
   }
 }
 
-/** Returns where the topic name of the record at `at` ends and its message starts. */
+/** Returns the byte position of the protobuf message in the record that starts at `at`. The message follows the topic name. */
 export function messageStart(view: DataView, at: number): number {
   return at + messageRecord.fixedBytes + view.getUint16(at + messageRecord.topicBytes, true);
 }
@@ -85,8 +87,9 @@ const headBits = 4;
 const headMask = 15;
 
 /**
- * Returns the shape of a field that has a one-byte tag and either a length below 2^14 or a value below 2^7. Returns undefined for
- * any other field, which then needs the slower `longField`.
+ * Measures the protobuf field at `at`, and returns its header size and payload size packed into one number (see `headBits`). This
+ * fast path handles a field with a one-byte tag and either a length below 2^14 or a value below 2^7. For any other field it
+ * returns undefined, and the caller must use `longField`.
  */
 function shortField(view: DataView, at: number): number | undefined {
   const first = view.getUint8(at + 1);

@@ -34,7 +34,7 @@ export interface SearchedStore {
 /** How many messages to scan before yielding to the event loop. */
 const stepMessages = 1000;
 
-/** One search. It collects messages until it has enough or reaches its scan limit. */
+/** Runs one message search. The search collects matching messages until it has enough or reaches its scan limit. */
 export class Search {
   readonly #store: SearchedStore;
   readonly #wanted: MessageSearch;
@@ -50,7 +50,7 @@ export class Search {
     this.#matcher = new Matcher(wanted);
   }
 
-  /** @param from the position at which an earlier search stopped */
+  /** @param from the place in the log at which to start, such as the place at which the previous page of results ended */
   async run(from: LogPlace): Promise<FoundRecords> {
     const { history, state } = this.#store;
     const { topic: name, messageId, key, fromMs, toMs } = this.#wanted;
@@ -107,8 +107,9 @@ export class Search {
   }
 
   /**
-   * Whether the record is still current. A record is outdated if its topic has been deleted since, even if the topic was
-   * recreated. A delayed or uncommitted record is also outdated once the message has been delivered, cancelled or rewritten.
+   * Whether a found record should appear in the results. A record is left out if its topic has since been deleted, even if the
+   * topic was recreated. The record of a delayed or uncommitted message is also left out once the message has been delivered,
+   * cancelled or rewritten later in the log.
    */
   #isCurrent(record: Buffer, position: number): boolean {
     const { topics, delays, transactions } = this.#store.state;

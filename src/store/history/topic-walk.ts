@@ -7,11 +7,11 @@ import type { TopicState } from '../topics.ts';
 const unitsMax = 256;
 const noTag = Buffer.alloc(8);
 
-/** The next message of a queue. */
+/** A cursor that points to the next message of one queue. */
 interface Head {
   readonly queueId: number;
   readonly units: QueueUnits;
-  /** The message's index in `units`. */
+  /** The index of the queue's next message in `units`, which holds the loaded ConsumeQueue entries. */
   at: number;
 }
 
@@ -26,7 +26,7 @@ function placeOf({ units, at }: Head): number {
 export class TopicWalk {
   readonly #queues: QueueIndex;
   readonly #topic: TopicState;
-  /** The heads of the queues that have more messages, sorted by CommitLog position. */
+  /** One cursor for each queue that has more messages, sorted by the CommitLog position of the queue's next message. */
   readonly #heads: Head[] = [];
 
   constructor(queues: QueueIndex, topic: TopicState) {

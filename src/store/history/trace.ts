@@ -18,10 +18,13 @@ import { queueName, runHashes, topicHash, viewOf, viewOfText, waitingHash } from
 import { idHashes, Matcher } from './matching.ts';
 import type { SearchedStore } from './search.ts';
 
-/** How many bytes of the log to search, after a message's entry, for a later entry that shows the message as committed. */
+/**
+ * A trace finds out when a message was committed by searching the following log entries for one whose commit index covers the
+ * message. This constant limits that search.
+ */
 const commitBytes = 4 * 1024 * 1024;
 
-/** A stored record of the message. */
+/** One record in the log that holds the traced message, such as the original or a dead letter. */
 interface Copy {
   readonly record: Buffer;
   readonly kind: number;
@@ -103,7 +106,7 @@ export class Trace {
     this.#steps.push({ ...this.#about(copy), step: 'synced', atMs, term, position });
   }
 
-  /** Adds the steps from the commands that affect the copy's queue offset. */
+  /** Adds a trace step for each command in the log, such as a lease or an ack, that affects this stored copy of the message. */
   async #consumed(copy: Copy): Promise<void> {
     const message = queuedMessage(copy);
     const name = queueName(topicHash(viewOfText(message.topic)), message.queueId);
@@ -114,7 +117,7 @@ export class Trace {
     });
   }
 
-  /** Adds the steps that happened to a delayed or transactional message before it entered a queue. */
+  /** Adds the trace steps, such as a recall or a rollback, of a delayed or transactional message that was not yet in a queue. */
   async #waited(copy: Copy): Promise<void> {
     const key = idKeyOf(copy.record);
     await this.#follow(copy, [waitingHash(viewOf(key))], (command) => {
@@ -146,7 +149,10 @@ export class Trace {
       );
   }
 
-  /** Returns the step's name. An ack that shares a log entry with a new copy of the message is a dead-lettering or a redrive. */
+  /**
+   * Returns the name to show for a trace step. An ack is shown as 'deadLettered' or 'redriven' if the same log entry also stores
+   * a new copy of the message.
+   */
   #meaning({ step, group }: CommandStep, { topic }: QueuedMessage, entry: BatchInfo): TraceStepName {
     if (step !== 'acknowledged' && step !== 'reset') return step;
     const made = this.#copies.filter((copy) => copy.entry.index === entry.index);

@@ -22,8 +22,8 @@ export class AccessProcessor {
   }
 
   /**
-   * Applies a change, and replies with the versioned change that the other broker groups must adopt. Before data format 3, the
-   * reply is null, and the other broker groups apply the original change instead.
+   * Applies a change to a user or access rule. The reply holds the resulting user record with its version, which the other broker
+   * groups must adopt. Before data format 3, the reply is null, and the other broker groups apply the original change instead.
    */
   change(change: AccessChange, reply: Reply<AccessChange | null>): void {
     if (change.kind === 'adoptUser') this.#adopt(change, reply);

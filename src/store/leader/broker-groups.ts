@@ -11,12 +11,13 @@ import { lastOpen, noFormat, noVersions, notLeader, overloaded } from './refusal
 const recordBytes = 256;
 
 /**
- * Records which broker groups exist, so that a broker group that is down can be reported as missing. Also records the mode that
- * an operator has set for each. Every broker group announces itself, and the others adopt its record through settings sync.
+ * Records which broker groups exist, so that a broker group that is down can be reported as missing. Also records the mode, such
+ * as `open` or `leaving`, that an operator has set for each broker group. Every broker group writes its own record, and the other
+ * broker groups copy that record when they sync their settings.
  */
 export class BrokerGroupProcessor {
   readonly #context: SessionContext;
-  /** The broker groups that are being closed: a change to a mode other than `open` is in flight. */
+  /** The names of the broker groups for which a change to a mode other than `open` is in flight. */
   readonly #closing = new Set<string>();
 
   constructor(context: SessionContext) {
@@ -73,7 +74,7 @@ export class BrokerGroupProcessor {
     });
   }
 
-  /** Whether a broker group other than `without` is open to accept new messages. */
+  /** Whether any broker group other than the one named `without` is in the mode `open`, and so accepts new messages. */
   #hasOpen(without: string): boolean {
     const { brokerGroups } = this.#context.state;
     const isOpen = (name: string): boolean =>
@@ -82,8 +83,9 @@ export class BrokerGroupProcessor {
   }
 
   /**
-   * Reopens a broker group if all are closed. That can happen when two broker groups close concurrently, each assuming that the
-   * other stays open. Every leader reverts the most recent change, so all leaders reopen the same broker group.
+   * Reopens one broker group if no broker group is in the mode `open`. That can happen when two broker groups close concurrently,
+   * each assuming that the other stays open. Every leader reverts the most recent mode change, so all leaders reopen the same
+   * broker group.
    */
   keepOneOpen(reply: Reply<null>): void {
     const { names, records } = this.#context.state.brokerGroups;
@@ -93,7 +95,7 @@ export class BrokerGroupProcessor {
     return this.#decide({ name: last.name, deleted: false, mode: 'open' }, reply);
   }
 
-  /** Adopts a record from another broker group, unless the local record is at least as new. */
+  /** Stores a `BrokerGroupRecord` that was received from another broker group, unless the local record is at least as new. */
   adopt(record: BrokerGroupRecord, reply: Reply<null>): void {
     if (this.#context.state.brokerGroups.records.isChangedBy(record)) this.#log(() => record, reply);
     else reply(done(null));

@@ -8,7 +8,10 @@ export function addRecord(draft: DraftBuilder, record: Buffer): void {
   draft.bytes += record.length;
 }
 
-/** Creates the `Work` for a request that consists of one command. The callbacks encode the command and handle its outcome. */
+/**
+ * Creates an item for the leader's work queue that writes a single command to the log. The callbacks encode the command and
+ * handle its outcome.
+ */
 export function commandWork(options: {
   readonly bytes: number;
   /** Called just before the command is encoded. If this callback returns false, the command is dropped and no other callback runs. */

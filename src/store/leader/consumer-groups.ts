@@ -13,7 +13,7 @@ import { noVersions, notLeader, overloaded } from './refusals.ts';
 import { type GroupSettings, type GroupStatus, type GroupPart, settingsFault } from '../../model/groups.ts';
 
 const groupPattern = /^[%|a-zA-Z0-9_-]{1,255}$/;
-/** How many consumer groups `list` computes the lag time for before it yields to the event loop. */
+/** `list` yields to the event loop each time it has computed the backlog age of this many consumer groups. */
 const groupsPerTurn = 64;
 
 /** Handles changes to consumer groups and queries about them. */
@@ -56,9 +56,9 @@ export class ConsumerGroupProcessor {
   }
 
   /**
-   * Applies a change, and replies with the versioned change that the other broker groups must adopt. Before data format 3, the
-   * reply is null, and the other broker groups apply the original change instead. A deletion is refused with CHANGE_REFUSED while
-   * the consumer group has active clients.
+   * Sets a consumer group's settings or deletes the consumer group. The reply holds the change with its version, which the other
+   * broker groups must adopt. Before data format 3, the reply is null, and the other broker groups apply the original change
+   * instead. A deletion is refused with CHANGE_REFUSED while the consumer group has active clients.
    */
   change(change: GroupChange, reply: Reply<GroupChange | null>): void {
     if (change.stamp !== undefined) this.#adopt(change, reply);
@@ -77,8 +77,9 @@ export class ConsumerGroupProcessor {
   }
 
   /**
-   * Applies a change that this broker group missed. A missed deletion keeps the local progress if the consumer group may have
-   * been recreated since. The signs of a recreation are active clients, or an earlier deletion that is already recorded.
+   * Applies a consumer group change that other broker groups have applied but this broker group missed. For a missed deletion,
+   * the consumer group's progress is kept if the consumer group may have been recreated since. The method assumes a recreation if
+   * the consumer group has active clients, or if an earlier deletion is already recorded.
    */
   catchUp(change: GroupChange, reply: Reply<null>): void {
     const { group, kind } = change;
@@ -148,7 +149,7 @@ export class ConsumerGroupProcessor {
     return refused('CHANGE_REFUSED', text);
   }
 
-  /** Lists the consumer groups that have progress or their own settings. */
+  /** Lists the consumer groups that have progress on a topic or have their own settings. */
   list(reply: Reply<readonly GroupPart[]>): void {
     const addTimes = (outcome: Outcome<readonly GroupPart[]>): void => {
       if (outcome.kind === 'done') void this.#addLagTimes(outcome.value, reply);

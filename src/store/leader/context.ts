@@ -20,7 +20,7 @@ export interface ExpiredTransaction {
   readonly topic: string;
   readonly messageId: string;
   readonly reason: string;
-  /** The topic that keeps the transaction's message. */
+  /** The topic to which the expired transaction's message was copied. */
   readonly keptIn: string;
 }
 
@@ -35,7 +35,7 @@ export interface StoreParts {
   readonly traffic: Traffic;
 }
 
-/** The state that the processors of one leader session share. */
+/** The state that all request processors share during one leader session, which lasts for one Raft term. */
 export interface SessionContext extends StoreParts {
   readonly term: Term;
   readonly workQueue: WorkQueue;
@@ -45,7 +45,7 @@ export interface SessionContext extends StoreParts {
   readonly firstEnds: FirstEnds;
   readonly avoidance: Avoidance;
   readonly barriers: PassedBarriers;
-  /** Returns the data format that the broker group uses. All its brokers can read this format. */
+  /** Returns the data format that the broker group uses. Every broker in the broker group can read this format. */
   readonly format: () => number;
   /** Returns the wall clock time in ms. It is never earlier than the newest timestamp in the log (R46). */
   readonly clock: () => number;
@@ -53,19 +53,22 @@ export interface SessionContext extends StoreParts {
   closed: boolean;
   /** Topics and consumer groups with a deletion in flight. */
   readonly deleting: { readonly topics: Set<string>; readonly groups: Set<string> };
-  /** The progress records that a reset is about to change. Their leases may be acknowledged or expire, but must not be modified. */
+  /**
+   * The consumer group progress records that an in-flight reset is about to change. Until the reset is applied, their leases may
+   * be acknowledged or expire, but must not be changed in any other way.
+   */
   readonly resetting: Set<QueueProgress>;
   /** Whether the disk is almost full, in which case new messages are refused (S16). */
   diskFull: boolean;
   /**
-   * Only messages below this CommitLog position may be copied to the end of the log, which lets retention delete their segment
-   * (S16).
+   * A message may be copied to the end of the log only if it lies below this CommitLog position. Copying such a message lets
+   * retention delete the message's old segment (S16).
    */
   copiesBelow: number;
   /** Called when the clients of a consumer group start to use different filters for a topic. */
   onConflict: (conflict: SubscriptionConflict) => void;
   /** Called when a transaction has expired. */
   onExpired: (expired: ExpiredTransaction) => void;
-  /** Called when the lease of a message's last allowed delivery has expired. Calls may repeat for the same message. */
+  /** Called when the lease for a message's last allowed attempt has expired. It may be called more than once for the same message. */
   onExhausted: (topic: TopicState, progress: QueueProgress, offset: number) => void;
 }

@@ -25,7 +25,10 @@ export function groupQueues(
   });
 }
 
-/** Counts the unexpired leases. A dead consumer's messages stop counting once their leases expire. */
+/**
+ * Counts a consumer group's unexpired leases on one queue, ignoring offsets below `kept`, which retention has deleted. The
+ * messages of a crashed consumer stop counting once their leases expire.
+ */
 function countLiveLeases(
   { clients, clock }: SessionContext,
   { leases }: QueueProgress,

@@ -14,7 +14,7 @@ import { Search, type SearchedStore } from '../history/search.ts';
 import { Trace } from '../history/trace.ts';
 import type { SessionContext } from './context.ts';
 
-/** The maximum number of concurrent searches. Each may read a large part of the disk. */
+/** The maximum number of concurrent message searches and traces. Each of them may read a large part of the log from disk. */
 const inFlightMax = 16;
 const busy = refused('OVERLOADED', `the leader is already running ${inFlightMax} searches; retry later`);
 
@@ -39,7 +39,10 @@ export class HistoryProcessor {
     this.#store = { groupName, state, log, queues, history, finder, pause, nowMs };
   }
 
-  /** @param from the position at which an earlier search stopped */
+  /**
+   * Starts a message search, and returns a function that cancels it.
+   * @param from the place in the log at which to start, such as the place at which the previous page of results ended
+   */
   search(wanted: MessageSearch, from: LogPlace, reply: Reply<FoundRecords>): () => void {
     const { topic, messageId, max } = wanted;
     if (topic === '' && messageId === '')
@@ -52,7 +55,10 @@ export class HistoryProcessor {
     return this.#run(reply, (signal) => new Search(this.#store, wanted, signal).run(from));
   }
 
-  /** @param topic the topic to search, or '' for all topics */
+  /**
+   * Starts to trace a message's history, and returns a function that cancels the trace.
+   * @param topic the topic to search, or '' for all topics
+   */
   trace(messageId: string, topic: string, reply: Reply<MessageTrace>): () => void {
     if (messageId === '') return this.#refuse(reply, 'the request must specify a message id');
     return this.#run(reply, (signal) => new Trace(this.#store, signal).run(messageId, topic));

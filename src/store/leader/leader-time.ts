@@ -1,18 +1,18 @@
 import type { Clock } from '../../runtime/clock.ts';
 
-/** If leader time is ahead of the wall clock by less than this limit, it slows down until the wall clock catches up. */
+/** If the leader's clock is ahead of the wall clock by less than this limit, it runs slower until the wall clock catches up. */
 const slewMsMax = 60_000;
 const slewRate = 0.9;
 const leapMsMin = 1_000;
 
 /**
- * Creates the clock for one term of leadership, in ms since 1970. Leases and polls expire by this leader time, which follows the
- * wall clock but never goes back and never stops (R46).
+ * Creates the leader's clock for one Raft term, in ms since 1970. Leases and polls expire by this clock, which follows the wall
+ * clock but never goes back and never stops (R46).
  *
- * The wall clock may be set back, or may be behind the previous leader's clock. If leader time stopped until the wall clock
- * caught up, leased messages would stay hidden for that long. Instead, leader time then advances with the monotonic clock, and
- * runs slightly slower if the difference is small enough to be drift.
- * @param afterMs the newest timestamp in the state
+ * The wall clock may be set back, or may be behind the previous leader's clock. If the leader's clock stopped until the wall
+ * clock caught up, leased messages would stay hidden for that long. Instead, the leader's clock keeps advancing with the
+ * monotonic clock. It runs slightly slower if the difference is small enough to be drift.
+ * @param afterMs the newest timestamp in the replicated state
  * @param onLeap called with the new time and the size of the jump when the wall clock jumps forward, before any caller sees that
  * time
  */

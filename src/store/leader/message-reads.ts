@@ -15,30 +15,33 @@ import { noTopic, notLeader, overloaded } from './refusals.ts';
 /** The maximum number of ConsumeQueue entries fetched at once. */
 const stepMax = 1024;
 
-/** A read that has not been replied to yet. */
+/** A reader's request that is still waiting for its response. */
 interface Read {
   readonly request: ReadMessagesRequest;
   readonly topic: TopicState;
-  /** Undefined if the read accepts every message. */
+  /** Undefined if the reader wants every message. */
   readonly filter: MessageFilter | undefined;
   readonly untilMs: number;
-  /** The next offset in each queue, in the order in which the queues are served. */
+  /** Maps each queue id to the next offset to read. The queues are read in the order of this map. */
   readonly next: Map<number, number>;
   readonly reply: Reply<ReadMessagesResult>;
   isBusy: boolean;
-  /** How often the read has been woken by new messages. */
+  /**
+   * How many times new messages have arrived in the topic during this request. If the count changes during a scan, the scan is
+   * repeated.
+   */
   wakes: number;
 }
 
-/** The result of one scan of the queues. */
+/** The records that one scan of the queues has found, and how much of the scan's size and work limits is left. */
 interface Found {
   readonly records: Buffer[];
   readonly allowance: Allowance;
 }
 
 /**
- * Serves readers, which read messages without a consumer group and change no state. A read that finds no messages waits for new
- * ones.
+ * Serves readers, which read messages by offset without a consumer group and change no state. If there are no messages to read,
+ * the request waits for new messages until its poll timeout.
  */
 export class MessageReads {
   readonly #context: SessionContext;
@@ -66,7 +69,7 @@ export class MessageReads {
     return () => undefined;
   }
 
-  /** Called when new messages of the topic have been applied. */
+  /** Resumes the read requests that are waiting on a topic. Called when new messages of the topic have been applied. */
   wake(topic: TopicState): void {
     for (const read of this.#waiting.get(topic) ?? []) {
       read.wakes += 1;
@@ -142,7 +145,10 @@ export class MessageReads {
     read.isBusy = false;
   }
 
-  /** Scans the queues, and stops when it finds a message, reaches the end of every queue or exhausts the scan budget. */
+  /**
+   * Reads the requested queues until it has found messages, has reached the end of every queue, or has reached the scan's work
+   * limit.
+   */
   async #scan(read: Read): Promise<Found> {
     const { maxMessages, maxBytes } = read.request;
     const found = { records: [], allowance: new Allowance({ batchSize: maxMessages, runBytes: maxBytes }) };

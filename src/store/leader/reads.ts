@@ -3,7 +3,10 @@ import type { Refusals } from '../../metrics/refusals.ts';
 import type { Reply } from '../api.ts';
 import { notLeader, overloaded } from './refusals.ts';
 
-/** How long a read may wait for confirmation. A leader that has lost its majority usually steps down much sooner. */
+/**
+ * How long a read may wait for the leader to confirm its leadership. A leader that has lost its majority usually steps down much
+ * sooner.
+ */
 const timeoutMs = 5000;
 const unconfirmed = refused('NOT_LEADER', 'leadership could not be confirmed for a read');
 
@@ -17,7 +20,7 @@ interface ReadProcessorOptions {
   readonly confirm: ConfirmLeadership;
   /** A clock in ms that never goes back. */
   readonly clock: () => number;
-  /** The maximum number of waiting reads. */
+  /** The maximum number of reads that may wait for a leadership confirmation. */
   readonly readsMax: number;
   readonly refusals: Refusals;
 }
@@ -35,9 +38,9 @@ interface WaitingRead {
  */
 export class ReadProcessor {
   readonly #options: ReadProcessorOptions;
-  /** The reads that the confirmation in flight covers. */
+  /** The reads that wait for the leadership confirmation that is currently in flight. */
   #inFlight: readonly WaitingRead[] = [];
-  /** The reads that arrived too late for the confirmation in flight. */
+  /** The reads that arrived after the current leadership confirmation started, and must therefore wait for the next one. */
   #waiting: WaitingRead[] = [];
   #isConfirming = false;
   #closed = false;
@@ -46,7 +49,7 @@ export class ReadProcessor {
     this.#options = options;
   }
 
-  /** The number of waiting reads. */
+  /** The number of reads that are waiting for a leadership confirmation. */
   get size(): number {
     return this.#inFlight.length + this.#waiting.length;
   }

@@ -2,7 +2,10 @@ import { refused, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import { askFormerMs } from '../../model/placement.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 
-/** Extra time added to the reported cooldown. The home needs up to one second to announce a move, and another to announce its end. */
+/**
+ * A margin that is added to the remaining cooldown shown in a refusal. A topic's home needs up to one second to announce a slice
+ * move, and another second to announce the end of the cooldown.
+ */
 const settlingMs = 2000;
 
 export const notLeader: Outcome<never> = refused('NOT_LEADER', 'this broker no longer leads its group');
@@ -20,7 +23,10 @@ export function noFormat(groupName: string, format: number): Outcome<never> {
   return refused('CHANGE_PENDING', `broker group ${groupName} does not use data format ${format} yet`);
 }
 
-/** The refusal for a migrating message. NO_LEADER is retryable, so the caller retries until the destination has the message. */
+/**
+ * The refusal for a request about a message that is migrating to another broker group. The code NO_LEADER is retryable, so the
+ * caller retries until the destination has the message.
+ */
 export const beingMigrated: Outcome<never> = refused(
   'NO_LEADER',
   'the message is being migrated to another broker group; retry later',
@@ -64,7 +70,7 @@ export function lastOpen(name: string): Outcome<never> {
 
 /**
  * Returns a refusal while the topic is in the cooldown after a placement change, and undefined otherwise.
- * @param nowMs ms since 1970
+ * @param nowMs the current time, in ms since 1970
  */
 export function cooldownRefusal({ name, placement }: TopicConfig, nowMs: number): Outcome<never> | undefined {
   if (placement === undefined || placement.formerOwners.length === 0) return undefined;

@@ -51,7 +51,7 @@ import { DoubtfulLeases } from './leases/doubtful-leases.ts';
 export interface SessionOptions {
   readonly confirm: ConfirmLeadership;
   readonly term: Term;
-  /** Returns the data format that the broker group uses. All its brokers can read this format. */
+  /** Returns the data format that the broker group uses. Every broker in the broker group can read this format. */
   readonly format: () => number;
   /** Returns the wall clock time in ms. */
   readonly now: () => number;
@@ -70,7 +70,7 @@ export interface LeaderRequest<Req, Res> {
   run(leader: LeaderSession, request: Req, reply: Reply<Res>): (() => void) | void;
 }
 
-/** The interface through which gateways use a broker group's leader. The simulation and tests wrap or replace it. */
+/** The interface through which gateways call a broker group's leader. The simulation and tests wrap or replace this interface. */
 export interface BrokerGroupLeader {
   run<Req, Res>(what: LeaderRequest<Req, Res>, request: Req, reply: Reply<Res>): (() => void) | undefined;
   /** Records that the client is connected, which extends its auto-renewed leases. The call is not replicated. */
@@ -78,16 +78,17 @@ export interface BrokerGroupLeader {
   /** Records that the client has signed off. Its waiting receives end, and its auto-renewed leases expire soon afterwards. */
   clientGone(clientId: string): void;
   /**
-   * Reports that these clients may have missed responses in the last `withinMs`. Their leases from that period are no longer
-   * renewed, because the messages would otherwise stay hidden for as long as the clients are connected.
+   * Reports that these clients may have missed receive responses in the last `withinMs`. The leader stops renewing their leases
+   * from that period, because the messages would otherwise stay hidden for as long as the clients are connected.
    */
   responsesLost(clientIds: Iterable<string>, withinMs: number): void;
 }
 
 /**
- * Serves requests for one term of leadership. The processors turn requests into drafts (log entries that have not been proposed
- * yet), and reply when the entries are applied. After each `gather`, the caller must report the draft as `proposed` or `refused`.
- * The caller must also call `applied` after the store has applied an index, and `resign` when leadership ends.
+ * Serves requests for one term of leadership. The session turns requests into drafts (log entries that have not been proposed
+ * yet), and replies when those entries are applied. The caller fetches each draft with `gather`, and must then pass it to
+ * `proposed` or `refused`. The caller must also call `applied` after the store has applied a log entry, and `resign` when
+ * leadership ends.
  */
 export class LeaderSession implements BrokerGroupLeader {
   readonly sends: SendProcessor;
@@ -208,7 +209,7 @@ export class LeaderSession implements BrokerGroupLeader {
     this.#doubtfulLeases = new DoubtfulLeases(this.#context, ledUntilMs - leaseLimits.lostResponsesMs);
   }
 
-  /** Called when the work queue becomes non-empty. */
+  /** A callback that signals that a request is waiting for the log, so that the session's owner can call `gather`. */
   get onWork(): () => void {
     return this.#context.workQueue.onWork;
   }
@@ -218,11 +219,11 @@ export class LeaderSession implements BrokerGroupLeader {
   get hasWork(): boolean {
     return this.#context.workQueue.hasWork;
   }
-  /** The bytes of the requests that have not been applied yet. */
+  /** The total size of the accepted requests whose log entries have not been applied yet. */
   get pendingBytes(): number {
     return this.#context.workQueue.pendingBytes;
   }
-  /** The part of `pendingBytes` that is not in a batch yet. */
+  /** The total size of the accepted requests that have not been added to a log entry yet. */
   get waitingBytes(): number {
     return this.#context.workQueue.waitingBytes;
   }
@@ -261,14 +262,17 @@ export class LeaderSession implements BrokerGroupLeader {
     this.#context.diskFull = on;
   }
 
-  /** Allows dead-lettering only below this CommitLog position. Any finite value also pauses the delivery of delayed messages (S16). */
+  /**
+   * Sets the CommitLog position below which a message must lie to be dead-lettered. Any finite value also pauses the delivery of
+   * delayed messages (S16).
+   */
   set copiesBelow(position: number) {
     this.#context.copiesBelow = position;
   }
 
   /**
-   * Builds the next draft, of at most about `bytesMax` bytes. Returns undefined if no request is waiting, or if the previous
-   * draft has not been reported as proposed or refused.
+   * Builds the next log entry to propose from the waiting requests, with at most about `bytesMax` bytes. Returns undefined if no
+   * request is waiting, or if the previous result has not been passed to `proposed` or `refused` yet.
    */
   gather(bytesMax: number): BatchDraft | undefined {
     return this.#context.closed ? undefined : this.#context.workQueue.gather(bytesMax);
@@ -282,7 +286,7 @@ export class LeaderSession implements BrokerGroupLeader {
     if (!this.#context.closed) this.#context.workQueue.refused(draft, code, message);
   }
 
-  /** Called when the store has applied every entry up to `index`. */
+  /** Replies to the requests in the log entries up to `index`, which the store has applied, and wakes the waiting consumers. */
   applied(index: Index): void {
     if (this.#context.closed) return;
     this.#context.workQueue.applied(index);
@@ -296,7 +300,7 @@ export class LeaderSession implements BrokerGroupLeader {
     }
   }
 
-  /** Processes the deadlines of polls, leases and reads. Called about every 50 ms. */
+  /** Runs the leader's time-based work, such as expiring polls, leases and reads. Called about every 50 ms. */
   tick(): void {
     if (this.#context.closed) return;
     this.sends.tick();
@@ -345,7 +349,7 @@ export class LeaderSession implements BrokerGroupLeader {
       else reply(false);
     });
   }
-  /** Logs the decision to delete the segments below a boundary. Only retention calls this method. */
+  /** Logs a new floor, which lets every replica delete the segments below it. Only retention calls this method. */
   advanceFloor(floor: { readonly index: number; readonly position: number }, reply: Reply<null>): void {
     const work = commandWork({
       bytes: 64,

@@ -11,31 +11,31 @@ import { changeOf } from '../groups.ts';
 import type { ReplicatedState } from '../state.ts';
 import type { ReadProcessor } from './reads.ts';
 
-/** The checksums of a broker group's synced tables. */
+/** The checksums of a broker group's tables of users, consumer group settings and broker groups. */
 export interface RecordSumsOfGroup {
   readonly users: Buffer;
   readonly groups: Buffer;
   readonly brokerGroups: Buffer;
 }
 export interface RecordQuery extends RecordSumsOfGroup {
-  /** Tables are compared in `partCount` parts. The comparison starts at the part with this index. */
+  /** Each table is split into `partCount` hash buckets, called parts. The comparison starts at the part with this index. */
   readonly part: number;
 }
-/** The changes that bring a broker group up to date. */
+/** The response to a comparison of settings between two broker groups. It holds the records that the requester may lack. */
 export interface RecordResponse {
   readonly users: readonly AccessChange[];
   readonly groups: readonly GroupChange[];
   readonly brokerGroups: readonly BrokerGroupRecord[];
-  /** The part at which the next query should start, or undefined if the comparison is complete. */
+  /** The index of the table part (hash bucket) at which the next request should start, or undefined if the comparison is complete. */
   readonly nextPart: number | undefined;
 }
 
 /**
- * How long a new leader waits for the comparison. After that, it serves its own records so that an isolated broker group stays
- * available.
+ * How long a new leader holds back requests while it compares its users and settings with those of the other broker groups. After
+ * this time it serves its own records, so that an isolated broker group stays available.
  */
 const comparisonMs = 2000;
-/** The size at which a response is full. The current table part is still completed. */
+/** The approximate size limit of a response to a settings comparison. A response may exceed it to finish the current hash bucket. */
 const responseBytes = 1024 * 1024;
 /** The approximate size of one consumer group record or broker group record. */
 const settingsBytes = 100;
@@ -57,7 +57,10 @@ interface SettingsSyncContext {
  */
 export class SettingsSync {
   readonly #context: SettingsSyncContext;
-  /** The requests held back during a comparison, or undefined if no comparison is running. Gateways bound the number of requests. */
+  /**
+   * The requests that wait until the new leader has compared its settings with the other broker groups, or undefined if no
+   * comparison is running. Gateways bound the number of requests.
+   */
   #waiting: (() => void)[] | undefined;
   #waitsUntilMs = 0;
   #lastVersionMs = 0;
@@ -66,17 +69,20 @@ export class SettingsSync {
     this.#context = context;
   }
 
-  /** Whether sync is off because the data format must stay readable by older releases. Records then have no versions. */
+  /** Whether settings sync is off, because the stored data must stay readable by older releases. Records then have no versions. */
   get isOff(): boolean {
     return this.#context.format() < dataFormats.spread;
   }
 
-  /** Whether a comparison is running, in which case the local records may be stale or missing. */
+  /**
+   * Whether the leader is still comparing its settings with the other broker groups, in which case its records may be stale or
+   * missing.
+   */
   get isComparing(): boolean {
     return this.#waiting !== undefined;
   }
 
-  /** Holds back requests until the caller invokes `endComparison`, or until the comparison times out. */
+  /** Starts to hold back requests for users and settings, until the caller invokes `endComparison` or the comparison times out. */
   beginComparison(): void {
     this.#waiting ??= [];
     this.#waitsUntilMs = this.#context.clock() + comparisonMs;
@@ -93,7 +99,10 @@ export class SettingsSync {
     else this.#waiting.push(run);
   }
 
-  /** Waits for any running comparison, and then calls `ReadProcessor.read`. Use this method to read users and consumer groups. */
+  /**
+   * Performs a linearizable read once the new leader has finished comparing its settings with the other broker groups. Use this
+   * method instead of `ReadProcessor.read` to read users and consumer groups.
+   */
   read<T>(reply: Reply<T>, query: () => Outcome<T>): void {
     this.whenCompared(() => this.#context.reads.read(reply, query));
   }
@@ -103,8 +112,8 @@ export class SettingsSync {
   }
 
   /**
-   * Returns the version field for a change that is about to be logged, or an empty object while sync is off.
-   * @param knownMs the highest version time in the record that is being changed
+   * Returns `{ stamp }` with the version for a change that is about to be logged, or an empty object while settings sync is off.
+   * @param knownMs the highest timestamp among the versions in the record that is being changed
    */
   stamp(nowMs: number, knownMs: number): { readonly stamp?: RecordVersion } {
     return this.isOff ? {} : { stamp: this.newVersion(nowMs, knownMs) };
@@ -125,8 +134,9 @@ export class SettingsSync {
   }
 
   /**
-   * Replies with the records that differ from another broker group's. The method does not wait for this leader's own comparison,
-   * because two new leaders would then wait for each other.
+   * Compares another broker group's checksums with the local ones, and replies with the local records of every hash bucket that
+   * differs. The method does not wait for this leader's own comparison to finish, because two new leaders would then wait for
+   * each other.
    */
   compare(request: RecordQuery, reply: Reply<RecordResponse>): void {
     this.#context.reads.read(reply, (): Outcome<RecordResponse> => {

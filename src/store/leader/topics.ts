@@ -141,7 +141,7 @@ export class TopicProcessor {
     return { config, pending, expired: this.#expired(config), queues };
   }
 
-  /** Counts the stored messages of the topic's expired transactions. */
+  /** Counts the messages that are kept for a TRANSACTION topic's expired transactions. They are stored in a separate topic. */
   #expired({ name, type }: TopicConfig): number {
     const kept =
       type === 'TRANSACTION' ? this.#context.state.topics.get(resourceKey(expiredTopicOf(name))) : undefined;
@@ -218,7 +218,10 @@ function nameProblem({ name, type }: TopicConfig): Outcome<never> | undefined {
   return undefined;
 }
 
-/** Returns the sorted names of the broker groups that own slices of the topic. `placement.groups` also lists former owners. */
+/**
+ * Returns the sorted names of the broker groups that currently own slices of the topic. The result can differ from
+ * `placement.groups`, which also lists former owners.
+ */
 function holdersOf({ config: { placement } }: TopicState, groupName: string): readonly string[] {
   return placement === undefined ? [groupName] : ownersOf(placement).toSorted();
 }
@@ -228,7 +231,10 @@ function existsElsewhere(topic: string, holders: readonly string[]): Outcome<nev
   return refused('TOPIC_EXISTS', `topic ${topic} exists in broker group ${holders.join(', ')}`);
 }
 
-/** Whether the topic has the requested `Placement.goal`. The topic's actual broker groups may have changed since its creation. */
+/**
+ * Whether an existing topic was configured with the same choice of broker groups (`Placement.goal`) as the request. The function
+ * compares goals because the topic's actual broker groups may have changed since its creation.
+ */
 function hasSameGoal({ placement }: TopicConfig, wanted: TopicConfig['placement']): boolean {
   const [known, goal] = [placement?.goal.toSorted() ?? [], wanted?.goal.toSorted() ?? []];
   return goal.length > 0 && isDeepStrictEqual(known, goal);

@@ -11,9 +11,12 @@ export interface DraftBuilder {
   readonly parts: Buffer[];
   recordCount: number;
   bytes: number;
-  /** See `BatchDraft.essential`. */
+  /**
+   * Whether the log entry must be written even if the disk is full. Storing a producer's messages clears it
+   * (`BatchDraft.essential`).
+   */
   essential: boolean;
-  /** The wall clock time in ms, which is also the batch's store timestamp. */
+  /** The wall clock time in ms, which also becomes the log entry's store timestamp. */
   readonly nowMs: number;
 }
 
@@ -21,14 +24,14 @@ export interface DraftBuilder {
 export interface Work {
   /** The approximate number of bytes that the request adds to the log. These bytes count against `maxPendingBytes`. */
   readonly bytes: number;
-  /** The topic's share of `maxPendingBytes`. Absent if the request does not store messages. */
+  /** Tracks how much of `maxPendingBytes` the request's topic uses. Absent if the request does not store messages. */
   readonly share?: Share;
   /**
-   * Adds the request's records to the draft. Returns false if the reply has already been sent and nothing needs to be logged. To
-   * wait for all earlier entries without logging anything, add no records and return true.
+   * Adds the request's records to the log entry that is being built. Returns false if the reply has already been sent and
+   * nothing needs to be logged. To wait for all earlier log entries without logging anything, add no records and return true.
    */
   emit(draft: DraftBuilder): boolean;
-  /** Reverts the effects of `emit` after the draft was refused. A draft's requests are undone newest first. */
+  /** Reverts the effects of `emit` if the log entry could not be proposed. The requests in one entry are undone newest first. */
   undo?(): void;
   /** Called when the request's log entry has been assigned an index. Only the deliberate `ackEarly` bug uses this callback. */
   proposed?(): void;
@@ -39,13 +42,19 @@ export interface Work {
 /** The fraction of `maxPendingBytes` that sends may not use, so that leases and acks still get through when producers are too fast. */
 const reservedPart = 1 / 8;
 
-/** Queues a leader session's requests for the log, gathers them into drafts, and completes them when their log entries are applied. */
+/** Queues the leader's requests for the log, batches them into log entries, and completes each request when its entry is applied. */
 export class WorkQueue {
   onWork: () => void = () => undefined;
-  /** Called when all waiting requests are in a draft that still has `roomBytes` left. Returns further requests to add to the draft. */
+  /**
+   * Called when all waiting requests have been added to a log entry that still has `roomBytes` of space. Returns further requests
+   * to add to that entry.
+   */
   onClosing: (draft: DraftBuilder, roomBytes: number) => readonly Work[] = () => [];
   readonly #waiting: Work[] = [];
-  /** The index of the first request in `#waiting` that has not been gathered. Gathered requests are removed from the array in bulk. */
+  /**
+   * The index of the first request in `#waiting` that is not in a log entry yet. Earlier elements are removed from the array in
+   * bulk.
+   */
   #head = 0;
   #gathered: { readonly draft: BatchDraft; readonly works: Work[] } | undefined;
   readonly #flights: { works: Work[]; index: Index }[] = [];
@@ -64,7 +73,7 @@ export class WorkQueue {
   get pendingBytes(): number {
     return this.#pendingBytes;
   }
-  /** The part of `pendingBytes` that is not in a draft yet. */
+  /** The total size of the queued requests that have not been added to a log entry yet. */
   get waitingBytes(): number {
     return this.#waitingBytes;
   }
@@ -99,8 +108,8 @@ export class WorkQueue {
   }
 
   /**
-   * Builds the next draft, of at most about `bytesMax` bytes but with at least one request. Returns undefined if there is nothing
-   * to log, or if the previous draft has not been reported as proposed or refused.
+   * Builds the next log entry to propose, with at most about `bytesMax` bytes but at least one request. Returns undefined if
+   * there is nothing to log, or if the previous result has not been passed to `proposed` or `refused` yet.
    */
   gather(bytesMax: number): BatchDraft | undefined {
     if (this.#gathered !== undefined) return undefined;
@@ -166,7 +175,10 @@ export class WorkQueue {
     }
   }
 
-  /** Fails every request. Proposed requests get an unknown outcome because they may still commit, and waiting requests are refused. */
+  /**
+   * Fails every request when leadership ends. A request that was proposed gets an unknown outcome, because it may still commit. A
+   * request that was still waiting is refused.
+   */
   resign(): void {
     const flights = this.#flights.splice(0);
     const maybe = [...flights.flatMap((flight) => flight.works), ...(this.#gathered?.works ?? [])];
@@ -189,7 +201,10 @@ export class WorkQueue {
     }
   }
 
-  /** Completes requests that added no records. They complete with the newest entry in flight, or immediately if none is in flight. */
+  /**
+   * Handles requests that added no records to the log. They complete when the newest log entry in flight is applied, or
+   * immediately if no entry is in flight.
+   */
   #attach(works: readonly Work[]): void {
     const newest = this.#flights.at(-1);
     if (newest !== undefined) newest.works.push(...works);

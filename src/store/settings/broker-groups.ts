@@ -13,7 +13,7 @@ const form: RecordForm<BrokerGroupRecord> = {
   merge: (a, b) => later(a, b, encodeBrokerGroup),
 };
 
-/** The states in the order of their encoded values. Only the first two exist before data format 4. */
+/** The states of a broker group. A state is encoded as its index in this array. Only the first two exist before data format 4. */
 const states = ['open', 'deleted', 'draining', 'leaving', 'retired'] as const;
 
 /** The table of the cluster's broker groups, including those that are down. The table is part of the replicated state. */
@@ -30,7 +30,10 @@ export class BrokerGroupTable {
     return this.records.get(name)?.deleted === false;
   }
 
-  /** Whether the broker group was forgotten or has retired. In both cases it holds no data and is no longer queried. */
+  /**
+   * Whether an operator has declared the broker group permanently gone, or its decommission has finished. In both cases the
+   * broker group holds no data and is no longer queried.
+   */
   isGone(name: string): boolean {
     const record = this.records.get(name);
     return record?.deleted === true || record?.mode === 'retired';

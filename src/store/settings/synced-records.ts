@@ -22,12 +22,12 @@ export interface RecordForm<R extends SyncedRecord> {
 }
 
 /**
- * The maximum number of tombstones. A broker group that misses more deletions than this while offline may restore a deleted
- * record.
+ * The maximum number of deleted records (tombstones) that a table keeps. A broker group that misses more deletions than this
+ * while offline may restore a deleted record.
  */
 const deletedMax = 10_000;
 
-/** A table of records by name. Tables that have merged the same records are equal. */
+/** A table of named records that is synced between broker groups. Two tables are equal if they have merged the same records. */
 export class SyncedRecords<R extends SyncedRecord> {
   readonly #form: RecordForm<R>;
   readonly #deletedMax: number;
@@ -53,7 +53,7 @@ export class SyncedRecords<R extends SyncedRecord> {
     return this.#all().toSorted((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  /** Returns the records of a part if another table's checksum for that part differs. */
+  /** Returns the records in the hash bucket `part` if another table's checksum for that bucket differs, and no records otherwise. */
   differing(part: number, sums: Buffer): readonly R[] {
     return this.#sums.isSame(part, sums) ? [] : [...this.#part(part).values()];
   }

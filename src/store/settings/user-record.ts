@@ -32,9 +32,9 @@ interface RuleRecord {
 }
 
 /**
- * A user record as it is synced between broker groups. The record's own version dates from the user's creation or deletion, and a
- * record with a newer version replaces the whole user. The secret, the rights and each rule also have their own versions, so that
- * concurrent changes to different parts of one user all take effect.
+ * A user as it is synced between broker groups. The record's own version (`stamp`) is set when the user is created or deleted,
+ * and a record with a newer `stamp` replaces the whole user. The secret, the rights and each access rule also have their own
+ * versions, so that concurrent changes to different parts of one user all take effect.
  */
 export interface UserRecord extends SyncedRecord {
   readonly sealedSecret: Versioned<Buffer>;
@@ -48,7 +48,7 @@ const stampedVersion = 2;
 const noSecret: Versioned<Buffer> = { stamp: unversioned, value: Buffer.alloc(0) };
 const noRights: Versioned<Rights> = { stamp: unversioned, value: { administrator: false, enabled: false } };
 
-/** Returns the record for a user that has no versions, as stored before data format 3. */
+/** Converts a user that was stored before data format 3, and therefore has no versions, into a `UserRecord`. */
 export function plainRecord({ name, sealedSecret, administrator, enabled, rules }: User): UserRecord {
   const stamp = unversioned;
   return {
@@ -68,12 +68,15 @@ export function userOf({ name, deleted, sealedSecret, rights, rules }: UserRecor
   return { name, sealedSecret: sealedSecret.value, ...rights.value, rules: live };
 }
 
-/** Returns the change that another broker group must apply to adopt this record. */
+/** Converts a user record into the change that brings another broker group up to date with that record. */
 export function adoptionOf(record: UserRecord): Extract<AccessChange, { kind: 'adoptUser' }> {
   return { kind: 'adoptUser', user: record.name, record: encodeUserRecord(record) };
 }
 
-/** Returns the record that results from a change, or undefined if the change requires a user that does not exist. */
+/**
+ * Applies a change to a user's record and returns the new record. Returns undefined if the change requires a user that does not
+ * exist.
+ */
 export function changedUser(
   known: UserRecord | undefined,
   change: Exclude<AccessChange, { kind: 'adoptUser' }>,
@@ -105,7 +108,7 @@ export function keyOf({ effect, resource, match, name }: RuleKey): string {
   return `${effect} ${resource} ${match} ${name}`;
 }
 
-/** Returns the highest time among the record's versions. */
+/** Returns when any part of the user was last changed, which is the highest timestamp among the record's versions. */
 export function newestMs({ stamp, sealedSecret, rights, rules }: UserRecord): number {
   return Math.max(stamp.ms, sealedSecret.stamp.ms, rights.stamp.ms, ...rules.map((rule) => rule.stamp.ms));
 }

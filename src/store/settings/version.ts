@@ -1,11 +1,14 @@
 import type { Reader, Writer } from '../../bytes/bytes.ts';
 
 /**
- * When a change was accepted, and by which broker group. In a conflict, every broker group keeps the value with the higher
- * version.
+ * The version of a setting that is synced between broker groups: when the change was accepted, and by which broker group. In a
+ * conflict, every broker group keeps the value with the higher version.
  */
 export interface RecordVersion {
-  /** The leader's time in ms since 1970, raised if necessary to exceed the record's previous versions on that leader. */
+  /**
+   * When the leader accepted the change, in ms since 1970. If necessary, the leader raises the value so that it exceeds all
+   * earlier versions of the record that it has stored.
+   */
   readonly ms: number;
   readonly brokerGroup: string;
 }
@@ -24,8 +27,8 @@ export function compareVersions(a: RecordVersion, b: RecordVersion): number {
 }
 
 /**
- * Returns the value with the higher version. Unversioned values can tie even though they differ. The value whose encoding sorts
- * first then wins, so a disabled user wins over an administrator.
+ * Returns whichever of two values has the higher version. Two different values can tie if both are unversioned. In that case, the
+ * value whose encoding sorts first wins, which means that a disabled user wins over an administrator.
  */
 export function later<T extends { readonly stamp: RecordVersion }>(
   a: T,

@@ -30,7 +30,7 @@ interface DeadMessage {
   readonly progress: QueueProgress;
   readonly offset: number;
   readonly generation: number;
-  /** Checks whether the message may still be moved. Called with the current lease just before the move is logged. */
+  /** Returns whether the message may still be dead-lettered. Called with the current lease just before the log entry is built. */
   readonly mayProceed: (lease: Lease) => boolean;
 }
 
@@ -40,7 +40,10 @@ interface Processors {
   readonly topics: TopicProcessor;
 }
 
-/** Moves messages that a consumer group cannot process to its dead-letter topic. The copy and the ack share one log entry. */
+/**
+ * Moves messages that a consumer group cannot process to its dead-letter topic. A single log entry stores the dead letter and
+ * acknowledges the original message.
+ */
 export class DeadLetterProcessor {
   readonly #context: SessionContext;
   readonly #processors: Processors;
@@ -141,14 +144,17 @@ function isGone({ leases, next }: QueueProgress, offset: number): boolean {
   return offset < next && !leases.has(offset);
 }
 
-/** Logs the dead letter and the ack of one message. A retry stores no second dead letter, because the dedup key is always the same. */
+/**
+ * Writes one dead letter and the ack of the original message to the log. A retry does not store a second dead letter, because the
+ * dead letter's dedup key is always the same.
+ */
 class DeadLetterWork implements Work {
   readonly bytes: number;
   readonly #context: SessionContext;
   readonly #message: DeadMessage;
   readonly #send: SendWork | undefined;
   readonly #reply: Reply<null>;
-  /** Why the copy was refused. */
+  /** The refusal, if the dead letter could not be stored. */
   #refusal: Outcome<SendResult> | undefined;
 
   constructor(

@@ -6,9 +6,9 @@ import type { SessionContext } from '../context.ts';
 import type { DeadLetterProcessor } from './dead-letters.ts';
 import { isAsSeen } from '../leases/seen-progress.ts';
 
-/** The maximum number of messages being moved to dead-letter topics at once. Each is held in memory until it is moved. */
+/** The maximum number of messages that the leader dead-letters concurrently. Each message is held in memory until it is moved. */
 const inFlightMax = 16;
-/** How long to wait after a failed move before trying the queue again. */
+/** After the leader fails to dead-letter a message, it waits this long before it dead-letters another message from the same queue. */
 const pauseMs = 1000;
 /** The client id that the leader uses when it leases a message to itself. */
 const leaderClientId = '';
@@ -23,8 +23,8 @@ export class ExhaustedLeases {
   readonly #deadLetters: DeadLetterProcessor;
   readonly #inFlight = new Map<QueueProgress, Set<number>>();
   /**
-   * When each queue's pause ends. Pauses are per queue, so that a failing move cannot delay another queue's move that retention
-   * needs.
+   * For each queue, when the pause after a failed dead-lettering ends. Pauses are per queue, because a failure in one queue must
+   * not delay another queue, whose messages may be holding back retention.
    */
   readonly #pausedUntilMs = new WeakMap<QueueProgress, number>();
   #count = 0;
@@ -35,8 +35,8 @@ export class ExhaustedLeases {
   }
 
   /**
-   * Starts to move a message that has used all its attempts. The move may be skipped or fail, so the caller must call again until
-   * the message is gone.
+   * Starts to dead-letter a message that has used all its attempts. The operation may be skipped or may fail, so the caller must
+   * keep calling this method until the message is no longer leased.
    */
   found(topic: TopicState, progress: QueueProgress, offset: number): void {
     const offsets = this.#inFlight.get(progress) ?? new Set();

@@ -10,11 +10,11 @@ import type { SendProcessor } from '../send/sends.ts';
 /** The broker group that accepts writes to a queue, according to the local copy of the topic's placement. */
 export interface QueueOwner {
   readonly brokerGroup: string;
-  /** The version of the placement that names this owner. */
+  /** The version of the topic's placement in which this broker group owns the queue. */
   readonly placement: number;
 }
 
-/** One dead letter in a redrive step. */
+/** One dead letter in a batch that is being redriven. */
 export interface DeadLetter {
   readonly offset: number;
   /** The consumer group's current lease on the dead letter, if it has one. */
@@ -23,9 +23,9 @@ export interface DeadLetter {
   readonly target?: string;
   /** The record to store in the target topic. Absent if the dead letter is skipped. */
   readonly copy?: Buffer;
-  /** The broker group that must store the copy. */
+  /** The broker group that must store the redriven message. */
   readonly place?: QueueOwner;
-  /** Why the dead letter is skipped. */
+  /** Why the dead letter cannot be redriven, if it is skipped. */
   problem?: string;
 }
 
@@ -35,13 +35,16 @@ interface Step {
   readonly toNext: number;
 }
 
-/** The refusal for a step that conflicts with a receive. The caller may retry the same step. */
+/**
+ * The refusal for a redrive that conflicts with a consumer that is receiving the same dead letters. The caller may retry the
+ * request.
+ */
 export const deadLettersInUse = refused(
   'OVERLOADED',
   'the consumer group is receiving its dead letters, so none were redriven; retry later',
 );
 
-/** Stores the copies of some dead letters and acknowledges the originals, all in one log entry. */
+/** Redrives a batch of dead letters. A single log entry stores the redriven messages and acknowledges the dead letters. */
 export class RedriveWork implements Work {
   readonly bytes: number;
   readonly #at: {
@@ -85,8 +88,8 @@ export class RedriveWork implements Work {
   }
 
   /**
-   * Whether the dead letters are unchanged since they were read. An ack or a receive in the meantime would have changed a lease
-   * or the consumer group's next offset.
+   * Whether the consumer group's progress on these dead letters is unchanged since the redrive read them. An ack or a receive in
+   * the meantime would have changed a lease or the consumer group's next offset.
    */
   #isAsSeen(): boolean {
     const progress = this.#at.progress();

@@ -20,23 +20,29 @@ import { checkMessages } from '../send/send-checks.ts';
 import type { SendProcessor } from '../send/sends.ts';
 import type { DeadLetterQueue, RedriveRequest, RedriveResult } from '../../../model/dead-letters.ts';
 
-/** The maximum number and total size of the dead letters in one step. A step must fit in one log entry. */
+/** The maximum number and total size of the dead letters that one request redrives. The batch must fit in one log entry. */
 const deadLettersMax = 64;
 const bytesMax = 4 * 1024 * 1024;
 
-/** One redrive step: its dead letters in offset order, and the offset at which the next step starts. */
+/**
+ * The batch of dead letters that one redrive request handles, in offset order. `next` is the offset at which the next batch
+ * starts.
+ */
 interface Step {
   readonly letters: DeadLetter[];
-  /** The consumer group's next offset before and after the step. */
+  /**
+   * The offset of the consumer group's next undelivered dead letter before (`fromNext`) and after (`toNext`) this batch is
+   * redriven.
+   */
   readonly fromNext: number;
   toNext: number;
   next: number;
 }
 
 /**
- * Redrives dead letters to their original topic or to a given topic. A redrive consumes the dead-letter topic on behalf of the
- * topic's consumer group. Each redrive therefore resumes where the previous one stopped, even on a new leader. Dead letters that
- * cannot be redriven remain unacknowledged.
+ * Redrives dead letters to their original topic or to a given topic. A redrive consumes the dead-letter topic in the name of the
+ * consumer group that owns the dead letters. Each redrive therefore resumes where the previous one stopped, even on a new leader.
+ * Dead letters that cannot be redriven remain unacknowledged.
  */
 export class RedriveProcessor {
   /**
@@ -66,9 +72,9 @@ export class RedriveProcessor {
   }
 
   /**
-   * Redrives one batch of dead letters. Each copy shares a log entry with the ack of its dead letter. If the target is a FIFO
-   * queue in another broker group, the copy is sent there before the ack is logged. The copy may then be sent more than once, but
-   * the receiver deduplicates it by id.
+   * Redrives one batch of dead letters. Normally, a single log entry stores a redriven message and acknowledges its dead letter.
+   * If the target is a FIFO queue in another broker group, the leader first sends the message there and then logs the ack. The
+   * message may then be sent more than once, but the other broker group deduplicates it by id.
    */
   redrive(request: RedriveRequest, reply: Reply<RedriveResult>): void {
     const refusal = this.#context.closed ? notLeader : this.#sends.refusal();
@@ -117,13 +123,16 @@ export class RedriveProcessor {
     return this.#log(work, reply);
   }
 
-  /** Queues the step for the log, unless leadership ended while copies were being sent. A closed session would never reply. */
+  /**
+   * Queues a redrive batch for the log. Replies with NOT_LEADER instead if leadership ended while messages were being sent to
+   * other broker groups, because a closed leader session would never reply to queued work.
+   */
   #log(work: RedriveWork, reply: Reply<never>): void {
     if (this.#context.closed) reply(notLeader);
     else if (!this.#context.workQueue.push(work)) reply(overloaded);
   }
 
-  /** Sends each copy to the broker group that owns its queue. A copy that was stored locally instead would break FIFO order. */
+  /** Sends the redriven messages whose queues belong to other broker groups. Storing those messages locally would break FIFO order. */
   async #sendRemoteCopies(letters: readonly DeadLetter[]): Promise<void> {
     const runs = new Map<string, DeadLetter[]>();
     for (const deadLetter of letters) {
@@ -135,7 +144,7 @@ export class RedriveProcessor {
     await Promise.all([...runs.values()].map((run) => this.#sendRun(run)));
   }
 
-  /** Sends copies that all belong to one topic in one broker group. */
+  /** Sends redriven messages in one request. The caller must ensure that they all have the same target topic and broker group. */
   async #sendRun(letters: readonly DeadLetter[]): Promise<void> {
     const [{ target = '', place } = {}] = letters;
     if (place === undefined) return;
@@ -147,7 +156,7 @@ export class RedriveProcessor {
     if (problem !== undefined) for (const deadLetter of letters) deadLetter.problem = problem;
   }
 
-  /** Reads the dead letters for one step. */
+  /** Reads the next batch of dead letters to redrive. */
   async #scan(
     request: RedriveRequest,
     { topic, group }: { readonly topic: TopicState; readonly group: string },
@@ -184,7 +193,7 @@ export class RedriveProcessor {
     return { from, fresh, until: Math.min(request.until, topic.maxOffset(request.queueId)) };
   }
 
-  /** Reads a dead letter and prepares its copy. Returns undefined if retention has removed the dead letter. */
+  /** Reads a dead letter and builds the message to republish. Returns undefined if retention has removed the dead letter. */
   async #read(
     topic: TopicState,
     at: Pick<DeadLetter, 'lease'> & { readonly queueId: number; readonly offset: number },
@@ -208,7 +217,10 @@ export class RedriveProcessor {
       : { ...deadLetter, problem };
   }
 
-  /** Returns the broker group that must store the copy. That is the local broker group, unless the target is a shared FIFO topic. */
+  /**
+   * Returns the broker group that must store a redriven message. The result is the local broker group, unless the target is a
+   * FIFO topic that spans several broker groups.
+   */
   #placeOf(target: string, copy: Buffer): QueueOwner {
     const { groupName } = this.#context;
     const config = this.#sends.topic(target)?.config;
@@ -236,7 +248,7 @@ interface Range {
   readonly until: number;
 }
 
-/** Yields the offsets that may hold dead letters: first the leased offsets, then the offsets that have never been delivered. */
+/** Yields the offsets of the dead letters that are not yet acknowledged: first those with a lease, then those never delivered. */
 function* wanted(progress: QueueProgress | undefined, range: Range): Generator<number> {
   const held = [...(progress?.leases.keys() ?? [])];
   for (const offset of held) if (offset >= range.from && offset < range.until) yield offset;

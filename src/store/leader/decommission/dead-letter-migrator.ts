@@ -10,23 +10,26 @@ import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts'
 import type { SessionContext } from '../context.ts';
 import { isEverywhere } from '../placements/dealing.ts';
 
-/** The internal consumer group that receives the messages of expired transactions, which have no consumer group of their own. */
+/**
+ * The internal consumer group under which a broker group that is being decommissioned receives the messages of expired
+ * transactions in order to migrate them. Unlike dead letters, those messages belong to no consumer group.
+ */
 export const migrationGroup = '%CARRY%';
-/** The duration of the migrator's leases, which exceeds the time that one send to another broker group can take. */
+/** How long the migrator leases dead letters. The lease lasts longer than a send to another broker group can take. */
 const invisibleMs = 15_000;
 const everything = { kind: 'tag', expression: '*' } as const;
 
-/** Dead letters of one topic that are being migrated, grouped by destination. */
+/** Leased dead letters of one topic that are ready to be migrated. `parcels` holds one send request per destination broker group. */
 export interface DeadLetterBatch {
   readonly parcels: readonly { readonly brokerGroup: string; readonly request: SendRequest }[];
-  /** Acknowledges the dead letters. The caller must first wait until every destination has stored its dead letters. */
+  /** Acknowledges the dead letters locally. The caller must first wait until every destination broker group has stored its share. */
   end(): Promise<void>;
 }
 
 /**
- * Migrates dead letters and the messages of expired transactions to other broker groups. The migrator receives these messages
- * like a consumer, on behalf of their consumer group. It acknowledges them once the destination has stored them. Until then, the
- * lease hides the messages from other consumers, even after a leader change.
+ * Migrates dead letters and the messages of expired transactions to other broker groups during a decommission. The migrator
+ * receives the messages as a member of their consumer group, and acknowledges them once the destination has stored them. Until
+ * then, the lease hides the messages from other consumers, even after a leader change.
  */
 export class DeadLetterMigrator {
   readonly #context: SessionContext;
@@ -58,7 +61,10 @@ export class DeadLetterMigrator {
     return remaining;
   }
 
-  /** Leases the next dead letters whose destination is one of the given broker groups. Returns undefined if none is available now. */
+  /**
+   * Leases the next batch of dead letters that can be migrated to any of `brokerGroups`. Returns undefined if there are none
+   * right now.
+   */
   async next(brokerGroups: readonly string[]): Promise<DeadLetterBatch | undefined> {
     const { state, groupName, closed } = this.#context;
     const isLeaving = state.brokerGroups.modeOf(groupName) === 'leaving';
@@ -106,8 +112,8 @@ export class DeadLetterMigrator {
   }
 
   /**
-   * Returns the broker group that would now store the original message, because the dead letter can be redriven there. Returns
-   * undefined if that broker group is not in `brokerGroups`.
+   * Chooses the broker group to which a dead letter migrates. It chooses the broker group that would now store the original
+   * message, so that the dead letter can be redriven there. Returns undefined if that broker group is not in `brokerGroups`.
    */
   #destinationOf(deadLetter: Buffer, brokerGroups: readonly string[]): string | undefined {
     const { state, groupName } = this.#context;

@@ -8,15 +8,16 @@ export interface MigratingMessage {
   readonly pending: PendingRecords;
   readonly waiting: Waiting;
   readonly idHash: Buffer;
-  /** The destination broker group, as an index into the `groups` of the topic's placement. */
+  /** The destination broker group, as an index into the topic's `placement.groups`. */
   readonly part: number;
 }
 
 const commandBytes = 32;
 
 /**
- * Logs either the destinations of migrating messages (`carry`) or their arrival there (`carried`). Until the log entry is
- * applied, no other request may deliver, recall, commit or roll back these messages.
+ * Writes one migration command per message to the log. A `carry` command records the message's destination broker group, and a
+ * `carried` command records that the destination has stored the message. Until the log entry is applied, no other request may
+ * deliver, recall, commit or roll back these messages.
  */
 export class MigrationWork implements Work {
   readonly bytes: number;

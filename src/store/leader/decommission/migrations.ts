@@ -13,21 +13,21 @@ import { isEverywhere } from '../placements/dealing.ts';
 import type { TopicProcessor } from '../topics.ts';
 import { MigrationWork, type MigratingMessage } from './migration-work.ts';
 
-/** The maximum number and total size of the messages whose migration starts together. */
+/** The maximum number and total size of the messages for which one call of `begin` starts a migration. */
 const batchMax = 4000;
 const batchBytesMax = 4 * 1024 * 1024;
 /**
- * The maximum size of a request to another broker group; only a single large message may exceed it. A request of this size fits
- * in a log entry even with the smallest segment size.
+ * The maximum size of one request that migrates messages to another broker group. Only a request with a single large message may
+ * exceed this size. A request of this size fits in a log entry even with the smallest segment size.
  */
 const parcelBytesMax = 512 * 1024;
-/** The maximum number of slots that one search for migratable messages scans. */
+/** The maximum number of slots in a table of pending messages that one search for messages to migrate scans. */
 const searchedMax = 20_000;
 
 /** Delayed or uncommitted messages of one topic that are sent to another broker group in one request. */
 export interface Parcel {
   readonly brokerGroup: string;
-  /** The messages as their producers sent them. */
+  /** The send request for the destination broker group. It holds the messages in the form in which their producers sent them. */
   readonly request: SendRequest;
   readonly messages: readonly MigratingMessage[];
 }
@@ -44,7 +44,7 @@ export class MigrationProcessor {
   readonly #context: SessionContext;
   readonly #processors: { readonly sends: SendProcessor; readonly topics: TopicProcessor };
   readonly #kinds: readonly PendingRecords[];
-  /** For each kind of pending message, the slot below which the next search resumes. */
+  /** For each table (delayed messages and open transactions), the slot at which the last search for messages to migrate stopped. */
   readonly #searched = new Map<PendingRecords, number>();
 
   constructor(
@@ -66,9 +66,9 @@ export class MigrationProcessor {
   }
 
   /**
-   * Starts to migrate a batch of messages whose slices now belong to the given broker groups. Does nothing unless the local
-   * broker group is leaving. Destinations that already have a migration in flight are skipped. Resolves once the destinations are
-   * logged.
+   * Starts to migrate a batch of messages whose slices now belong to any of `brokerGroups`. Does nothing unless the local broker
+   * group is being decommissioned. A destination that already has a migration in flight is skipped. Resolves once the log records
+   * the destination of each message.
    */
   begin(brokerGroups: readonly string[]): Promise<void> {
     const { state, groupName } = this.#context;
@@ -80,8 +80,8 @@ export class MigrationProcessor {
   }
 
   /**
-   * Reads the messages in flight to the given broker groups and builds their requests. Messages that cannot be read now are
-   * omitted.
+   * Builds the send requests for the messages that are migrating to any of `brokerGroups`. A message whose record cannot be read
+   * right now is left out.
    */
   async parcels(brokerGroups: readonly string[]): Promise<readonly Parcel[]> {
     const byPlace = new Map<
@@ -109,12 +109,15 @@ export class MigrationProcessor {
     return parcels;
   }
 
-  /** Logs that the destination has stored the messages. If logging fails, the messages are sent again later. */
+  /** Records in the log that the destination broker group has stored the messages. If logging fails, they are sent again later. */
   end({ messages }: Parcel): Promise<void> {
     return this.#log('carried', messages);
   }
 
-  /** Stores pending messages or dead letters that another broker group migrates here. Duplicates are not stored again. */
+  /**
+   * Stores delayed messages, open transactions or dead letters that another broker group migrates here. Duplicates are not stored
+   * again.
+   */
   take(request: SendRequest, reply: Reply<SendResult>): void {
     const { sends, topics } = this.#processors;
     if (this.#context.closed) return reply(notLeader);
@@ -159,8 +162,8 @@ export class MigrationProcessor {
   }
 
   /**
-   * Selects the next messages to migrate. The scan runs from the last slot downwards, so the table shrinks and freed slots need
-   * not be scanned again.
+   * Selects the next messages to migrate. The scan runs from the table's highest slot downwards, so that the table shrinks and
+   * freed slots need not be scanned again.
    */
   #choose(brokerGroups: ReadonlySet<string>): MigratingMessage[] {
     const chosen: MigratingMessage[] = [];
@@ -181,7 +184,7 @@ export class MigrationProcessor {
     return chosen;
   }
 
-  /** Returns the message in this slot if its slice now belongs to another broker group. */
+  /** Returns the pending message in a table slot if it should migrate, because its slice now belongs to another broker group. */
   #leaving(pending: PendingRecords, slot: number): MigratingMessage | undefined {
     const { messages } = pending;
     const waiting = pending.at(slot);
@@ -194,7 +197,7 @@ export class MigrationProcessor {
     return isHere ? undefined : { pending, waiting, idHash, part };
   }
 
-  /** Whether the message needs a destination, because it has none yet or because its destination is permanently gone. */
+  /** Whether a destination may be chosen for the message: it has none yet, or its destination broker group is permanently gone. */
   #mayMigrate(pending: PendingRecords, slot: number): boolean {
     const part = pending.messages.migratedTo(slot);
     const placement = this.#context.state.topics.get(pending.messages.topicAt(slot))?.config.placement;
@@ -226,7 +229,10 @@ function inParts(
   return parts;
 }
 
-/** Reads the message as its producer sent it. Resolves to undefined if the record cannot be read now. */
+/**
+ * Reads a pending message's record and restores the form in which the producer sent it. Resolves to undefined if the record
+ * cannot be read right now.
+ */
 function readRecord({ pending, waiting }: MigratingMessage): Promise<Buffer | undefined> {
   return new Promise((resolve) => {
     pending.read(waiting, (record) => {

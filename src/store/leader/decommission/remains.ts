@@ -27,7 +27,7 @@ interface ToLeave {
 export class RemainsProcessor {
   readonly #context: SessionContext;
   readonly #processors: Processors;
-  /** Why the most recent migration failed, or '' if it succeeded. */
+  /** Why the most recent attempt to migrate messages to another broker group failed, or '' if it succeeded. */
   problem = '';
 
   constructor(context: SessionContext, processors: Processors) {
@@ -60,7 +60,7 @@ export class RemainsProcessor {
     };
   }
 
-  /** Whether the broker group is leaving the cluster and has no remains. */
+  /** Whether the broker group is being decommissioned and nothing blocks the decommission any longer. */
   get isOver(): boolean {
     const { state, groupName, closed } = this.#context;
     return !closed && state.brokerGroups.modeOf(groupName) === 'leaving' && this.#isEmpty();
@@ -118,7 +118,10 @@ export class RemainsProcessor {
     return undefined;
   }
 
-  /** Returns the topic's backlogs. If the topic may drop unconsumed messages, only consumer groups with active clients count. */
+  /**
+   * Returns the consumer group backlogs on this topic that block a decommission. If the topic is configured to drop unconsumed
+   * messages, only consumer groups with active clients count.
+   */
   #backlogsOf(topic: TopicState): readonly RemainingBacklog[] {
     const { name, unconsumed } = topic.config;
     return [...topic.groups.keys()].flatMap((group) => {

@@ -9,16 +9,22 @@ import type { PendingRecords, Waiting } from './pending-records.ts';
 import { notLeader, overloaded } from '../refusals.ts';
 import { messageRecord, messageView } from '../../../model/message/message-record.ts';
 
-/** The maximum number and total size of the checks in one response. */
+/** The maximum number and total size of the transactions in one response to a gateway's poll for checks. */
 const checksMax = 32;
 const checkBytesMax = 4 * 1024 * 1024;
-/** The maximum number of checks that have been handed to gateways and not reported yet. */
+/** The maximum number of transaction checks that gateways have received but have not yet reported as delivered to a producer. */
 const handedMax = 4096;
-/** How long a gateway has to deliver a check to a producer and report the delivery. After this time, the check becomes due again. */
+/**
+ * How long a gateway has to deliver a transaction check to a producer and report the delivery. After this time, the leader offers
+ * the check to gateways again.
+ */
 const handedMs = 10_000;
-/** The maximum number of transactions that become due in one tick. */
+/** The maximum number of transactions that one tick marks as due for a check. */
 const dueMax = 10_000;
-/** How often ended transactions are removed from `#due`, where they accumulate while no producer is reachable. */
+/**
+ * How often the leader removes ended transactions from its list of due checks, where they accumulate while no producer is
+ * reachable.
+ */
 const sweepMs = 30_000;
 
 interface CheckPoll {
@@ -28,20 +34,26 @@ interface CheckPoll {
 }
 
 /**
- * Hands overdue transactions to gateways, which ask the producers for the outcome. A check counts only after the gateway reports
- * that the check reached a producer.
+ * Schedules transaction checks. When an open transaction is due for a check, the leader hands it to a polling gateway, which asks
+ * a producer whether to commit or roll back. A check counts only after the gateway reports that the check reached a producer.
  */
 export class CheckProcessor {
   readonly #context: SessionContext;
   readonly #pending: PendingRecords;
   readonly #expiries: ExpiryProcessor;
   readonly #polls = new Set<CheckPoll>();
-  /** The due checks of each topic, as a map from message number to slot, oldest first. Topics are served round-robin. */
+  /**
+   * The transactions that are due for a check, by topic. Each inner map goes from the message's unique number to its slot in the
+   * table of open transactions, oldest first. Topics are served round-robin.
+   */
   readonly #due = new Map<string, Map<number, number>>();
   #sweepAtMs = 0;
-  /** Whether any check has become due since the polls were last served. */
+  /** Whether any transaction has become due for a check since the gateways' waiting polls were last served. */
   #anyDue = false;
-  /** The checks handed to gateways, by message number, oldest first. Each becomes due again at `untilMs` unless it is reported. */
+  /**
+   * The transaction checks that were handed to gateways, oldest first, keyed by the message's unique number. A check becomes due
+   * again at `untilMs` unless the gateway reports that it reached a producer.
+   */
   readonly #handed = new Map<number, { readonly slot: number; readonly untilMs: number }>();
 
   constructor(context: SessionContext, parts: { pending: PendingRecords; expiries: ExpiryProcessor }) {
@@ -50,7 +62,7 @@ export class CheckProcessor {
     this.#expiries = parts.expiries;
   }
 
-  /** The number of due transactions that no gateway has picked up. It may include transactions that ended recently. */
+  /** The number of transactions that are due for a check but were not handed to a gateway yet. It may include recently ended ones. */
   get overdue(): number {
     let count = 0;
     for (const { size } of this.#due.values()) count += size;
@@ -86,7 +98,7 @@ export class CheckProcessor {
     if (!context.workQueue.push(work)) reply(overloaded);
   }
 
-  /** Stops tracking the reported checks whose transactions have been rescheduled. */
+  /** Removes the checks that a gateway has reported from `#handed`, provided that the transaction's next check has been scheduled. */
   #forgetHanded(entries: readonly CheckedEntry[]): void {
     const { messages } = this.#pending;
     for (const { idHash } of entries) {
@@ -143,12 +155,12 @@ export class CheckProcessor {
     }
   }
 
-  /** Whether the transaction still needs a check, because it has neither ended nor been rescheduled by a reported check. */
+  /** Whether the transaction still needs its current check. It does not if it has ended, or if its next check has been scheduled. */
   #isOpen(waiting: Waiting): boolean {
     return this.#pending.waits(waiting) && this.#pending.messages.isTaken(waiting.slot);
   }
 
-  /** Replies to the poll if a check is due for one of its topics. */
+  /** Replies to a gateway's poll if any transaction in the polled topics is due for a check. */
   #serve(poll: CheckPoll): void {
     const picked: Waiting[] = [];
     let bytes = 0;
@@ -192,7 +204,10 @@ export class CheckProcessor {
     if (this.#polls.delete(poll)) poll.reply(outcome);
   }
 
-  /** Refuses the polls, and puts this session's transactions back into the due heap so that the next session finds them. */
+  /**
+   * Refuses the waiting polls when leadership ends. Also puts the transactions with unfinished checks back on the schedule, so
+   * that this broker checks them if it becomes leader again.
+   */
   resign(): void {
     for (const poll of this.#polls) this.#finish(poll, notLeader);
     const { messages } = this.#pending;

@@ -4,21 +4,21 @@ import type { DraftBuilder, Work } from '../work-queue.ts';
 import { PendingRecords, Placement, type Waiting } from './pending-records.ts';
 import type { SendProcessor } from '../send/sends.ts';
 
-/** The maximum number and total size of the messages being delivered to their queues at once. */
+/** The maximum number and total size of the due messages that the leader moves into their queues concurrently. */
 const inFlightMax = 1000;
 const inFlightBytesMax = 8 * 1024 * 1024;
-/** How long to pause delivery after a read failed or the work queue was full. */
+/** How long the leader stops moving due messages into queues after a record could not be read or the work queue was full. */
 const pauseMs = 1000;
 
 /**
- * Moves delayed messages into their queues when they are due. Each move is a log record. The leader decides whether to write that
- * record only from the applied state and its own entries in flight. A message therefore enters its queue exactly once, however
- * often the leader changes.
+ * Moves delayed messages into their queues when they are due. Each move is one log record. The leader decides whether to write
+ * that record based only on the applied state and its own log entries in flight. A message therefore enters its queue exactly
+ * once, however often the leader changes.
  */
 export class DelayProcessor {
   readonly context: SessionContext;
   readonly pending: PendingRecords;
-  /** The messages that this session has taken from the due heap, by message number. */
+  /** The due messages that this leader is moving into their queues, keyed by each message's unique number. */
   readonly #taken = new Map<number, Waiting>();
   #takenBytes = 0;
   #pausedUntilMs = 0;
@@ -29,7 +29,7 @@ export class DelayProcessor {
     this.pending = new PendingRecords(context, sends, { messages, kind: recordKind.delayed });
   }
 
-  /** Starts to deliver the due messages, up to the in-flight limits. */
+  /** Starts to move the delayed messages that are due into their queues, up to the limits on messages in flight. */
   tick(): void {
     const { messages, sends } = this.pending;
     if (sends.copyRefusal() !== undefined || messages.size === 0) return;
@@ -57,7 +57,10 @@ export class DelayProcessor {
     this.release(waiting);
   }
 
-  /** Ends a delivery attempt. If the message is still pending, it returns to the due heap. */
+  /**
+   * Ends an attempt to move a delayed message into its queue. If the message is still pending, it is scheduled for another
+   * attempt.
+   */
   release(waiting: Waiting): void {
     if (!this.#taken.delete(waiting.number)) return;
     this.#takenBytes -= waiting.bytes;
@@ -69,7 +72,10 @@ export class DelayProcessor {
   }
 }
 
-/** Stores a delayed message again, as an ordinary message in a queue. Applying the new record ends the message's delay. */
+/**
+ * Writes a due delayed message to the log again, as an ordinary message in a queue. Applying the new record removes the message
+ * from the table of delayed messages.
+ */
 class DeliverWork implements Work {
   readonly bytes: number;
   readonly #processor: DelayProcessor;

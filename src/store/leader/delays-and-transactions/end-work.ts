@@ -3,28 +3,31 @@ import type { Reply } from '../../api.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
 import type { PendingRecords, Waiting } from './pending-records.ts';
 
-/** Describes how a recall, commit or rollback resolves a pending message. */
+/** Describes one request to recall a delayed message, or to commit or roll back a transaction. */
 interface Ending {
   readonly idHash: Buffer;
   /** The approximate number of bytes that the operation adds to the log. */
   readonly bytes: number;
   readonly reply: Reply<null>;
-  /** Adds the record of the recall, commit or rollback to the draft, or returns a refusal. */
+  /** Adds the record for the recall, commit or rollback to the log entry that is being built. Returns a refusal if it cannot. */
   add(draft: DraftBuilder, waiting: Waiting): Outcome<never> | undefined;
   undo?(): void;
-  /** Derives the response from the applied state if another request resolved the message, or if it was never pending. */
+  /**
+   * Derives the response from the applied state. Used if this request wrote no record, because another request ended the
+   * message's wait first or because the message was never pending.
+   */
   verdict(): Outcome<null>;
 }
 
 /**
- * Recalls, commits or rolls back a pending message. If a log entry in flight already resolves the message, the request waits for
- * that entry and reports the result.
+ * Recalls a delayed message, or commits or rolls back a transaction. If a log entry in flight already decides the message's
+ * outcome, the request waits for that entry and reports the outcome.
  */
 export class EndWork implements Work {
   readonly bytes: number;
   readonly #pending: PendingRecords;
   readonly #ending: Ending;
-  /** The number of the message being resolved, or undefined if `emit` added no record. */
+  /** The unique number of the pending message for which `emit` added a record, or undefined if it added none. */
   #number: number | undefined;
 
   constructor(pending: PendingRecords, ending: Ending) {

@@ -12,23 +12,23 @@ import type { PendingRecords, Waiting } from './pending-records.ts';
 import { SendWork } from '../send/send-work.ts';
 import { messageRecord, messageView } from '../../../model/message/message-record.ts';
 
-/** The maximum number of transactions being expired at once. */
+/** The maximum number of transactions that the leader expires concurrently. */
 const inFlightMax = 100;
-/** How often the open transactions are scanned for age, and how many of them one scan may expire. */
+/** How often the leader scans for open transactions that exceed the maximum age, and how many of them one scan may expire. */
 const checkIntervalMs = 30_000;
 const oldMax = 10_000;
-/** How long to pause after a transaction could not be expired. */
+/** How long the leader stops expiring transactions after an attempt has failed. */
 const pauseMs = 5000;
 
 /**
- * Expires transactions that reach the maximum age or number of checks without an outcome. Their messages are copied to a topic
- * where an operator can inspect them. The copy and the rollback share one log entry.
+ * Expires transactions that reach the maximum age or the maximum number of checks without an outcome. A single log entry rolls
+ * the transaction back and copies its message to a topic where an operator can inspect it.
  */
 export class ExpiryProcessor {
   readonly context: SessionContext;
   readonly pending: PendingRecords;
   readonly #topics: TopicProcessor;
-  /** The transactions to expire and the reason for each, by message number. */
+  /** The transactions to expire and the reason for each, keyed by the message's unique number. */
   readonly #ending = new Map<number, { readonly waiting: Waiting; readonly reason: string }>();
   readonly #inFlight = new Set<number>();
   #pausedUntilMs = 0;
@@ -89,14 +89,17 @@ export class ExpiryProcessor {
     else this.#ending.delete(waiting.number);
   }
 
-  /** Puts this session's transactions back into the due heap, so that the next session finds them. */
+  /**
+   * Puts the transactions that were waiting to expire back on the check schedule when leadership ends, so that this broker finds
+   * them if it becomes leader again.
+   */
   resign(): void {
     for (const { waiting } of this.#ending.values())
       if (this.pending.waits(waiting)) this.pending.messages.putBack(waiting.slot);
   }
 }
 
-/** Logs the copy of an expired transaction's message together with its rollback. */
+/** Writes one log entry that rolls back an expired transaction and copies its message to the topic for expired transactions. */
 class ExpireWork implements Work {
   readonly bytes: number;
   readonly #processor: ExpiryProcessor;

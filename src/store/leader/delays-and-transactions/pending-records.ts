@@ -8,11 +8,14 @@ import type { DraftBuilder, Work } from '../work-queue.ts';
 import type { SendProcessor } from '../send/sends.ts';
 import { messageRecord, messageView } from '../../../model/message/message-record.ts';
 
-/** The maximum number and total size of the messages that one round rewrites at the end of the log. */
+/** The maximum number and total size of the pending messages that the leader copies to the end of the log in one batch. */
 const inFlightMax = 1000;
 const inFlightBytesMax = 8 * 1024 * 1024;
 
-/** A reference to a pending message. The message may have been resolved since the reference was created. */
+/**
+ * A reference to a delayed or uncommitted message, by its table slot and unique number. The message may no longer be pending when
+ * the reference is used.
+ */
 export interface Waiting {
   readonly slot: number;
   readonly number: number;
@@ -27,7 +30,7 @@ export class PendingRecords {
   readonly context: SessionContext;
   readonly sends: SendProcessor;
   readonly messages: PendingMessages;
-  /** The numbers of the messages for which a delivery, recall, commit, rollback or migration is in flight. */
+  /** The unique numbers of the pending messages for which a delivery, recall, commit, rollback or migration is in flight. */
   readonly ending = new Set<number>();
   readonly #kind: number;
 
@@ -58,12 +61,18 @@ export class PendingRecords {
     return this.sends.topic(this.messages.topicAt(slot));
   }
 
-  /** Whether the message is pending and no entry in flight resolves it or deletes its topic. */
+  /**
+   * Whether the message is still pending, and no log entry in flight delivers, cancels or migrates the message or deletes its
+   * topic.
+   */
   isIdle(waiting: Waiting): boolean {
     return this.waits(waiting) && !this.ending.has(waiting.number) && this.topicOf(waiting) !== undefined;
   }
 
-  /** Whether this broker group may resolve the message, which must be idle and must not be migrating to another broker group. */
+  /**
+   * Whether this broker group may deliver, recall, commit or roll back the message now. No other such operation may be in flight,
+   * and the message must not be migrating to another broker group.
+   */
   mayEnd(waiting: Waiting): boolean {
     return this.isIdle(waiting) && !this.messages.migrating.has(waiting.slot);
   }
@@ -125,12 +134,15 @@ export class PendingRecords {
   }
 }
 
-/** Places a pending message in a queue. Applying the added record removes the message from the pending messages. */
+/**
+ * Moves a due delayed message or a committed transaction's message into a queue, by adding an ordinary message record to the log.
+ * Applying that record removes the message from the table of pending messages.
+ */
 export class Placement {
   readonly #pending: PendingRecords;
   readonly #waiting: Waiting;
   readonly #record: Buffer;
-  /** The queue's index among the topic's queues in this broker group. */
+  /** The index of the chosen queue among the topic's queues in this broker group. */
   #queue = 0;
 
   constructor(pending: PendingRecords, waiting: Waiting, record: Buffer) {
@@ -140,7 +152,7 @@ export class Placement {
   }
 
   /**
-   * Assigns a queue and offset to the message, and adds its record to the draft.
+   * Assigns a queue and offset to the message, and adds its record to the log entry that is being built.
    * @param topic the message's topic
    */
   add(draft: DraftBuilder, topic: TopicState): void {
@@ -164,13 +176,16 @@ export class Placement {
     next[this.#queue] = (next[this.#queue] ?? 0) - 1;
   }
 
-  /** Clears the in-flight mark. The caller must call this method once the record has been applied or has failed. */
+  /**
+   * Removes the message from the set of messages with an operation in flight. The caller must call this method once the record
+   * has been applied or has failed.
+   */
   end(): void {
     this.#pending.ending.delete(this.#waiting.number);
   }
 }
 
-/** Rewrites the record of a pending message, unchanged, at the end of the log. */
+/** Copies the record of a delayed or uncommitted message to the end of the log, so that retention can delete the old segment. */
 class StoreAgainWork implements Work {
   readonly bytes: number;
   readonly #pending: PendingRecords;

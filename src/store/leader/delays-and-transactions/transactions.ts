@@ -20,8 +20,9 @@ const rollbackBytes = 64;
 const unreadable = refused('STORAGE_FAILED', "the transaction's message cannot be read; retry later");
 
 /**
- * Commits and rolls back transactions. Each outcome is one log record. The leader decides whether to write that record only from
- * the applied state and its own entries in flight. A transaction therefore ends exactly once, however often the leader changes.
+ * Commits and rolls back transactions. Each commit or rollback is one log record. The leader decides whether to write that record
+ * based only on the applied state and its own log entries in flight. A transaction therefore ends exactly once, however often the
+ * leader changes.
  */
 export class TransactionProcessor {
   readonly context: SessionContext;

@@ -21,12 +21,15 @@ export function handleOf(brokerGroup: string, at: { queueId: number; offset: num
   return formatHandle({ brokerGroup, ...at, generation: lease.generation, deadlineMs });
 }
 
-/** An ack request in progress. Its entries are added to one batch per queue, and the request completes when all those batches have. */
+/**
+ * An ack request in progress. The leader groups acks from all requests into batches, one per queue. A request completes when
+ * every batch that holds one of its acks has been applied or has failed.
+ */
 interface OpenAck {
   readonly results: ('ok' | 'invalid')[];
   readonly reply: Reply<AckResult>;
   open: number;
-  /** Whether any entry has been applied. */
+  /** Whether any of the request's acks has been applied. */
   effective: boolean;
   failure: Outcome<never> | undefined;
 }
@@ -34,7 +37,7 @@ interface OpenAck {
 /** Handles acks and changes to the invisible time. */
 export class AckProcessor {
   readonly #context: SessionContext;
-  /** The batches that still accept entries, by queue. */
+  /** For each consumer group and queue, the batch of acks that is not in a log entry yet and can therefore accept more acks. */
   readonly #open = new Map<string, AckBatch>();
   #operations = 0;
 
@@ -89,8 +92,9 @@ export class AckProcessor {
   }
 
   /**
-   * Whether an ack for a message without a lease counts as a retry of a successful ack. Acknowledged leases are not stored, so
-   * the leader cannot be sure. It assumes a retry if the handle's generation has been issued and the handle has not expired.
+   * Whether an ack for a message that has no lease counts as a retry of a successful ack. The state keeps no record of
+   * acknowledged leases, so the leader cannot be sure. It assumes a retry if the receipt handle has not expired and names a lease
+   * generation that has been issued.
    */
   #isAckRetry({ generation, deadlineMs }: ReceiptHandle, nowMs: number): boolean {
     return generation <= this.#context.state.generation && nowMs < deadlineMs;
@@ -187,8 +191,8 @@ export function checkInvisible(invisibleMs: number): Outcome<never> | undefined 
 }
 
 /**
- * Whether the handle names the lease's current generation and the lease has not expired. Auto-renewed leases have no fixed
- * deadline.
+ * Whether the receipt handle is valid for the lease: it names the lease's current generation, and the lease has not expired. An
+ * auto-renewed lease has no fixed deadline, so only its generation is checked.
  */
 export function isLive(lease: Lease, handle: ReceiptHandle, nowMs: number): boolean {
   return lease.generation === handle.generation && (lease.autoRenew || nowMs < lease.deadlineMs);
@@ -203,13 +207,13 @@ function close(ack: OpenAck, failure: Outcome<never> | undefined): void {
   ack.reply(partial ? unknown('some of the entries were acknowledged') : (ack.failure ?? done(ack.results)));
 }
 
-/** The acks for one queue that share a log record. */
+/** Collects the acks of one consumer group on one queue, and writes them to the log as a single command. */
 class AckBatch implements Work {
   readonly bytes = batchBytes;
   readonly #context: SessionContext;
   readonly #ref: QueueRef;
   readonly #gathered: (batch: AckBatch) => void;
-  /** Flat pairs of offset and generation. */
+  /** The leases to acknowledge, as a flat array of (queue offset, lease generation) pairs. */
   readonly #entries: number[] = [];
   readonly #requests: OpenAck[] = [];
   readonly #positions: number[] = [];

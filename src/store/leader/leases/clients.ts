@@ -4,7 +4,10 @@ import type { Lease } from '../../progress.ts';
 const { clientAliveMs, autoRenewMaxMs, afterGoodbyeMs, clients: maxClients } = leaseLimits;
 
 interface Client {
-  /** The wall clock time, in ms, until which the client counts as connected. 0 if it has signed off and sent nothing since. */
+  /**
+   * The wall clock time, in ms, until which the client counts as connected. It is 0 if the client has signed off and sent nothing
+   * since.
+   */
   untilMs: number;
   /** When a client with this id last signed off. */
   goodbyeMs: number;
@@ -13,9 +16,9 @@ interface Client {
 /** Tracks which clients are connected, which determines how long auto-renewed leases last. This state is not replicated. */
 export class ClientRegistry {
   readonly #clients = new Map<string, Client>();
-  /** All clients count as connected until this time, because they have not yet had a chance to contact this leader. */
+  /** All clients count as connected until this time. The grace period gives them a chance to contact a new leader. */
   #graceEndMs: number;
-  /** The total size of the clock's forward jumps, and the time of the latest one. */
+  /** The total time by which the leader's clock has jumped forward, and when the latest jump happened. */
   #leapt = { byMs: 0, atMs: 0 };
 
   constructor(nowMs: number) {
@@ -49,14 +52,14 @@ export class ClientRegistry {
     return (this.#clients.get(clientId)?.untilMs ?? 0) > nowMs;
   }
 
-  /** Removes the clients that have been silent for so long that their leases have expired. */
+  /** Forgets the clients that have been inactive for so long that their auto-renewed leases have expired. */
   prune(nowMs: number): void {
     for (const [clientId, { untilMs, goodbyeMs }] of this.#clients) {
       if (nowMs > Math.max(untilMs, goodbyeMs) + 2 * clientAliveMs) this.#clients.delete(clientId);
     }
   }
 
-  /** Returns when the lease expires, based on its client's latest activity. */
+  /** Returns when the lease expires. For an auto-renewed lease, the result depends on when its client was last active. */
   leaseEnd(lease: Lease): number {
     if (!lease.autoRenew) return lease.deadlineMs;
     const { untilMs, goodbyeMs } = this.#clients.get(lease.clientId) ?? unknownClient;

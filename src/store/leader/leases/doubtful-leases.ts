@@ -3,23 +3,26 @@ import type { Lease, QueueProgress } from '../../progress.ts';
 import { commandWork } from '../command-work.ts';
 import type { SessionContext } from '../context.ts';
 
-/** The minimum time between two scans of the leases, however many connections break. */
+/** The minimum time between two scans for leases whose receive responses may have been lost, however many connections break. */
 const checkIntervalMs = 1000;
 const entriesMax = 1000;
 
 /**
- * Stops renewing leases that the client may not know about. When a leader, gateway or connection fails, a receive's response can
- * be lost while the client stays alive, and renewal would then hide its messages for hours. The leader writes this decision to
- * the Raft log, so that later leaders honor it too.
+ * Stops renewing leases that the client may not know about. When a leader, gateway or connection fails, the response to a receive
+ * can be lost while the client stays alive. Automatic renewal would then hide the leased messages for hours. The leader records
+ * the affected leases in the Raft log, so that later leaders do not renew them either.
  */
 export class DoubtfulLeases {
   readonly #context: SessionContext;
-  /** For each client, the period in which it may have missed responses, in ms on the leader's clock. */
+  /** For each client id, the period in which the client may have missed receive responses, in ms on the leader's clock. */
   #doubts = new Map<string, { fromMs: number; toMs: number }>();
   #scannedMs = 0;
   readonly #unlogged: DoubtLeasesCommand[] = [];
 
-  /** @param fromMs the time from which the previous leader's responses may have been lost */
+  /**
+   * @param fromMs leases granted at or after this time are no longer renewed, because the previous leader's responses may have
+   * been lost
+   */
   constructor(context: SessionContext, fromMs: number) {
     this.#context = context;
     this.#scan(({ leasedAtMs }) => leasedAtMs >= fromMs);

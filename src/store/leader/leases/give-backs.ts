@@ -19,21 +19,21 @@ import { isAsSeen } from './seen-progress.ts';
 interface Run {
   readonly topic: TopicState;
   readonly progress: QueueProgress;
-  /** The handle of the first message. */
+  /** The receipt handle of the first message. */
   readonly handle: ReceiptHandle;
   readonly count: number;
 }
 
 interface Terms {
   readonly invisibleMs: number;
-  /** 1 if the delivery does not count as an attempt, otherwise 0. */
+  /** How much to subtract from each message's attempt number: 1 if the delivery does not count as an attempt, otherwise 0. */
   readonly refund: number;
 }
 
 /**
- * Handles give-backs (nacks) of many messages at once. The log records a give-back as a new lease with the same attempt number,
- * and that lease expires when the messages should be redelivered. This encoding needs only one command, which older releases can
- * also apply. If the consumer never started to process the messages, the delivery does not count as an attempt.
+ * Handles requests to give back (nack) many messages at once. The log records a give-back as a new lease with the same attempt
+ * number, which expires when the messages should be redelivered. A give-back therefore needs only one command, which older
+ * releases can also apply. If the consumer never started to process the messages, the delivery does not count as an attempt.
  */
 export class GiveBackProcessor {
   readonly #context: SessionContext;
@@ -44,7 +44,10 @@ export class GiveBackProcessor {
     this.#deadLetters = deadLetters;
   }
 
-  /** Gives back messages. The reply lists those whose leases had already ended, as flat pairs of first index and count. */
+  /**
+   * Gives back consecutive messages. The reply lists the messages whose leases had already ended, as a flat array of (first
+   * index, count) pairs. The indexes are relative to the request's first message.
+   */
   giveBack(request: GiveBackRequest, reply: Reply<readonly number[]>): void {
     const handle = parseHandle(request.handle);
     const topic = this.#context.state.topics.get(request.topic);

@@ -32,16 +32,16 @@ import { isAsSeen } from './seen-progress.ts';
  *   neither lost nor left in both places.
  */
 
-/** Returns how long the messages leased to this receive stay hidden. */
+/** Returns the duration of the leases that this receive request gets. */
 export function invisibleMs(request: ReceiveRequest): number {
   return request.invisibleMs > 0 ? request.invisibleMs : leaseLimits.clientAliveMs;
 }
 
-/** The messages picked for one receive. */
+/** A receive request and the messages that the leader has picked to lease to it. */
 interface Wanted {
   readonly request: ReceiveRequest;
   readonly topic: TopicState;
-  /** The picked messages, with one element per queue. */
+  /** The picked messages, grouped by queue. */
   readonly found: readonly Picked[];
   readonly ahead: LeasesAhead;
 }
@@ -50,13 +50,16 @@ export interface LeaseEnd {
   applied(): void;
   failed(outcome: Outcome<never>): void;
   /**
-   * Called if nothing was leased, because the topic or consumer group is being deleted or was recreated, or because an earlier
-   * lease command for the same queue was dropped.
+   * Called if no lease command was logged. That happens if the topic or consumer group is being deleted or was recreated, or if
+   * an earlier lease command for the same queue was dropped.
    */
   stale(): void;
 }
 
-/** Leases the messages picked for one receive. The commands for all its queues share one log entry, so they commit atomically. */
+/**
+ * Leases the messages that were picked for one receive request. There is one lease command per queue, and all the commands share
+ * one log entry, so they commit atomically.
+ */
 export class LeaseWork implements Work {
   readonly bytes: number;
   readonly #context: SessionContext;
@@ -102,9 +105,9 @@ function encodeLease({ request, topic }: Wanted, picked: Picked, nowMs: number):
 }
 
 /**
- * Whether the applied lease is the lease that this receive requested. The message can have a different lease if it, or an earlier
- * message of its message group, was given back in the meantime. The two leases then differ in client, attempt number or attempt
- * id.
+ * Whether the message's current lease is the one that the leader requested for this receive. The message can have a different
+ * lease if a consumer gave back this message, or an earlier message of its message group, in the meantime. The two leases then
+ * differ in client, attempt number or attempt id.
  */
 export function isGranted(lease: Lease, pick: Pick, { clientId, attemptId }: ReceiveRequest): boolean {
   const isNew = lease.generation !== pick.replaced && lease.operationId === '';

@@ -9,9 +9,9 @@ const checkIntervalMs = 5000;
 const entriesMax = 1000;
 
 /**
- * Acknowledges leased messages that have fallen below the floor. These messages cannot be redelivered, so their leases would
- * block the consumer group's committed offset permanently. Even a topic that keeps unconsumed messages can be affected: its
- * setting may have been `drop` earlier, or a consumer group may have started while the floor was being advanced.
+ * Acknowledges leased messages that retention has deleted. These messages cannot be redelivered, so their leases would otherwise
+ * stop the consumer group's committed offset from ever advancing. This can happen even in a topic that keeps unconsumed messages:
+ * the topic's setting may have been `drop` earlier, or a consumer group may have started while the floor was being advanced.
  */
 export class LeasesBelowFloor {
   readonly #context: SessionContext;

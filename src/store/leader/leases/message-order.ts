@@ -5,9 +5,10 @@ import type { ClientRegistry } from './clients.ts';
 export const recheckMs = 1000;
 
 /**
- * Returns the offsets in a FIFO queue that may be redelivered, in ascending order. A message group is skipped entirely while any
- * of its leases is unexpired, because its consumer may still be processing a message. A message that has used all its attempts is
- * reported to `exhausted` instead, and blocks the rest of its message group until it is dead-lettered.
+ * Returns the offsets of the messages in a FIFO queue that may be redelivered, in ascending order. A message group is skipped
+ * entirely while any of its leases is unexpired, because a consumer may still be processing that message. A message that has used
+ * all its attempts is not returned but is passed to the `exhausted` callback. That message blocks the rest of its message group
+ * until it is dead-lettered.
  */
 export function expiredInOrder(
   progress: QueueProgress,
@@ -49,7 +50,10 @@ function earliest(times: Iterable<number>): number {
   return first;
 }
 
-/** Filters `wanted` down to the messages that would not overtake an unacknowledged message of their message group. */
+/**
+ * Returns those offsets in `wanted` whose messages can be delivered together without overtaking an earlier, unacknowledged
+ * message of the same message group.
+ */
 export function withoutOvertaking({ leases }: QueueProgress, wanted: readonly number[]): number[] {
   const among = new Set(wanted);
   const leftOut = new Set<number>();
@@ -63,11 +67,14 @@ export function withoutOvertaking({ leases }: QueueProgress, wanted: readonly nu
 
 /** Decides which new messages of a FIFO queue may be delivered. The caller must pass the messages in offset order. */
 export class MessageOrder {
-  /** Message groups with a message that is neither acknowledged nor part of this delivery. */
+  /**
+   * The hashes of the blocked message groups. A message group is blocked if it has an unacknowledged message outside this
+   * delivery.
+   */
   readonly #blocked = new Set<number>();
   #room: number;
 
-  /** @param room how many more messages may be set aside to wait */
+  /** @param room how many more messages may be made to wait behind an earlier message of their message group */
   constructor(room: number) {
     this.#room = room;
   }
@@ -79,8 +86,9 @@ export class MessageOrder {
   }
 
   /**
-   * Appends the message to `fresh`, in the format of the `leaseFifo` command, as either delivered or waiting. Returns `noRoom` if
-   * the message would have to wait and the limit of waiting messages is reached. The caller must then stop at this offset.
+   * Decides whether a new message is delivered now or waits for an earlier message of its message group, and appends the decision
+   * to `fresh` in the format of the `leaseFifo` command. Returns 'noRoom' if the message would have to wait but the limit on
+   * waiting messages is reached. The caller must then stop at this offset.
    */
   place(messageGroup: number, offset: number, fresh: number[]): 'taken' | 'waits' | 'noRoom' {
     if (!this.#blocked.has(messageGroup)) {

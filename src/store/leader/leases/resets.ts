@@ -35,17 +35,17 @@ const gone = refused('CHANGE_REFUSED', 'the topic or the consumer group is being
 const reserved = refused('CHANGE_PENDING', 'another reset of the consumer group is in progress');
 
 /**
- * Resets the progress of consumer groups. The log records a reset as two commands, which older releases can also apply: an ack of
- * all the consumer group's leases, and an empty lease that moves the next offset to the target. The leases must not change before
- * these commands are applied. A reset therefore first blocks receive requests and lease changes, and waits for the entries in
- * flight.
+ * Resets a consumer group to given offsets. The log records a reset as two commands, which older releases can also apply. The
+ * first command acknowledges all of the consumer group's leases. The second is a lease command that leases nothing but moves the
+ * next offset to the target. The leases must not change before these commands are applied, so a reset first blocks receives and
+ * lease changes, and waits for the log entries in flight.
  */
 export class ResetProcessor {
   readonly #context: SessionContext;
   readonly #receives: ReceiveProcessor;
   /** The resets that are waiting for receive requests in progress to finish. */
   readonly #waiting = new Set<Reset>();
-  /** The applied resets that keep their queues closed until consumers have dropped their prefetched messages. */
+  /** The resets that are applied but still block receives on their queues, to give consumers time to drop prefetched messages. */
   readonly #fenced = new Set<{ readonly untilMs: number; readonly end: () => void }>();
 
   constructor(context: SessionContext, receives: ReceiveProcessor) {
@@ -77,7 +77,7 @@ export class ResetProcessor {
     return this.tick();
   }
 
-  /** Starts the resets whose queues are free. */
+  /** Starts each waiting reset once no receive is using its queues, and refuses the resets that have waited too long. */
   tick(): void {
     this.#endFences(this.#context.clock());
     for (const reset of this.#waiting) {
@@ -103,7 +103,10 @@ export class ResetProcessor {
     }
   }
 
-  /** Logs a no-op command as a barrier. Once it is applied, every lease change that was in flight has been applied too. */
+  /**
+   * Starts a reset by blocking lease changes and logging a no-op command. Once the no-op is applied, every lease change that was
+   * in flight has been applied too.
+   */
   #begin(reset: Reset): void {
     const { group, topic } = reset;
     // Look up the progress again, because the consumer group may have started consuming in the meantime.
@@ -156,8 +159,9 @@ export class ResetProcessor {
   }
 
   /**
-   * Logs a new consumer group's start offsets on the queues that the reset does not name. After the reset, the consumer group no
-   * longer counts as new, so it would otherwise consume those queues from their first message.
+   * If the consumer group is new and is configured to start at the end of the topic, logs its start offsets for the queues that
+   * the reset does not name. After the reset, the consumer group no longer counts as new, so it would otherwise consume those
+   * queues from their first message.
    */
   #beginOthers(draft: DraftBuilder, { topic, group, targets }: Reset): void {
     if (topic.groups.has(group) || !beginsAtTheEnd(this.#context, { topic, group })) return;
@@ -188,7 +192,10 @@ function faultOf(topic: TopicState, positions: GroupReset['positions']): string 
   return isTwice ? 'the request lists a queue twice' : undefined;
 }
 
-/** Returns the consumer group's current next offset, or the target offset if it has no progress on the queue. */
+/**
+ * Returns the offset from which the reset moves the consumer group: its current next offset, or the target offset if it has no
+ * progress on the queue.
+ */
 function from({ progress, queueOffset }: Target): { readonly fromNext: number } {
   return { fromNext: progress?.next ?? queueOffset };
 }

@@ -11,13 +11,19 @@ import type { BarrierResponse, BarrierQuery } from '../waiting-receives/passed-b
 import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
 import { noTopic, sliceMoved } from '../refusals.ts';
 
-/** A request for the end offsets of moved queues, sent to the broker group that owned them before. */
+/**
+ * A request for the end offsets of FIFO queues that have moved. The new owner sends it to the broker group that owned the queues
+ * before.
+ */
 export interface MovedQueues {
   readonly brokerGroup: string;
   readonly topic: string;
-  /** The version of the placement that moved the queues. The former owner accepts messages until it has stored this version. */
+  /**
+   * The version of the placement that moved the queues. The former owner keeps accepting messages until it has stored this
+   * version, so it cannot report final end offsets before then.
+   */
   readonly version: number;
-  /** The ids of the queues at the former owner. */
+  /** The ids that the moved queues have in the broker group that owned them before. */
   readonly queueIds: readonly number[];
 }
 
@@ -29,11 +35,15 @@ export interface Survivors {
 
 /**
  * Keeps FIFO topics in order when their queues move to another broker group. The new owner requests the queues' end offsets from
- * the former owner, and accepts messages only after the response. The new owner then polls the former owner until each consumer
- * group has consumed up to those offsets (`src/broker/barrier-poller.ts`).
+ * the former owner, and accepts messages only after the response. An ordering barrier then holds the new messages back from each
+ * consumer group until it has consumed the former owner's queues up to those offsets. The new owner polls the former owner to
+ * find out when that has happened (`src/broker/barrier-poller.ts`).
  */
 export class BarrierProcessor {
-  /** Called, possibly repeatedly, while queues that are moving to this broker group do not accept messages yet. */
+  /**
+   * Called while a topic has queues that are moving to this broker group and do not accept messages yet. It may be called
+   * repeatedly.
+   */
   onArriving: (topic: string) => void = () => undefined;
   readonly #context: SessionContext;
   readonly #receives: ReceiveProcessor;
@@ -43,12 +53,18 @@ export class BarrierProcessor {
     this.#receives = receives;
   }
 
-  /** See `PassedBarriers`. */
+  /**
+   * Sets the callback for when a consumer group waits at an ordering barrier and the former owner must be polled (see
+   * `PassedBarriers`).
+   */
   set onWanted(listener: (topic: string, group: string) => void) {
     this.#context.barriers.onWanted = listener;
   }
 
-  /** The number of messages held behind ordering barriers, summed over all consumer groups. */
+  /**
+   * The number of FIFO messages that cannot be delivered until earlier messages in another broker group have been consumed,
+   * summed over all consumer groups.
+   */
   get held(): number {
     let held = 0;
     for (const topic of this.#context.state.topics.all())
@@ -56,7 +72,7 @@ export class BarrierProcessor {
     return held;
   }
 
-  /** Called when the topic has changed. */
+  /** Calls `onArriving` if the topic has queues that are still moving to this broker group. Called whenever the topic changes. */
   wake({ deleted, barriers, config }: TopicState): void {
     if (!deleted && barriers.arriving.size > 0) this.onArriving(config.name);
   }
@@ -67,8 +83,8 @@ export class BarrierProcessor {
   }
 
   /**
-   * Returns one request for each former owner of the queues that are moving here. For newly added queues, the former owner may be
-   * the local broker group.
+   * Returns the requests for the end offsets of the queues that are moving to this broker group, one request per former owner.
+   * For newly added queues, the former owner may be the local broker group.
    */
   arriving(name: string): readonly MovedQueues[] {
     const topic = this.#context.state.topics.get(name);
@@ -84,8 +100,9 @@ export class BarrierProcessor {
   }
 
   /**
-   * Returns the broker groups to query instead of a former owner that is gone, or undefined if that owner still exists. The
-   * former owner's ordering barriers were lost with it, so any other broker group of the topic may hold earlier messages.
+   * If the former owner of moved queues is permanently gone, returns the topic's remaining broker groups, which must be queried
+   * instead. Otherwise returns undefined. Any of those broker groups may hold earlier messages, and the record of which ones do
+   * was lost with the former owner.
    */
   survivors({ brokerGroup, topic }: MovedQueues): Survivors | undefined {
     const { brokerGroups, topics } = this.#context.state;
@@ -96,8 +113,8 @@ export class BarrierProcessor {
   }
 
   /**
-   * Replies to the new owner of moved queues with each queue's end offsets, in this broker group and at all earlier owners. The
-   * results are in request order.
+   * Replies with the offsets at which each moved queue ends, both in this broker group and in every broker group that owned the
+   * queue earlier. The queue's new owner sends this request. The results are in request order.
    */
   ends(
     { topic: name, version, queueIds }: MovedQueues,
@@ -117,12 +134,15 @@ export class BarrierProcessor {
     return this.#isGone(topic, own) ? ends : [own, ...ends];
   }
 
-  /** Whether retention has removed every message that precedes the given queue end. */
+  /** Whether retention has removed every message of the queue below the offset `end`. */
   #isGone(topic: TopicState, { queueId, end }: QueueEnd): boolean {
     return topic.growths.length === 0 && minOffset(topic, this.#context.queues, queueId) >= end;
   }
 
-  /** Opens the queues for writes once their former owner has reported its end offsets. */
+  /**
+   * Opens queues that have moved to this broker group for writes, and records the end offsets that their former owner has
+   * reported.
+   */
   take(
     { topic: name, version, queueIds }: MovedQueues,
     ends: readonly (readonly QueueEnd[])[],
@@ -137,7 +157,10 @@ export class BarrierProcessor {
     return logTopicCommand(this.#context, { kind: 'takeQueues', name, version, queues }, reply);
   }
 
-  /** Reports whether a consumer group has acknowledged the messages that were stored here before the queues moved away. */
+  /**
+   * Reports, for each queue that has moved to another broker group, whether a consumer group has acknowledged all the messages
+   * that the queue still holds here.
+   */
   passed({ topic: name, group, ends }: BarrierQuery, reply: Reply<readonly BarrierResponse[]>): void {
     this.#context.reads.read(reply, () => {
       const topic = this.#context.state.topics.get(name);
@@ -155,8 +178,8 @@ export class BarrierProcessor {
   }
 
   /**
-   * Removes the barriers that refer to departed broker groups, because a new broker group may reuse the name and restart its
-   * offsets.
+   * Removes the ordering barriers that wait for broker groups that have left the cluster. A new broker group may reuse such a
+   * name, and its offsets would start from the beginning.
    */
   openGone(): void {
     const { topics, brokerGroups } = this.#context.state;
@@ -169,14 +192,17 @@ export class BarrierProcessor {
     }
   }
 
-  /** Returns the queries to send for a consumer group that is waiting for messages. */
+  /**
+   * Returns the queries to send to the former owners of a topic's queues, to ask whether a consumer group has consumed their
+   * messages.
+   */
   queries(topic: string, group: string): readonly BarrierQuery[] {
     return this.#context.barriers.queries(topic, group);
   }
 
   /**
-   * Handles another broker group's response. If the consumer group has passed a barrier, the messages behind it become
-   * deliverable.
+   * Records a former owner's response about a consumer group's progress. If the consumer group has consumed all earlier messages
+   * there, the messages behind the ordering barrier become deliverable.
    */
   recordResponses(query: BarrierQuery, responses: readonly BarrierResponse[]): void {
     const { closed, barriers, state } = this.#context;

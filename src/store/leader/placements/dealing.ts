@@ -8,24 +8,27 @@ export interface Situation {
   isClosed(group: string): boolean;
   /** Whether the broker group has left the cluster permanently. */
   isGone(group: string): boolean;
-  /** Whether the broker group has no leader, or does not support broker group modes yet. */
+  /** Whether the broker group is unavailable, because it has no leader or is too old to support modes such as `draining`. */
   isAway(group: string): boolean;
-  /** The broker groups for which both `isClosed` and `isAway` are false. */
+  /** The broker groups that can accept slices now, because both `isClosed` and `isAway` are false for them. */
   readonly ready: readonly string[];
-  /** The broker groups that have been ready for long enough that topics may be spread to them. */
+  /** The broker groups that have been in `ready` for so long that they can be added to topics that should use all broker groups. */
   readonly steady: readonly string[];
 }
 
-/** Whether the topic holds dead letters or expired transactions. Each broker group keeps its own instance of these topics. */
+/**
+ * Whether the topic holds dead letters or expired transactions. Such a topic has no placement, because each broker group keeps
+ * its own independent topic of that name.
+ */
 export function isEverywhere(topic: string): boolean {
   return groupOfDeadLetters(topic) !== undefined || isExpiredTopic(topic);
 }
 
 /**
- * Returns the next placement for a topic whose home is the local broker group, or undefined if nothing should change. As few
- * slices as possible move: away from closed broker groups, back to reopened ones, and to new ones if the topic's goal is `all`.
- * If the home is closed, another broker group becomes the home. Nothing changes while an affected broker group is unavailable
- * (`isAway`), because it would miss the new placement.
+ * Computes the next placement for a topic whose home is the local broker group. Returns undefined if nothing should change. The
+ * function moves as few slices as possible. Slices move away from closed broker groups and back to reopened ones. If the topic
+ * should use all broker groups, slices also move to new ones. If the home is closed, another broker group becomes the home.
+ * Nothing changes while an affected broker group is unavailable (`isAway`), because it would miss the new placement.
  */
 export function nextPlacement(
   config: TopicConfig,
@@ -50,8 +53,8 @@ export function nextPlacement(
 }
 
 /**
- * Returns the topic's goal (see `Placement.goal`). A topic that was spread before data format 4 has none, so its owners are
- * returned.
+ * Returns which broker groups the operator wants the topic to use (see `Placement.goal`). A topic that was spread before data
+ * format 4 has no stored goal, so the function returns the current owners of its slices.
  */
 function goalOf(placement: Placement): readonly string[] {
   return placement.goal.length > 0 ? placement.goal : ownersOf(placement);
@@ -61,14 +64,15 @@ function areSame(some: readonly string[], others: readonly string[]): boolean {
   return some.length === others.length && some.every((group) => others.includes(group));
 }
 
-/** Whether at least one broker group can own the slices, and every affected broker group is reachable. */
+/** Whether a new placement can be delivered: `wanted` is not empty, and every current and future owner of slices is available. */
 function canLearn(owners: readonly string[], wanted: readonly string[], situation: Situation): boolean {
   return wanted.length > 0 && ![...owners, ...wanted].some((group) => situation.isAway(group));
 }
 
 /**
- * Whether the broker group may change the placement now. Normally only the home may, after the previous move's cooldown. If the
- * home is permanently gone, the first surviving broker group in the order of `inOrderFor` takes its place.
+ * Whether the broker group `group` may change the topic's placement now. Normally only the topic's home may do so, and only after
+ * the previous move's cooldown. If the home is permanently gone, the surviving broker group that `inOrderFor` ranks first takes
+ * its place.
  */
 function mayDecide(topic: string, placement: Placement, group: string, situation: Situation): boolean {
   const home = homeOf(placement);
@@ -83,7 +87,10 @@ interface Wish {
   readonly goal: readonly string[];
 }
 
-/** Returns the broker groups that should receive new messages, current owners first. The result is empty if none is open. */
+/**
+ * Returns the broker groups that should own the topic's slices, current owners first. The result is empty if no broker group is
+ * open.
+ */
 function wantedOwners({ name, owners, goal }: Wish, situation: Situation): readonly string[] {
   const kept = owners.filter((group) => !situation.isClosed(group));
   const [word = ''] = goal;

@@ -19,8 +19,8 @@ export class PlaceWork implements Work {
   readonly #sends: SendProcessor;
   readonly #config: TopicConfig;
   /**
-   * The version that the new placement was derived from. The change is refused if that version is no longer current. If
-   * undefined, the new placement may replace any older placement.
+   * The version of the placement that the new placement was derived from. The change is refused if that version is no longer
+   * current. If undefined, the new placement may replace any older placement.
    */
   readonly #replaces: number | undefined;
   readonly #reply: Reply<TopicConfig>;

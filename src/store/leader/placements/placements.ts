@@ -49,9 +49,9 @@ export interface SpreadRequest {
   readonly topic: string;
   /** The broker groups that may receive slices. */
   readonly candidates: readonly string[];
-  /** How many candidates to use. Current owners are preferred, followed by the other candidates in order. */
+  /** How many of the candidates should own slices. Current owners are chosen first, then the other candidates in list order. */
   readonly count: number;
-  /** The topic's new goal; see `Placement.goal`. */
+  /** Which broker groups the operator wants the topic to use from now on (see `Placement.goal`). */
   readonly goal: readonly string[];
   /** Whether to return the resulting placement without applying it. */
   readonly dryRun: boolean;
@@ -64,14 +64,17 @@ export interface TopicGrowth {
   readonly queues: number;
 }
 
-/** The update that a topic's home sends to the topic's other broker groups. */
+/** A topic's configuration with its new placement, which the topic's home sends to the topic's other broker groups. */
 export interface PlacedTopic {
   readonly config: TopicConfig;
-  /** The topic's consumer groups. In a broker group that is new to the topic, they start at the first message. */
+  /** The topic's consumer groups. A broker group that is new to the topic makes these consumer groups start at its first message. */
   readonly consumers: readonly string[];
 }
 
-/** Changes placements on the topic's home, and adopts them on the topic's other broker groups. */
+/**
+ * Handles topic placements. If this broker group is a topic's home, the processor decides the new placements. Otherwise it stores
+ * the placements that the home sends.
+ */
 export class PlacementProcessor {
   /** Called when this broker group has committed a placement that the topic's other broker groups must receive. */
   onDecided: (topic: PlacedTopic) => void = () => undefined;
@@ -140,7 +143,10 @@ export class PlacementProcessor {
     return this.#problem(config) ?? (format() < needed ? noFormat(groupName, needed) : undefined);
   }
 
-  /** Yields the topics that this broker group coordinates and whose slices or home should move to other broker groups. */
+  /**
+   * Yields the topics whose placement this broker group should change now, by moving slices or the home role to other broker
+   * groups.
+   */
   *due(situation: Situation): Iterable<TopicConfig> {
     const { state, groupName, clock, format } = this.#context;
     if (format() < dataFormats.moves) return;
@@ -179,14 +185,17 @@ export class PlacementProcessor {
     return format() < needed ? noFormat(groupName, needed) : undefined;
   }
 
-  /** Whether this broker group is involved in a move in progress but has not stored the move's placement yet. */
+  /**
+   * Whether this broker group still needs to store the given placement: the placement includes this broker group, belongs to an
+   * unfinished move, and is newer than the local one.
+   */
   lacks(name: string, { groups, version, formerOwners }: Placement): boolean {
     const { groupName, state } = this.#context;
     const isOver = formerOwners.length === 0;
     return !isOver && groups.includes(groupName) && version > versionOf(state.topics.get(name)?.config ?? {});
   }
 
-  /** Adopts a placement from the topic's home. Also succeeds if this broker group already has a newer placement. */
+  /** Stores a placement that the topic's home has sent. Also succeeds if this broker group already has a newer placement. */
   take({ config, consumers }: PlacedTopic, reply: Reply<null>): void {
     const { groupName, format, closed, state } = this.#context;
     const part = config.placement?.groups.indexOf(groupName) ?? -1;
@@ -220,7 +229,7 @@ export class PlacementProcessor {
       : this.#log(config, {}, begin);
   }
 
-  /** Whether all queues that arrived from other broker groups accept messages. */
+  /** Whether all of the topic's queues that have moved to this broker group are open for writes. */
   hasTaken(name: string): boolean {
     return (this.#context.state.topics.get(name)?.barriers.arriving.size ?? 0) === 0;
   }
@@ -238,7 +247,7 @@ export class PlacementProcessor {
     return deletedConfig !== undefined && versionOf(deletedConfig) === placement?.version;
   }
 
-  /** Logs the start offsets of the consumer groups that have no progress on the topic yet. */
+  /** Logs a start at the topic's first message for each of the given consumer groups that has no progress on the topic yet. */
   #begin(name: string, consumers: readonly string[], reply: Reply<null>): void {
     const topic = this.#sends.topic(name);
     const beginners = topic === undefined ? [] : consumers.filter((group) => !topic.groups.has(group));
@@ -256,7 +265,7 @@ export class PlacementProcessor {
     }
   }
 
-  /** Yields the topics that are in the cooldown after a move, in the form in which they are sent to other broker groups. */
+  /** Yields the topics that are in the cooldown after a slice move, each as the update to send to its other broker groups. */
   *moving(): Iterable<PlacedTopic> {
     for (const config of this.#context.state.topics.live.values())
       if ((config.placement?.formerOwners.length ?? 0) > 0) yield this.#asPlaced(config);
@@ -270,8 +279,9 @@ export class PlacementProcessor {
   }
 
   /**
-   * Yields each broker group that missed the last completed move of a topic whose home is the local broker group. A broker group
-   * has missed a move if it reports an older placement or does not report the topic.
+   * Finds the broker groups that missed the last completed slice move of a topic, and yields each with the update that it needs.
+   * Only topics whose home is the local broker group are checked. A broker group has missed a move if it reports an older
+   * placement or does not report the topic.
    * @param shown the topics that each broker group reports
    */
   *missed(
@@ -292,13 +302,16 @@ export class PlacementProcessor {
     return { config, consumers: [...(this.#context.state.topics.get(config.name)?.groups.keys() ?? [])] };
   }
 
-  /** Returns how much of this placement's cooldown has elapsed, according to the log. */
+  /** Returns how much of the cooldown after the topic's last slice move has elapsed, as recorded in the log. */
   cooldownElapsedMs(config: TopicConfig): number {
     const topic = this.#context.state.topics.get(config.name);
     return topic !== undefined && versionOf(topic.config) === versionOf(config) ? topic.cooldownElapsedMs : 0;
   }
 
-  /** Logs the elapsed time of a cooldown for the next leader. A failure needs no retry, because the next call logs a later time. */
+  /**
+   * Records in the log how much of a topic's cooldown has elapsed, so that a new leader need not restart the cooldown. A failure
+   * needs no retry, because the next call records a later time.
+   */
   advanceCooldown(config: TopicConfig, elapsedMs: number): void {
     if (this.#context.format() < dataFormats.cooldown) return;
     const progress = { name: config.name, version: versionOf(config), elapsedMs: Math.floor(elapsedMs) };
@@ -306,8 +319,8 @@ export class PlacementProcessor {
   }
 
   /**
-   * Ends the cooldown by removing the former owners from the placement. The caller must first have the topic's other broker
-   * groups store that change.
+   * Ends the cooldown after a slice move by removing the former owners from the topic's placement. The caller must ensure that
+   * the topic's other broker groups have already stored this change.
    */
   settle({ config }: PlacedTopic, reply: Reply<TopicConfig>): void {
     if (this.#context.closed || config.placement === undefined) return reply(notLeader);
@@ -321,8 +334,9 @@ export class PlacementProcessor {
 }
 
 /**
- * Whether the broker group has missed the placement. An owner that lacks the topic has not, because it is creating or deleting
- * the topic. A non-owner that lacks the topic has, because it is a new broker group that reuses the name of a lost one.
+ * Whether a broker group has missed `placement`, judging by the topic configuration that it reports (`shown`). If it reports no
+ * such topic, the result depends on whether it owns slices. An owner is just creating or deleting the topic, so it has missed
+ * nothing. A non-owner must be a new broker group that reuses the name of a lost one, so it has missed the placement.
  */
 function hasMissed(brokerGroup: string, shown: TopicConfig | undefined, placement: Placement): boolean {
   if (shown === undefined) return !ownersOf(placement).includes(brokerGroup);
@@ -345,8 +359,8 @@ function changed(
 }
 
 /**
- * Refuses a change during the cooldown of the previous move. A change that moves no slices is allowed, except for a FIFO topic,
- * because the handover of its moved queues would start again.
+ * Returns a refusal if the topic is still in the cooldown after its previous slice move. A change that moves no slices is allowed
+ * during the cooldown. FIFO topics are an exception, because any change would restart the handover of their moved queues.
  */
 function unfinished(config: TopicConfig, next: Placement, nowMs: number): Outcome<never> | undefined {
   const isSame = config.type !== 'FIFO' && config.placement?.owners.join() === next.owners.join();

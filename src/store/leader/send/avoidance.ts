@@ -1,22 +1,25 @@
 import type { AvoidTable } from '../../../config/avoid-table.ts';
 import type { Reply } from '../../api.ts';
 
-/** Returns how long to avoid a broker group after a commit with the given latency. */
+/** Returns how long sends should be redirected away from a broker group after one of its commits took `latencyMs`. */
 export function avoidMsAfter(table: AvoidTable, latencyMs: number): number {
   return table.findLast((step) => latencyMs >= step.latencyMs)?.avoidMs ?? 0;
 }
 
 /**
- * Detects when this broker group commits so slowly that new messages of shared topics should be redirected to other broker
- * groups. The detector samples one send at a time, from acceptance to commit. While the sampled send is uncommitted, its age
+ * Detects when this broker group commits so slowly that sends should be redirected to the other broker groups of their topic. The
+ * detector measures the latency of one send at a time, from acceptance to commit. While the measured send is uncommitted, its age
  * counts as the latency.
  */
 export class Avoidance {
-  /** Whether to redirect sends. Each tick and each sampled commit updates this flag, so that sends need not read the clock. */
+  /**
+   * Whether sends should be redirected to other broker groups. This flag is updated on each tick and after each measured commit,
+   * so that sends need not read the clock.
+   */
   isSlow = false;
   readonly #table: AvoidTable;
   readonly #clock: () => number;
-  /** When the sampled send was accepted. Undefined if no send is being sampled. */
+  /** When the leader accepted the send whose latency is being measured. Undefined if no send is being measured. */
   #takenMs: number | undefined;
   #untilMs = 0;
 
@@ -25,7 +28,10 @@ export class Avoidance {
     this.#clock = clock;
   }
 
-  /** Wraps the reply to measure the send's latency, unless another send is already being sampled. */
+  /**
+   * Wraps a send's reply callback so that it measures the commit latency. Returns `reply` itself if another send is being
+   * measured.
+   */
   timed<T>(reply: Reply<T>): Reply<T> {
     if (this.#takenMs !== undefined) return reply;
     this.#takenMs = this.#clock();

@@ -17,7 +17,7 @@ export type PendingType = 'DELAY' | 'TRANSACTION';
 
 export interface DedupState {
   readonly context: SessionContext;
-  /** The ids in batches that are not applied yet, oldest first. */
+  /** The ids of the messages in log entries that the leader has built but not yet applied, oldest first. */
   readonly inFlight: DedupWindow;
   pendingOf(type: PendingType): PendingMessages;
 }
@@ -31,7 +31,10 @@ interface Original {
 
 const pending: Original = { state: 'pending', queueId: notInQueue, queueOffset: 0 };
 
-/** Returns the original of the request's record at `at`, or undefined if the record is new. */
+/**
+ * Looks for an earlier message with the same id as the record at byte `at` of the request. Returns undefined if the message is
+ * new.
+ */
 export function findOriginal(
   dedup: DedupState,
   topic: TopicState,
@@ -69,8 +72,8 @@ function findById(dedup: DedupState, topic: TopicState, data: Buffer, at: number
 }
 
 /**
- * Whether all messages of a pack are already stored individually. An earlier attempt may have been stored that way, because older
- * data formats do not support packs.
+ * Whether all messages of a pack are already stored as individual records. An earlier attempt to send the pack may have been
+ * stored that way, because older data formats do not support packs.
  */
 function isStoredUnpacked(dedup: DedupState, topic: TopicState, { records, count }: SendRequest): boolean {
   for (let index = 0; index < count; index++)

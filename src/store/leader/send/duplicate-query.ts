@@ -6,7 +6,7 @@ import { isKnown } from './dedup.ts';
 import type { SendProcessor } from './sends.ts';
 
 const nothing: SendResult = { queueIds: [], queueOffsets: [] };
-/** The refusal while an earlier attempt may still be stored. Gateways retry NO_LEADER until their deadline. */
+/** The refusal to use while an earlier attempt at the same send may still be stored. Gateways retry NO_LEADER until their deadline. */
 const undecided = refused('NO_LEADER', 'an earlier attempt to send the message is still waiting for the log');
 
 /**

@@ -4,13 +4,13 @@ import type { Reply, SendRequest, SendResult } from '../../api.ts';
 type Records = Pick<SendRequest, 'records'>;
 
 /**
- * Tracks the sends that the leader has accepted but not replied to, by their first message. The dedup window is not enough,
- * because it lacks the sends that are still waiting for their quota or for a log entry.
+ * Tracks the sends that the leader has accepted but not yet replied to. A send is identified by the id of its first message. The
+ * dedup window cannot serve this purpose, because it lacks the sends that are still waiting for their quota or for a log entry.
  */
 export class PendingSends {
   readonly #counts = new Map<number, number>();
 
-  /** Counts the send until the returned function is called. */
+  /** Marks the send as in progress, and returns a wrapper for `reply` that removes the mark when it is called. */
   track(request: Records, reply: Reply<SendResult>): Reply<SendResult> {
     const key = keyOf(request);
     this.#counts.set(key, (this.#counts.get(key) ?? 0) + 1);
@@ -22,13 +22,19 @@ export class PendingSends {
     };
   }
 
-  /** Whether the send is in progress. False positives are possible but rare, because the key is only part of the id hash. */
+  /**
+   * Whether a send with the same first message is in progress. Rare false positives occur, because only part of the id hash is
+   * compared.
+   */
   mayHave(request: Records): boolean {
     return this.#counts.has(keyOf(request));
   }
 }
 
-/** Returns a small integer key, which a Map stores without allocating. The records may be too short, because validation runs later. */
+/**
+ * Returns the first 3 bytes of the first message's id hash, as a small integer that a Map stores without allocating. Returns 0 if
+ * the buffer is too short, which is possible because the request is validated later.
+ */
 function keyOf({ records }: Records): number {
   return records.length < messageRecord.fixedBytes ? 0 : records.readUIntLE(messageRecord.idHash, 3);
 }

@@ -2,12 +2,18 @@ import { messageRecord } from '../../../model/message/message-record.ts';
 import type { SendRequest } from '../../api.ts';
 import { DedupWindow } from '../../dedup-window.ts';
 
-/** A redirected send is remembered for at least this long, and for at most twice as long. */
+/** The leader remembers that it redirected a send to another broker group for at least this long, and for at most twice as long. */
 export const rememberedMs = 60_000;
-/** The maximum number of sends remembered per period. Once this limit is reached, no more sends are redirected in that period. */
+/**
+ * The maximum number of redirected sends that the leader remembers per minute. At this limit, it stops redirecting until the next
+ * minute.
+ */
 const idsMax = 1 << 19;
 
-/** The sends that were redirected to other broker groups in the current and the previous minute, identified by their first message. */
+/**
+ * Remembers which sends the leader redirected to other broker groups in the current and the previous minute. A send is identified
+ * by the id of its first message.
+ */
 export class RedirectedSends {
   readonly #clock: () => number;
   #minutes: readonly DedupWindow[] = [];
@@ -23,7 +29,10 @@ export class RedirectedSends {
     return this.#count;
   }
 
-  /** Remembers a send. Returns false if there is no room, in which case the send must not be redirected. */
+  /**
+   * Records that a send is being redirected. Returns false if this minute's limit is reached, in which case the caller must not
+   * redirect it.
+   */
   add({ records }: Pick<SendRequest, 'records'>): boolean {
     if (this.#minutes.length === 0) this.#rotate();
     const [young] = this.#minutes;
@@ -34,8 +43,8 @@ export class RedirectedSends {
   }
 
   /**
-   * Whether the send was redirected.
-   * @param since an earlier value of `count`; redirects before that point are ignored
+   * Whether the leader recently redirected this send to another broker group.
+   * @param since an earlier value of `count`; sends that were redirected before `count` had this value are ignored
    */
   has({ records }: Pick<SendRequest, 'records'>, since = 0): boolean {
     for (const ids of this.#minutes) {
@@ -45,7 +54,7 @@ export class RedirectedSends {
     return false;
   }
 
-  /** Starts a new period when the current one has ended. Called about every 50 ms. */
+  /** Once a minute, forgets the sends that were redirected before the minute that has just ended. Called about every 50 ms. */
   tick(): void {
     if (this.#minutes.length > 0 && this.#clock() >= this.#minuteEndsMs) this.#rotate();
   }

@@ -6,9 +6,9 @@ import { isKnown } from './dedup.ts';
 import type { SendProcessor } from './sends.ts';
 
 /**
- * Handles sends that another broker group of the topic could also store. These sends are redirected while the local broker group
- * is slow, or its disk or write queue is full. Retries of a redirected send are redirected too, so that no message is stored
- * twice.
+ * Decides whether to store a send locally or to redirect it to another broker group that hosts the topic. Sends are redirected
+ * while the local broker group is slow, or while its disk or write queue is full. Retries of a redirected send are redirected
+ * too, so that no message is stored twice.
  */
 export class RedirectProcessor {
   readonly #sends: SendProcessor;
@@ -25,7 +25,7 @@ export class RedirectProcessor {
     else this.#sends.send(request, reply);
   }
 
-  /** Called about every 50 ms. */
+  /** Updates the detection of slow commits, and forgets old redirects. Called about every 50 ms. */
   tick(): void {
     this.#sends.context.avoidance.tick();
     this.#sends.redirected.tick();

@@ -47,7 +47,10 @@ export function checkMessages(request: SendRequest, topic: TopicState): Outcome<
     : refused('INVALID_ARGUMENT', 'the number of records does not match the count in the request');
 }
 
-/** Returns a refusal if a send reuses the id of a recalled message or an ended transaction, or undefined for an ordinary duplicate. */
+/**
+ * Checks a send whose message id is already stored. Returns a refusal if the id belongs to a recalled message or an ended
+ * transaction, and undefined if the send is an ordinary duplicate.
+ */
 export function endedId({ config: { type } }: TopicState, queueId: number): Outcome<never> | undefined {
   if (type !== 'TRANSACTION' && queueId !== notInQueue) return undefined;
   const ended = queueId === notInQueue ? 'was rolled back' : 'was committed';

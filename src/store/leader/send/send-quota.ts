@@ -5,9 +5,9 @@ import type { TopicConfig } from '../../../model/topics.ts';
 import type { SessionContext } from '../context.ts';
 
 /**
- * A token bucket that holds one second's worth of tokens. A request is admitted while any token is left. If the request needs
- * more tokens, the balance becomes negative and must recover before the next request. As a result, a request of any size can
- * pass, and the average rate stays within the quota.
+ * A token bucket that holds one second's worth of tokens. A request is admitted while the balance is positive. If the request
+ * needs more tokens than are left, the balance becomes negative, and the next request must wait until it is positive again. As a
+ * result, a request of any size can pass, and the average rate stays within the quota.
  */
 class Bucket {
   readonly perSecond: number;
@@ -32,9 +32,12 @@ class Bucket {
   }
 }
 
-/** The send quota of one topic. It is not replicated, so a new leader starts with full buckets. */
+/**
+ * Enforces one topic's limits on messages and bytes per second. The token buckets are not replicated, so a new leader starts with
+ * full buckets.
+ */
 export class SendQuota {
-  /** The configuration that this quota was built from. A changed configuration needs a new quota. */
+  /** The topic configuration that this quota was built from. When the configuration changes, the caller must create a new quota. */
   readonly config: TopicConfig;
   readonly #refusals: Refusals;
   readonly #messages: Bucket | undefined;
@@ -45,7 +48,7 @@ export class SendQuota {
     { clock, refusals, groupName }: Pick<SessionContext, 'clock' | 'refusals' | 'groupName'>,
   ) {
     const { maxSendRate, maxSendBytes, placement } = config;
-    // The broker groups of a shared topic split its quota in proportion to their slices.
+    // If the topic spans several broker groups, each gets a share of the quota in proportion to its slices.
     const share = placement === undefined ? 1 : shareOf(placement, placement.groups.indexOf(groupName));
     const nowMs = clock();
     this.config = config;

@@ -15,31 +15,40 @@ import { findOriginal, isKnown, type DedupState, type PendingType } from './dedu
 
 /** The part of the send processor that a `SendWork` uses. */
 export interface SendHost extends DedupState {
-  /** How many of the messages in flight are delayed or transactional, and so do not enter a queue yet. */
+  /** How many delayed messages and how many transactional messages are in log entries that have not been applied yet. */
   readonly pendingInFlight: Record<PendingType, number>;
   readonly redirected: RedirectedSends;
   /**
-   * Whether to reply when a send is proposed, before it is durable. Chaos tests enable this deliberate bug to prove that they
-   * catch it.
+   * Whether to reply to a send as soon as its log entry is proposed, before the entry is durable. Chaos tests enable this
+   * deliberate bug to prove that they catch it.
    */
   readonly ackEarly: boolean;
   /** Returns a refusal if the leader currently accepts no messages. */
   refusal(): Outcome<never> | undefined;
   /**
-   * Returns a refusal if the message at this CommitLog position cannot be copied now. A copy is accepted even on a full disk if
-   * it lets retention delete the original.
+   * Returns a refusal if the leader cannot store a copy, such as a dead letter, of the message at this CommitLog position now. A
+   * copy is accepted even on a full disk if it lets retention delete the original.
    */
   copyRefusal(position?: number): Outcome<never> | undefined;
-  /** Returns a refusal if a copy leaves too little room for the commands that follow it in its log entry. */
+  /**
+   * Returns a refusal if a copied message, such as a dead letter, is too large to share a log entry with the commands that follow
+   * it.
+   */
   copyTooLarge(request: SendRequest): Outcome<never> | undefined;
   /** Returns the topic, or undefined if it does not exist or is being deleted. */
   topic(name: string): TopicState | undefined;
   tail(topic: TopicState): Tail;
-  /** Returns a refusal if the limit of pending messages of this type is exceeded. */
+  /**
+   * Returns a refusal if the broker group holds more delayed messages or open transactions (depending on `type`) than its limit
+   * allows.
+   */
   tooMany(type: PendingType): Outcome<never> | undefined;
 }
 
-/** Stores one send. A duplicate of a message that is stored or in flight gets the original's queue and offset. */
+/**
+ * Writes the messages of one send to the log. A duplicate is not written again, and the response reports the queue and offset of
+ * the original message, which is either stored or in flight.
+ */
 export class SendWork implements Work {
   readonly bytes: number;
   readonly share: Share;
@@ -48,13 +57,14 @@ export class SendWork implements Work {
   /** The number of records in the request. A pack counts as one record. */
   readonly #recordCount: number;
   /**
-   * Undefined for a producer's send. A `copy` enters a queue immediately. A `carried` message was migrated from another broker
-   * group and may remain delayed or uncommitted.
+   * Where the messages come from. Undefined means a producer. 'copy' means a copy of a stored message, such as a dead letter,
+   * which enters a queue immediately. 'carried' means that the messages were migrated from another broker group, and they may
+   * remain delayed or uncommitted.
    */
   readonly #kind: 'copy' | 'carried' | undefined;
-  /** The value of `RedirectedSends.count` when this send arrived. */
+  /** How many sends the leader had redirected when this send arrived. It lets the leader detect a retry that was redirected later. */
   readonly #redirectedBefore: number;
-  /** The CommitLog position of the original message, if this copy lets retention delete the original. */
+  /** The CommitLog position of the original message, if this send stores a copy that lets retention delete the original. */
   #frees: number | undefined;
   #reply: Reply<SendResult> | undefined;
   readonly #queueIds: number[] = [];
@@ -62,9 +72,9 @@ export class SendWork implements Work {
   /** The indexes of the request's records that are already stored or in flight. */
   #duplicates: Set<number> | undefined;
   #duplicatesInFlight = false;
-  /** The refusal for a message whose id can no longer be used. */
+  /** The refusal to reply with if a message reuses the id of a recalled message or of an ended transaction. */
   #endedId: Outcome<never> | undefined;
-  /** The number and type of the request's messages that become pending instead of entering a queue. */
+  /** The number of the request's messages that are stored as delayed or uncommitted instead of entering a queue, and their type. */
   #pending = 0;
   #pendingType: PendingType = 'DELAY';
 
@@ -89,8 +99,9 @@ export class SendWork implements Work {
   }
 
   /**
-   * Creates a `SendWork` that stores a copy of one message. The caller must run it inside another `Work` that accounts for its
-   * bytes. The copy enters a queue immediately, because the original has already passed its delivery time or transaction.
+   * Creates a `SendWork` that stores a copy of one message, such as a dead letter. The copy enters a queue immediately, because
+   * any delay or transaction of the original is already over. The caller must run the result inside another `Work` whose `bytes`
+   * include the copy.
    */
   static ofCopy(
     processor: SendHost,
@@ -136,7 +147,10 @@ export class SendWork implements Work {
     );
   }
 
-  /** Refuses a queued send if its retry has been redirected in the meantime. Otherwise two broker groups would store the message. */
+  /**
+   * Returns a refusal if a retry of this send was redirected to another broker group while this send waited for the log.
+   * Otherwise both broker groups would store the message.
+   */
   #redirectedMeanwhile(): Outcome<never> | undefined {
     const isRedirected = this.#processor.redirected.has(this.#request, this.#redirectedBefore);
     return isRedirected && !isKnown(this.#processor, this.#request) ? sendElsewhere : undefined;
@@ -150,8 +164,9 @@ export class SendWork implements Work {
   }
 
   /**
-   * Whether the messages may belong to another broker group under a newer placement. That is not the case if the first message is
-   * a duplicate, because the send is then already stored here.
+   * Whether the send must be refused because its messages may now belong to another broker group, for example because the gateway
+   * routed it by an outdated placement. A send whose first message is a duplicate is not refused for that reason, because it is
+   * already stored here.
    */
   #isElsewhere(topic: TopicState, tail: Tail): boolean {
     // Any broker group may store a copied or migrated message, unless its topic is FIFO.
@@ -214,7 +229,10 @@ export class SendWork implements Work {
     return true;
   }
 
-  /** If the record at `at` is a duplicate, records the position of its original and returns true. */
+  /**
+   * Checks whether the record at byte `at` is a duplicate. If so, adds the original's queue and offset to the result and returns
+   * true.
+   */
   #takeDuplicate(topic: TopicState, at: number, i: number): boolean {
     const original = findOriginal(this.#processor, topic, this.#request, at);
     if (original === undefined) return false;

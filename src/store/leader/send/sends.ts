@@ -27,8 +27,8 @@ export class SendProcessor implements SendHost {
   readonly inFlight = new DedupWindow(maxIdsInFlight);
   readonly redirected: RedirectedSends;
   /**
-   * The sends in progress for topics with a placement. Other topics need no tracking, because their retries stay in this broker
-   * group.
+   * The sends in flight to topics that span several broker groups. Other topics need no tracking, because retries of their sends
+   * always reach this broker group.
    */
   readonly pending = new PendingSends();
   ackEarly = false;
@@ -64,7 +64,10 @@ export class SendProcessor implements SendHost {
       this.#refuse(request, reply);
   }
 
-  /** Returns true if the send was handled or queued for the log, and false if it must wait for its topic's quota. */
+  /**
+   * Tries to admit a send. Returns true if the send was refused or queued for the log, and false if it must wait for its topic's
+   * quota.
+   */
   #take(request: SendRequest, reply: Reply<SendResult>, redirectedBefore: number, isTurn: boolean): boolean {
     const topic = this.context.state.topics.get(request.topic);
     if (topic === undefined) {
@@ -148,7 +151,7 @@ export class SendProcessor implements SendHost {
     return tail;
   }
 
-  /** Clears a topic's state once its deletion has been applied. */
+  /** Discards the leader's in-memory send state and traffic counters for a topic, once the topic's deletion has been applied. */
   forget(name: string): void {
     this.deleting.delete(name);
     this.#tails.delete(name);

@@ -3,14 +3,14 @@ import { maySpend, type Share } from '../../share.ts';
 
 /** How long a send may wait for its quota. The limit is well below the 3 s timeout of the official RocketMQ clients. */
 const waitMaxMs = 1000;
-/** The maximum total size of the waiting sends of all topics, including a fixed overhead per send. */
+/** The maximum total size of the sends that wait for a quota, across all topics. Each send also counts a fixed overhead. */
 const bytesMax = 16 * 1024 * 1024;
 const overheadBytes = 256;
 
 interface SlowedSend {
   readonly request: SendRequest;
   readonly reply: Reply<SendResult>;
-  /** The value of `RedirectedSends.count` when the send arrived. */
+  /** How many sends the leader had redirected when this send arrived. It lets the leader detect a retry that was redirected later. */
   readonly redirectedBefore: number;
 }
 
@@ -22,7 +22,7 @@ interface Line {
 
 interface SlowedSendsParts {
   readonly clock: () => number;
-  /** Tries to admit a waiting send. Returns false if the quota is still exhausted. */
+  /** Tries to admit a waiting send. Returns false if the topic's quota is still exhausted. */
   readonly take: (send: SlowedSend) => boolean;
   readonly refuse: (request: SendRequest, reply: Reply<SendResult>) => void;
 }

@@ -5,13 +5,13 @@ import type { Share } from '../../share.ts';
 import type { TopicState } from '../../topics.ts';
 import type { SendQuota } from './send-quota.ts';
 
-/** The write position of a topic, including the entries in flight. */
+/** The leader's view of where a topic's next messages go. Unlike the applied state, it includes the log entries in flight. */
 export interface Tail {
   readonly firstQueue: number;
   /** The next offset of each queue, in queue id order. */
   readonly next: number[];
   queues: number;
-  /** The version of the newest placement. A send routed by an older placement may belong to another broker group. */
+  /** The version of the topic's newest placement. A send that was routed by an older version may belong to another broker group. */
   placement: number;
   rotation: number;
   /** The bytes that the topic's messages occupy in the work queue. */

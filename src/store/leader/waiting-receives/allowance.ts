@@ -1,20 +1,23 @@
 import type { ReceiveRequest } from '../../api.ts';
 
-/** The maximum number of messages in one receive. */
+/** The maximum number of messages in one receive response, unless the request sets `runBytes`. */
 export const maxBatch = 32;
-/** The maximum number of messages in a receive that accepts runs of consecutive messages. */
+/** The maximum number of messages in one receive response if the request sets `runBytes`, which allows large batches. */
 const maxRunBatch = 8192;
 const maxResponseBytes = 16 * 1024 * 1024;
-/** The maximum number of ConsumeQueue entries that a filter scans before the consumer group's progress is logged. */
+/**
+ * The maximum number of ConsumeQueue entries that one receive scans for messages that match its filter. At this limit, the leader
+ * logs the consumer group's progress before it scans further.
+ */
 const maxScan = 8192;
 /**
- * The maximum number and total size of the records that a filter reads before the consumer group's progress is logged. These
- * limits keep a filter from blocking other requests for long.
+ * The maximum number and total size of the records that one receive reads to evaluate its filter. At either limit, the leader
+ * logs the consumer group's progress before it reads further. The limits keep a filter from blocking other requests for long.
  */
 const maxReads = 1024;
 const maxReadBytes = 16 * 1024 * 1024;
 
-/** The remaining budget of one receive request for scanning and delivering messages, across all queues. */
+/** Tracks how many more messages and bytes one receive request may scan and deliver, across all queues. */
 export class Allowance {
   messages: number;
   /** How many more ConsumeQueue entries may be scanned. */
@@ -42,7 +45,10 @@ export class Allowance {
     return this.#isEmpty || bytes <= this.#bytes;
   }
 
-  /** Charges the budget for reading one message from the record at `at`. A pack's bytes are charged only once for all its messages. */
+  /**
+   * Counts one message read against the scan limits. `at` and `bytes` are the CommitLog position and size of the message's
+   * record. A pack's bytes are counted only once for all its messages.
+   */
   read(at: number, bytes: number): void {
     this.#reads -= 1;
     if (at !== this.#lastReadAt) this.#readBytes -= bytes;

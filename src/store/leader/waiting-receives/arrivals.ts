@@ -15,17 +15,20 @@ import type { ReceiveJobs } from './receive-jobs.ts';
 
 /** The space in a log entry that is reserved for the lease commands of one receive. */
 const leaseRoomBytes = 32 << 10;
-/** The maximum number of queues from which one receive leases arriving messages. This many lease commands fit in `leaseRoomBytes`. */
+/**
+ * The maximum number of queues from which one receive leases messages in the log entry that stores them. Each queue needs a lease
+ * command, and this many commands fit in `leaseRoomBytes`.
+ */
 const queuesMax = 32;
 
 /** One topic's new messages in the log entry that is being built, and the receive requests that are waiting for them. */
 interface Arrivals {
   readonly queues: readonly PollQueue[];
-  /** Single messages and packs, in log order. */
+  /** The records of the new messages and packs, in log order. */
   readonly records: Buffer[];
 }
 
-/** The messages that a receive gets from one queue, and how many more it may take from that queue. */
+/** The messages picked from one queue for a receive. `room` is how many more messages the queue's lease limit allows. */
 interface Share {
   readonly picked: Picked;
   room: number;
@@ -46,7 +49,10 @@ export class ArrivalLeases {
     this.#jobs = jobs;
   }
 
-  /** Returns the `LeaseWork` items to append to a draft that has `roomBytes` of space left. */
+  /**
+   * Picks new messages from a log entry that is being built, and returns the work items that lease them to waiting receives. The
+   * caller adds those items to the same log entry, which has `roomBytes` of space left.
+   */
   join(draft: DraftBuilder, roomBytes: number): Work[] {
     const works: Work[] = [];
     if (this.#table.parked === 0) return works;
@@ -88,8 +94,8 @@ export class ArrivalLeases {
   }
 
   /**
-   * Returns the topic's poll queues in which an idle receive can lease messages on arrival. Returns none for FIFO and PRIORITY
-   * topics.
+   * Finds the consumer groups that have an idle receive waiting on the topic, and returns their `PollQueue` objects. Returns none
+   * for FIFO and PRIORITY topics, whose messages are never leased in the log entry that stores them.
    */
   #waitingFor(topic: TopicState): readonly PollQueue[] {
     const { type } = topic.config;
@@ -105,7 +111,7 @@ export class ArrivalLeases {
       );
   }
 
-  /** Picks the records for one receive, by queue. A queue is skipped if it has older messages to deliver. */
+  /** Picks the new messages to lease to one receive, grouped by queue. A queue is skipped if it has older messages to deliver. */
   #pick(queue: PollQueue, { request }: Poll, records: readonly Buffer[]): readonly Picked[] {
     const shares = new Map<number, Share | undefined>();
     const found = new Set<Picked>();
@@ -128,7 +134,10 @@ export class ArrivalLeases {
     return [...found];
   }
 
-  /** Prepares to lease from a queue. Returns undefined if the queue is in use, or if the consumer group has no progress on it yet. */
+  /**
+   * Starts an empty selection of messages from one queue. Returns undefined if the queue is in use by another request, or if the
+   * consumer group has no progress on the queue yet.
+   */
   #shareOf(queue: PollQueue, queueId: number): Share | undefined {
     const progress = queue.topic.progress(queue.group, queueId);
     if (progress === undefined || queue.isTaken(queueId)) return undefined;

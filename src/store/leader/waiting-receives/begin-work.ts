@@ -34,7 +34,10 @@ export function addBeginning(
   addRecord(draft, encodeCommand({ kind, ...ref, ...span, ...nothing }));
 }
 
-/** Logs a consumer group's start offsets on a topic, as lease commands that contain no messages. */
+/**
+ * Records in the log where a new consumer group starts on a topic. The start offsets are written as lease commands that lease
+ * nothing.
+ */
 export class BeginWork implements Work {
   readonly bytes: number;
   readonly #context: SessionContext;

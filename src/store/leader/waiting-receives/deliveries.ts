@@ -17,8 +17,8 @@ interface Run {
 }
 
 /**
- * Returns deliveries for the picked messages whose lease was granted. A lease is not granted if an ack or a lease change was
- * applied after the message was picked.
+ * Builds the deliveries for a receive response, once its lease command has been applied. A picked message is left out if its
+ * lease was not granted, which happens if an ack or a lease change was applied after the leader picked the message.
  */
 export function deliveriesOf(
   { queueId, picks }: Picked,
@@ -56,7 +56,10 @@ function isSameLease(one: Lease, other: Lease): boolean {
   return one.generation === other.generation && one.attempt === other.attempt;
 }
 
-/** Adds the ranges of a pack whose leases were granted. Usually one range covers the whole pack. */
+/**
+ * Adds one element to `runs` for each range of consecutive messages in a pack whose leases were granted. Usually one range covers
+ * the whole pack.
+ */
 function addPack(runs: Run[], pick: Pick, leases: Leases, request: ReceiveRequest): void {
   const isOurs = (lease: Lease | undefined): lease is Lease =>
     lease !== undefined && isGranted(lease, pick, request);

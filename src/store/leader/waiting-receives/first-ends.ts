@@ -8,17 +8,23 @@ export interface Beginner {
   readonly isKnownElsewhere?: boolean;
   /** Whether the consumer group tried to receive from the topic before the topic existed. */
   readonly isEarly?: boolean;
-  /** Whether the consumer group has started in another broker group, possibly while the local broker group had no leader. */
+  /**
+   * Whether the consumer group has started to consume in another broker group, possibly while the local broker group had no
+   * leader.
+   */
   readonly hasBegunElsewhere?: boolean;
 }
 
-/** How long the recorded end offsets are used after the term starts. Consumers find a new leader well within this time. */
+/**
+ * For how long after an election a consumer group may start at the end offsets that were recorded at the election. Consumers find
+ * a new leader well within this time.
+ */
 const youngMs = 60_000;
 
 /**
- * The end offsets of the shared topics' queues at the start of this leader's term. While this broker group had no leader, a
- * consumer group may have started at the latest message in other broker groups. That consumer group starts at these offsets here,
- * so that it receives every message stored since the term began.
+ * Remembers where each queue ended at the start of this leader's term, for topics that span several broker groups. While this
+ * broker group had no leader, a new consumer group may have started at the latest message in the other broker groups. Here, that
+ * consumer group starts at the remembered offsets, so that it receives every message stored since the term began.
  */
 export class FirstEnds {
   readonly #sinceMs: number;
@@ -33,7 +39,10 @@ export class FirstEnds {
     }
   }
 
-  /** Returns the start offset on a queue for a consumer group that starts at the latest message. */
+  /**
+   * Returns the offset at which a new consumer group starts on a queue, if the consumer group is configured to start at the
+   * latest message.
+   */
   latest({ topic, hasBegunElsewhere = false }: Beginner, queueId: number, nowMs: number): number {
     const isLate = hasBegunElsewhere && nowMs - this.#sinceMs < youngMs;
     return (isLate ? this.#ends.get(topic)?.get(queueId) : undefined) ?? topic.maxOffset(queueId);

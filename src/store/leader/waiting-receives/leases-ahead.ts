@@ -1,28 +1,28 @@
 import { mark } from '../../../marks/marks.ts';
 import type { Pick, Picked } from './picked.ts';
 
-/** The maximum number of lease commands in flight for one queue. */
+/** The maximum number of lease commands that one consumer group may have in flight for one queue. */
 export const leasesMax = 4;
 
-/** A summary of the lease commands in flight for one queue. */
+/** A summary of the lease commands that one consumer group has in flight for one queue. */
 export interface QueueAhead {
   readonly leases: number;
-  /** The consumer group's next offset after the newest command, or undefined if no command is in flight. */
+  /** The consumer group's next offset once all its lease commands in flight are applied, or undefined if none is in flight. */
   readonly next: number | undefined;
-  /** The number of new messages that the commands lease. */
+  /** The number of messages that the lease commands in flight deliver for the first time. */
   readonly messages: number;
-  /** Whether any of the commands redelivers messages. */
+  /** Whether any of the lease commands in flight redelivers messages. */
   readonly hasAgain: boolean;
 }
 
 const nothing: QueueAhead = { leases: 0, next: undefined, messages: 0, hasAgain: false };
 
 /**
- * A consumer group's lease commands in flight on a topic, by queue. Each command starts where the previous one ends, so a queue
- * can deliver more than one batch per commit round trip.
+ * Tracks a consumer group's lease commands on a topic that are not applied yet, by queue. Each command starts at the offset where
+ * the previous command ends, so a queue can deliver more than one batch per commit round trip.
  */
 export class LeasesAhead {
-  /** Each queue's commands, oldest first. */
+  /** Maps each queue id to the queue's lease commands in flight, oldest first. */
   readonly #byQueue = new Map<number, Picked[]>();
 
   get isEmpty(): boolean {

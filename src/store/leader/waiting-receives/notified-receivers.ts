@@ -8,19 +8,19 @@ export interface Peek {
 }
 
 /**
- * How long to expect a receive request after a notification. After that, the receiver has found messages elsewhere or
- * disconnected.
+ * After the leader has notified a peeking consumer that messages are available, it expects the receive request within this time.
+ * After that, it assumes that the consumer has found messages elsewhere or has disconnected.
  */
 const receiveTimeoutMs = 100;
 
-/** Counts the receivers that were notified of available messages but have not sent their receive request yet. */
+/** Counts the consumers whose peek reported that messages are available, but whose receive request has not arrived yet. */
 export class NotifiedReceivers {
   #count = 0;
   #untilMs = 0;
 
   /**
-   * Returns how many more receivers may be notified when `queues` queues have messages. Additional receivers would find no
-   * messages.
+   * Returns how many more peeking consumers may be notified, given the number of queues that have messages. At most one consumer
+   * is notified per queue, because additional consumers would find no messages.
    */
   remaining(queues: number, nowMs: number): number {
     if (nowMs >= this.#untilMs) this.#count = 0;

@@ -7,7 +7,10 @@ import type { ReplicatedState } from '../../state.ts';
 import type { TopicState } from '../../topics.ts';
 import { openEnd } from './growth-ahead.ts';
 
-/** Asks the former owner of moved queues whether a consumer group has consumed all the messages that are stored there. */
+/**
+ * A request to the broker group that formerly owned some FIFO queues. It asks whether a consumer group has consumed all the
+ * messages that those queues still hold there.
+ */
 export interface BarrierQuery {
   readonly brokerGroup: string;
   readonly topic: string;
@@ -15,35 +18,48 @@ export interface BarrierQuery {
   readonly ends: readonly QueueEnd[];
 }
 
-/** `gone` means that retention has removed every message below the end offset, so no consumer group has to wait for it. */
+/**
+ * A former owner's reply about one moved queue: the consumer group still has messages to consume there ('waits'), or has
+ * consumed them all ('passed'). 'gone' means that retention has removed the messages, so no consumer group has to wait for them.
+ */
 export type BarrierResponse = 'waits' | 'passed' | 'gone';
 
-/** What other broker groups have reported about one consumer group. */
+/** What the former owners of a topic's queues have reported about one consumer group's progress. */
 interface BarrierReports {
-  /** When each barrier was last reported as passed. */
+  /** For each ordering barrier, when the former owner last reported that the consumer group had consumed all earlier messages. */
   readonly passedMs: Map<OrderingBarrier, number>;
-  /** When the consumer group last requested messages that may be behind a barrier. */
+  /** When the consumer group last requested messages that an ordering barrier may be holding back. */
   wantedMs: number;
 }
 
 /**
- * How often a passed barrier is checked again, because a reset can move a consumer group back. The barrier counts as passed until
- * a response reports otherwise.
+ * How often the leader rechecks that a consumer group has passed an ordering barrier, because a reset can move the consumer group
+ * back. The barrier counts as passed until a response reports otherwise.
  */
 const recheckMs = 10_000;
-/** How long after `wantedMs` the consumer group's barriers are still queried. Waiting receives refresh `wantedMs` on every tick. */
+/**
+ * The leader stops polling former owners about a consumer group once it has not requested messages for this long. A waiting
+ * receive counts as a new request on every tick.
+ */
 const stillWantedMs = 1000;
 
 /**
- * Tracks which ordering barriers each consumer group has passed, as reported by the queues' former owners. This state is not
- * logged, because the former owners store the acks durably and a new leader can query them again.
+ * Tracks which ordering barriers each consumer group has passed. A consumer group passes the barrier of a moved FIFO queue when
+ * it has consumed all of the queue's messages at the former owner. This state is not logged, because the former owners store the
+ * acks durably and a new leader can query them again.
  */
 export class PassedBarriers {
-  /** Called, possibly repeatedly, when a consumer group requests messages behind a barrier that must be queried. */
+  /**
+   * Called when a consumer group requests messages behind an ordering barrier, and the queue's former owner must be asked about
+   * the consumer group's progress. It may be called repeatedly.
+   */
   onWanted: (topic: string, group: string) => void = () => undefined;
   readonly #state: Pick<ReplicatedState, 'topics' | 'brokerGroups'>;
   readonly #clock: () => number;
-  /** The reports, keyed by the consumer group's progress on a topic, so that a recreated consumer group starts without reports. */
+  /**
+   * The former owners' reports for each consumer group and topic. The key is the consumer group's progress array, so that a
+   * recreated consumer group starts without reports.
+   */
   readonly #reports = new WeakMap<readonly (QueueProgress | undefined)[], BarrierReports>();
 
   constructor(state: Pick<ReplicatedState, 'topics' | 'brokerGroups'>, clock: () => number) {
@@ -52,8 +68,8 @@ export class PassedBarriers {
   }
 
   /**
-   * Returns the offset below which the queue's messages may be delivered to the consumer group.
-   * @param growth the oldest growth that the consumer group has not passed
+   * Returns the offset below which a queue's messages may be delivered to the consumer group without breaking FIFO order.
+   * @param growth the oldest addition of queues before which the consumer group still has unacknowledged messages
    */
   openEnd(
     { topic, group }: { readonly topic: TopicState; readonly group: string },
@@ -76,7 +92,10 @@ export class PassedBarriers {
     return end;
   }
 
-  /** Counts the messages behind barriers, once for each consumer group that is not known to have passed them. */
+  /**
+   * Counts the topic's messages that ordering barriers hold back. A message counts once for each consumer group that has to wait
+   * for it.
+   */
   heldIn(topic: TopicState): number {
     let held = 0;
     for (const [group, progress] of topic.groups) {
@@ -93,7 +112,7 @@ export class PassedBarriers {
     return held;
   }
 
-  /** Whether the barrier refers to a broker group that has left the cluster. */
+  /** Whether the ordering barrier waits for messages in a broker group that has left the cluster. */
   #isGone({ config: { placement } }: TopicState, { queueId }: OrderingBarrier): boolean {
     return this.#state.brokerGroups.isGone(placement === undefined ? '' : groupOfQueue(placement, queueId));
   }
@@ -109,13 +128,16 @@ export class PassedBarriers {
     return reports;
   }
 
-  /** Whether the barrier counts as passed without another query. */
+  /** Whether the consumer group can be assumed to have passed the ordering barrier without asking the queue's former owner again. */
   #isKnownPassed(topic: TopicState, barrier: OrderingBarrier, { passedMs }: BarrierReports): boolean {
     if (this.#isGone(topic, barrier)) return true;
     return this.#clock() - (passedMs.get(barrier) ?? -Infinity) < recheckMs;
   }
 
-  /** Returns the queries to send for the consumer group. There are none if every barrier is passed or no receive is waiting. */
+  /**
+   * Returns the queries that ask the former owners of a topic's queues whether the consumer group has consumed their messages.
+   * There are none if the consumer group has passed every ordering barrier or has no receive waiting.
+   */
   queries(name: string, group: string): readonly BarrierQuery[] {
     const topic = this.#state.topics.get(name);
     const reports = topic && this.#reportsOf(topic, group);
@@ -148,7 +170,7 @@ export class PassedBarriers {
       }
   }
 
-  /** Discards the reports about a consumer group after a reset. */
+  /** Forgets which ordering barriers a consumer group has passed. Called after the consumer group has been reset. */
   forget(topic: TopicState, group: string): void {
     const progress = topic.groups.get(group);
     if (progress !== undefined) this.#reports.delete(progress);

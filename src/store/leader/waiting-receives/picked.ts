@@ -1,6 +1,6 @@
 import type { QueueProgress } from '../../progress.ts';
 
-/** A message picked for delivery, or consecutive messages from one pack. */
+/** One message, or several consecutive messages of one pack, that the leader has picked to lease to a receive request. */
 export interface Pick {
   /** The offset of the first message. */
   readonly offset: number;
@@ -11,11 +11,14 @@ export interface Pick {
   readonly record: Buffer;
 }
 
-/** The contents of one lease command, and the records to deliver once it is applied. */
+/**
+ * The messages that the leader has picked from one queue for a receive request. The object holds the fields of the lease command,
+ * and the records to deliver once that command is applied.
+ */
 export interface Picked {
   readonly queueId: number;
   readonly picks: Pick[];
-  /** The new messages, in the format of the `lease` or `leaseFifo` command, depending on the topic's type. */
+  /** The messages that are delivered for the first time, in the format of the `fresh` field of the `lease` or `leaseFifo` command. */
   readonly fresh: number[];
   readonly again: number[];
   readonly progress: QueueProgress | undefined;

@@ -16,12 +16,12 @@ import type { Poll } from './waiting-receives.ts';
 
 const scanStep = 256;
 
-/** The queue that serves a poll, and the poll's remaining budget. */
+/** The queue from which to pick messages for a receive request, and how much more the request may scan and deliver. */
 interface Source {
   readonly topic: TopicState;
   readonly queueId: number;
   readonly allowance: Allowance;
-  /** The queue's lease commands in flight. */
+  /** A summary of the lease commands that the consumer group has in flight for this queue. */
   readonly ahead: QueueAhead;
 }
 
@@ -38,7 +38,7 @@ export class Picker {
     this.#reader = new QueueReader(context);
   }
 
-  /** Picks the messages of this queue that are already leased under the poll's attempt id. */
+  /** Picks the messages of this queue for a retried receive: those that are already leased under the request's attempt id. */
   async pickRetry(poll: Poll, source: Source): Promise<Picked> {
     const picked = nothingOf(poll, source);
     const { progress } = picked;
@@ -63,7 +63,7 @@ export class Picker {
     return picked;
   }
 
-  /** Returns the offsets that have an unexpired lease under this attempt id. */
+  /** Returns the offsets of the messages that have an unexpired lease from the receive request with this attempt id. */
   offsetsOfAttempt(attemptId: string, topic: TopicState, progress: QueueProgress): number[] {
     if (attemptId === '') return [];
     const nowMs = this.#context.clock();
@@ -76,7 +76,10 @@ export class Picker {
       : offsets;
   }
 
-  /** Whether any lease has expired. The leases are scanned only if the earliest expiry may have passed. */
+  /**
+   * Whether the consumer group has an expired lease on the queue. The leases are scanned only if the earliest expiry may have
+   * passed.
+   */
   hasExpiredLease(topic: TopicState, progress: QueueProgress): boolean {
     return findExpiredLeases(this.#context, { topic, progress, max: 1 }).length > 0;
   }
@@ -152,7 +155,10 @@ export class Picker {
     }
   }
 
-  /** Picks matching messages until the budget is exhausted. Sets `picked.next` to the first offset that was not processed. */
+  /**
+   * Picks the messages that match the filter from the given ConsumeQueue entries, until the receive reaches one of its limits.
+   * Sets `picked.next` to the first offset that was not processed.
+   */
   async #takeUnits(at: Scan, picked: Picked): Promise<void> {
     const { filter, units, room } = at;
     const { from } = units;
@@ -198,11 +204,11 @@ interface Scan {
   readonly room: Room;
 }
 
-/** The remaining budget for one queue. */
+/** How many more messages a receive request may pick from one queue, and the rules that apply to picking them. */
 interface Room {
   remaining: number;
   readonly allowance: Allowance;
-  /** Set only for FIFO topics. */
+  /** Decides which messages must wait to preserve FIFO order. Undefined for other topic types. */
   readonly order: MessageOrder | undefined;
   /** Whether consecutive messages of a pack are delivered together. */
   readonly inRuns: boolean;
@@ -231,7 +237,7 @@ function takeFresh(picked: Picked, room: Room, offset: number, { record, count }
   return true;
 }
 
-/** Counts the consecutive offsets that begin at index `start`. */
+/** Counts how many elements of `offsets`, starting at the index `start`, form an unbroken sequence such as 7, 8, 9. */
 function runLength(offsets: readonly number[], start: number): number {
   const first = offsets[start] ?? 0;
   let count = 1;

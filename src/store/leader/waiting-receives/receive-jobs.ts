@@ -11,17 +11,17 @@ import type { Poll, PollQueue, PollTable } from './waiting-receives.ts';
 import { overloaded } from '../refusals.ts';
 import type { Traffic } from '../../../metrics/traffic.ts';
 
-/** The maximum number of queues that one job visits. */
+/** The maximum number of queues that the leader searches for messages to fill one receive response. */
 const visitsMax = 32;
 
 interface Job {
   readonly queue: PollQueue;
   readonly poll: Poll;
-  /** The other queues with messages to deliver. Another job may claim them first. */
+  /** The other queues that have messages to deliver. Another receive request may lock them first. */
   readonly open: Set<number>;
-  /** The queues that this job has locked. */
+  /** The queues that are locked for this receive request, so that no other request picks messages from them. */
   readonly held: Set<number>;
-  /** The picked messages whose leases are in flight. */
+  /** The picked messages whose lease commands are in flight. */
   found: readonly Picked[];
 }
 
@@ -30,7 +30,7 @@ interface JobParts {
   readonly picker: Picker;
   /** Gives back a delivery whose receive was cancelled while the lease was in flight, so that other consumers get it immediately. */
   readonly giveBack: (request: ReceiveRequest, delivery: Delivery) => void;
-  /** Serves any other polls that can be served now. */
+  /** Serves any other waiting receive requests of the consumer group and topic that can be served now. */
   readonly pump: (queue: PollQueue) => void;
 }
 
@@ -48,8 +48,8 @@ export class ReceiveJobs {
   }
 
   /**
-   * Starts a job for a receive request.
-   * @param from the queues to visit first; the caller must ensure that none of them is busy
+   * Starts to pick and lease messages for a receive request.
+   * @param from the queues to pick from first; the caller must ensure that none of them is locked
    */
   start(queue: PollQueue, poll: Poll, { from, open }: { from: readonly number[]; open: Set<number> }): void {
     const job: Job = { queue, poll, open, held: new Set(), found: [] };
@@ -64,7 +64,10 @@ export class ReceiveJobs {
     });
   }
 
-  /** Leases messages in the same draft that stores them. The caller must add the returned `LeaseWork` to that draft. */
+  /**
+   * Leases new messages to a waiting receive in the log entry that stores them. The caller must add the returned `LeaseWork` to
+   * that entry while it is being built.
+   */
   leaseArrivals(queue: PollQueue, poll: Poll, found: readonly Picked[]): LeaseWork {
     const job: Job = { queue, poll, open: new Set(), held: new Set(), found: [] };
     poll.active = true;
@@ -107,7 +110,7 @@ export class ReceiveJobs {
     return work;
   }
 
-  /** Picks the messages for the poll, by queue. */
+  /** Picks the messages for the job's receive request, and returns them grouped by queue. */
   async #pick(job: Job): Promise<Picked[]> {
     const { queue, poll, open, held } = job;
     const { topic } = queue;
@@ -161,7 +164,10 @@ export class ReceiveJobs {
     this.#continue(queue, poll, false);
   }
 
-  /** Continues after a job: serves the next polls, and ends this poll with no messages if its deadline has passed. */
+  /**
+   * Runs after an attempt to serve a receive request. Unless `idle` is set, serves the consumer group's other waiting requests.
+   * Then replies to this request with no messages if its deadline has passed.
+   */
   #continue(queue: PollQueue, poll: Poll, idle: boolean): void {
     if (!idle) this.#parts.pump(queue);
     const late = poll.deadlineMs <= this.#context.clock();
@@ -192,7 +198,10 @@ function hold({ queue, open, held }: Job, queueId: number): void {
   queue.rotation = (queueId + 1 - queue.topic.firstQueue) % queue.topic.config.queues;
 }
 
-/** Records the leases as in flight. Unlocks the queues on which later jobs can safely lease more before these leases are applied. */
+/**
+ * Records a job's lease commands as in flight. Also unlocks each queue from which other receives can safely lease further
+ * messages before those commands are applied.
+ */
 function markInFlight(job: Job, found: readonly Picked[]): void {
   const { queue, held } = job;
   job.found = found;
@@ -216,7 +225,10 @@ function inOrder({ topic }: PollQueue): boolean {
   return topic.config.type === 'FIFO';
 }
 
-/** Returns a waiting retry of a cancelled receive. The retry can take over the cancelled receive's messages. */
+/**
+ * Finds a waiting receive that has the same attempt id as a cancelled receive. That retry can take over the cancelled receive's
+ * messages.
+ */
 function waitingRetryOf({ polls }: PollQueue, { request }: Poll): Poll | undefined {
   if (request.attemptId === '') return undefined;
   return [...polls].find((other) => !other.active && other.request.attemptId === request.attemptId);

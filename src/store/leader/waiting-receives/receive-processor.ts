@@ -23,7 +23,7 @@ import type { FilterExpression } from '../../../model/filter/message-filter.ts';
 const idleMs = 60_000;
 const nothing: PeekResult = { has: 'nothing', queueId: 0 };
 
-/** Blocks new receives on some queues until it is released. */
+/** Blocks a consumer group's new receives on some queues until `release` is called. */
 export interface Reservation {
   /** Whether the receives that were in progress on these queues have finished. */
   isFree(): boolean;
@@ -39,7 +39,7 @@ export class ReceiveProcessor {
   readonly #jobs: ReceiveJobs;
   #prunedMs = 0;
 
-  /** @param giveBack releases a delivery whose receive was cancelled while the lease was in flight */
+  /** @param giveBack ends the lease on a delivery whose receive was cancelled while the lease command was in flight */
   constructor(context: SessionContext, giveBack: (request: ReceiveRequest, delivery: Delivery) => void) {
     this.#context = context;
     this.#picker = new Picker(context);
@@ -70,7 +70,7 @@ export class ReceiveProcessor {
     };
   }
 
-  /** Handles a peek, and replies as soon as messages are available. For a new consumer group, the start offsets are logged first. */
+  /** Replies as soon as a receive would get messages, without leasing any. A new consumer group's start offsets are logged first. */
   peek(request: PeekRequest, reply: Reply<PeekResult>): () => void {
     const admitted = this.#admit(request, reply);
     if (admitted === undefined) return () => undefined;
@@ -90,7 +90,7 @@ export class ReceiveProcessor {
     return () => undefined;
   }
 
-  /** Validates a request and finds its poll queue. If the request is refused, sends the reply and returns undefined. */
+  /** Validates a receive or peek and finds the `PollQueue` in which it waits. If it is refused, replies and returns undefined. */
   #admit(
     request: ReceiveRequest,
     reply: Reply<never>,
@@ -173,7 +173,7 @@ export class ReceiveProcessor {
     return this.#table.all().filter(({ subscriptions }) => subscriptions.sides(isAlive).length > 1).length;
   }
 
-  /** If the receive is a retry, returns the queues that hold its earlier batch. */
+  /** If the receive is a retry, returns the queues whose messages are still leased to the earlier request with its attempt id. */
   #findRetryQueues({ group, attemptId }: ReceiveRequest, topic: TopicState): number[] {
     const found: number[] = [];
     if (attemptId === '') return found;
@@ -250,7 +250,7 @@ export class ReceiveProcessor {
     this.#notifyReceivers(queue, ready.open);
   }
 
-  /** Notifies one waiting peek for each queue that has messages to deliver. */
+  /** Replies to waiting peeks that messages are available, but to at most one peek per queue that has messages. */
   #notifyReceivers(queue: PollQueue, open: ReadonlySet<number>): void {
     if (open.size === 0 || queue.peeks.size === 0) return;
     const nowMs = this.#context.clock();
@@ -307,7 +307,7 @@ export class ReceiveProcessor {
     for (const queue of this.#table.of(topic)) this.pump(queue);
   }
 
-  /** Ends the polls that have timed out, and redelivers messages whose leases have expired. */
+  /** Ends the waiting receives and peeks that have timed out, and redelivers messages whose leases have expired. */
   tick(): void {
     const nowMs = this.#context.clock();
     for (const queue of this.#table.all()) {
@@ -329,7 +329,7 @@ export class ReceiveProcessor {
       if (queue.hasWaitedEnough(peek, nowMs)) this.#table.endPeek(queue, peek, done(nothing));
   }
 
-  /** Ends all peeks, and the polls for which `isOver` returns true. */
+  /** Fails all of a consumer group's waiting peeks on a topic, and those of its waiting receives for which `isOver` is true. */
   #endAll(queue: PollQueue, outcome: Outcome<never>, isOver: (poll: Poll) => boolean = () => true): void {
     for (const poll of queue.polls) if (isOver(poll)) this.#table.finish(queue, poll, outcome);
     for (const peek of queue.peeks) this.#table.endPeek(queue, peek, outcome);
@@ -346,7 +346,7 @@ export class ReceiveProcessor {
     this.#forgetExpiries();
   }
 
-  /** Clears the cached expiry times, which depend on which clients are connected. */
+  /** Clears each queue's cached time of the next lease expiry, because that time depends on which clients are connected. */
   #forgetExpiries(): void {
     for (const topic of this.#context.state.topics.all()) {
       for (const byQueue of topic.groups.values()) {
@@ -360,22 +360,22 @@ export class ReceiveProcessor {
   }
 }
 
-/** @param open the queues that have messages, in serving order */
+/** Builds the response to a peek from `open`, the queues that have messages, in serving order. */
 function findingOf({ config }: TopicState, open: ReadonlySet<number>): PeekResult {
   const [first] = open;
   if (first === undefined) return nothing;
   return { has: 'messages', queueId: config.type === 'PRIORITY' ? first : 0 };
 }
 
-/** Returns the minimum number of new messages per lease command. Each command has a fixed cost, so only full batches are pipelined. */
+/**
+ * Returns how many new messages a queue must have to justify another lease command. Each command has a fixed cost, so a command
+ * may follow another command in flight only with a full batch.
+ */
 function leastBehind({ leases }: QueueAhead): number {
   return leases === 0 || buggify('smallLease') ? 1 : maxBatch;
 }
 
-/**
- * Returns the queues to serve the poll from. A retry uses the queues of its earlier batch, and other polls use the first open
- * queue.
- */
+/** Returns the queues from which to serve a receive: those of its earlier batch for a retry, otherwise the first in `open`. */
 function choose(queue: PollQueue, poll: Poll, open: ReadonlySet<number>): readonly number[] {
   const { retryQueues } = poll;
   if (retryQueues.length > 0)
@@ -384,7 +384,7 @@ function choose(queue: PollQueue, poll: Poll, open: ReadonlySet<number>): readon
   return [];
 }
 
-/** Whether the lease limit keeps the poll from getting any message until a consumer sends an ack. */
+/** Whether the limit on leases per queue keeps the receive from getting any message until a consumer sends an ack. */
 function isStuck(
   queue: PollQueue,
   poll: Poll,

@@ -1,6 +1,9 @@
 import type { Subscription } from '../../../model/groups.ts';
 
-/** A conflict in which clients of one consumer group use different filters for one topic. Each skips messages that the others want. */
+/**
+ * A conflict in which clients of one consumer group use different filters for one topic. Each client then skips messages that the
+ * other clients want.
+ */
 export interface SubscriptionConflict {
   readonly topic: string;
   readonly group: string;
@@ -17,7 +20,7 @@ const filtersMax = 8;
  * message that one filter skips counts as consumed for the whole consumer group. This state is not replicated.
  */
 export class Subscriptions {
-  /** Maps each canonical filter to the client that used it last. */
+  /** Maps each filter expression, in canonical form, to the id of the client that used it last. */
   readonly #clients = new Map<string, string>();
 
   /** Records a client's filter, which replaces that client's earlier filter. Returns true if the new filter starts a conflict. */
@@ -32,7 +35,7 @@ export class Subscriptions {
     return isNew && this.#clients.size > 1;
   }
 
-  /** Returns the filters of connected clients. More than one filter is a conflict. */
+  /** Returns each filter that a connected client uses, with that client's id. More than one result means that the filters conflict. */
   sides(isAlive: (clientId: string) => boolean): SubscriptionSide[] {
     return [...this.#clients]
       .filter(([, clientId]) => isAlive(clientId))

@@ -8,20 +8,20 @@ import { NotifiedReceivers, type Peek } from './notified-receivers.ts';
 import { Subscriptions } from './subscriptions.ts';
 
 /**
- * How long gateways take to discover that a topic was spread to another broker group. During this time, a receive waits at most
- * `shortPollMs`.
+ * How long gateways take to discover that a topic was spread to another broker group. A receive that arrives during this time
+ * waits at most `shortPollMs`, because its gateway may not be polling the new broker group yet.
  */
 const discoveryMs = 2000;
 const shortPollMs = 250;
 
-/** A receive that has not been replied to yet. */
+/** A receive request that is waiting for its response (a long poll). */
 export class Poll {
   readonly request: ReceiveRequest;
   readonly filter: MessageFilter | undefined;
   readonly deadlineMs: number;
-  /** If this receive is a retry, the queues that hold its earlier batch. */
+  /** If this receive is a retry, the queues whose messages are still leased to the earlier request with the same attempt id. */
   retryQueues: readonly number[] = [];
-  /** Whether a job is serving this receive. */
+  /** Whether the leader is currently picking or leasing messages for this receive. */
   active = false;
   #reply: Reply<readonly Delivery[]> | undefined;
 
@@ -54,25 +54,28 @@ export class PollQueue {
   readonly group: string;
   /** The waiting receive requests, in order of arrival. */
   readonly polls = new Set<Poll>();
-  /** The waiting peeks, in order of arrival. Peeks come from receivers that also poll other broker groups. */
+  /**
+   * The waiting peeks, in order of arrival. A peek checks for messages without leasing any, and is used for consumers that also
+   * poll other broker groups.
+   */
   readonly peeks = new Set<Peek>();
   readonly notified = new NotifiedReceivers();
   /**
-   * The locked queues. A queue is locked while a receive picks messages from it, and while a lease must be applied before the
-   * next pick.
+   * The ids of the locked queues. A queue is locked while a receive picks messages from it. It stays locked if the resulting
+   * lease command must be applied before another receive may pick messages.
    */
   readonly busy = new Set<number>();
-  /** The queues that a reset is using, or will use as soon as the receives in progress finish. */
+  /** The ids of the queues that a consumer group reset is using, or will use as soon as the receives in progress finish. */
   readonly reserved = new Set<number>();
   readonly ahead = new LeasesAhead();
-  /** The attempt ids of the polls being served. Only FIFO topics track them. */
+  /** The attempt ids of the receives being served, so that a retry can wait for its original request. Used only for FIFO topics. */
   readonly attempts = new Set<string>();
   readonly subscriptions = new Subscriptions();
   /** Whether the consumer group has started to consume the topic in another broker group. */
   hasBegunElsewhere = false;
   /** Whether the consumer group tried to receive from the topic before the topic existed. */
   isEarly = false;
-  /** Whether the consumer group's start offsets are in flight. No receive is served until they are applied. */
+  /** Whether the log entry with a new consumer group's start offsets is in flight. No receive is served until it is applied. */
   beginning = false;
   /** The index of the queue to serve first. It rotates so that no queue starves. */
   rotation = 0;
@@ -88,9 +91,9 @@ export class PollQueue {
   }
 
   /**
-   * Whether the request should end without messages. A gateway polls only the broker groups that hosted the topic when the
-   * request arrived. If the topic has been spread further since, the request ends early so that the next request covers all
-   * broker groups.
+   * Whether a waiting receive or peek should end now without messages. A request normally ends at its deadline. It ends early if
+   * the topic has since been spread to more broker groups, because a gateway polls only the broker groups that it knew when the
+   * request arrived. The client's next request then covers all of them.
    */
   hasWaitedEnough({ deadlineMs, request }: Poll | Peek, nowMs: number): boolean {
     const parts = partsOf(this.topic);
@@ -106,12 +109,15 @@ export class PollQueue {
     return this.polls.size + this.peeks.size > 0;
   }
 
-  /** Whether the queue is unavailable for a new pick. */
+  /**
+   * Whether no receive may pick messages from the queue now, because it is locked, reserved or at its limit of lease commands in
+   * flight.
+   */
   isTaken(queueId: number): boolean {
     return this.isHeld(queueId) || this.ahead.of(queueId).leases === leasesMax;
   }
 
-  /** Whether the queue is locked or reserved. */
+  /** Whether the queue is locked by a receive or a redrive, or reserved by a consumer group reset. */
   isHeld(queueId: number): boolean {
     return this.busy.has(queueId) || this.reserved.has(queueId);
   }
@@ -131,7 +137,7 @@ function partsOf({ config }: TopicState): number {
   return config.placement?.groups.length ?? 1;
 }
 
-/** All poll queues of a session, by topic and consumer group. */
+/** All waiting receives and peeks of a leader session, in one `PollQueue` per topic and consumer group. */
 export class PollTable {
   readonly #queues = new Map<TopicState, Map<string, PollQueue>>();
   /** The number of waiting receives and peeks. */
@@ -159,7 +165,10 @@ export class PollTable {
     return [...this.#queues.values()].flatMap((byGroup) => [...byGroup.values()]);
   }
 
-  /** Whether another request may wait. On each topic, a consumer group may occupy at most as many waiting slots as are still free. */
+  /**
+   * Whether the consumer group may add another waiting request on the topic. The limit `parkedMax` is shared by all consumer
+   * groups. For fairness, a consumer group may use only as much of that limit on one topic as remains free.
+   */
   hasRoom({ topic, group }: Pick<PollQueue, 'topic' | 'group'>, parkedMax: number): boolean {
     const queue = this.#queues.get(topic)?.get(group);
     const held = queue === undefined ? 0 : queue.polls.size + queue.peeks.size;
@@ -171,7 +180,7 @@ export class PollTable {
     this.parked += 1;
   }
 
-  /** Replies to the poll and removes it. */
+  /** Replies to a waiting receive and removes it from the table. */
   finish(queue: PollQueue, poll: Poll, outcome: Outcome<readonly Delivery[]>): void {
     if (queue.polls.delete(poll)) this.parked -= 1;
     poll.respond(outcome);
@@ -182,14 +191,14 @@ export class PollTable {
     this.parked += 1;
   }
 
-  /** Replies to the peek and removes it, unless it has already ended. */
+  /** Replies to a waiting peek and removes it from the table, unless the peek has already ended. */
   endPeek(queue: PollQueue, peek: Peek, outcome: Outcome<PeekResult>): void {
     if (!queue.peeks.delete(peek)) return;
     this.parked -= 1;
     peek.reply(outcome);
   }
 
-  /** Removes the poll queues that have been unused since `beforeMs`. */
+  /** Removes each `PollQueue` that has no waiting requests and was last used before the time `beforeMs`. */
   prune(beforeMs: number): void {
     for (const [topic, byGroup] of this.#queues) {
       for (const [group, queue] of byGroup) {
