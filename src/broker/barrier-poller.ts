@@ -12,24 +12,28 @@ interface BarrierPollerDeps {
   readonly backend: Pick<ClusterBackend, 'call'>;
 }
 
-/** The end offsets of the queried queues, as one list per queue. */
+/** The response to a query of queue end offsets. It holds one list of offsets for each queue in the query. */
 type Ends = readonly (readonly QueueEnd[])[];
 
 /**
- * The timeout for a query of end offsets. It is long because sends to a moved queue block until the response arrives, so a retry
- * would only add delay.
+ * The timeout for fetching end offsets from a queue's former broker group. Sends to the moved queue are blocked until the
+ * response arrives. The timeout is long because giving up and retrying would only block them longer.
  */
 const endsMs = 5000;
 const passedMs = 1000;
-/** The pause between polls. It grows in proportion to the time already spent polling, so it adds little to the total wait. */
+/**
+ * The pause between two polls of another broker group. The pause grows by a constant factor after each poll, so it stays a small
+ * fraction of the total wait.
+ */
 const pauseMs = { least: 10, most: 1000, growth: 1.25 } as const;
 const never = new AbortController().signal;
 
 /**
- * Enforces FIFO order for queues that moved here from another broker group. An ordering barrier holds back a moved queue's new
- * messages until the consumer group has consumed the older messages on the former broker group. This class fetches each queue's
- * end offset on the former broker group, and then polls until the waiting consumer groups have reached that offset. The pending
- * queries are derived from the log, so a new leader resumes them.
+ * Preserves FIFO order for queues that moved to this broker group from another one. An ordering barrier holds back the new
+ * messages of a moved queue until the consumer group has consumed the older messages on the former broker group.
+ *
+ * This class fetches each queue's end offset from the former broker group. It then polls that broker group until the waiting
+ * consumer groups have reached the offset. The list of pending queries is derived from the log, so a new leader resumes them.
  */
 export class BarrierPoller {
   readonly #deps: BarrierPollerDeps;
@@ -41,7 +45,7 @@ export class BarrierPoller {
     this.#deps = deps;
   }
 
-  /** Called with the session when this broker becomes leader, and with undefined when it steps down. */
+  /** Starts polling when this broker becomes leader. The caller passes undefined to stop polling when the broker steps down. */
   lead(session: LeaderSession | undefined): void {
     this.#session = session;
     this.#inFlight.clear();
@@ -55,7 +59,7 @@ export class BarrierPoller {
     barriers.wakeAll();
   }
 
-  /** Repeats `step` until it returns false. Does nothing if a step with the same key (`what`) is already running. */
+  /** Repeats `step` until it returns false. Does nothing if a polling loop with the same key (`what`) is already running. */
   #poll(session: LeaderSession, what: string, step: () => Promise<boolean>): void {
     if (session !== this.#session || this.#inFlight.has(what)) return;
     this.#inFlight.add(what);
@@ -83,7 +87,10 @@ export class BarrierPoller {
     });
   }
 
-  /** Fetches and records the former end offsets of the topic's moved queues. Returns false if there was nothing to fetch. */
+  /**
+   * Fetches the end offsets that the topic's moved queues had on their former broker groups, and records the offsets in the log.
+   * Returns false if there was nothing to fetch.
+   */
   async #takeQueues({ barriers }: LeaderSession, topic: string): Promise<boolean> {
     const queries = barriers.arriving(topic);
     await Promise.all(
@@ -102,10 +109,12 @@ export class BarrierPoller {
   }
 
   /**
-   * Fetches end offsets from the topic's surviving broker groups, because the former owner of the queried queues is lost. The
-   * result covers every queue that may share message groups with a queried queue. Adding queues to a topic splits the existing
-   * ones, and the survivors have no record of those splits, so this method considers every queue count that the topic may have
-   * had.
+   * Fetches end offsets from the topic's surviving broker groups. It is used when the broker group that previously owned the
+   * queried queues is lost.
+   *
+   * For each queried queue, the result covers every queue that may hold messages of the same message groups. Adding queues to a
+   * topic splits the existing queues, and the surviving broker groups have no record of those splits. This method therefore
+   * considers every queue count that the topic may have had.
    */
   async #endsAt({ queues, parts }: Survivors, query: MovedQueues): Promise<Outcome<Ends>> {
     const all = Array.from({ length: queues }, (_, queue) => queue);

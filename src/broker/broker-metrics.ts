@@ -12,7 +12,7 @@ interface BrokerParts {
   readonly replica: Replica;
   readonly clients: () => GatewayStats;
   readonly clock: Clock;
-  /** The maximum number of topics with their own time series. The same limit applies to (topic, consumer group) pairs. */
+  /** The maximum number of topics that get their own metric time series. The same limit applies to (topic, consumer group) pairs. */
   readonly maxSeries: number;
 }
 
@@ -32,7 +32,7 @@ function observeRaft(metrics: Metrics, { replica, clock }: BrokerParts): void {
     map(({ leader, term }) => `${leader} ${term}`),
     distinctUntilChanged(),
   );
-  // The subscription ends when the node closes.
+  // No unsubscribe is needed, because the observable completes when the Raft node closes.
   leaders.subscribe(() => {
     leaderChanges += 1;
   });
@@ -136,7 +136,7 @@ function observeMessages(metrics: Metrics, { replica, clients }: BrokerParts): v
   metrics.observe('flotilla_telemetry_streams', () => clients().telemetryStreams);
 }
 
-/** Returns the depths of the leader's request and write queues. They are 0 on a follower. */
+/** Returns how many requests and how many unwritten bytes are waiting on the leader. All values are 0 on a follower. */
 export function leaderQueues({ session }: Replica): QueueDepths {
   const { polls, reads } = session?.queued ?? { polls: 0, reads: 0 };
   return { requests: { polls, reads }, bytes: { log: session?.pendingBytes ?? 0 } };

@@ -53,13 +53,17 @@ import { Startup } from './startup.ts';
 import { fronts as allFronts, type OpenFront } from '../fronts/fronts.ts';
 
 const drainMs = 2000;
-/** The longest time that the client port stays closed while a new broker group loads the users from the other broker groups. */
+/**
+ * The maximum time for which a broker of a new broker group delays opening its client port, while it waits for the user accounts
+ * to arrive from the other broker groups.
+ */
 const firstUsersMs = 5000;
 const checkpointMs = 5000;
 
 /**
- * Keepalive pings detect gateways that vanished without closing their connections, so that their long polls can be cancelled. The
- * timeout is long because, on a slow link, the reply to a ping waits behind large frames.
+ * The gRPC options of the port that other servers connect to. Keepalive pings detect a gateway that vanished without closing its
+ * connection, so that the broker can cancel that gateway's long polls. The ping timeout is long because, on a slow link, the
+ * reply to a ping waits behind large frames.
  */
 const peerPortOptions = {
   ...channelOptions,
@@ -76,13 +80,13 @@ interface Parts {
 
 interface BrokerParts {
   readonly clock?: Clock;
-  /** The protocols of the client port. @default all */
+  /** The wire protocols to serve on the client port. @default all */
   readonly fronts?: readonly OpenFront[];
-  /** The newest lines that the process has logged, for the dashboard. @default none */
+  /** Returns the most recent log lines of this process, which the dashboard displays. @default none */
   readonly logLines?: () => readonly string[];
 }
 
-/** Everything a broker process runs: one replica of one broker group, and a gateway to the whole cluster. */
+/** A complete broker process. It runs one replica of one broker group, and a gateway that serves clients for the whole cluster. */
 export class Broker {
   /** Resolves with the cause if the broker cannot continue, because its disk failed or an invariant is broken. */
   readonly failed: Promise<Error>;
@@ -127,7 +131,7 @@ export class Broker {
           );
     const platform = machine(config, security, clock);
     const { onPhase } = startup;
-    // The array is filled before the replica starts, so no reconciler misses a leadership change.
+    // The reconcilers are added to this array before the replica starts, so none of them misses a leadership change.
     const reconcilers: Pick<Migrator, 'lead'>[] = [];
     const onLeading = (session: LeaderSession | undefined): void => {
       for (const reconciler of reconcilers) reconciler.lead(session);
@@ -287,7 +291,10 @@ function machine(config: BrokerConfig, security: Security, clock: Clock): Replic
   };
 }
 
-/** Returns the users, or undefined if the disk is still empty or a new broker group has not loaded the users yet. */
+/**
+ * Returns the user accounts by name. Returns undefined if they are not available yet, because this broker has applied no log
+ * entry or because its broker group is new and has not fetched them from the other broker groups.
+ */
 function usersOf(
   group: string,
   { replica: { store, session, log }, directory }: { replica: Replica; directory: ClusterDirectory },
@@ -301,7 +308,10 @@ function usersOf(
   return store.appliedIndex === 0 || (access.users.size === 0 && isOpen) ? undefined : access.users;
 }
 
-/** Waits up to `firstUsersMs` for the users to load, so that a new broker group does not refuse valid users. */
+/**
+ * Waits up to `firstUsersMs` for the user accounts to load, so that a broker of a new broker group does not refuse valid
+ * credentials.
+ */
 async function usersKnown(areKnown: () => boolean): Promise<void> {
   const known = timer(0, 20).pipe(filter(areKnown), timeout({ first: firstUsersMs, with: () => of(0) }));
   await firstValueFrom(known);

@@ -5,7 +5,7 @@ import { consumerBacklogs, type ConsumerBacklog } from '../store/backlog.ts';
 import type { Store } from '../store/store.ts';
 
 interface Lag extends ConsumerBacklog {
-  /** Age of the oldest unacknowledged message: 0 if there is none, undefined if unknown. */
+  /** The age of the oldest unacknowledged message. It is 0 if there is no such message, and undefined if the age is unknown. */
   readonly seconds: number | undefined;
 }
 
@@ -13,8 +13,8 @@ interface Lag extends ConsumerBacklog {
 const pairsPerTurn = 64;
 
 /**
- * The lag of each consumer group as of the last `refresh`. The consumer groups with the most lag get their own time series, and
- * the rest are aggregated into the `(others)` series.
+ * Provides the lag metrics of all consumer groups, as computed by the last `refresh`. To limit the number of time series, only
+ * the consumer groups with the most lag are reported individually. The rest are aggregated under the label `(others)`.
  */
 export class ConsumerLag {
   readonly #clock: Clock;
@@ -59,7 +59,10 @@ export class ConsumerLag {
     yield* this.#sum('inFlight');
   }
 
-  /** Yields the lag in seconds. The `(others)` series reports the maximum among the aggregated consumer groups. */
+  /**
+   * Yields each consumer group's lag in seconds. The consumer groups that have no time series of their own share one sample,
+   * labelled `(others)`, which reports their maximum.
+   */
   *seconds(): Generator<Sample> {
     for (const { topic, group, seconds } of this.#own)
       if (seconds !== undefined) yield [{ topic, group }, seconds];

@@ -8,10 +8,10 @@ import type { GrpcTransport } from '../raft/driver/transport/grpc-transport.ts';
 import { Registrar } from './registration/registrar.ts';
 import type { Replica } from './replica/replica.ts';
 
-/** The maximum time for which the client port stays closed while waiting for a NameServer. */
+/** The maximum time for which a starting broker delays opening its client port while it waits for a NameServer to respond. */
 const firstResponseMs = 1000;
 
-/** Returns this broker's advertised addresses, which may differ from a wildcard listen address. */
+/** Returns the addresses that this broker advertises. They can differ from its listen addresses, which may be wildcards. */
 export function ownAddresses(config: BrokerConfig): Pick<MemberAddress, 'peerAddress' | 'clientAddress'> {
   const own = config.members.find((member) => member.name === config.name);
   return own ?? { peerAddress: config.peerListen, clientAddress: config.listen };

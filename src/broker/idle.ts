@@ -7,8 +7,8 @@ import type { Replica } from './replica/replica.ts';
 const checkIntervalMs = 1000;
 
 /**
- * Logs a warning when this broker is removed or its broker group leaves the cluster. The process then stays idle instead of
- * exiting, because a supervisor would restart it.
+ * Logs a warning when this broker is removed from its broker group, or when the broker group leaves the cluster. In both cases
+ * the process stays idle instead of exiting, because a supervisor would restart a process that exits.
  */
 export function reportIdleness(replica: Replica, logger: Logger, clock: Clock): Disposable {
   const { node } = replica;

@@ -19,7 +19,10 @@ interface LocalReplicaParts {
   readonly busyClients: BusyClientTable;
 }
 
-/** Serves requests about this broker itself, regardless of the state of the rest of the cluster. */
+/**
+ * Creates the handlers for requests that concern only this broker, such as status queries and backup reads. The handlers do not
+ * depend on other broker groups or on the NameServers.
+ */
 export function localReplica(
   config: BrokerConfig,
   replica: Replica,
@@ -38,8 +41,8 @@ export function localReplica(
 }
 
 /**
- * Returns the range of the log that a backup must copy. Confirms leadership first, because a deposed leader would omit entries
- * that the new leader has acknowledged.
+ * Returns the range of the log that a backup must copy. The broker first confirms that it is still the leader, because the log of
+ * a deposed leader could lack entries that the new leader has acknowledged.
  */
 async function describeLog(
   { clusterName, group, commitLog }: BrokerConfig,
@@ -102,8 +105,8 @@ function statusOf(config: BrokerConfig, replica: Replica, readiness: Readiness):
 }
 
 /**
- * Describes the broker's problems for operators. Entries that the disk lost are reported even after their repair, because the
- * disk may lose more.
+ * Returns one message for the operator for each problem of this broker. If the disk lost log entries, the loss is still reported
+ * after the entries are restored, because the disk may lose more.
  */
 export function problemsOf(
   status: Pick<CoreStatus, 'outdated' | 'faulty' | 'forgotten' | 'stalled' | 'diskFull'>,

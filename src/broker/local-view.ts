@@ -16,9 +16,9 @@ interface LocalViewDeps {
 }
 
 /**
- * Copies the state of the local broker group into this process's cluster directory. Leader changes apply immediately, and other
- * changes within 100 ms. The NameServers supply whatever the broker lacks, such as a member's address. While the broker is not a
- * member, the directory relies on the NameServers alone.
+ * Keeps this process's routing information (the cluster directory) up to date with the state of the local broker group. A leader
+ * change is copied immediately, and other changes within 100 ms. The NameServers supply details that this broker lacks, such as a
+ * member's address. While this broker is not a member of its broker group, the directory uses only data from the NameServers.
  */
 export function followOwnGroup(deps: LocalViewDeps): Disposable {
   let shown = '';
@@ -67,8 +67,8 @@ export function followOwnGroup(deps: LocalViewDeps): Disposable {
 }
 
 /**
- * Returns a member's directory entry, or an empty array if its addresses are unknown. The addresses that a member reports take
- * precedence over the configuration file, which may be out of date.
+ * Returns a member's addresses and liveness as a one-element array, or an empty array if its addresses are unknown. The addresses
+ * that the member itself reports take precedence over the configuration file, which may be out of date.
  */
 function describe(member: Member, { config, replica }: LocalViewDeps): readonly BrokerInfo[] {
   const { id: name, address } = member;

@@ -20,16 +20,18 @@ interface Parcel {
   readonly request: SendRequest;
 }
 
-/** The interval between rounds while there is nothing to migrate. */
+/** How often the migrator checks for work while it has nothing to migrate. */
 const everyMs = 1000;
 const responseMs = 5000;
 const never = new AbortController().signal;
 
 /**
- * Migrates messages from this broker group to other broker groups, a bounded number at a time. When a dead letter is redriven to
- * a queue that has moved, the migrator sends it to the queue's new broker group. During a decommission, the migrator also moves
- * delayed messages, open transactions and dead letters, and records in the log when nothing remains. It runs on the leader and
- * stores its progress in the log, so the next leader resumes the work.
+ * Moves messages from this broker group to other broker groups, in batches of limited size. It has two jobs:
+ * - When a dead letter is redriven to a queue that has moved, the migrator sends it to the queue's new broker group.
+ * - While this broker group is being decommissioned, the migrator moves its delayed messages, open transactions and dead letters,
+ * and records in the log when nothing remains.
+ *
+ * The migrator runs on the leader. It stores its progress in the log, so the next leader resumes the work.
  */
 export class Migrator implements Disposable {
   readonly #deps: MigratorDeps;
@@ -41,7 +43,7 @@ export class Migrator implements Disposable {
     this.#deps = deps;
   }
 
-  /** Called with the session when this broker becomes leader, and with undefined when it steps down. */
+  /** Starts migrating when this broker becomes leader. The caller passes undefined to stop when the broker steps down. */
   lead(session: LeaderSession | undefined): void {
     this.#timer?.[Symbol.dispose]();
     this.#session = session;
@@ -68,8 +70,9 @@ export class Migrator implements Disposable {
   }
 
   /**
-   * Notifies all broker groups that this broker group has left the cluster. Each new leader repeats the notification, because the
-   * local brokers become idle once their own log has the record, even if another broker group missed it.
+   * Notifies all broker groups that this broker group has left the cluster, once its decommissioning is complete. Each new leader
+   * sends the notification again, in case another broker group missed it. This matters because the local brokers become idle as
+   * soon as their own log records the departure.
    */
   async #retire(session: LeaderSession): Promise<void> {
     const { group: name, backend, clock } = this.#deps;
@@ -80,7 +83,7 @@ export class Migrator implements Disposable {
     this.#isRetirementAnnounced = (await backend.call(setBrokerGroupMode, record, limits)).kind === 'done';
   }
 
-  /** Migrates a batch of delayed messages and open transactions. Returns whether any were migrated. */
+  /** Moves one batch of delayed messages and open transactions to other broker groups. Returns whether anything was moved. */
   async #migratePending(session: LeaderSession, others: readonly string[]): Promise<boolean> {
     const { migrations } = session;
     await migrations.begin(others);
@@ -113,7 +116,7 @@ export class Migrator implements Disposable {
     return problem === undefined;
   }
 
-  /** Sends the messages to another broker group. Returns undefined once they are stored there, or else an error message. */
+  /** Sends messages to another broker group. Returns undefined if that broker group stored them, and an error message otherwise. */
   async #deliver({ brokerGroup, request }: Parcel): Promise<string | undefined> {
     const { backend, clock } = this.#deps;
     const limits = { deadlineMs: clock.monotonicMs() + responseMs, signal: never };

@@ -18,25 +18,29 @@ interface PlacementReconcilerDeps {
   readonly backend: Pick<ClusterBackend, 'view' | 'call'>;
 }
 
-/** How long a new broker group must have had a leader before topics are spread to it. */
+/** How long a new broker group must have had a leader without interruption before it is assigned slices of existing topics. */
 export const steadyMs = 60_000;
 const everyMs = 1000;
 const responseMs = 1000;
-/** The number of topics that are processed concurrently. */
+/** The maximum number of topics whose placements are updated concurrently. */
 const topicsAtOnce = 8;
 const never = new AbortController().signal;
 
 /**
- * The result of sending a placement to a broker group. `done` means that the broker group has applied the placement and accepts
- * messages for its assigned queues. `away` means that the broker group has no leader.
+ * The result of sending a topic's placement to another broker group.
+ * - `done`: the broker group has applied the placement, and accepts messages for the queues assigned to it.
+ * - `failed`: the request failed or timed out.
+ * - `away`: the broker group has no leader, so no request was sent.
  */
 type DeliveryResult = 'done' | 'failed' | 'away';
 
 /**
- * Redistributes the slices of topics when broker groups join, are drained or are undrained, and drives each move to completion.
- * The leader of a topic's home decides the placement and resends it until all of the topic's broker groups have applied it. After
- * a 60-second cooldown, that leader announces that the slices' former owners no longer need to be checked for duplicates. If a
- * placement names a different home, the new home takes over as soon as it receives the placement.
+ * Moves topic slices between broker groups when a broker group joins the cluster, is drained or is undrained.
+ *
+ * The leader of the topic's home broker group decides the new placement, and resends it until all of the topic's broker groups
+ * have applied it. A 60-second cooldown follows, during which the slices' former owners are still checked for duplicate sends.
+ * The same leader then announces that the move is complete. If a placement names a different home, the new home takes over these
+ * steps as soon as it receives the placement.
  *
  * Every step is idempotent and the remaining work is derived from the log, so a new leader resumes an unfinished move.
  */
@@ -47,9 +51,12 @@ export class PlacementReconciler implements Disposable {
   #timer: Scheduled | undefined;
   /** The newest placement version that this leader has delivered to the other broker groups, keyed by topic. */
   readonly #delivered = new Map<string, number>();
-  /** The running cooldown of each topic: its placement version, and its start time on this broker's monotonic clock. */
+  /**
+   * The topics that are in the 60-second cooldown after a move. Each entry holds the version of the new placement, and the time
+   * at which the cooldown started on this broker's monotonic clock.
+   */
   readonly #cooldowns = new Map<string, { readonly version: number; readonly sinceMs: number }>();
-  /** The time since which each broker group has had a leader. */
+  /** For each broker group that has a leader, the monotonic time since which this broker has continuously seen it with one. */
   readonly #ledSinceMs = new Map<string, number>();
 
   constructor(deps: PlacementReconcilerDeps) {
@@ -57,7 +64,7 @@ export class PlacementReconciler implements Disposable {
     this.#barriers = new BarrierPoller(deps);
   }
 
-  /** Called with the session when this broker becomes leader, and with undefined when it steps down. */
+  /** Starts reconciling when this broker becomes leader. The caller passes undefined to stop when the broker steps down. */
   lead(session: LeaderSession | undefined): void {
     this.#timer?.[Symbol.dispose]();
     this.#session = session;
@@ -88,9 +95,9 @@ export class PlacementReconciler implements Disposable {
   }
 
   /**
-   * Adopts placements from the cluster view if their home has no leader to deliver them, because other broker groups already use
-   * those placements for routing. `consumers` can be empty, because consumer groups start at the first message of the topic's new
-   * queues.
+   * Applies any placement that appears in the cluster view but cannot be delivered here, because the topic's home broker group
+   * has no leader. Other broker groups already route by such a placement, so this broker group must not wait for the home. The
+   * `consumers` list can be empty, because consumer groups start at the first message of a topic's new queues.
    */
   async #fetch(session: LeaderSession): Promise<void> {
     const { groups } = this.#deps.backend.view;
@@ -107,8 +114,8 @@ export class PlacementReconciler implements Disposable {
   }
 
   /**
-   * Delivers the final placement to broker groups that lack it. Either they had no leader when the move ended, or they are new
-   * and reuse the name of a lost broker group.
+   * Sends the placement of a completed move to the broker groups that lack it. A broker group lacks it if it had no leader when
+   * the move ended, or if it is new and reuses the name of a lost broker group.
    */
   async #deliverMissed(session: LeaderSession): Promise<void> {
     const shown = new Map(this.#deps.backend.view.groups.map(({ name, topics }) => [name, topics]));
@@ -117,8 +124,9 @@ export class PlacementReconciler implements Disposable {
   }
 
   /**
-   * Decides a new placement and delivers it immediately, because sends wait until all of the topic's broker groups have applied
-   * it. This leader delivers the placement even if it names a different home.
+   * Decides a new placement for the topic and sends it to the topic's other broker groups. The placement goes out immediately,
+   * because producers' sends wait until all of those broker groups have applied it. This leader sends the placement even if it
+   * makes another broker group the topic's home.
    */
   async #redistribute(session: LeaderSession, config: TopicConfig, situation: Situation): Promise<void> {
     if (session !== this.#session || !(await this.#hasArrived(session, config))) return;
@@ -131,8 +139,9 @@ export class PlacementReconciler implements Disposable {
   }
 
   /**
-   * Redelivers the current placement, in case a lost home left its delivery unfinished. Returns whether every broker group has
-   * applied it. A broker group that missed the placement would later take over queues without fetching their former end offsets.
+   * Sends the topic's current placement again, and returns whether all of the topic's broker groups have applied it. The previous
+   * home may have been lost before it finished sending the placement. A broker group that missed the placement would later take
+   * over queues without fetching their end offsets from the former owner.
    */
   async #hasArrived({ placements }: LeaderSession, config: TopicConfig): Promise<boolean> {
     if ((config.placement?.formerOwners.length ?? 0) === 0) return true;
@@ -160,7 +169,8 @@ export class PlacementReconciler implements Disposable {
   }
 
   /**
-   * Delivers the topic's placement and, on the home, completes the move after the cooldown.
+   * Sends the topic's placement to the broker groups that need it. If this broker group is the topic's home and the 60-second
+   * cooldown has passed, also marks the move as complete.
    * @param isNew whether this leader has just decided the placement
    */
   async #follow(session: LeaderSession, topic: PlacedTopic, isNew = false): Promise<void> {
@@ -168,8 +178,8 @@ export class PlacementReconciler implements Disposable {
     if (session !== this.#session || placement === undefined) return;
     const home = homeOf(placement);
     const isHome = home === this.#deps.group;
-    // The home delivers the placement to all other broker groups, and so does a leader that has just decided it. Any other leader
-    // delivers it only to the home.
+    // This leader sends the placement to all of the topic's other broker groups if it leads the home or has just decided the
+    // placement. Otherwise, it sends the placement only to the home.
     const others = session.placements
       .othersOf(topic.config)
       .filter((other) => isHome || isNew || other === home);
@@ -191,9 +201,11 @@ export class PlacementReconciler implements Disposable {
   }
 
   /**
-   * Returns the elapsed cooldown time, and records it in the log. The cooldown begins when all of the topic's broker groups have
-   * applied the placement. Each leader starts from the value in the log and adds the time measured by its own monotonic clock. No
-   * period counts twice and no wall clock is involved, so the cooldown can end late but never early.
+   * Returns how many milliseconds of the topic's cooldown have elapsed, and records that time in the log. The cooldown follows a
+   * slice move, and begins when all of the topic's broker groups have applied the new placement.
+   *
+   * Each leader starts from the value in the log and adds the time measured by its own monotonic clock. No period is counted
+   * twice and no wall clock is involved, so the cooldown can end late but never early.
    */
   #countCooldown({ placements }: LeaderSession, config: TopicConfig): number {
     const { name } = config;

@@ -5,11 +5,11 @@ type ReadyNode = Pick<RaftNode, 'soft' | 'leaderCommit' | 'applied' | 'stalledFo
   status(): Pick<ReturnType<RaftNode['status']>, 'faulty' | 'outdated'>;
 };
 
-/** The message for a former member that cannot rejoin because its broker group was recovered without it (R61). */
+/** The status text of a broker that cannot rejoin, because its broker group lost its majority and was recovered without it (R61). */
 export const outdatedText =
   'the broker group lost its majority and was recovered without this broker; it stays idle and keeps its data; to add it again, start it with an empty data directory and raft.join, then run `flotilla cluster add`';
 
-/** The messages for a broker that is not an active member of its broker group. */
+/** The status text for each way in which a broker can be outside its broker group or the cluster. */
 export const notMember = {
   none: 'not a member of its broker group; waiting for `flotilla cluster add` or `flotilla cluster replace`',
   removed: 'removed from its broker group; it stays idle and can be stopped',
@@ -18,9 +18,11 @@ export const notMember = {
 } satisfies Partial<Record<Membership, string>>;
 
 /**
- * Decides whether a broker is ready. The broker must have recovered, be a member, know the leader, and have caught up. Caught up
- * means that it has applied the first commit index that it received from a leader. That target stays fixed, because under load
- * the broker would never reach the current commit index.
+ * Decides whether a broker is ready to serve clients. The broker must have recovered its data, be a member of its broker group,
+ * know the leader, and have caught up.
+ *
+ * A broker has caught up once it has applied the log up to the first commit index that it received from a leader. This target
+ * stays fixed, because under load the broker would never reach the latest commit index.
  */
 export class Readiness {
   readonly #node: ReadyNode;
@@ -33,12 +35,12 @@ export class Readiness {
     this.#membership = membership;
   }
 
-  /** Marks the broker as permanently not ready. */
+  /** Marks the broker as not ready from now on, because it is shutting down. */
   stop(): void {
     this.#stopping = true;
   }
 
-  /** Returns problems that do not affect this broker's readiness. */
+  /** Returns a warning for each follower whose replication has stalled. The warnings do not affect this broker's readiness. */
   warnings(): readonly string[] {
     return Array.from(
       this.#node.stalledFollowers,

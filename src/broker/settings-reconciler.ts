@@ -12,20 +12,20 @@ interface SettingsReconcilerDeps {
   /** The name of the local broker group. */
   readonly group: string;
   readonly backend: Pick<ClusterBackend, 'view' | 'call'>;
-  /** Whether a NameServer has responded, so that the view shows the other broker groups. */
+  /** Returns whether the cluster view can be relied on to list the other broker groups, which requires a NameServer's response. */
   readonly knowsOthers: () => boolean;
 }
 
 const everyMs = 1000;
-/** The retry interval while waiting for the first NameServer response. */
+/** How often a new leader checks whether a NameServer has responded. It cannot sync settings until one has. */
 const retryMs = 50;
 const responseMs = 1000;
 const never = new AbortController().signal;
 
 /**
- * Keeps users, consumer groups and the list of broker groups in sync across all broker groups. Every second, each leader fetches
- * the changes that it lacks from the other leaders. A broker group that had no leader during a change therefore catches up, and a
- * new broker group receives everything.
+ * Keeps the cluster-wide settings (users, consumer groups and the list of broker groups) in sync across all broker groups. Every
+ * second, each leader fetches the changes that it lacks from the other leaders. A broker group that missed a change therefore
+ * catches up, and a new broker group receives all settings.
  */
 export class SettingsReconciler implements Disposable {
   readonly #deps: SettingsReconcilerDeps;
@@ -36,7 +36,7 @@ export class SettingsReconciler implements Disposable {
     this.#deps = deps;
   }
 
-  /** Called with the session when this broker becomes leader, and with undefined when it steps down. */
+  /** Starts syncing when this broker becomes leader. The caller passes undefined to stop when the broker steps down. */
   lead(session: LeaderSession | undefined): void {
     this.#timer?.[Symbol.dispose]();
     this.#session = session;
@@ -64,15 +64,18 @@ export class SettingsReconciler implements Disposable {
     const led = others.filter(hasLeader);
     const synced = await Promise.all(led.map(({ name }) => this.#takeFrom(name, session)));
     await Promise.all(others.map(({ name }) => noteGroup(name, session)));
-    // A broker group adds itself to the list of broker groups only after syncing with another one, so being announced implies
-    // that it has the shared settings. A cluster with one broker group needs no announcement.
+    // This broker group adds itself to the cluster's list of broker groups only after it has synced with another broker group.
+    // Its own entry therefore implies that it has the shared settings. A cluster with one broker group needs no entry.
     if (synced.includes(true) && session === this.#session)
       await new Promise<void>((resolve) => session.brokerGroups.announce(() => resolve()));
     if (!synced.includes(false) && session === this.#session)
       await new Promise<void>((resolve) => session.brokerGroups.keepOneOpen(() => resolve()));
   }
 
-  /** Fetches and applies the changes from one broker group. Returns false if a request failed. */
+  /**
+   * Fetches from another broker group the settings changes that this one lacks, and applies them. Returns false if a request
+   * failed.
+   */
   async #takeFrom(brokerGroup: string, session: LeaderSession): Promise<boolean> {
     const { backend, clock } = this.#deps;
     for (let part: number | undefined = 0; part !== undefined && session === this.#session;) {
@@ -88,8 +91,8 @@ export class SettingsReconciler implements Disposable {
 }
 
 /**
- * Adds another broker group to the list, in case it disappears before it announces itself. The record has no version, so any
- * explicit change overrides it.
+ * Adds another broker group to the cluster's list of broker groups, in case that broker group disappears before it adds itself.
+ * The new entry has no version, so any explicit change overrides it.
  */
 function noteGroup(name: string, { brokerGroups }: LeaderSession): Promise<void> {
   const record = { name, deleted: false, mode: 'open', stamp: unversioned } as const;
@@ -97,8 +100,8 @@ function noteGroup(name: string, { brokerGroups }: LeaderSession): Promise<void>
 }
 
 /**
- * Applies the fetched changes, and resolves when each has been applied or refused. Refused changes are fetched again in the next
- * round.
+ * Applies the settings changes fetched from another broker group. Resolves when each change has been applied or refused. A
+ * refused change is fetched again in the next sync.
  */
 async function take(
   { access, consumerGroups, brokerGroups }: LeaderSession,

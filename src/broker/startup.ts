@@ -1,7 +1,7 @@
 import type { HealthChecks } from '../metrics/health.ts';
 import type { Readiness } from './readiness.ts';
 
-/** Called with the current phase of a starting replica, and its progress in percent if known. */
+/** A callback that receives the current startup phase of a replica, and the phase's progress in percent if that is known. */
 export type OnPhase = (doing: string, percent?: number) => void;
 
 /** Provides a broker's health checks, which are available even while the broker is still starting. */
@@ -13,7 +13,7 @@ export class Startup {
     this.#phase = percent === undefined ? doing : `${doing}: ${percent} %`;
   };
 
-  /** Marks recovery as complete. From now on, `readiness` decides whether the broker is ready. */
+  /** Marks startup as complete. From now on, the health checks use `readiness` to decide whether the broker is ready. */
   finish(readiness: Pick<Readiness, 'failure' | 'warnings'>): void {
     this.#phase = undefined;
     this.#readiness = readiness;

@@ -1,15 +1,16 @@
-/** Thrown for a malformed payload. This error always means bad input from the sender, never a broken invariant. */
+/** Thrown when bytes cannot be decoded. This error always means that the input is malformed, never that an invariant is broken. */
 export class DecodeError extends Error {
   override readonly name = 'DecodeError';
 }
 
 const twoTo32 = 0x1_0000_0000;
-/** The bytes reserved for a length prefix, which are enough for lengths below 2^28. */
+/** The number of bytes that `Writer.lengthRoom` reserves for a varint length prefix. Four bytes hold any length below 2^28. */
 const lengthRoomBytes = 4;
 
 /**
- * Appends values to a growing buffer. Integers are little-endian, and `varint` is LEB128 as in protobuf. 64-bit numbers must be
- * safe integers. `headroom` bytes are reserved before the payload, for a header that can only be written at the end.
+ * Serializes values into a buffer that grows as needed. Fixed-size integers are little-endian, and `varint` is LEB128 as in
+ * protobuf. 64-bit numbers must be safe integers. The writer leaves `headroom` bytes free before the payload, so that the caller
+ * can add a header after the payload is complete.
  */
 export class Writer {
   #buffer: Buffer;
@@ -22,7 +23,7 @@ export class Writer {
     this.#buffer = Buffer.allocUnsafe(this.headroom + (options.capacity ?? 256));
   }
 
-  /** The current payload size in bytes. */
+  /** The number of bytes written so far, not counting the headroom reserved for a header. */
   get length(): number {
     return this.#length - this.headroom;
   }
@@ -88,8 +89,8 @@ export class Writer {
   }
 
   /**
-   * Fills the reserved prefix with the number of bytes written since `start`. The varint is padded to 4 bytes, which protobuf
-   * allows.
+   * Fills in the length prefix that `lengthRoom` reserved with the number of bytes written since then. `start` is the value that
+   * `lengthRoom` returned. The varint is padded to 4 bytes, which protobuf allows.
    */
   patchLength(start: number): this {
     let rest = this.length - start;
@@ -107,7 +108,7 @@ export class Writer {
     return this;
   }
 
-  /** Returns the headroom and the payload as one buffer. The writer must not be used afterwards. */
+  /** Returns the written bytes, preceded by the headroom reserved for a header. The caller must not use the writer afterwards. */
   finish(): Buffer {
     return this.#buffer.subarray(0, this.#length);
   }
@@ -121,7 +122,10 @@ export class Writer {
   }
 }
 
-/** Reads what `Writer` wrote. Reading past the end throws `DecodeError`. `bytes` and `raw` return views, not copies. */
+/**
+ * Decodes values in the format that `Writer` produces. Reading past the end throws `DecodeError`. The methods `bytes` and `raw`
+ * return views of the buffer, not copies.
+ */
 export class Reader {
   readonly #buffer: Buffer;
   #position: number;
@@ -190,14 +194,17 @@ export class Reader {
     return new Reader(this.#buffer, at, at + bytes);
   }
 
-  /** Reads an item count. Throws `DecodeError` if the remaining bytes cannot hold that many items of at least `itemBytes` each. */
+  /**
+   * Reads the number of items in a list. Throws `DecodeError` if the remaining bytes are too few for that many items, given that
+   * each item needs at least `itemBytes` bytes.
+   */
   count(itemBytes: number): number {
     const count = this.varint();
     if (count * itemBytes > this.remaining) throw new DecodeError(`count ${count} exceeds the payload`);
     return count;
   }
 
-  /** Throws `DecodeError` if any bytes are left. */
+  /** Checks that the whole input has been read, and throws `DecodeError` if any bytes are left. */
   end(): void {
     if (this.remaining !== 0) throw new DecodeError(`${this.remaining} bytes left over`);
   }
@@ -210,14 +217,14 @@ export class Reader {
   }
 }
 
-/** Returns the value at index `code`. Throws `DecodeError` if there is none. */
+/** Decodes an enum by returning `values[code]`. Throws `DecodeError` if `code` is out of range. */
 export function pick<T>(values: readonly T[], code: number): T {
   const value = values[code];
   if (value === undefined) throw new DecodeError(`unknown value ${code}`);
   return value;
 }
 
-/** Returns the size of `value` as a varint. */
+/** Returns the number of bytes needed to encode `value` as a varint. */
 export function varintBytes(value: number): number {
   let bytes = 1;
   for (let rest = value; rest >= 128; rest = Math.floor(rest / 128)) bytes += 1;

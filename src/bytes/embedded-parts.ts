@@ -1,18 +1,22 @@
 import { Reader, Writer } from './bytes.ts';
 import { skipField } from './protobuf.ts';
 
-/** The embedded messages of a message type, keyed by their wire tags. */
+/** Describes the fields of a protobuf message type whose values are themselves messages. The map is keyed by wire tag. */
 export type EmbeddedMessages = ReadonlyMap<number, EmbeddedMessage>;
 
 export interface EmbeddedMessage {
-  /** Whether each occurrence of the field is a separate message. */
+  /**
+   * Whether the protobuf field is `repeated`, so that each occurrence is a separate message and must not be merged with the
+   * others.
+   */
   readonly isRepeated: boolean;
   readonly embedded: EmbeddedMessages;
 }
 
 /**
- * Returns false if a singular protobuf field of message type is split into several parts. The protobuf specification merges
- * the parts, but protobufjs keeps only the last one. Throws `DecodeError`.
+ * Returns false if a non-repeated protobuf field of message type occurs more than once, at any depth. The protobuf specification
+ * says to merge such occurrences, but protobufjs keeps only the last one.
+ * @throws DecodeError
  */
 export function isWhole(message: Buffer, embedded: EmbeddedMessages): boolean {
   if (embedded.size === 0) return true;
@@ -33,8 +37,9 @@ export function isWhole(message: Buffer, embedded: EmbeddedMessages): boolean {
 }
 
 /**
- * Returns a copy of a protobuf message in which the parts of each split field are merged. The merged fields follow all other
- * fields. Throws `DecodeError`.
+ * Returns a copy of a protobuf message in which all occurrences of each non-repeated message field are merged into one. The
+ * merged fields are written after all other fields.
+ * @throws DecodeError
  */
 export function joinParts(message: Buffer, embedded: EmbeddedMessages): Buffer {
   if (embedded.size === 0) return message;

@@ -7,11 +7,11 @@ const none: Buffer = Buffer.alloc(0);
  * pass only bytes that the gateway has validated.
  */
 export class FieldCursor {
-  /** The tag of the current field: its number times 8, plus its wire type. */
+  /** The protobuf tag of the current field, which is the field number times 8 plus the wire type. */
   tag = 0;
-  /** Where the value of the current field starts, after its tag and length. */
+  /** The buffer offset at which the current field's value starts, after its tag and any length prefix. */
   start = 0;
-  /** Where the current field ends. */
+  /** The buffer offset just past the end of the current field. */
   end = 0;
   #data = none;
   #limit = 0;
@@ -24,7 +24,7 @@ export class FieldCursor {
     return this;
   }
 
-  /** Moves to the next field. After the last field, returns false and releases the buffer. */
+  /** Moves to the next field. If there is none, returns false and drops the reference to the buffer. */
   next(): boolean {
     if (this.end >= this.#limit) {
       this.#data = none;

@@ -1,12 +1,18 @@
 import { hash } from 'node:crypto';
 
-/** For inputs of this size or larger, node:crypto is faster than this module, even though node:crypto allocates objects. */
+/**
+ * Inputs of at least this many bytes are hashed with node:crypto. At that size it is faster than this module, despite its
+ * allocations.
+ */
 const longBytes = 128;
 const blockBytes = 64;
-/** The offset of the message length in the last block. */
+/** The byte offset in the final MD5 block at which the padding stores the input's length. */
 const lengthAt = 56;
 
-/** The addend, rotation and word index for each of the 64 steps, which form four rounds of 16 (RFC 1321). */
+/**
+ * The numbers of MD5's 64 steps, which form four rounds of 16. The tables below hold each step's additive constant, rotation and
+ * input word index (RFC 1321).
+ */
 const steps = Array.from({ length: 64 }, (_, i) => i);
 const addends = Int32Array.from(steps, (i) => Math.floor(Math.abs(Math.sin(i + 1)) * 2 ** 32));
 const shiftsOfRounds = [7, 12, 17, 22, 5, 9, 14, 20, 4, 11, 16, 23, 6, 10, 15, 21];

@@ -18,7 +18,7 @@ export function writeU64(bytes: Buffer, at: number, value: number): void {
   bytes.writeUInt32LE(Math.floor(value / two32), at + 4);
 }
 
-/** Whether `readU64` would succeed. */
+/** Returns whether the 64-bit number at offset `at` is a safe integer, so that `readU64` can read it without throwing. */
 export function isSafeU64(bytes: Buffer, at: number): boolean {
   return bytes.readUInt32LE(at + 4) < highEnd;
 }

@@ -1,13 +1,13 @@
 /**
- * Whether a retry can succeed. `elsewhere` means that it can succeed on another broker. `unknown` means that the first attempt
- * may have taken effect.
+ * Whether retrying a failed request can succeed. `elsewhere` means that a retry can succeed on another broker. `unknown` means
+ * that the failed attempt may have taken effect.
  */
 export type Retry = 'yes' | 'elsewhere' | 'no' | 'unknown';
 
 interface CodeInfo {
   readonly retry: Retry;
   readonly meaning: string;
-  /** What to do next. */
+  /** Advice that tells the user what to do about the error. */
   readonly next: string;
 }
 
@@ -214,7 +214,7 @@ export function isErrorCode(text: string): text is ErrorCode {
   return Object.hasOwn(errorCodes, text);
 }
 
-/** The error codes that mean no leader accepted the request. A retry may succeed on another broker, or later on the same broker. */
+/** The error codes which mean that no leader accepted the request. A retry may succeed on another broker, or later on the same one. */
 export const unavailableCodes: ReadonlySet<ErrorCode> = new Set([
   'NOT_LEADER',
   'NO_LEADER',

@@ -7,11 +7,14 @@ type ErrorDetails = Readonly<Record<string, string | number | boolean>>;
 export class FlotillaError extends Error {
   override readonly name = 'FlotillaError';
   readonly code: ErrorCode;
-  /** What to do about the error. This is an own property, so that Node.js prints it if the error is uncaught. */
+  /**
+   * Advice on what to do about the error. It is an own property rather than a getter, so that Node.js prints it for an uncaught
+   * error.
+   */
   readonly next: string;
   /** Machine-readable details. The property is absent if there are none, so that Node.js does not print it as undefined. */
   declare readonly details: ErrorDetails | undefined;
-  /** The message id of a failed send. If you retry with this id, the message is stored only once. */
+  /** The id of the message whose send failed. If you send the message again with this id, the cluster stores it only once. */
   declare readonly messageId: string | undefined;
 
   constructor(
@@ -36,8 +39,8 @@ export class FlotillaError extends Error {
   }
 
   /**
-   * `refused` means that the request did not and will not take effect. `unknown` means that it may have taken effect, or still
-   * may.
+   * Whether the failed request may have taken effect. `refused` means that it did not and never will. `unknown` means that it may
+   * have taken effect, or still may.
    */
   get outcome(): 'refused' | 'unknown' {
     return errorCodes[this.code].retry === 'unknown' ? 'unknown' : 'refused';
@@ -58,7 +61,7 @@ export class FlotillaError extends Error {
   }
 }
 
-/** A violated invariant, which is always a bug. The process must exit. */
+/** Thrown when an internal invariant is violated. This always indicates a bug, and the process must exit. */
 export class InvariantError extends Error {
   override readonly name = 'InvariantError';
 }
@@ -68,7 +71,7 @@ export function toError(thrown: unknown): Error {
   return thrown instanceof Error ? thrown : new Error(String(thrown));
 }
 
-/** Converts a thrown value to a FlotillaError. Any other error is unexpected and gets the code INTERNAL. */
+/** Converts a thrown value to a FlotillaError. A value that is not already a FlotillaError is wrapped with the code INTERNAL. */
 export function asFlotillaError(thrown: unknown): FlotillaError {
   return FlotillaError.is(thrown)
     ? thrown
@@ -83,7 +86,10 @@ export function assert(condition: boolean, message: string | (() => string)): as
   if (!condition) throw new InvariantError(typeof message === 'string' ? message : message());
 }
 
-/** Marks a switch as exhaustive. */
+/**
+ * Call this in the default case of a switch, so that the compiler checks that all cases are handled. It throws if it is ever
+ * reached.
+ */
 export function unreachable(value: never): never {
   throw new InvariantError(`unhandled case ${JSON.stringify(value)}`);
 }

@@ -12,8 +12,8 @@ function distance(a: string, b: string): number {
 }
 
 /**
- * Returns the candidate that is most similar to a misspelled text, or undefined if more than about a third of the characters
- * differ.
+ * Returns the candidate that is most similar to the misspelled `text`. Returns undefined if even the best candidate differs in
+ * more than about a third of the characters.
  */
 export function nearest(text: string, candidates: Iterable<string>): string | undefined {
   let best: string | undefined;

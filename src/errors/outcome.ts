@@ -12,7 +12,7 @@ export type Outcome<T> =
 export type Failure = Exclude<Outcome<never>, { readonly kind: 'done' }>;
 export type Refusal = Extract<Outcome<never>, { readonly kind: 'refused' }>;
 
-/** The outcome of a local check, which is never unknown. */
+/** An outcome that is either `done` or `refused`. Local checks return this type, because their result is never `unknown`. */
 export type Checked<T> = Exclude<Outcome<T>, { readonly kind: 'unknown' }>;
 
 export function done<T>(value: T): Checked<T> {

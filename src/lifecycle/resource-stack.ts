@@ -1,4 +1,4 @@
-/** Owns opened resources and closes them in reverse order, collecting every failure. */
+/** Owns a set of open resources. Disposing the stack closes all of them in reverse order, and then throws any errors that occurred. */
 export class ResourceStack implements AsyncDisposable {
   #closers: (() => unknown)[] = [];
 

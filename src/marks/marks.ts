@@ -1,6 +1,7 @@
 /**
- * Marks name rare states that the tests must reach, because a suite that never reaches a state proves nothing about it. The code
- * calls `mark(name)` when it enters such a state. Outside tests there is no listener, and a call costs one comparison.
+ * The names of all coverage marks. A mark identifies a rare state that the tests must reach, because a test suite proves nothing
+ * about a state that it never reaches. The code calls `mark(name)` when it enters such a state. Outside tests there is no
+ * listener, and the call costs one comparison.
  */
 export const markNames = [
   // elections
@@ -114,7 +115,7 @@ export type MarkName = (typeof markNames)[number];
 
 let listener: ((name: MarkName) => void) | undefined;
 
-/** Sets the listener that is called for every mark reached. Pass undefined to remove it. */
+/** Sets the listener that is called whenever the code reaches a coverage mark. Pass undefined to remove the listener. */
 export function listenToMarks(listen: ((name: MarkName) => void) | undefined): void {
   listener = listen;
 }

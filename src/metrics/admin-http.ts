@@ -23,19 +23,22 @@ interface ConnectionFront {
 interface AdminHttpOptions {
   readonly checks: HealthChecks;
   readonly metrics: Metrics;
-  /** Called for each new connection, and closes it if the process has too many. @default accepts all connections */
+  /**
+   * Called for each new connection. The callback closes the socket if the process has too many open. @default accepts all
+   * connections
+   */
   readonly admit?: (socket: Socket) => void;
-  /** Terminates TLS and passes on the decrypted connections. @default all connections are plaintext */
+  /** Creates the TLS layer, which passes each decrypted connection to `accept`. @default all connections are plaintext */
   readonly front?: ((accept: (socket: Socket) => void) => ConnectionFront) | undefined;
-  /** Above this limit, the connection that has been idle the longest is closed. @default 64 */
+  /** The maximum number of open connections. Above it, the server closes the connection that has been idle the longest. @default 64 */
   readonly connectionsMax?: number;
-  /** Timeout for the headers of a request, including the first request on a connection. @default 5000 */
+  /** The time allowed for a client to send the headers of a request, including the first request on a connection. @default 5000 */
   readonly headersTimeoutMs?: number;
 }
 
 const CONNECTIONS_MAX = 64;
 const HEADERS_TIMEOUT_MS = 5000;
-/** Idle timeout between requests on a connection. It exceeds the usual 15-second scrape interval. */
+/** How long an HTTP connection may be idle between requests. It exceeds the usual 15-second Prometheus scrape interval. */
 const IDLE_TIMEOUT_MS = 20_000;
 const BASE = 'http://localhost';
 const TEXT = 'text/plain; charset=utf-8';
@@ -72,7 +75,7 @@ function probe(
   return { status, type: TEXT, body: result.ok ? 'ok\n' : `failed\n${lines}` };
 }
 
-/** Returns the handler for a path, or undefined if the path is unknown. */
+/** Returns the handler for a health probe path or for /metrics, or undefined for any other path. */
 function resourceAt(
   { checks, metrics }: AdminHttpOptions,
   url: URL,
@@ -109,7 +112,7 @@ function responseTo(
   return read();
 }
 
-/** Whether the path is neither a probe nor the metrics, and so may be a dashboard page. */
+/** Returns whether the request's path is neither a health probe nor /metrics, in which case it may be a dashboard page. */
 function isPage(options: AdminHttpOptions, { url = '/' }: IncomingMessage): boolean {
   return URL.canParse(url, BASE) && resourceAt(options, new URL(url, BASE)) === undefined;
 }
@@ -148,7 +151,7 @@ function listen(server: Server, address: string): Promise<void> {
 
 /** Limits a server's connections by closing the one that has been idle the longest, so that new connections are always accepted. */
 function limitConnections(server: Server, connectionsMax: number): void {
-  /** Least recently active first. */
+  /** The open connections, ordered from least to most recently active. */
   const connections = new Set<Socket>();
   server.on('connection', (socket: Socket) => {
     connections.add(socket);
@@ -161,7 +164,7 @@ function limitConnections(server: Server, connectionsMax: number): void {
   });
 }
 
-/** Passes new connections through the `ConnectionFront` before they reach the server's HTTP parser. */
+/** Routes the server's new connections through the TLS layer that `frontOf` creates, before they reach the HTTP parser. */
 function putBefore(server: Server, frontOf: NonNullable<AdminHttpOptions['front']>): void {
   const [parse] = server.listeners('connection');
   assert(parse !== undefined, 'an HTTP server parses its connections');
@@ -208,12 +211,12 @@ export class AdminHttp implements AsyncDisposable {
     return new AdminHttp(server, options);
   }
 
-  /** Routes all paths other than the probes and /metrics to the handler. Pass undefined to stop serving pages. */
+  /** Sets the handler for all paths other than the health probes and /metrics. Pass undefined to remove the handler. */
   servePages(handler: PageHandler | undefined): void {
     this.#pages = handler;
   }
 
-  /** The bound host:port. */
+  /** The address that the server listens on, as host:port. */
   get address(): string {
     const bound = this.#server.address();
     assert(bound !== null && typeof bound === 'object', 'it listens on TCP');

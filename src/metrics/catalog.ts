@@ -1,11 +1,14 @@
-/** Describes a metric. A metric's name includes its unit, if any, and a counter's name ends in `_total`. */
+/**
+ * The type, help text and label names of a metric. By convention, a metric's name includes its unit, and a counter's ends in
+ * `_total`.
+ */
 interface Declaration {
   readonly kind: 'counter' | 'gauge' | 'histogram';
   readonly help: string;
   readonly labels?: readonly string[];
 }
 
-/** Process metrics of brokers and NameServers. */
+/** The metrics about the operating system process, which both brokers and NameServers report. */
 export const processMetrics = {
   flotilla_build_info: {
     kind: 'gauge',
@@ -53,7 +56,7 @@ export const processMetrics = {
   nodejs_eventloop_busy_seconds_total: { kind: 'counter', help: 'Time the event loop spent busy.' },
 } as const satisfies Record<string, Declaration>;
 
-/** Client request metrics of brokers and NameServers. */
+/** The metrics about client requests, which both brokers and NameServers report. */
 export const gatewayMetrics = {
   flotilla_send_duration_seconds: {
     kind: 'histogram',

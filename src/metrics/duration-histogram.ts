@@ -4,13 +4,13 @@ const boundsSeconds = [
   0.5, 1, 2.5, 5, 10,
 ] as const;
 
-/** The number of cells in a histogram: one per bucket, one for the overflow, and one for the sum. */
+/** The length of a histogram's backing array: one count per bucket, one count for values above the last bucket, and the sum. */
 export const histogramCells = 22;
 const sumCell = histogramCells - 1;
 
 /**
- * A histogram of durations. One thread writes the cells. Other threads may read them without locking, because each cell is a
- * single number.
+ * A histogram of durations, backed by an array that threads can share. Only one thread may add values. Other threads may read
+ * without locking, because each array element is a single number.
  */
 export class DurationHistogram {
   readonly #cells: Float64Array;
@@ -43,17 +43,17 @@ export class DurationHistogram {
     }
   }
 
-  /** Returns a snapshot. */
+  /** Returns a copy of the histogram that later observations do not change. */
   copy(): DurationHistogram {
     return new DurationHistogram(this.#cells.slice());
   }
 
-  /** Returns the observations added since an earlier snapshot. */
+  /** Returns a histogram of the observations that were added after the copy `earlier` was made. */
   since(earlier: DurationHistogram): DurationHistogram {
     return new DurationHistogram(this.#cells.map((cell, at) => cell - (earlier.#cells[at] ?? 0)));
   }
 
-  /** Estimates a quantile by linear interpolation within its bucket. Returns undefined if the histogram is empty. */
+  /** Estimates the quantile `part` (0 to 1) by linear interpolation within its bucket. Returns undefined if the histogram is empty. */
   quantileMs(part: number): number | undefined {
     const wanted = this.count * part;
     if (wanted === 0) return undefined;

@@ -1,8 +1,8 @@
 import type { Clock } from '../runtime/clock.ts';
 
-/** The sampling interval. */
+/** How often the event loop delay is sampled. */
 const checkIntervalMs = 100;
-/** A delay is reported for at least this long, so that every scraper and dashboard sees it. */
+/** A peak in the event loop delay is reported for at least this long, so that every scraper and dashboard sees it. */
 const keptMs = 15_000;
 
 /** Tracks the maximum event loop delay of this process over the last 15 to 30 seconds. */

@@ -1,5 +1,5 @@
 import { toError } from '../errors/flotilla-error.ts';
-/** A named health check. It must be cheap and should not throw. An exception counts as a failure. */
+/** A named health check. Its `failure` function must be cheap and should not throw. If it does throw, the check fails. */
 export interface Check {
   readonly name: string;
   /** Returns a one-line reason for the failure, or undefined if the check passes. */
@@ -10,11 +10,14 @@ export interface Check {
 export interface HealthChecks {
   /** Liveness checks. They must not depend on other processes, because a failure causes this process to be restarted. */
   readonly live: readonly Check[];
-  /** Readiness checks: the process can participate in the cluster and serve requests. */
+  /** Readiness checks, which pass when the process can participate in the cluster and serve requests. */
   readonly ready: readonly Check[];
-  /** Startup checks: recovery has finished. The failure reason reports its progress. */
+  /** Startup checks, which pass when the process has recovered its data. Until then, the failure reason reports the progress. */
   readonly startup: readonly Check[];
-  /** Problems that the readiness probe reports without failing, because taking this process out of service would not help. */
+  /**
+   * Returns problems that the readiness probe lists but does not fail on, because taking this process out of service would not
+   * help.
+   */
   readonly warnings?: () => readonly string[];
 }
 

@@ -2,11 +2,11 @@ import { assert } from '../errors/flotilla-error.ts';
 import { catalog, type MetricName } from './catalog.ts';
 import { DurationHistogram } from './duration-histogram.ts';
 
-/** The labels of one sample. Values must come from a bounded set, so never use message, client or request ids. */
+/** The labels of one metric sample. Label values must come from a bounded set, so never use message, client or request ids. */
 export type Labels = Readonly<Record<string, string>>;
 export type Sample = readonly [Labels, number];
 export type HistogramSample = readonly [Labels, DurationHistogram];
-/** Returns a metric's current value or samples. The result is empty if the value is unknown. */
+/** A function that returns a metric's current value, or its labelled samples. It returns no samples if the value is unknown. */
 type Reader = () => number | DurationHistogram | Iterable<Sample | HistogramSample>;
 
 function escape(text: string): string {
@@ -35,7 +35,7 @@ function* sampleLines(name: string, read: Reader): Generator<string> {
   else for (const [labels, value] of found) yield* valueLines(name, labels, value);
 }
 
-/** The metrics of a process. Values are read during a scrape, and nothing runs between scrapes. */
+/** The registry of a process's Prometheus metrics. It reads their values only during a scrape, and does no work between scrapes. */
 export class Metrics {
   readonly #readers = new Map<MetricName, Reader>();
   readonly #preparations: (() => Promise<void> | void)[] = [];

@@ -10,7 +10,7 @@ const MICROSECONDS = 1e6;
 /** The open file limit of the process, and the number of connections that were rejected to stay below it. */
 interface OpenFileLimit {
   readonly limit: number;
-  /** Keyed by port. */
+  /** The number of connections that were rejected to stay below the open file limit, keyed by the name of the port. */
   readonly rejected: Readonly<Record<string, number>>;
 }
 

@@ -10,7 +10,10 @@ interface SendLatency {
 
 const checkIntervalMs = 5000;
 
-/** Reports the current send latency without a metrics server, by keeping histogram snapshots from the last 10 seconds. */
+/**
+ * Computes the send latency of the last 5 to 10 seconds, so that a broker can report it without a Prometheus server. It copies
+ * the cumulative latency histogram every 5 seconds and subtracts the older copy from the current histogram.
+ */
 export class RecentSends implements Disposable {
   readonly #sendTimes: SendTimes;
   readonly #timer: Disposable;
@@ -27,7 +30,7 @@ export class RecentSends implements Disposable {
     });
   }
 
-  /** Undefined if no send succeeded recently. */
+  /** The median and 99th percentile latency of recent sends, or undefined if no send succeeded in the last 5 to 10 seconds. */
   get latency(): SendLatency | undefined {
     const times = this.#sendTimes.done.since(this.#before);
     const [p50Ms, p99Ms] = [times.quantileMs(0.5), times.quantileMs(0.99)];

@@ -18,7 +18,7 @@ export const refusalReasons = [
 ] as const;
 export type RefusalReason = (typeof refusalReasons)[number];
 
-/** Counts the requests that a process refused because of a quota or a full queue, by reason. */
+/** Counts the requests that a process refused because of a quota or a full queue. Each refusal reason has its own counter. */
 export class Refusals {
   readonly #counts = new Map<RefusalReason, number>(refusalReasons.map((reason) => [reason, 0]));
 

@@ -1,12 +1,15 @@
 import { DurationHistogram } from './duration-histogram.ts';
 import type { HistogramSample } from './metrics.ts';
 
-/** Latency of calls to this process, from receiving the complete request to responding, by method and response code. */
+/**
+ * Records the latency of RPC calls to this process, in one histogram per method and response code. Latency is measured from
+ * receiving the complete request to sending the response.
+ */
 export class RpcTimes {
   /** Histograms by method and response code. Both come from fixed lists, so the number of series is bounded. */
   readonly #methods = new Map<string, Map<string, DurationHistogram>>();
 
-  /** Returns a function that records the latency of one method's calls. The caller should create it once and reuse it. */
+  /** Returns a function that records the latency of calls to `method`. The caller should create that function once and reuse it. */
   of(method: string): (code: string, ms: number) => void {
     const byCode = this.#methods.get(method) ?? new Map<string, DurationHistogram>();
     this.#methods.set(method, byCode);

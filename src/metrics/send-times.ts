@@ -2,7 +2,7 @@ import type { Outcome } from '../errors/outcome.ts';
 import { DurationHistogram } from './duration-histogram.ts';
 import type { HistogramSample } from './metrics.ts';
 
-/** Latency of a gateway's send requests, from arrival to response, by outcome. */
+/** Records the latency of send requests at a gateway, from arrival to response. Each outcome has its own histogram. */
 export class SendTimes {
   readonly #times = {
     done: new DurationHistogram(),

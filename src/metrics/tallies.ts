@@ -1,34 +1,34 @@
 import type { Labels, Sample } from './metrics.ts';
 
-/** The monotonically increasing counters of one item. */
+/** The counters of one tracked item, such as a topic, keyed by counter name. The values never decrease. */
 type Counts<Field extends string> = Record<Field, number>;
 
 interface Tally<Field extends string> {
   readonly labels: Labels;
   readonly counts: Counts<Field>;
-  /** The counts at the last scrape. */
+  /** A copy of the item's counters, taken at the last metrics scrape. */
   scraped: Readonly<Counts<Field>>;
   /**
-   * The counts when the item got its own series, which are subtracted from its samples. Undefined while it counts toward
-   * `(others)`.
+   * The item's counter values at the time when it was given its own time series. That series reports only the increase since
+   * then. Undefined while the item is aggregated under the label `(others)`.
    */
   base: Readonly<Counts<Field>> | undefined;
-  /** A decaying measure of recent activity. */
+  /** How busy the item has been recently. Each scrape decays this value and adds the increase of the item's `busy` counter. */
   heat: number;
 }
 
 interface TalliesOptions<Field extends string> {
   readonly labels: readonly string[];
   readonly zero: Readonly<Counts<Field>>;
-  /** The counter that measures how busy an item is. */
+  /** The name of the counter by which items are ranked. The items for which it grows fastest get their own time series. */
   readonly busy: NoInfer<Field>;
 }
 
-/** The label value for items without their own series. It cannot collide with a topic or consumer group name. */
+/** The label value under which items without their own time series are aggregated. It is not a valid topic or consumer group name. */
 export const others = '(others)';
-/** The fraction of the heat that carries over to the next scrape. */
+/** The decay factor that each metrics scrape applies to an item's activity score (`heat`). */
 const cooling = 0.9;
-/** An item displaces one that has its own series only if its `heat` is higher by this factor, which prevents flapping. */
+/** To take over another item's time series slot, an item must be this many times as busy. The margin prevents flapping. */
 const advantage = 2;
 
 function scoreOf({ heat, base }: Tally<string>): number {
@@ -36,9 +36,9 @@ function scoreOf({ heat, base }: Tally<string>): number {
 }
 
 /**
- * Keeps the same counters for many items, such as topics. The busiest items get their own time series and the rest are aggregated
- * under `(others)`, which keeps scrapes small. When an item moves to a different series, its earlier counts stay in the old
- * series, so no counter ever decreases.
+ * Keeps a set of counters for each of many items, such as topics. To keep metrics scrapes small, only the busiest items get their
+ * own time series, and the rest are aggregated under the label `(others)`. When an item moves to a different series, its earlier
+ * counts stay in the old series, so no reported counter ever decreases.
  */
 export class Tallies<Field extends string> {
   readonly #options: TalliesOptions<Field>;
@@ -51,8 +51,8 @@ export class Tallies<Field extends string> {
   }
 
   /**
-   * Returns the counters of one item, for the caller to increment.
-   * @param values the label values
+   * Returns the counters of one item, such as a topic, for the caller to increment.
+   * @param values the label values that identify the item
    */
   of(...values: readonly string[]): Counts<Field> {
     const key = values.join('\0');
@@ -66,14 +66,14 @@ export class Tallies<Field extends string> {
     return tally.counts;
   }
 
-  /** Drops the items that no longer exist. */
+  /** Drops the counters of every item for which `exists` returns false. */
   keep(exists: (labels: Labels) => boolean): void {
     for (const [key, { labels }] of this.#all) if (!exists(labels)) this.#all.delete(key);
   }
 
   /**
-   * Decides which items get their own series. The caller must call this method before each scrape.
-   * @param ownMax the maximum number of items with their own series
+   * Selects the busiest items, which get their own time series. The caller must call this method before each metrics scrape.
+   * @param ownMax the maximum number of items with their own time series
    */
   settle(ownMax: number): void {
     const { busy } = this.#options;
@@ -91,14 +91,17 @@ export class Tallies<Field extends string> {
     }
   }
 
-  /** Returns the lowest score that still earns an item its own series. */
+  /** Returns the activity score of the item at rank `place`, which is the lowest score that still gets its own time series. */
   #scoreOf(place: number): number {
     if (this.#all.size <= place) return -Infinity;
     const scores = Float64Array.from(this.#all.values(), scoreOf).sort();
     return scores[scores.length - place] ?? Infinity;
   }
 
-  /** Returns the counts from which an item's own series starts. The item's earlier counts stay under `(others)`. */
+  /**
+   * Starts a separate time series for the item, and returns the counter values to subtract from its samples. The counts that the
+   * item accumulated earlier stay in the aggregated `(others)` series.
+   */
   #begin(tally: Tally<Field>): Readonly<Counts<Field>> {
     const { zero } = this.#options;
     if (tally.scraped === zero) return zero;
@@ -110,14 +113,14 @@ export class Tallies<Field extends string> {
     for (const field in this.#rest) this.#rest[field] += counts[field] - scraped[field];
   }
 
-  /** The number of items without their own series. */
+  /** The number of items that have no time series of their own and are aggregated under the label `(others)`. */
   get leftOut(): number {
     let count = 0;
     for (const { base } of this.#all.values()) if (base === undefined) count += 1;
     return count;
   }
 
-  /** Yields the value of `field` for every series, as of the last `settle`. */
+  /** Yields one sample of the counter `field` for each time series. The values are those recorded by the last call to `settle`. */
   *samples(field: Field): Generator<Sample> {
     for (const { labels, scraped, base } of this.#all.values())
       if (base !== undefined) yield [labels, scraped[field] - base[field]];

@@ -2,20 +2,20 @@ import { Tallies } from './tallies.ts';
 
 interface StoredRequest {
   readonly topic: string;
-  /** The number of messages. */
+  /** The number of messages in the send request. */
   readonly count: number;
   readonly records: Buffer;
 }
 
-/** What one receive request delivered. */
+/** The number and total size of the messages that one receive request delivered to a consumer. */
 interface Delivered {
   readonly messages: number;
   readonly bytes: number;
-  /** How many of the messages were redeliveries. */
+  /** How many of the delivered messages had been delivered to the consumer group before. */
   readonly redelivered: number;
 }
 
-/** The reasons for which a leader redirects sends to other broker groups. */
+/** The reasons for which a leader redirects a send to another broker group, each with an initial count of zero. */
 const elsewhere = { slow: 0, disk: 0, overloaded: 0, repeated: 0 };
 export type ElsewhereReason = keyof typeof elsewhere;
 
@@ -32,12 +32,12 @@ export class Traffic {
     busy: 'messages',
   });
 
-  /** Sends that were redirected to other broker groups. */
+  /** The number of sends that this leader redirected to other broker groups, for each reason. */
   readonly elsewhere: Record<ElsewhereReason, number> = { ...elsewhere };
 
   /**
-   * Counts the messages of a stored send request.
-   * @param part the fraction of the messages that were new and not duplicates
+   * Adds a stored send request to its topic's message and byte counters.
+   * @param part the fraction (0 to 1) of the request's messages that were not duplicates. Only that fraction is counted.
    */
   stored({ topic, count, records }: StoredRequest, part: number): void {
     const counts = this.topics.of(topic);

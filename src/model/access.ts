@@ -18,7 +18,7 @@ export interface AccessRule extends RuleKey {
   readonly actions: readonly Action[];
 }
 
-/** A user, without the secret key. */
+/** A user account and its access rules. The user's secret key is not included. */
 export interface UserInfo {
   readonly name: string;
   readonly administrator: boolean;

@@ -7,10 +7,10 @@ export interface SeedingStatus {
   readonly totalBytes: number;
 }
 
-/** Clients that have sent, received or acknowledged through a broker in the last 35 seconds. */
+/** The clients that have sent, received or acknowledged messages through a broker in the last 35 seconds. */
 export interface BusyClients {
   readonly count: number;
-  /** The ids of some of these clients. */
+  /** The client ids of some of the recently active clients. The list may be shorter than `count`. */
   readonly ids: readonly string[];
 }
 
@@ -25,26 +25,28 @@ export interface BrokerStatus {
   readonly durableIndex: number;
   readonly commitIndex: number;
   readonly appliedIndex: number;
-  /** The index just before the first retained entry. */
+  /** The index of the last log entry that retention has deleted. The broker's log starts with the next entry. */
   readonly floorIndex: number;
   readonly durability: 'fsync' | 'page-cache';
   readonly ready: boolean;
-  /** Whether the broker started with damaged entries that are not repaired yet. A faulty broker cannot become the leader. */
+  /** Whether the broker found damaged log entries at startup that are not repaired yet. Such a broker cannot become the leader. */
   readonly faulty: boolean;
-  /** The number of entry ranges that are currently damaged on the broker's disk. */
+  /** The number of ranges of log entries that are currently damaged on the broker's disk. */
   readonly damagedRanges: number;
-  /** Set while the broker is receiving a seed (snapshot transfer). */
+  /** The progress of the snapshot transfer (seed) that the broker is receiving, or undefined if there is none. */
   readonly seeding: SeedingStatus | undefined;
   /**
-   * The broker's role in the membership. `none`: the broker, with its current disk, is not a member yet or not a member at all.
-   * `removed`: the broker has learned that it was removed.
+   * The broker's membership in its broker group. Besides `voter` and `learner`, the values are:
+   * - `none`: the broker, with its current disk, is not a member or has not been added yet.
+   * - `removed`: the broker has learned that it was removed.
+   * - `retired`: the whole broker group has left the cluster.
    */
   readonly membership: 'voter' | 'learner' | 'none' | 'removed' | 'retired';
-  /** The replica's problems, one sentence each. */
+  /** The broker's problems, such as a full disk, described in one sentence each. */
   readonly problems: readonly string[];
   /** The broker's clock at the time of the response, in ms since 1970. 0 for older releases, which do not report it. */
   readonly clockMs: number;
-  /** The Flotilla version. Older releases report neither this field nor the following ones. */
+  /** The Flotilla version that the broker runs. Older releases omit this field and all fields below it. */
   readonly version?: string | undefined;
   /** When the process started, in ms since 1970. */
   readonly startedAtMs?: number | undefined;

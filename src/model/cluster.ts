@@ -3,9 +3,9 @@ import type { TopicConfig } from './topics.ts';
 /** A broker as clients and gateways see it. Addresses are `host:port`. */
 export interface BrokerInfo {
   readonly name: string;
-  /** The address for clients. It serves apache.rocketmq.v2, and the Produce and Admin services of flotilla.v1. */
+  /** The broker's address for clients. It serves the apache.rocketmq.v2 API, and the Produce and Admin services of flotilla.v1. */
   readonly clientAddress: string;
-  /** The address for Raft replication, request forwarding and registration. */
+  /** The broker's address for other servers, which they use for Raft replication, request forwarding and registration. */
   readonly peerAddress: string;
   /** False if the broker is known to be down. Such a broker is never advertised to clients. */
   readonly live: boolean;
@@ -27,16 +27,16 @@ export interface BrokerGroupInfo {
   readonly term: number;
   /** The name of the leader, if one is known. */
   readonly leader: string | undefined;
-  /** Sorted by name, so that responses built from this list are stable. */
+  /** The broker group's brokers. They are sorted by name, so that responses built from this list have a stable order. */
   readonly brokers: readonly BrokerInfo[];
   /** The names of all members, including those that are down and therefore missing from `brokers`. Older releases report none. */
   readonly members?: readonly string[];
   readonly topics: ReadonlyMap<string, TopicConfig>;
-  /** The newest data format that the broker group uses and that its NameServers support. If absent, assume format 1. */
+  /** The newest data format that both the broker group and its NameServers can use. If the field is absent, the format is 1. */
   readonly format?: number;
   /** True if no leader of the broker group has reported its topics yet, so `topics` may be incomplete. */
   readonly hasUnknownTopics?: boolean;
-  /** @default open */
+  /** Whether the broker group is open, or is being drained or decommissioned. @default open */
   readonly mode?: BrokerGroupMode;
 }
 /** An immutable snapshot of the cluster. Every change creates a new object. Broker groups are sorted by name. */
@@ -50,7 +50,10 @@ export interface ClusterView {
   readonly isProvisional?: boolean;
 }
 
-/** Returns whether discovery has finished. Until then, a broker group or topic may exist even if it is missing from the view. */
+/**
+ * Returns whether the process has finished discovering the cluster. Until it has, a broker group or topic may exist even though
+ * it is missing from the view.
+ */
 export function isComplete({ groups, isProvisional = false }: ClusterView): boolean {
   return groups.length > 0 && !isProvisional;
 }
@@ -69,17 +72,17 @@ export function hasOtherOpen({ groups }: ClusterView, without: string): boolean 
   return groups.some((group) => group.name !== without && isOpen(group));
 }
 
-/** Parses a mode from the wire. An empty value, or a mode from a newer release, becomes `open`. */
+/** Parses a broker group mode received over the network. An empty or unknown value, as from a newer release, becomes `open`. */
 export function modeFrom(text: string): BrokerGroupMode {
   return brokerGroupModes.find((mode) => mode === text) ?? 'open';
 }
 
-/** Returns the members that are missing from `brokers` because they are not registered. */
+/** Returns the names of the broker group's members that are not registered with a NameServer, and so are missing from `brokers`. */
 export function absentMembers({ brokers, members = [] }: BrokerGroupInfo): readonly string[] {
   return members.filter((member) => brokers.every(({ name }) => name !== member));
 }
 
-/** Returns the brokers that clients are routed to. Drained brokers are included only if no other broker is live. */
+/** Returns the broker group's live brokers to which clients may be routed. Drained brokers are included only if no other is live. */
 export function routedBrokers({ brokers }: Pick<BrokerGroupInfo, 'brokers'>): readonly BrokerInfo[] {
   const live = brokers.filter((broker) => broker.live);
   const open = live.filter((broker) => broker.drained !== true);

@@ -1,4 +1,4 @@
-/** Matches a cell that spreadsheets would evaluate as a formula. A formula can run programs or leak data. */
+/** Matches a CSV cell that a spreadsheet would evaluate as a formula. Such a formula could run programs or leak data. */
 const formula = /^[=+\-@\t\r]/;
 
 /**

@@ -1,16 +1,16 @@
 import type { TopicType } from './topics.ts';
 
 /**
- * The data formats, which determine what a log may contain. Each format adds to the previous one:
+ * The data format versions, which determine what a broker group's log may contain. Each format adds to the previous one:
  * 1. Individual messages.
  * 2. Packs (producer batches).
- * 3. Commands for topics that are spread across broker groups, and drained members.
- * 4. Commands for moves between broker groups: group modes, and the queues of FIFO topics.
- * 5. Adding queues to FIFO topics that are spread across broker groups.
- * 6. The progress of the cooldown after a move, and leases that are released without using an attempt.
+ * 3. Commands for topics that are spread across broker groups, and for draining members.
+ * 4. Commands for changing a broker group's mode, and for moving the queues of FIFO topics between broker groups.
+ * 5. Commands for adding queues to FIFO topics that are spread across broker groups.
+ * 6. Commands for recording the progress of the cooldown after a move, and for releasing a lease without counting an attempt.
  *
- * A broker group can advance to a format once all of its members support it, and never goes back. A release refuses a data
- * directory whose format it does not support.
+ * A broker group can upgrade to a format once all of its members support it, and can never downgrade. A Flotilla release refuses
+ * to open a data directory whose format it does not support.
  */
 export const dataFormats = {
   first: 1,
@@ -23,7 +23,7 @@ export const dataFormats = {
   newest: 6,
 } as const;
 
-/** Returns the data format that broker groups need in order to share a topic of this type. */
+/** Returns the minimum data format that broker groups need before a topic of this type can be spread across them. */
 export function formatToShare(type: TopicType): number {
   return type === 'FIFO' ? dataFormats.moves : dataFormats.spread;
 }

@@ -4,7 +4,7 @@ export interface DeadLetterQueue {
   readonly group: string;
   readonly topic: string;
   readonly queueId: number;
-  /** The remaining dead letters have offsets in [from, end). */
+  /** The offset at which the queue's remaining dead letters start. They have offsets in the range [from, end). */
   readonly from: number;
   readonly end: number;
   /** The number of dead letters that were neither redriven nor acknowledged. */
@@ -13,13 +13,13 @@ export interface DeadLetterQueue {
 export interface RedriveRequest {
   readonly topic: string;
   readonly queueId: number;
-  /** The request covers the offsets in [from, until). */
+  /** The first offset to redrive. The request covers the dead letters with offsets in the range [from, until). */
   readonly from: number;
   readonly until: number;
   readonly max: number;
-  /** The destination topic, or '' for each dead letter's original topic. */
+  /** The topic to republish the dead letters to, or '' to republish each one to its original topic. */
   readonly to: string;
-  /** Counts the dead letters without moving them. */
+  /** If true, the broker only counts the dead letters and does not redrive them. */
   readonly dryRun: boolean;
 }
 export interface RedriveResult {
@@ -29,8 +29,8 @@ export interface RedriveResult {
    */
   readonly moved: number;
   readonly skipped: number;
-  /** The offset at which the next request continues. Equals `until` if nothing is left. */
+  /** The queue offset at which the next redrive request should start. It equals the request's `until` if no dead letters are left. */
   readonly next: number;
-  /** Why a dead letter was skipped, or '' if none was. */
+  /** The reason why a dead letter could not be redriven, or '' if none was skipped. */
   readonly problem: string;
 }

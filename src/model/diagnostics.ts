@@ -7,17 +7,17 @@ export interface CertificateStatus {
 
 /** A connection between two processes that keeps failing. */
 export interface FailedConnection {
-  /** What failed, such as `cannot connect to broker "b1" at 10.0.0.2:10912`. */
+  /** A description of the failure, such as `cannot connect to broker "b1" at 10.0.0.2:10912`. */
   readonly what: string;
   readonly cause: string;
-  /** The broker at the other end of a replication link, otherwise empty. */
+  /** The name of the remote broker if the failed connection is used for Raft replication, and '' otherwise. */
   readonly peer: string;
 }
 
 /** What a broker or NameServer reports about its certificates, keys and connections. */
 export interface Diagnostics {
   readonly certificates: readonly CertificateStatus[];
-  /** For each set of changed TLS files that the process could not load, the reason for the failure. */
+  /** One error message for each set of TLS files that changed on disk and that the process could not reload. */
   readonly rejectedFiles: readonly string[];
   readonly failedConnections: readonly FailedConnection[];
   /** The number of enabled users whose secret keys the process cannot decrypt. */
@@ -36,7 +36,7 @@ export function validityFault(
   return undefined;
 }
 
-/** Returns one reason for each certificate that is not valid now. */
+/** Returns one error message for each certificate that has expired or is not valid yet. */
 export function validityFaults(certificates: readonly CertificateStatus[]): readonly string[] {
   return certificates.flatMap((each) => validityFault(each, Date.now()) ?? []);
 }

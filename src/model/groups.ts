@@ -1,17 +1,17 @@
 /** The backoff before a failed message is redelivered, as a function of the attempt number. */
 export type RetryPolicy =
-  /** The last delay applies to all further retries. */
+  /** One delay for each retry. If there are more retries than delays, the last delay is reused. */
   | { readonly kind: 'list'; readonly delaysMs: readonly number[] }
   | {
       readonly kind: 'exponential';
       readonly initialMs: number;
       readonly maxMs: number;
-      /** Rounded to two decimals. */
+      /** The factor by which the delay grows after each attempt, rounded to two decimal places. */
       readonly multiplier: number;
     };
 
 export const consumeStarts = ['earliest', 'latest'] as const;
-/** Where a consumer group starts on a topic for which it has no progress yet. */
+/** The position at which a consumer group starts consuming a topic that it has not consumed before. */
 export type ConsumeFrom = (typeof consumeStarts)[number];
 
 export interface GroupSettings {
@@ -22,7 +22,7 @@ export interface GroupSettings {
   readonly consumeFrom: ConsumeFrom;
 }
 
-/** A partial update. Omitted settings keep their values. */
+/** A partial update of a consumer group's settings. Omitted settings keep their values. */
 export type GroupSettingsChange = { readonly [Key in keyof GroupSettings]?: GroupSettings[Key] | undefined };
 
 export interface GroupSummary {
@@ -30,18 +30,24 @@ export interface GroupSummary {
   /** False if the consumer group uses the default settings. */
   readonly configured: boolean;
   readonly topics: number;
-  /** The number of unacknowledged messages. `lag` and `leased` are summed over all of the consumer group's queues. */
+  /**
+   * The number of unacknowledged messages, summed over all queues that the consumer group consumes. `leased` is how many of those
+   * messages consumers currently hold.
+   */
   readonly lag: number;
   readonly leased: number;
-  /** The age of the oldest unacknowledged message, excluding dead letters. 0 if there is none, and undefined if it is unknown. */
+  /**
+   * The age of the consumer group's oldest unacknowledged message, not counting dead letters. The value is 0 if there is no such
+   * message, and undefined if the age is unknown.
+   */
   readonly lagMs?: number | undefined;
 }
 
-/** One broker group's summary of a consumer group. */
+/** The summary of a consumer group as reported by one broker group. The gateway merges the summaries of all broker groups. */
 export interface GroupPart extends GroupSummary {
   /**
-   * The topics that other broker groups also count in `topics`. The names let the gateway count each topic only once. @default
-   * none
+   * The names of the topics that are counted in `topics` and are also hosted by other broker groups. The gateway uses the names
+   * to count each topic only once when it merges summaries. @default none
    */
   readonly shared?: readonly string[];
 }
@@ -52,14 +58,14 @@ export interface GroupStatus {
   readonly queues: readonly {
     readonly topic: string;
     readonly queueId: number;
-    /** Every message below this offset is acknowledged or deleted. */
+    /** The consumer group has acknowledged every message below this offset, except for messages that retention has deleted. */
     readonly committedOffset: number;
     readonly maxOffset: number;
     /** The number of stored messages that are not acknowledged. `leased` is how many of these messages consumers currently hold. */
     readonly lag: number;
     readonly leased: number;
   }[];
-  /** The filters of the consumer group's connected clients. Clients that use different filters for the same topic are in conflict. */
+  /** The filters that the consumer group's connected clients use. Two different filters for the same topic indicate a conflict. */
   readonly subscriptions: readonly Subscription[];
 }
 
@@ -68,7 +74,7 @@ export interface GroupReset {
   readonly group: string;
   readonly topic: string;
   readonly positions: readonly { readonly queueId: number; readonly queueOffset: number }[];
-  /** Reports what would change without changing it. */
+  /** If true, the broker reports what the reset would change but does not change any offset. */
   readonly dryRun: boolean;
 }
 
@@ -81,7 +87,7 @@ export interface ResetQueue {
 
 export interface Subscription {
   readonly topic: string;
-  /** The filter in canonical form, prefixed with its kind: `tag a || b` or `sql price > 20`. */
+  /** The normalized filter expression, prefixed with its kind, such as `tag a || b` or `sql price > 20`. */
   readonly filter: string;
   /** The client that most recently used this filter. */
   readonly clientId: string;
@@ -132,7 +138,10 @@ function isWhole(value: number, least: number, most: number): boolean {
   return Number.isSafeInteger(value) && value >= least && value <= most;
 }
 
-/** Returns an upper bound of a queue's lag, for responses from older releases that do not report it. */
+/**
+ * Estimates a queue's lag from its offsets, for brokers of older releases that do not report the lag. The result is an upper
+ * bound.
+ */
 export function mostLag(queue: { readonly committedOffset: number; readonly maxOffset: number }): number {
   return queue.maxOffset - queue.committedOffset;
 }

@@ -1,19 +1,25 @@
-/** The extent of a broker group's log, which its leader reports for a backup. */
+/** Describes the range and format of a broker group's log. The leader reports this to the backup command. */
 export interface LogExtent {
   readonly cluster: string;
   readonly group: string;
   readonly segmentBytes: number;
   /** The newest data format that the log may contain. */
   readonly format: number;
-  /** The encoded floor: where the log starts, and which state snapshot belongs to that point. See `decodeSeedOffer`. */
+  /** The log's floor in encoded form. It gives the start of the log and identifies the state snapshot there. See `decodeSeedOffer`. */
   readonly floor: Buffer;
-  /** The last index that the backup must copy. The log up to this index contains every write that was confirmed before the request. */
+  /**
+   * The index of the last log entry that the backup must copy. The log up to this index contains every write that the leader had
+   * confirmed when it received the backup's request.
+   */
   readonly endIndex: number;
 }
 
-/** A read request from a backup. The response has at most 1 MiB, unless a single entry is larger. */
+/**
+ * A request from the backup command for part of the log or of a snapshot. The response holds at most 1 MiB, unless a single log
+ * entry is larger.
+ */
 export type LogPart =
-  /** Complete committed entries, starting at `index`. */
+  /** Requests whole, committed log entries, starting at `index`. */
   | { readonly of: 'log'; readonly index: number; readonly bytes: number }
-  /** A chunk of the state snapshot for the segment that starts at `position`. */
+  /** Requests a chunk of the state snapshot that was taken at the CommitLog position `position`, which is the start of a segment. */
   | { readonly of: 'state'; readonly position: number; readonly offset: number; readonly bytes: number };

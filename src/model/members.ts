@@ -1,9 +1,9 @@
 /**
- * The mode of a member, as set by an operator.
- * - `open`: normal operation.
- * - `drained`: other brokers lead and serve clients whenever possible. The member keeps its data and its vote, and still serves
- * requests.
- * - `closed`: like `drained`, and the member refuses clients.
+ * The mode of a broker group's member, as set by an operator.
+ * - `open`: the member operates normally.
+ * - `drained`: leadership and clients move to other brokers whenever possible. The member keeps its data and its vote, and still
+ * serves the requests that reach it.
+ * - `closed`: the member is drained and also refuses client requests.
  */
 export const memberModes = ['open', 'drained', 'closed'] as const;
 export type MemberMode = (typeof memberModes)[number];
@@ -14,7 +14,7 @@ export interface GroupMember {
   readonly role: 'voter' | 'learner';
   /** The peer address as host:port, or undefined if the address is set only in the configuration files. */
   readonly address: string | undefined;
-  /** The disk that the member is bound to, or undefined if the broker has not reported one yet. */
+  /** The id of the member's disk as recorded in the log, or undefined if the member has not reported a disk id yet. */
   readonly diskId: string | undefined;
   /** The id of the disk that the broker last reported. If this id differs from `diskId`, the broker's data was lost or replaced. */
   readonly seenDiskId: string | undefined;
@@ -26,9 +26,9 @@ export interface GroupMember {
    * - `seed`: the leader is sending a snapshot.
    */
   readonly state: 'leader' | 'probe' | 'replicate' | 'seed';
-  /** The entries up to this index are durable on the member. */
+  /** The highest log index that the leader knows to be durable on the member. */
   readonly matchIndex: number;
-  /** How many entries the member is behind the leader's log. */
+  /** The number of entries in the leader's log that the member does not have yet. */
   readonly lagEntries: number;
   readonly lagBytes: number;
   /** The milliseconds since the leader last received a message from the member. 0 for the leader itself. */
@@ -37,11 +37,11 @@ export interface GroupMember {
   readonly alive: boolean;
   /** Whether the member's memory or disk is full, or its disk hangs. */
   readonly busy: boolean;
-  /** Whether the member is less than one replication window behind, and so can be promoted. */
+  /** Whether the member's lag fits in the leader's window of in-flight appends. A learner can be promoted only if this is true. */
   readonly caughtUp: boolean;
   /**
-   * How long the member has responded to heartbeats without confirming entries. 0 or absent unless the leader considers it
-   * stalled.
+   * How long the member has been responding to heartbeats without confirming any log entries. The value is 0 or absent if the
+   * leader does not consider the member stalled.
    */
   readonly stalledMs?: number;
   /**
@@ -56,9 +56,9 @@ export interface GroupMembers {
   readonly group: string;
   readonly term: number;
   readonly leader: string;
-  /** Increases by one with every membership change. */
+  /** The version of the broker group's membership, which increases by one with every change. */
   readonly version: number;
-  /** The index of the log entry that holds this configuration, or 0 for the bootstrap configuration. */
+  /** The index of the log entry that holds the current membership, or 0 if the broker group still has its initial membership. */
   readonly index: number;
   /** False while the latest membership change is uncommitted, and so may still be reverted. */
   readonly committed: boolean;
@@ -69,35 +69,38 @@ export interface GroupMembers {
   readonly members: readonly GroupMember[];
   /**
    * The highest number of voters that the broker group has had, according to the retained log and the leader's configuration
-   * file. 0 or absent in older releases.
+   * file. Older releases report 0 or omit the field.
    */
   readonly peakVoters?: number;
 }
 
 export interface RemoveOptions {
-  /** Removes the member even if the broker group could then no longer tolerate a broker failure. */
+  /** If true, the member is removed even if the broker group could then no longer tolerate a broker failure. */
   readonly force: boolean;
 }
 
 export interface RecoverOptions {
-  /** Treats a voter without a replication link as lost, even if its ports accept connections. */
+  /** If true, the recovery treats a voter that Raft cannot reach as lost, even if the voter's ports accept TCP connections. */
   readonly ignoreOpenPorts?: boolean;
 }
 
 /** The state of a surviving broker after its broker group has lost its majority. */
 export interface Survivor {
   readonly broker: string;
-  /** The index of the last log entry. The most complete survivor has the highest `lastTerm`, and then the highest `lastIndex`. */
+  /**
+   * The index of the broker's last log entry. To find the most complete log among survivors, compare `lastTerm` and then
+   * `lastIndex`.
+   */
   readonly lastIndex: number;
   readonly lastTerm: number;
-  /** The entries up to this index are synced to the broker's disk. */
+  /** The index of the last log entry that is synced to the broker's disk. */
   readonly durableIndex: number;
   /**
    * The highest commit index that a leader has announced to the broker since the broker started. If this index exceeds
    * `lastIndex`, the broker lacks committed entries.
    */
   readonly announcedIndex: number;
-  /** When the last entry was stored, in ms since 1970, or undefined if the log is empty. */
+  /** The time at which the broker's last log entry was stored, in ms since 1970, or undefined if the log is empty. */
   readonly newestMs: number | undefined;
   readonly voters: readonly { readonly name: string; readonly answers: boolean }[];
   /** Why this broker cannot recover the broker group on its own, or undefined if recovery is possible. */

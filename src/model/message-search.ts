@@ -1,8 +1,8 @@
-/** A search cursor in a broker group's log. */
+/** The point in a broker group's log at which a message search continues. */
 export interface LogPlace {
-  /** The CommitLog position of a record. */
+  /** The CommitLog position of the record at which the search continues. */
   readonly position: number;
-  /** The number of this record's messages that were already examined. */
+  /** How many messages of the record at `position` the search has already examined. A pack record holds many messages. */
   readonly passed: number;
 }
 
@@ -10,11 +10,11 @@ export interface LogPlace {
 export interface MessageSearch {
   /** The topic to search, or '' for all topics. A search of all topics requires `messageId`. */
   readonly topic: string;
-  /** For `messageId`, `key` and `tag`, '' matches any value. */
+  /** The message id to search for. An empty string here, or in `key` or `tag`, matches any value. */
   readonly messageId: string;
   readonly key: string;
   readonly tag: string;
-  /** Matches store times in [fromMs, toMs), in ms since 1970. 0 means unbounded. */
+  /** The search matches messages stored in the time range [fromMs, toMs), in ms since 1970. A value of 0 leaves that end open. */
   readonly fromMs: number;
   readonly toMs: number;
   /** The maximum number of messages in a response, 1 to `searchLimits.messages`. */
@@ -24,9 +24,9 @@ export interface MessageSearch {
 export const searchLimits = {
   /** The maximum number of messages in a response. */
   messages: 1000,
-  /** The default for `max`. */
+  /** The number of messages in a response if the request does not set `max`. */
   defaultMessages: 100,
-  /** The size limit of a response. The message that reaches the limit is still included. */
+  /** The size limit of a search response. The message that crosses the limit is still included in the response. */
   responseBytes: 4 * 1024 * 1024,
   /** The maximum number of log bytes to read for one response. */
   readBytes: 256 * 1024 * 1024,
@@ -34,15 +34,15 @@ export const searchLimits = {
   lookedAt: 200_000,
 } as const;
 
-/** A matching message's record, and the cursor just after it. */
+/** The stored record of a message that matched a search, and the position from which to continue the search after it. */
 export interface FoundRecord {
   readonly record: Buffer;
   readonly next: LogPlace;
 }
 
-/** The matches from one broker group, in the order in which they were stored. */
+/** The messages that a search found in one broker group, in the order in which they were stored. */
 export interface FoundRecords {
   readonly found: readonly FoundRecord[];
-  /** The cursor at which a limit stopped the search, or undefined if the search is complete. */
+  /** The position from which to continue if the search stopped at one of its limits, or undefined if the search is complete. */
   readonly next: LogPlace | undefined;
 }

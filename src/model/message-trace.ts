@@ -1,12 +1,12 @@
-/** The kinds of events in a message trace. The array indexes are part of the broker protocol, so add new kinds only at the end. */
+/** The kinds of events in a message trace. Brokers encode a kind as its index in this array, so add new kinds only at the end. */
 export const traceStepNames = [
   /** The message was appended to a queue. */
   'stored',
-  /** The message was stored to wait for its delivery time. */
+  /** The message was stored as a delayed message, to be delivered at its delivery time. */
   'delayed',
-  /** The message was stored to wait for its transaction to end. */
+  /** The message was stored as part of an open transaction, and is hidden from consumers until the transaction commits. */
   'half',
-  /** A majority of the brokers had synced the message to disk by this time. */
+  /** A majority of the broker group had synced the message to disk by the time of this step. */
   'synced',
   'delivered',
   'acknowledged',
@@ -20,9 +20,9 @@ export const traceStepNames = [
   'reset',
   'deadLettered',
   'redriven',
-  /** The message was canceled before its delivery time. */
+  /** The delayed message was canceled before its delivery time. */
   'recalled',
-  /** The cluster sent a transaction check to a producer. */
+  /** The cluster asked a producer whether the message's open transaction should be committed or rolled back. */
   'checked',
   'rolledBack',
   /** The transaction expired, because no producer reported its outcome. */
@@ -33,27 +33,33 @@ export type TraceStepName = (typeof traceStepNames)[number];
 /** Where a message, or a copy of it, is stored. */
 export interface TracedPlace {
   readonly topic: string;
-  /** `queueId` and `queueOffset` are undefined while the message is delayed or its transaction is open. */
+  /**
+   * The queue that holds the message. This field and `queueOffset` are undefined while the message is delayed or in an open
+   * transaction.
+   */
   readonly queueId?: number | undefined;
   readonly queueOffset?: number | undefined;
 }
 
 export interface TraceStep extends TracedPlace {
   readonly step: TraceStepName;
-  /** The time in ms since 1970, or undefined if the log does not record it. */
+  /** The time of the event in ms since 1970, or undefined if the log does not record it. */
   readonly atMs?: number | undefined;
-  /** The consumer group, or '' if there is none. */
+  /** The consumer group that the event concerns, or '' if it concerns none. */
   readonly group: string;
   readonly clientId: string;
-  /** The delivery attempt, or 0 if it is unknown or the step is not a delivery. */
+  /** The number of the delivery attempt, or 0 if the number is unknown or this event is not a delivery. */
   readonly attempt: number;
-  /** When the lease or delay ends, in ms since 1970. Undefined if the step has neither. */
+  /**
+   * The time at which the lease or delay that this event started ends, in ms since 1970. Undefined for events without a lease or
+   * delay.
+   */
   readonly untilMs?: number | undefined;
-  /** The leader that wrote the step to the log, or '' if the log no longer records it. */
+  /** The name of the leader that wrote this event to the log, or '' if the log no longer records that name. */
   readonly broker: string;
   readonly term: number;
   readonly brokerGroup: string;
-  /** The position in the broker group's CommitLog. */
+  /** The position of the event's record in the broker group's CommitLog. */
   readonly position: number;
 }
 
@@ -63,17 +69,18 @@ export const consumptionStates = ['notDelivered', 'inHand', 'waits', 'done'] as 
 export interface Consumption extends TracedPlace {
   readonly group: string;
   /**
+   * The message's delivery state in the consumer group:
    * - `notDelivered`: not delivered yet.
    * - `inHand`: leased to a consumer.
    * - `waits`: waiting for a retry, or for earlier messages of its message group.
    * - `done`: acknowledged or skipped.
    */
   readonly state: (typeof consumptionStates)[number];
-  /** The number of deliveries so far. Not reported once the state is `done`. */
+  /** How often the message has been delivered to the consumer group so far. The count is not available once the state is `done`. */
   readonly attempts: number;
 }
 
-/** The history of the messages with one id, in log order. */
+/** The history of a message and of all copies that share its message id. The steps are in log order. */
 export interface MessageTrace {
   readonly steps: readonly TraceStep[];
   readonly consumption: readonly Consumption[];
@@ -82,7 +89,10 @@ export interface MessageTrace {
 }
 
 export const traceLimits = {
-  /** The maximum number of stored copies to trace: the message, its dead letters, and their redriven copies. */
+  /**
+   * The maximum number of stored copies of a message that one trace follows, counting the original, dead letters and redriven
+   * copies.
+   */
   copies: 64,
   steps: 2000,
 } as const;

@@ -2,23 +2,23 @@ import { isDeepStrictEqual } from 'node:util';
 import { asFormerOwners, ownerOf, runsOf, slicesIn, topicQueuesMax, type Placement } from './placement.ts';
 
 /**
- * A placement encoded as a delta from an earlier placement. The delta's size depends on how many slices move, not on the number
- * of broker groups.
+ * A topic's placement, encoded as a diff against an earlier placement. The size of the diff depends on how many slices move, not
+ * on the number of broker groups.
  */
 export interface PlacementChange {
   readonly baseVersion: number;
   readonly addedGroups: readonly string[];
   /**
-   * One value per slice, run-length encoded like `Placement.owners`: 0 if the slice stays, and otherwise the new owner's part
-   * number plus 1.
+   * One value per slice, run-length encoded like `Placement.owners`. The value is 0 if the slice keeps its owner. Otherwise, it
+   * is the new owner's index in `Placement.groups` plus 1.
    */
   readonly moved: readonly number[];
-  /** Whether the owners in the base placement become the `formerOwners`. */
+  /** Whether a move is still in progress. If so, the slice owners of the base placement become the new placement's `formerOwners`. */
   readonly isMoving: boolean;
   readonly home: number;
 }
 
-/** Returns the delta from `base` to `next`, or undefined if a `PlacementChange` cannot express the difference. */
+/** Returns the diff from the placement `base` to the placement `next`, or undefined if a `PlacementChange` cannot express it. */
 export function changeBetween(base: Placement, next: Placement): PlacementChange | undefined {
   const moved = ownerList(next).map((part, slice) => (part === ownerOf(base, slice) ? 0 : part + 1));
   const change = {
@@ -47,7 +47,10 @@ export function afterChange(base: Placement, change: PlacementChange, version: n
   };
 }
 
-/** Returns the owner of each slice. The length is capped, because a placement from a registration has not been validated. */
+/**
+ * Expands a placement into an array with the owner of each slice. The array's length is capped, because the placement may come
+ * from a broker's registration and has not been validated.
+ */
 function ownerList(placement: Placement): readonly number[] {
   const length = Math.min(slicesIn(placement.owners), topicQueuesMax);
   return Array.from({ length }, (_, slice) => ownerOf(placement, slice));

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { DecodeError, type Reader, type Writer } from '../bytes/bytes.ts';
 
 /**
- * The number of slices (hash slots) of a topic that is spread across broker groups. The number divides evenly among 2 to 6, 8, 10
+ * The number of slices (hash slots) in a topic that is spread across broker groups. 120 slices divide evenly among 2 to 6, 8, 10
  * or 12 broker groups. A FIFO topic has one slice per queue instead, so that each message group belongs to one broker group.
  */
 export const sliceCount = 120;
@@ -11,36 +11,37 @@ export const sliceCount = 120;
 export const topicQueuesMax = 1024;
 
 /**
- * The cooldown after a topic's slices move. During the cooldown, the former owners are queried to detect duplicate sends, and no
- * other slices of the topic move.
+ * The length of the cooldown that follows a move of a topic's slices. During the cooldown, each slice's former owner is queried
+ * to detect duplicate sends, and no other slices of the topic may move.
  */
 export const askFormerMs = 60_000;
 
 /**
- * The assignment of a topic's slices (hash slots) to broker groups. A broker group's share of the topic is called a part, and its
- * index in `groups` is the part number.
+ * The assignment of a topic's slices (hash slots) to broker groups. The fields identify a broker group by its index in `groups`,
+ * which is called its part number.
  */
 export interface Placement {
-  /** When the placement was decided, in ms since 1970. Of two placements for a topic, the one with the higher version wins. */
+  /** The time at which the placement was decided, in ms since 1970. If a topic has two placements, the higher version wins. */
   readonly version: number;
-  /** The broker groups, indexed by part number. */
+  /** The names of the topic's broker groups. A broker group's index in this array is its part number. */
   readonly groups: readonly string[];
   /**
-   * The owner of each slice, run-length encoded as a flat list of pairs: a part number, and how many consecutive slices that part
-   * owns.
+   * The owner of each slice, run-length encoded as a flat list of pairs. Each pair holds a broker group's index in `groups` and
+   * the number of consecutive slices that it owns.
    */
   readonly owners: readonly number[];
   /**
-   * The owners before the last move, encoded like `owners`. During the 60-second cooldown, they are queried to detect duplicate
-   * sends. A broker group that hosted the topic without owning slices is listed with a count of 0. Empty if no slice has moved
-   * recently.
+   * The slice owners before the last move, encoded like `owners`. During the 60-second cooldown after the move, those broker
+   * groups are queried to detect duplicate sends. A broker group that hosted the topic without owning slices is listed with a
+   * count of 0. The list is empty if no slice has moved recently.
    */
   readonly formerOwners: readonly number[];
-  /** The part number of the home, which is the broker group that coordinates the topic. */
+  /** The index in `groups` of the topic's home, which is the broker group that coordinates the topic. */
   readonly home: number;
   /**
-   * The broker groups that the operator wants to receive new messages, as long as they are open. The list holds names, or one
-   * element that is `all` or a count. If it is empty, the current owners are the goal.
+   * The operator's choice of broker groups for the topic's new messages. Only open broker groups are actually used. The list
+   * holds either broker group names, or a single element that is `all` or a number of broker groups. An empty list means that the
+   * current slice owners should be kept.
    */
   readonly goal: readonly string[];
 }
@@ -83,23 +84,26 @@ export function inOrderFor(topic: string, groups: readonly string[]): readonly s
   return groups.toSorted((a, b) => ((rank.get(a) ?? '') < (rank.get(b) ?? '') ? -1 : 1));
 }
 
-/** Returns the slice for the id hash in `data[at, at + 16)`. Every retry of a send has the same slice. */
+/**
+ * Returns the slice that a message belongs to, given the 16-byte hash of its id at offset `at`. A retried send has the same id,
+ * and therefore the same slice.
+ */
 export function sliceOf(data: Buffer, at: number): number {
   // Use the last four bytes, because the deduplication table already uses the first four as its hash.
   return data.readUInt32LE(at + 12) % sliceCount;
 }
 
 /**
- * Returns the slice of a message that is not in a pack. Does not apply to FIFO topics, where the message group determines the
- * slice.
+ * Returns the slice of a message that was sent on its own and not in a pack. The result does not apply to FIFO topics, where the
+ * message group determines the slice.
  */
 export function sliceOfId(topic: string, messageId: string): number {
   return sliceOf(createHash('md5').update(`${topic}\0${messageId}`).digest(), 0);
 }
 
 /**
- * Hashes a message group name. The hash modulo a FIFO topic's queue count is the message group's queue number, which is also its
- * slice.
+ * Returns the FNV-1a hash of a message group's name. In a FIFO topic, this hash modulo the number of queues selects the message
+ * group's queue, which is also its slice.
  */
 export function fnv1a(data: Buffer, from: number, to: number): number {
   let hash = 0x811c9dc5;
@@ -107,7 +111,7 @@ export function fnv1a(data: Buffer, from: number, to: number): number {
   return hash >>> 0;
 }
 
-/** Returns the part number of the broker group that owns a slice. */
+/** Returns the index in `Placement.groups` of the broker group that owns the slice. */
 export function ownerOf({ owners }: Pick<Placement, 'owners'>, slice: number): number {
   let end = 0;
   for (let at = 0; at < owners.length; at += 2) {
@@ -125,15 +129,20 @@ export function formerOwnerOf(placement: Placement, slice: number): string | und
   return former === ownerOf(placement, slice) ? undefined : groups[former];
 }
 
-/** Returns whether this part's broker group joined the topic in the last move. If so, its messages are at most about a minute old. */
+/**
+ * Returns whether the broker group at index `part` joined the topic in a move that is still in its 60-second cooldown. If so,
+ * that broker group's messages for the topic are at most about a minute old.
+ */
 export function isNewPart({ formerOwners }: Placement, part: number): boolean {
   return formerOwners.length > 0 && !formerOwners.some((former, at) => at % 2 === 0 && former === part);
 }
 
 /**
- * Rebalances the slices evenly across the `wanted` broker groups, moving as few slices as possible. A broker group that loses all
- * of its slices stays in the placement, because it may still hold messages. If `slices` is a multiple of the previous count, each
- * new slice initially belongs to the owner of the slice that it was split from.
+ * Returns a new placement that divides the slices evenly among the `wanted` broker groups, and moves as few slices as possible. A
+ * broker group that loses all of its slices stays in the placement, because it may still hold messages.
+ *
+ * If `slices` is a multiple of the previous number of slices, the existing slices are split first. Before the rebalancing, each
+ * new slice belongs to the owner of the slice that it was split from.
  */
 export function spread(
   placement: Placement,
@@ -162,20 +171,23 @@ export function spread(
   }
 }
 
-/** Whether a result of `spread` leaves every slice with its previous owner. */
+/** Returns whether a placement computed by `spread` leaves every slice with its previous owner. */
 export function movesNothing({ owners, formerOwners }: Placement): boolean {
   return owners.every((value, at) => formerOwners[at] === value);
 }
 
 /**
- * Encodes owners in the format of `Placement.formerOwners`.
- * @param owners the part number of each slice's owner
+ * Run-length encodes slice owners for `Placement.formerOwners`, adding a count of 0 for each broker group without slices.
+ * @param owners for each slice, the index in `groups` of its owner
  */
 export function asFormerOwners(owners: readonly number[], groups: readonly string[]): readonly number[] {
   return [...runsOf(owners), ...groups.flatMap((_group, part) => (owners.includes(part) ? [] : [part, 0]))];
 }
 
-/** Run-length encodes owners as a flat list of pairs: an owner, and its number of consecutive slices. */
+/**
+ * Run-length encodes a list with one owner per slice. The result is a flat list of pairs: an owner, and how many consecutive
+ * slices it owns.
+ */
 export function runsOf(owners: readonly number[]): readonly number[] {
   const runs: number[] = [];
   for (const owner of owners)
@@ -184,19 +196,19 @@ export function runsOf(owners: readonly number[]): readonly number[] {
   return runs;
 }
 
-/** Returns the placement that applies after the cooldown, without former owners. */
+/** Returns the placement that ends a move once the cooldown is over. It has the next version and lists no former owners. */
 export function settled(placement: Placement): Placement {
   return { ...placement, version: placement.version + 1, formerOwners: [] };
 }
 
-/** Returns the version of a topic's placement, or 0 if the topic has none because it lives in one broker group. */
+/** Returns the version of a topic's placement, or 0 if the topic has no placement because it is stored in a single broker group. */
 export function versionOf({ placement }: { readonly placement?: Placement }): number {
   return placement?.version ?? 0;
 }
 
 /**
- * Returns the broker group that stores a slice's new messages. This is normally the slice's owner. While the owner is
- * unavailable, it is the first available broker group from `writeTargetsOf`.
+ * Returns the broker group that should store new messages for the slice. This is normally the slice's owner. If `isAway` reports
+ * the owner as unavailable, it is the first available fallback in the order that `writeTargetsOf` defines.
  */
 export function writeTargetOf(
   placement: Placement,
@@ -209,8 +221,8 @@ export function writeTargetOf(
 }
 
 /**
- * Returns a slice's owner, followed by the topic's other slice-owning broker groups as fallbacks. The order is the same on all
- * gateways.
+ * Returns the broker groups that may store new messages for the slice, in order of preference. The slice's owner comes first, and
+ * the other broker groups that own slices of the topic follow as fallbacks. All gateways compute the same order.
  */
 export function writeTargetsOf(placement: Placement, slice: number): readonly string[] {
   const owner = ownerOf(placement, slice);
@@ -219,14 +231,14 @@ export function writeTargetsOf(placement: Placement, slice: number): readonly st
   return [placement.groups[owner] ?? '', ...others.slice(first), ...others.slice(0, first)];
 }
 
-/** Returns the fraction of the slices, from 0 to 1, that the broker group with this part number owns. */
+/** Returns the fraction (0 to 1) of the topic's slices that the broker group at index `part` of the placement owns. */
 export function shareOf({ owners }: Placement, part: number): number {
   let slices = 0;
   for (let at = 0; at < owners.length; at += 2) if (owners[at] === part) slices += owners[at + 1] ?? 0;
   return slices / slicesIn(owners);
 }
 
-/** Returns the total number of slices. */
+/** Returns the total number of slices in a run-length encoded list of owners. */
 export function slicesIn(owners: readonly number[]): number {
   let slices = 0;
   for (let at = 1; at < owners.length; at += 2) slices += owners[at] ?? 0;
@@ -234,21 +246,22 @@ export function slicesIn(owners: readonly number[]): number {
 }
 
 /**
- * Returns the first queue id of the broker group with this part number. Each broker group has its own range, so a topic's queue
- * ids are unique across the cluster.
+ * Returns the first queue id of the broker group at index `part` in a topic's placement. Each broker group has its own range of
+ * ids, so a topic's queue ids are unique across the cluster.
  */
 export function firstQueueOf(part: number): number {
   return part * topicQueuesMax;
 }
 
-/** Returns the part number of the broker group that hosts a queue. */
+/** Returns the index in the topic's `Placement.groups` of the broker group that hosts the queue. */
 export function partOfQueue(queueId: number): number {
   return Math.floor(queueId / topicQueuesMax);
 }
 
 /**
- * Returns the positions whose queues are hosted by the broker group with this part number, or undefined if there are none.
- * Positions with an unknown queue id are assigned to part 0, whose broker group refuses them.
+ * Selects the queue positions that should be sent to the broker group at index `part` in the topic's placement, because it hosts
+ * their queues. Returns undefined if that broker group needs no request. A position whose queue id belongs to no broker group is
+ * assigned to the first broker group, which refuses it.
  */
 export function positionsOfPart<T extends { readonly queueId: number }>(
   positions: readonly T[],
@@ -266,7 +279,10 @@ export function groupOfQueue({ groups }: Placement, queueId: number): string {
   return groups[partOfQueue(queueId)] ?? '';
 }
 
-/** The binary layouts of a placement. `moving` adds the former owners to `settled`, and `wanted` also adds the home and the goal. */
+/**
+ * The versions of a placement's binary encoding. `settled` is the base encoding, `moving` adds the former slice owners, and
+ * `wanted` also adds the fields `home` and `goal`.
+ */
 const layouts = { settled: 1, moving: 2, wanted: 3 } as const;
 
 export function writePlacement(writer: Writer, placement: Placement): void {
@@ -279,13 +295,13 @@ export function writePlacement(writer: Writer, placement: Placement): void {
   if (layout === layouts.wanted) writeNames(writer.varint(home), goal);
 }
 
-/** Returns the oldest layout that can represent the placement. The `wanted` layout requires data format 4. */
+/** Returns the oldest binary encoding that can represent the placement. The `wanted` encoding requires data format 4. */
 function layoutOf({ formerOwners, home, goal }: Placement): number {
   if (home !== 0 || goal.length > 0) return layouts.wanted;
   return formerOwners.length > 0 ? layouts.moving : layouts.settled;
 }
 
-/** Throws `DecodeError`. */
+/** Decodes and validates a placement that `writePlacement` wrote. @throws DecodeError */
 export function readPlacement(reader: Reader): Placement {
   const layout = reader.u8();
   if (layout < layouts.settled || layout > layouts.wanted)
@@ -318,7 +334,7 @@ function readNumbers(reader: Reader): readonly number[] {
   return Array.from({ length: reader.count(1) }, () => reader.varint());
 }
 
-/** Throws `DecodeError` unless every slice has an owner. */
+/** Validates a decoded placement and returns it. Throws `DecodeError` if the slice count, the home or a slice's owner is invalid. */
 function checked(placement: Placement): Placement {
   const { groups, owners, formerOwners, home } = placement;
   const slices = slicesIn(owners);

@@ -3,28 +3,28 @@ import { skipField } from '../bytes/protobuf.ts';
 import { resourceTag } from './message/fields.ts';
 
 /**
- * The name of a topic or consumer group. Its string form, `name` or `namespace%name`, is called a key. A namespace cannot contain
- * `%`, and a key that begins with `%` has no namespace.
+ * The namespace and name of a topic or consumer group. The string form, `name` or `namespace%name`, is called a resource key. A
+ * namespace cannot contain `%`, and a resource key that begins with `%` has no namespace.
  */
 export interface Resource {
-  /** '' if there is no namespace. */
+  /** The namespace of the topic or consumer group, or '' if it has none. */
   readonly namespace: string;
   readonly name: string;
 }
 
-/** Returns `name` or `namespace%name`. */
+/** Returns the full name of a topic or consumer group: `namespace%name`, or just `name` if it has no namespace. */
 export function resourceKey({ namespace, name }: Resource): string {
   return namespace === '' ? name : `${namespace}%${name}`;
 }
 
-/** Splits a key into namespace and name at the first `%`. A key that begins with `%` has no namespace. */
+/** Splits the full name of a topic or consumer group at the first `%`. A name that begins with `%` has no namespace. */
 export function splitKey(key: string): Resource {
   const percent = key.indexOf('%');
   if (percent <= 0) return { namespace: '', name: key };
   return { namespace: key.slice(0, percent), name: key.slice(percent + 1) };
 }
 
-/** Returns the key for a name that a client uses. Adds the client's namespace, unless the name already includes a namespace. */
+/** Prefixes a topic or consumer group name with the client's namespace, unless the name already includes a namespace. */
 export function keyIn(namespace: string, name: string): string {
   return namespace === '' || splitKey(name).namespace !== '' ? name : resourceKey({ namespace, name });
 }
@@ -36,7 +36,7 @@ export function resourceField({ namespace, name }: Resource): Buffer {
   return writer.varint(resourceTag.name).string(name).finish();
 }
 
-/** Decodes a protobuf `Resource` to a topic or consumer group key. Throws `DecodeError`. */
+/** Decodes a protobuf `Resource` to the full name of a topic or consumer group (`name` or `namespace%name`). @throws DecodeError */
 export function readResource(bytes: Buffer): string {
   const reader = new Reader(bytes);
   let namespace = '';

@@ -15,20 +15,23 @@ export type Unconsumed = 'keep' | 'drop';
 export type TopicIndex = 'on' | 'off';
 export const topicIndexes: readonly TopicIndex[] = ['on', 'off'];
 
-/** A topic's settings. `name` is the resource key: `topic` or `namespace%topic`. */
+/** A topic's settings. `name` includes the topic's namespace, if it has one, in the form `namespace%topic`. */
 export interface TopicConfig {
   readonly name: string;
   readonly type: TopicType;
-  /** The number of queues in each of the topic's broker groups. For a FIFO topic, each queue is active in only one broker group. */
+  /**
+   * The number of queues that the topic has in each of its broker groups. In a FIFO topic, only one broker group at a time
+   * accepts new messages for a given queue number.
+   */
   readonly queues: number;
   readonly permission: Permission;
-  /** @default 'keep' */
+  /** Whether retention keeps or drops messages that a consumer group has not acknowledged. @default 'keep' */
   readonly unconsumed?: Unconsumed;
   /** The send quota in messages per second. @default none */
   readonly maxSendRate?: number;
-  /** The send quota in bytes per second, measured as stored. @default none */
+  /** The send quota in bytes per second. Messages count with their stored size. @default none */
   readonly maxSendBytes?: number;
-  /** @default 'on' */
+  /** Whether the topic's messages are indexed by id and key. @default 'on' */
   readonly index?: TopicIndex;
   /** How the topic is spread across broker groups. Absent if one broker group stores all of the topic's messages. */
   readonly placement?: Placement;
@@ -37,20 +40,20 @@ export interface TopicConfig {
 /** A partial update of a topic's settings. Omitted settings keep their values. */
 export interface TopicChange {
   readonly name: string;
-  /** Queues can only be added, so a number below the current one has no effect. */
+  /** The new number of queues. Queues can only be added, so a number below the current one has no effect. */
   readonly queues?: number | undefined;
   readonly permission?: Permission | undefined;
   readonly unconsumed?: Unconsumed | undefined;
-  /** 0 removes the quota. */
+  /** The new send quota in messages per second, or 0 to remove the quota. */
   readonly maxSendRate?: number | undefined;
-  /** 0 removes the quota. */
+  /** The new send quota in bytes per second, or 0 to remove the quota. */
   readonly maxSendBytes?: number | undefined;
   readonly index?: TopicIndex | undefined;
 }
 
 /** A request to change a topic. */
 export interface TopicUpdate extends TopicChange {
-  /** A topic's type cannot change, so any value other than the current type is refused. */
+  /** The type that the caller expects the topic to have. A topic's type cannot change, so the request is refused if this differs. */
   readonly type?: TopicType | undefined;
 }
 
@@ -70,7 +73,7 @@ export interface TopicStatus {
 /** Message counts, summed over a topic's queues. */
 export interface TopicTotal {
   readonly name: string;
-  /** The number of messages that were ever stored. */
+  /** The number of messages that the topic has ever stored, including those that retention has deleted. */
   readonly sent: number;
   /** The number of messages that retention has not deleted yet. */
   readonly stored: number;
@@ -78,7 +81,10 @@ export interface TopicTotal {
   readonly groups: readonly { readonly group: string; readonly lag: number }[];
 }
 
-/** Applies a change to a topic's settings. Default values are omitted, so that equal settings serialize to equal bytes. */
+/**
+ * Returns a topic's settings with the change applied. Settings that have their default value are omitted, so that equal settings
+ * always serialize to equal bytes.
+ */
 export function changedTopic(config: TopicConfig, change: TopicChange): TopicConfig {
   const { name, type } = config;
   const queues = Math.max(config.queues, change.queues ?? 0);
@@ -104,15 +110,20 @@ export function slicesOf({ type, queues }: Pick<TopicConfig, 'type' | 'queues'>)
   return type === 'FIFO' ? queues : sliceCount;
 }
 
-/** Whether this is a FIFO topic across several broker groups, so that each queue is active in only one of them. */
+/**
+ * Returns whether the topic is a FIFO topic that spans several broker groups. In such a topic, only one broker group at a time
+ * accepts new messages for a given queue number.
+ */
 export function isSharedInOrder({ type, placement }: Pick<TopicConfig, 'type' | 'placement'>): boolean {
   return type === 'FIFO' && placement !== undefined && placement.groups.length > 1;
 }
 
 /**
- * Returns why a multi-group FIFO topic cannot grow to `wanted` queues, or undefined if it can. The new count must be a multiple
- * of the old count, so that each new queue inherits its message groups from exactly one old queue. To preserve order, the new
- * queue then has to wait for only that old queue to drain. Duplicate checks also involve only that old queue's broker group.
+ * Returns the reason why a FIFO topic that spans several broker groups cannot grow to `wanted` queues, or undefined if it can.
+ *
+ * The new count must be a multiple of the old count, so that each new queue inherits its message groups from exactly one old
+ * queue. To preserve order, the new queue then waits only for that old queue to be consumed. Likewise, only that old queue's
+ * broker group has to be checked for duplicates.
  */
 export function growthProblem(
   { name, queues }: Pick<TopicConfig, 'name' | 'queues'>,

@@ -10,13 +10,13 @@ export interface ReplicaReport {
   readonly role: ReplicaStateMessage['role'];
   readonly leader: string | undefined;
   readonly topics: Topics;
-  /** The newest data format that the broker group uses. */
+  /** The data format that the broker group currently uses. */
   readonly format: number;
   /** The names of all broker groups in the cluster, according to this broker. @default none */
   readonly brokerGroups?: readonly string[];
   /** The names of all members of the broker group. @default none */
   readonly members?: readonly string[];
-  /** Whether routes should omit the broker. */
+  /** Whether the broker is drained, in which case clients should not be routed to it. */
   readonly drained: boolean;
   /** The mode of the broker group, such as open or draining. */
   readonly mode: BrokerGroupMode;
@@ -27,14 +27,20 @@ export interface RegisteredBroker {
   readonly report: ReplicaReport;
 }
 
-/** A broker group's route, and the state that is kept after its members deregister. */
+/**
+ * The routing information that a NameServer derives for one broker group, plus the topic list that it keeps in case the broker
+ * group's leader deregisters.
+ */
 export interface GroupRoute {
   readonly route: BrokerGroupInfo | undefined;
-  /** The topics that the last leader reported. */
+  /** The topics that the broker group's most recent leader reported, or undefined if no leader has registered yet. */
   readonly leaderTopics: Topics | undefined;
 }
 
-/** Orders brokers so that the most authoritative report comes first: the highest term, and within that term the leader. */
+/**
+ * Compares brokers so that the one with the most reliable report sorts first. A higher term wins, and within a term the leader
+ * wins.
+ */
 function authority(a: RegisteredBroker, b: RegisteredBroker): number {
   const leads = (member: RegisteredBroker): number => Number(member.report.role === 'LEADER');
   return (
@@ -57,8 +63,9 @@ function brokerInfo({ identity, report }: RegisteredBroker): BrokerInfo {
 }
 
 /**
- * Returns the leader reported for the highest term. Returns undefined if that leader is not registered, because it would be
- * unreachable. Also returns undefined if the term is below `fence`, because a newer leader has replaced that one.
+ * Returns the leader that the brokers report for the highest term. Returns undefined if that leader is not registered, because it
+ * would be unreachable. Also returns undefined if the term is below `fence`, the highest term reported recently, because that
+ * leader has been replaced.
  */
 function knownLeader(members: readonly RegisteredBroker[], fence: number): string | undefined {
   const top = members.find((member) => member.report.leader !== undefined);
@@ -69,9 +76,10 @@ function knownLeader(members: readonly RegisteredBroker[], fence: number): strin
 }
 
 /**
- * Builds a broker group's route from the reports of its registered brokers, reusing the previous object if nothing changed. The
- * topic list comes from the most recent leader, so that topics do not vanish because a replica lags or restarts.
- * @param fence the highest recently reported term
+ * Builds a broker group's routing information from the reports of its registered brokers. The previous object is reused if
+ * nothing changed. The topic list comes from the most recent leader, so that topics do not vanish when a replica lags or
+ * restarts.
+ * @param fence the highest term that any of the brokers has reported recently
  */
 export function nextGroupRoute(
   name: string,

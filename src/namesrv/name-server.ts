@@ -34,7 +34,7 @@ export class NameServer implements AsyncDisposable {
   readonly registry: Registry;
   /** The host:port that the NameServer listens on. If port 0 was configured, this address has the assigned port. */
   readonly address: string;
-  /** The address for health checks and metrics, or undefined if they are disabled. */
+  /** The address that serves health checks and metrics, or undefined if the admin port is disabled. */
   readonly adminAddress: string | undefined;
   readonly #resources: ResourceStack;
   #closed: Promise<void> | undefined;
@@ -140,7 +140,10 @@ export class NameServer implements AsyncDisposable {
     });
   }
 
-  /** Ends the streams, waits for the requests in flight and stops listening. Calling `close` again returns the same promise. */
+  /**
+   * Shuts the NameServer down: ends all registration and watch streams, waits for the requests in flight, and stops listening.
+   * Calling `close` again returns the same promise.
+   */
   close(): Promise<void> {
     this.#closed ??= this.#resources[Symbol.asyncDispose]();
     return this.#closed;

@@ -27,23 +27,29 @@ import { ViewMessages, writtenOnce } from './view-messages.ts';
 import { WatchStream } from './watch-stream.ts';
 import { authenticateCall } from '../fronts/grpc/authenticate.ts';
 
-/** The maximum number of registration streams, and separately of watch streams. */
+/** The maximum number of open registration streams. The same limit applies separately to watch streams. */
 const maxStreams = 2048;
 const tickMs = heartbeatMs / 2;
 
 interface NameServiceOptions {
   readonly clusterName: string;
   readonly registry: Registry;
-  /** Restricts registration to administrators, because broker reports are trusted. @default authentication is disabled */
+  /**
+   * Authenticates callers. Only administrators may register or watch, because the NameServer trusts what brokers report.
+   * @default authentication is disabled
+   */
   readonly authenticator?: Authenticator;
   /**
-   * How long the NameServer waits after startup for all live brokers to register, in ms. It must exceed a broker's longest delay
-   * between registration attempts. @default 2500
+   * How long after startup the NameServer considers its view incomplete, because live brokers may not have registered yet. The
+   * value must exceed a broker's longest delay between registration attempts. @default 2500
    */
   readonly settleMs?: number;
 }
 
-/** Implements the NameServer's gRPC service. It owns all registration and watch streams, which share a single timer. */
+/**
+ * Implements the NameServer's gRPC service, through which brokers register and gateways watch the cluster view. The service owns
+ * all of those streams, and drives their heartbeats and timeouts from a single timer.
+ */
 export class NameService {
   readonly definition: ServiceDefinition = passUndecodable({
     ...nameServerService,
@@ -84,7 +90,7 @@ export class NameService {
     };
   }
 
-  /** Whether every live broker has had time to register since startup. */
+  /** Whether this NameServer has been running long enough for every live broker to have registered. */
   get settled(): boolean {
     return performance.now() >= this.#settledAtMs;
   }
@@ -149,8 +155,9 @@ export class NameService {
   }
 
   /**
-   * Sends a new view to the watchers. Leader changes and the first change in each tick are sent immediately. Further changes are
-   * batched until the next tick, because each of a topic's broker groups reports the same placement change separately.
+   * Sends a new cluster view to the watchers. A leader change is sent immediately, and so is the first change in each timer
+   * interval. Further changes are batched until the next interval, because each of a topic's broker groups reports the same
+   * placement change separately.
    */
   #show(view: ClusterView): void {
     const isUrgent = this.settled && hasNewLeader(this.#shown, view);
@@ -170,7 +177,7 @@ export class NameService {
   }
 }
 
-/** Whether the leader or term has changed in any broker group that is in both views. */
+/** Returns whether any broker group that appears in both cluster views has a different leader or term in the second view. */
 function hasNewLeader({ groups: before }: ClusterView, { groups: after }: ClusterView): boolean {
   const leaders = new Map(before.map(({ name, term, leader }) => [name, { term, leader }]));
   return after.some(({ name, term, leader }) => {

@@ -18,9 +18,9 @@ interface Held {
 }
 
 /**
- * Returns the report that results from applying a request to the previous report. To save memory, the result reuses identical
- * topic data from other brokers' reports. Returns undefined if the request refers to a placement that this NameServer has not
- * received.
+ * Applies a registration request to the broker's previous report, and returns the updated report. To save memory, the result
+ * shares identical topic data with other brokers' reports. Returns undefined if the request refers to a placement that this
+ * NameServer has not received.
  */
 function reportAfter(
   request: RegisterRequest,
@@ -87,7 +87,7 @@ export class RegisterStream {
     });
   }
 
-  /** Ends the stream. The broker registers again when this NameServer is back. */
+  /** Deregisters the broker and ends its stream. The broker registers again when this NameServer has restarted. */
   close(): void {
     this.#leave();
     this.#call.end();
@@ -107,8 +107,8 @@ export class RegisterStream {
   }
 
   /**
-   * Handles a full or short registration. A short registration omits the placements, so this method returns false if no other
-   * broker has reported them yet.
+   * Handles a request that registers the broker, as opposed to one that updates its report. The broker may omit its topics'
+   * placements to save bandwidth. In that case, the method returns false if no other broker has reported those placements.
    */
   #register(request: RegisterRequest): boolean {
     const { identity, version } = request;

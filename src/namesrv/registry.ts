@@ -9,11 +9,11 @@ interface RegistryOptions {
   readonly clusterName: string;
   /** Returns the monotonic time in milliseconds. @default performance.now */
   readonly now?: () => number;
-  /** A broker that sends nothing for this long is removed. @default 1500 */
+  /** The heartbeat timeout. A broker that sends nothing for this long is removed from the registry. @default 1500 */
   readonly silenceMs?: number;
   /**
-   * How long to remember a term after brokers stop reporting it. Also, how long to remember a broker group that has no registered
-   * brokers and that no other broker lists.
+   * How long the registry remembers a broker group's highest term after brokers stop reporting that term. The registry also
+   * remembers a broker group for this long if none of its brokers is registered and no other broker lists it.
    * @default 30000
    */
   readonly memoryMs?: number;
@@ -35,20 +35,29 @@ interface Group {
   readonly name: string;
   readonly members: Map<string, Entry>;
   state: GroupRoute;
-  /** The highest reported term. `fenceSeenMs` is the time at which a broker last reported that term. */
+  /**
+   * The highest Raft term that the broker group's members have reported. Leaders of lower terms are ignored as stale.
+   * `fenceSeenMs` is the time at which a member last reported this term.
+   */
   fence: number;
   fenceSeenMs: number;
-  /** When another broker group last listed this one. Used only while this broker group has no registered brokers. */
+  /**
+   * The last time at which a registered broker listed this broker group as part of the cluster. It is used only while none of
+   * this broker group's own brokers is registered.
+   */
   knownAtMs: number;
 }
 
 /**
- * The state of a NameServer: the registered brokers and the cluster view derived from them. The state is kept in memory only.
- * After a restart, the brokers' registrations rebuild it, including the names of broker groups that are not running.
+ * The state of a NameServer: the registered brokers, and the cluster view derived from their reports. The state is kept in memory
+ * only. After a restart, it is rebuilt as brokers register again. Their reports also name the broker groups that are not running.
  */
 export class Registry {
   readonly #groups = new Map<string, Group>();
-  /** The broker groups that brokers have removed from their lists, after a decommission or after an operator declared them lost. */
+  /**
+   * The names of broker groups that brokers used to list as part of the cluster but no longer do. Each was either decommissioned
+   * or declared lost by an operator.
+   */
   readonly #dismissed = new Set<string>();
   readonly #view$: BehaviorSubject<ClusterView>;
   readonly #now: () => number;
@@ -74,7 +83,7 @@ export class Registry {
     return this.#view$.value;
   }
 
-  /** Emits the current view, then every new one. */
+  /** An observable that emits the current cluster view on subscription, and then every new view. */
   get view$(): Observable<ClusterView> {
     return this.#view$;
   }
@@ -126,7 +135,7 @@ export class Registry {
     return true;
   }
 
-  /** Removes the broker. Does nothing if a newer registration has replaced the given one. */
+  /** Deregisters a broker. Does nothing if the broker has registered again since, so that `registration` is no longer current. */
   leave(registration: Registration): void {
     const found = this.#find(registration);
     if (found === undefined) return;
@@ -135,8 +144,8 @@ export class Registry {
   }
 
   /**
-   * Removes brokers that have timed out, and expires stale state. Time during which this process was stalled does not count
-   * toward the timeout. The caller must call this method several times per `silenceMs`.
+   * Removes brokers whose heartbeats have timed out, and forgets expired terms and broker groups. Time during which this process
+   * was stalled does not count toward the timeout. The caller must call this method several times per `silenceMs`.
    */
   sweep(): void {
     const now = this.#now();
@@ -189,7 +198,10 @@ export class Registry {
     return group;
   }
 
-  /** Adds the broker groups that the report lists, so that they appear in the view even if none of their brokers registers. */
+  /**
+   * Adds an entry for each unknown broker group that the broker's report lists. Such a broker group then appears in the cluster
+   * view even if none of its own brokers registers.
+   */
   #miss({ brokerGroups = [] }: ReplicaReport): void {
     for (const name of brokerGroups) {
       if (this.#groups.has(name)) continue;
@@ -215,7 +227,10 @@ export class Registry {
     this.#brokers -= 1;
   }
 
-  /** Whether any registered broker lists the named broker group. Returns undefined if no broker lists any broker groups. */
+  /**
+   * Returns whether any registered broker lists the named broker group as part of the cluster. Returns undefined if none of the
+   * registered brokers reports such a list.
+   */
   #isKnown(name: string): boolean | undefined {
     let isKnown: boolean | undefined;
     for (const { members } of this.#groups.values())

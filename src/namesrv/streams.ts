@@ -3,7 +3,7 @@ import type { ErrorCode } from '../errors/codes.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { statusText } from '../proto/status-text.ts';
 
-/** The interface shared by registration and watch streams. */
+/** The methods that the NameServer needs from a gRPC server stream, whether it is a registration stream or a watch stream. */
 export interface ServerStream {
   on(event: 'end' | 'cancelled' | 'error' | 'close', listener: () => void): unknown;
   emit(event: 'error', error: Error): boolean;

@@ -9,7 +9,10 @@ interface Made {
   readonly message: WatchResponse;
 }
 
-/** Builds the update messages for watchers. The last message is cached, because nearly all watchers need the same update. */
+/**
+ * Builds the messages that tell watchers how the cluster view changed. The last message is cached, because nearly all watchers
+ * need the same update.
+ */
 export class ViewMessages {
   readonly #short: boolean;
   #last: Made | undefined;
@@ -19,7 +22,7 @@ export class ViewMessages {
     this.#short = short;
   }
 
-  /** Returns the message that turns `before` into `after`. */
+  /** Returns the message that updates a watcher from the cluster view `before` to the view `after`. */
   between(before: ClusterView | undefined, after: ClusterView, settled: boolean): WatchResponse {
     const last = this.#last;
     if (last?.before === before && last?.after === after && last.settled === settled) return last.message;

@@ -5,12 +5,12 @@ import { failStream, onGone } from './streams.ts';
 import type { ViewMessages } from './view-messages.ts';
 import type { ClusterView } from '../model/cluster.ts';
 
-/** A watcher that reads nothing for this long is disconnected. */
+/** The NameServer disconnects a watcher whose stream has been blocked by backpressure for this long. */
 const blockedLimitMs = 10_000;
 
 /**
- * The server's end of one watch stream. A slow watcher uses no extra memory, because nothing is queued while the stream is
- * blocked. When the stream drains, the watcher receives one message with all changes.
+ * The NameServer's end of one stream on which a gateway watches the cluster view. Nothing is queued while backpressure blocks the
+ * stream, so a slow watcher uses no extra memory. After the stream drains, the watcher receives all changes in one message.
  */
 export class WatchStream {
   readonly #call: ServerWritableStream<WatchRequest, WatchResponse>;
@@ -32,12 +32,12 @@ export class WatchStream {
     });
   }
 
-  /** Sends the changes since the last message. */
+  /** Sends the watcher the differences between `view` and the last cluster view that it was sent, if there are any. */
   show(view: ClusterView, settled: boolean): void {
     if (this.#sent !== view) this.#write(view, settled);
   }
 
-  /** Sends a message even if nothing changed. */
+  /** Sends the watcher a message as a heartbeat, even if the view has not changed. Disconnects a watcher that has stopped reading. */
   keepAlive(view: ClusterView, settled: boolean): void {
     const blockedSinceMs = this.#blockedSinceMs;
     if (blockedSinceMs !== undefined && performance.now() - blockedSinceMs > blockedLimitMs)

@@ -6,15 +6,15 @@ import { readPacked, skipField } from '../bytes/protobuf.ts';
 import { adminMessages, adminMethods } from './gen/admin-schema.ts';
 
 /**
- * The methods of `flotilla.v1.Admin`. Clients encode the messages from a generated table, because loading the .proto files takes
- * longer than a call.
+ * The name of a method of `flotilla.v1.Admin`. Clients encode and decode this service's messages with a generated table, because
+ * loading the .proto files would take longer than the call itself.
  */
 export type AdminMethodName = keyof typeof adminMethods;
 
 interface Field {
   readonly name: string;
   readonly number: number;
-  /** A scalar type of protobuf, or the name of a message. */
+  /** The field's type: a protobuf scalar type such as `uint32`, or the name of a message type. */
   readonly type: string;
   readonly label: 'single' | 'optional' | 'repeated';
 }
@@ -23,12 +23,15 @@ const schema: ReadonlyMap<string, readonly Field[]> = new Map(Object.entries(adm
 const wireType = { fixed64: 1, bytes: 2 } as const;
 const wholeNumbers: ReadonlySet<string> = new Set(['uint32', 'uint64']);
 
-/** @throws FlotillaError INVALID_ARGUMENT, which names the field */
+/** Encodes the request of an Admin method. @throws FlotillaError INVALID_ARGUMENT, naming a field that has the wrong type */
 export function encodeAdminRequest(method: AdminMethodName, request: object): Buffer {
   return encodeMessage(adminMethods[method][0], request);
 }
 
-/** @typeParam Res the generated `__Output` type of the method's response */
+/**
+ * Returns the gRPC definition of an Admin method, which takes an already encoded request and decodes the response.
+ * @typeParam Res the generated `__Output` type of the method's response
+ */
 export function adminMethod<Res>(name: AdminMethodName): MethodDefinition<Buffer, Res> {
   const method: MethodDefinition<Buffer, Res> | undefined = service[name];
   assert(method !== undefined, `no method ${name}`);

@@ -171,7 +171,7 @@ export function ruleMessage(rule: AccessRule): AccessRuleMessage {
   return { ...rule, actions: [...rule.actions] };
 }
 
-/** Parses a GroupMembersResponse, turning protobuf defaults back into undefined. */
+/** Converts a GroupMembersResponse to the model type. Unset fields, which protobuf decodes as '' or 0, become undefined. */
 export function membersFrom(message: GroupMembersResponse__Output): GroupMembers {
   return {
     ...message,
@@ -189,7 +189,7 @@ export function membersFrom(message: GroupMembersResponse__Output): GroupMembers
   };
 }
 
-/** Parses a trace, omitting the kinds of steps that this version does not recognize. */
+/** Converts a TraceMessageResponse to the model type. Steps of a kind that this release does not recognize are omitted. */
 export function traceFrom({ steps, consumption, gaps }: TraceMessageResponse__Output): MessageTrace {
   return {
     steps: steps.flatMap((message) => {

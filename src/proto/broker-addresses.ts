@@ -6,8 +6,8 @@ const key = 'flotilla-brokers';
 const addressesMax = 9;
 
 /**
- * Lists up to `addressesMax` brokers in a stream's headers. The client falls back to them if it cannot reach its configured
- * addresses.
+ * Adds the client addresses of up to `addressesMax` brokers to a stream's response headers. The client falls back to those
+ * addresses if it cannot reach its configured ones.
  */
 export function advertiseBrokers(headers: Metadata, { groups }: ClusterView): void {
   const brokers = groups.flatMap(routedBrokers).slice(0, addressesMax);

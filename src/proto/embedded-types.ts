@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { assert } from '../errors/flotilla-error.ts';
 import type { EmbeddedMessage, EmbeddedMessages } from '../bytes/embedded-parts.ts';
 
-/** The part of a protobuf DescriptorProto that describes embedded messages. */
+/** The fields of a protobuf DescriptorProto that are needed to find a type's embedded messages. */
 const descriptor = z.object({
   name: z.string(),
   field: z.array(z.object({ number: z.number(), label: z.string(), type: z.string(), typeName: z.string() })),
@@ -11,7 +11,10 @@ const descriptor = z.object({
 });
 const lengthDelimited = 2;
 
-/** Finds the fields of each schema type that contain embedded messages. Recursive types are supported. */
+/**
+ * Finds, for each message type in a protobuf schema, the fields whose values are themselves messages. Recursive types are
+ * supported.
+ */
 export class EmbeddedTypes {
   readonly #types: PackageDefinition;
   readonly #known = new Map<object, Map<number, EmbeddedMessage>>();
@@ -40,7 +43,10 @@ export class EmbeddedTypes {
     return embedded;
   }
 
-  /** @param name a type name from a descriptor, either fully qualified or relative to the embedding type */
+  /**
+   * Returns the DescriptorProto of the named message type.
+   * @param name a type name from a descriptor, either fully qualified or relative to the embedding type
+   */
   #find(name: string): object {
     const found = Object.entries(this.#types).filter(
       ([whole, definition]) => 'format' in definition && (whole === name || whole.endsWith(`.${name}`)),

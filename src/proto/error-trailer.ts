@@ -1,7 +1,7 @@
 import type { ServiceError } from '@grpc/grpc-js';
 import { isErrorCode, type ErrorCode } from '../errors/codes.ts';
 
-/** The trailer of a gRPC error that contains the Flotilla error code. */
+/** The name of the gRPC trailer in which a failed call carries its Flotilla error code. */
 export const errorCodeTrailer = 'flotilla-code';
 
 /** Returns the Flotilla error code of a gRPC error, or undefined for a transport error. */

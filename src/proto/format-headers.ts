@@ -10,18 +10,18 @@ export interface AdvertisedFormats {
   readonly disk: number;
 }
 
-/** The formats to assume if the header is absent. Brokers that support only the first data format do not send it. */
+/** The data formats to assume for a peer that sends no format header. Only releases limited to the first data format omit it. */
 const firstFormats: AdvertisedFormats = { known: dataFormats.first, disk: dataFormats.first };
 
 const headerKey = 'flotilla-formats';
 
-/** Adds both format numbers and their checksum to the headers of a call. */
+/** Adds a gRPC header that advertises the newest data format of this release and the format of the local disk, with a checksum. */
 export function advertiseFormats(headers: Metadata, diskFormat: number = dataFormats.newest): void {
   const formats = `${dataFormats.newest}/${diskFormat}`;
   headers.set(headerKey, `${formats}/${crc32(formats)}`);
 }
 
-/** Returns the formats that the peer advertised. A damaged header counts as absent. */
+/** Returns the data formats that a peer advertised in its headers. If the header is absent or corrupt, both formats default to 1. */
 export function advertisedFormats(headers: Metadata): AdvertisedFormats {
   const [known = '', disk = '', check = ''] = String(headers.get(headerKey)[0] ?? '').split('/');
   const isWhole = check === String(crc32(`${known}/${disk}`));

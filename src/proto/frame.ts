@@ -4,8 +4,8 @@ import { Reader, Writer, varintBytes, writeVarint } from '../bytes/bytes.ts';
 import { skipField } from '../bytes/protobuf.ts';
 
 /**
- * A custom codec for `message Frame { bytes payload = 1; }`. Internal streams remain valid protobuf, but the payload is copied
- * only once when it is sent and never when it is received.
+ * This file is a custom codec for the protobuf type `message Frame { bytes payload = 1; }`, which streams between servers use.
+ * The streams remain valid protobuf, but the codec copies a payload only once when sending and never when receiving.
  */
 const payloadTag = 0x0a; // field 1, length-delimited
 const headroom = 6; // tag, and a varint of up to 5 bytes
@@ -15,7 +15,10 @@ export function frameWriter(capacity = 4096): Writer {
   return new Writer({ headroom, capacity });
 }
 
-/** Returns the written bytes as a Frame. `writer` must come from `frameWriter` and must not be used afterwards. */
+/**
+ * Writes the Frame header in front of the payload in `writer`, and returns the encoded Frame. The caller must have created the
+ * writer with `frameWriter`, and must not use it afterwards.
+ */
 export function finishFrame(writer: Writer): Buffer {
   const payload = writer.length;
   const start = headroom - 1 - varintBytes(payload);

@@ -10,7 +10,10 @@ import { assert } from '../errors/flotilla-error.ts';
 import { EmbeddedTypes } from './embedded-types.ts';
 import { isWhole, joinParts, type EmbeddedMessages } from '../bytes/embedded-parts.ts';
 
-/** The directory that contains package.json. It is two levels above this file in the sources, and three in the build. */
+/**
+ * The package's root directory, which contains package.json. It is two levels above this file in the sources, and three levels
+ * above it in the build output.
+ */
 export const repoRoot: string = findRoot(dirname(fileURLToPath(import.meta.url)));
 
 /** Returns the path of a file or directory that is shipped with the package, for example `asset('proto')`. */
@@ -18,7 +21,10 @@ export function asset(path: string): string {
   return join(repoRoot, path);
 }
 
-/** scripts/gen-proto.mjs uses the same options, so that the generated types match the objects that are decoded at run time. */
+/**
+ * The options for loading .proto files. scripts/gen-proto.mjs reads the same options, so that the generated types match the
+ * objects that are decoded at run time.
+ */
 const loaderOptions = z
   .strictObject({
     longs: z.literal('Number').transform(() => Number),
@@ -54,8 +60,8 @@ function loadProto(file: string): PackageDefinition {
 }
 
 /**
- * Wraps a decoder to first merge embedded messages that are split into several parts. Protobuf requires this, but protobufjs
- * omits it.
+ * Wraps a protobuf decoder so that multiple occurrences of a non-repeated message field are merged before decoding. The protobuf
+ * specification requires the merge, but protobufjs does not implement it.
  */
 function joining<T>(decode: (bytes: Buffer) => T, embedded: EmbeddedMessages): (bytes: Buffer) => T {
   return (bytes) => decode(isWhole(bytes, embedded) ? bytes : joinParts(bytes, embedded));

@@ -12,7 +12,7 @@ import type { WatchRequest__Output } from './gen/flotilla/v1/WatchRequest.ts';
 import type { WatchResponse__Output } from './gen/flotilla/v1/WatchResponse.ts';
 import { loadService } from './loader.ts';
 
-/** Messages are immutable, so views and reports may share parts of them. */
+/** Makes a decoded protobuf message deeply read-only, so that cluster views and broker reports can safely share parts of it. */
 type Frozen<T> = T extends Buffer
   ? T
   : T extends readonly (infer Element)[]
@@ -45,16 +45,22 @@ function method<Request, Response>(name: string): MethodDefinition<Request, Resp
 export const registerMethod: MethodDefinition<RegisterRequest, RegisterResponse> = method('Register');
 export const watchMethod: MethodDefinition<WatchRequest, WatchResponse> = method('Watch');
 
-/** The response header of a NameServer that accepts placement deltas in registrations. */
+/** The response header with which a NameServer announces that brokers may send a placement as a diff against the previous one. */
 export const placementChangesHeader = 'flotilla-placement-changes';
 
-/** The heartbeat interval of both ends of a stream. */
+/** How often each end of a NameServer stream sends a heartbeat. */
 export const heartbeatMs = 500;
 /** A NameServer that is silent for this long is considered dead. */
 export const responseTimeoutMs = 2000;
-/** The timeout for the first response on a stream. */
+/** How long a broker or gateway waits for the NameServer's first response on a new stream. */
 export const firstResponseTimeoutMs = 6000;
-/** The timeout for a full view once its headers have arrived. It is enough for 90,000 topics at 1 Mbit/s. */
+/**
+ * How long a watcher waits for the NameServer's first, complete cluster view after the response headers have arrived. The time is
+ * enough to transfer 90,000 topics at 1 Mbit/s.
+ */
 export const fullViewTimeoutMs = 30_000;
-/** The timeout of a full registration grows by this much per topic, which is three times a topic's transfer time on a slow link. */
+/**
+ * The time added to the timeout of a broker's initial registration for each topic that it reports. This is three times as long as
+ * one topic takes to transfer on a slow link.
+ */
 export const registeredTopicMs = 1;

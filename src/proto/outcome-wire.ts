@@ -5,7 +5,7 @@ import { DecodeError } from '../bytes/bytes.ts';
 /** The values of the protobuf enum `flotilla.v1.Outcome`. */
 export const outcomeNumber = { done: 1, refused: 2, unknown: 3 } as const;
 
-/** Builds an outcome from its decoded fields. Throws `DecodeError`. */
+/** Builds an `Outcome` from the decoded fields of a response. Throws `DecodeError` if `kind` is not a known outcome number. */
 export function outcomeOf<T>(
   kind: number,
   { code, message }: { readonly code: string; readonly message: string },

@@ -3,12 +3,12 @@ import { DecodeError, Reader, varintBytes, writeVarint } from '../bytes/bytes.ts
 import { messageBytesMax } from '../net/channel.ts';
 import { decodeFrame, encodeFrame } from './frame.ts';
 
-/** The size of a piece. A 1 Mbit/s link transfers one piece per second. */
+/** The size of the pieces into which a large frame is split for sending. A 1 Mbit/s link transfers one piece per second. */
 const pieceBytes = 128 * 1024;
 const pieceTag = 0x12; // field 2 of Frame, length-delimited
 const key = 'flotilla-pieces';
 
-/** Advertises, in request or response headers, that this end can reassemble pieces. */
+/** Adds a request or response header which announces that this end of the stream can reassemble frames that are split into pieces. */
 export function offerPieces(headers: Metadata): void {
   headers.set(key, '1');
 }
@@ -18,9 +18,9 @@ export function takesPieces(headers: Metadata): boolean {
 }
 
 /**
- * Splits a frame into pieces. Seeing each piece arrive lets the receiver distinguish a large frame on a slow link from a
- * connection that has stalled because of a corrupt length field.
- * @param wholeBytesMax the largest frame that is sent whole. Splitting a frame costs two copies
+ * Splits a large frame into pieces, each of which is sent as a separate gRPC message. The receiver then sees steady progress, so
+ * it can distinguish a large frame on a slow link from a connection that has stalled because of a corrupt length field.
+ * @param wholeBytesMax the size of the largest frame that is not split. Splitting a frame copies its payload twice.
  */
 export function* piecesOf(frame: Buffer, wholeBytesMax = 2 * pieceBytes): Generator<Buffer> {
   if (frame.length <= wholeBytesMax) {
@@ -37,12 +37,16 @@ export function* piecesOf(frame: Buffer, wholeBytesMax = 2 * pieceBytes): Genera
   yield encodeFrame([payload.subarray(start)]);
 }
 
-/** Reassembles the frames of one stream. */
+/** Reassembles the frames that the sender of one gRPC stream has split into pieces with `piecesOf`. */
 export class PieceJoiner {
   #pieces: Buffer[] = [];
   #bytes = 0;
 
-  /** Returns a complete frame, or undefined if more pieces follow. Empty messages may arrive between pieces. Throws `DecodeError`. */
+  /**
+   * Processes the stream's next gRPC message. Returns a complete frame, or undefined if more pieces of the frame must arrive
+   * first. An empty message may arrive between pieces, and is returned as it is.
+   * @throws DecodeError
+   */
   join(message: Buffer): Buffer | undefined {
     if (message[0] === pieceTag) {
       const reader = new Reader(message.subarray(1));

@@ -4,7 +4,10 @@ import { rawMethod } from './frame.ts';
 import { skipField } from '../bytes/protobuf.ts';
 import { outcomeNumber, outcomeOf } from './outcome-wire.ts';
 
-/** The method of proto/flotilla/v1/produce.proto. Its frames have a custom codec, so that messages pass through undecoded. */
+/**
+ * The streaming gRPC method defined in proto/flotilla/v1/produce.proto. It exchanges raw bytes, which a custom codec parses, so
+ * that the producer's messages pass through the server without being decoded.
+ */
 export const produceMethod = rawMethod('/flotilla.v1.Produce/Stream', {
   requestStream: true,
   responseStream: true,
@@ -30,18 +33,21 @@ const responseTag = {
   leader: 0x42,
   owners: 0x4a,
   duplicates: 0x52,
-  /** The tags of the repeated fields in unpacked encoding. A protobuf decoder must accept both packed and unpacked encodings. */
+  /**
+   * The tags that the repeated number fields above have if each value is encoded separately. A protobuf decoder must accept this
+   * encoding as well as the packed one.
+   */
   queueId: 0x28,
   queueOffset: 0x30,
   owner: 0x48,
   duplicate: 0x50,
 } as const;
 
-/** Where each message of a frame was stored, in the order of the frame. */
+/** The queue ids and offsets at which the messages of a produce request were stored, in the order of the request. */
 export interface Places {
   readonly queueIds: readonly number[];
   readonly queueOffsets: readonly number[];
-  /** The indexes of the entries that are duplicates of messages stored earlier. */
+  /** The indexes in `queueIds` of the messages that were duplicates of messages stored earlier. */
   readonly duplicates?: readonly number[] | undefined;
   /** The recall handles of delayed messages, if the server reports them. */
   readonly recallHandles?: readonly string[] | undefined;
@@ -49,24 +55,24 @@ export interface Places {
   readonly leader?: string | undefined;
 }
 
-/** The queue id of a message that is not in a queue yet, because it is delayed or its transaction is open. */
+/** The placeholder queue id for a message that is not in a queue yet, because it is delayed or its transaction is open. */
 export const notInQueue = 0xffffffff;
 
 export interface ProduceHeader {
   readonly sequence: number;
-  /** The send timeout. If it is 0, the server's default applies. */
+  /** The timeout for this send request. If it is 0, the server's default timeout applies. */
   readonly timeoutMs: number;
-  /** Undefined if the frame contains single messages. */
+  /** The pack that the request sends, or undefined if the request contains individual messages instead. */
   readonly pack?: Buffer | undefined;
-  /** True if no earlier attempt can have stored the messages. */
+  /** True if the client guarantees that no earlier send can have stored these messages. */
   readonly isFirstAttempt?: boolean | undefined;
-  /** True if the messages need not be stored atomically. @default false */
+  /** True if the server may store some of the request's messages without the others, instead of atomically. @default false */
   readonly isApart?: boolean | undefined;
-  /** The send time on the client's monotonic clock. @default 0, which means unknown */
+  /** The time at which the client sent the request, on the client's monotonic clock. @default 0, which means unknown */
   readonly sentMs?: number | undefined;
 }
 
-/** Reads all fields of a frame except its messages. Throws `DecodeError`. */
+/** Decodes all fields of a produce request except its list of individual messages. @throws DecodeError */
 export function readProduceHeader(frame: Buffer): ProduceHeader {
   const reader = new Reader(frame);
   let sequence = 0;
@@ -88,7 +94,7 @@ export function readProduceHeader(frame: Buffer): ProduceHeader {
   return { sequence, timeoutMs, pack, isFirstAttempt, isApart, sentMs };
 }
 
-/** Encodes a frame that contains either the serialized protobuf `Message`s or `header.pack`. */
+/** Encodes a produce request. The caller supplies either encoded protobuf `Message`s in `messages`, or a pack in `header.pack`. */
 export function encodeProduceRequest(header: ProduceHeader, messages: readonly Uint8Array[]): Buffer {
   const { pack, sentMs = 0 } = header;
   let capacity = 40 + (pack?.length ?? 0);
@@ -136,7 +142,10 @@ function writePacked(writer: Writer, tag: number, values: readonly number[]): vo
 export interface ProduceResult {
   readonly sequence: number;
   readonly outcome: Outcome<Places>;
-  /** The owners of the topic's queues, encoded like `Placement.owners`. Set only for a FIFO topic that spans several broker groups. */
+  /**
+   * Which broker group owns each of the topic's queues, encoded like `Placement.owners`. The field is set only for a FIFO topic
+   * that spans several broker groups.
+   */
   readonly owners?: readonly number[] | undefined;
 }
 
@@ -157,7 +166,7 @@ const listOf: Readonly<Partial<Record<number, 'queueIds' | 'queueOffsets' | 'own
   [responseTag.duplicates]: 'duplicates',
 };
 
-/** Throws `DecodeError`. */
+/** Decodes a response frame of a produce stream. @throws DecodeError */
 export function decodeProduceResponse(frame: Buffer): ProduceResult {
   const reader = new Reader(frame);
   const numbers = { sequence: 0, outcome: 0 };
@@ -192,7 +201,10 @@ export function decodeProduceResponse(frame: Buffer): ProduceResult {
   };
 }
 
-/** Appends a repeated field's numbers to `into`, because even a packed field may occur several times. */
+/**
+ * Reads one occurrence of a repeated number field, packed or not, and appends its values to `into`. The values are appended
+ * because even a packed field may occur several times.
+ */
 function readNumbers(reader: Reader, tag: number, into: number[]): void {
   if ((tag & 7) === 0) {
     into.push(reader.varint());

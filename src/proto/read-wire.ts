@@ -3,7 +3,10 @@ import { readRun, runBytes, writeRun, type DeliveredRun } from './consume/respon
 import { rawMethod } from './frame.ts';
 import { readPacked, skipField, writePacked } from '../bytes/protobuf.ts';
 
-/** The method of proto/flotilla/v1/read.proto. It has a custom codec, so that messages pass through undecoded. */
+/**
+ * The gRPC method defined in proto/flotilla/v1/read.proto. It exchanges raw bytes, which a custom codec parses, so that the
+ * returned messages pass through the server without being decoded.
+ */
 export const readMethod = rawMethod('/flotilla.v1.Read/Messages', {
   requestStream: false,
   responseStream: false,
@@ -15,30 +18,34 @@ export interface QueuePosition {
 }
 
 export interface ReadRequest {
-  /** `name` or `namespace%name` */
+  /** The topic's name, written as `name` or `namespace%name`. */
   readonly topic: string;
   /** A tag filter such as `a || b`. An empty filter matches all messages. */
   readonly tags: string;
-  /** An SQL filter to use instead of tags, or ''. */
+  /** An SQL filter to use instead of the tag filter, or '' for none. */
   readonly sql: string;
   /** Where to start reading in each queue. The queues are read in the order of this list. */
   readonly positions: readonly QueuePosition[];
   readonly maxMessages: number;
   readonly maxBytes: number;
-  /** How long to wait for the first message. */
+  /** How long the server waits for a message to arrive if none is available yet. */
   readonly waitMs: number;
 }
 
 export interface ReadResponse {
-  /** The messages that were read. Their runs have no receipt handles or attempt numbers. */
+  /**
+   * The messages that were read, grouped into runs of consecutive offsets. Reads take no leases, so the runs have no receipt
+   * handles or attempt numbers.
+   */
   readonly runs: readonly DeliveredRun[];
-  /** Where to resume, in the order of the request. */
+  /** The offset at which the next read should start in each queue. The queues are in the same order as in the request. */
   readonly positions: readonly QueuePosition[];
   /** The topic's current number of queues. */
   readonly queues: number;
   /**
-   * For each position, the history number of its broker group's log. The number starts at 1 and changes after a restore or a
-   * recovery, when an offset may come to name another message. A 0 or a missing entry means that the history is unknown.
+   * For each entry of `positions`, the history number of the broker group that hosts the queue. The number starts at 1 and
+   * changes when the broker group is restored from a backup or recovered, because an offset may then refer to a different
+   * message. A 0 or a missing entry means that the number is unknown.
    */
   readonly histories: readonly number[];
 }
@@ -65,7 +72,7 @@ export function encodeReadRequest(request: ReadRequest): Buffer {
   return writer.varint(requestTag.waitMs).varint(waitMs).finish();
 }
 
-/** Throws `DecodeError`. */
+/** Decodes the request of a `Read` call. @throws DecodeError */
 export function decodeReadRequest(bytes: Buffer): ReadRequest {
   const reader = new Reader(bytes);
   const texts = { topic: '', tags: '', sql: '' };
@@ -94,7 +101,7 @@ export function encodeReadResponse({ runs, positions, queues, histories }: ReadR
   return writer.varint(responseTag.queues).varint(queues).finish();
 }
 
-/** Decodes a response. The messages share memory with `bytes`. Throws `DecodeError`. */
+/** Decodes the response of a `Read` call. The returned messages share memory with `bytes`. @throws DecodeError */
 export function decodeReadResponse(bytes: Buffer): ReadResponse {
   const reader = new Reader(bytes);
   const runs: DeliveredRun[] = [];

@@ -1,9 +1,12 @@
-/** The maximum size of status details. They are sent in a header, and gRPC for Java and C++ accepts only 8 KiB of headers in total. */
+/**
+ * The maximum size of the error text in a gRPC status. The text is sent in a header, and the gRPC libraries for Java and C++
+ * accept only 8 KiB of headers in total.
+ */
 const bytesMax = 1000;
 
 /**
- * Prepares an error message for use as gRPC status details. Truncates the text, because it may quote client input. Also replaces
- * lone surrogates, because grpc-js throws on them.
+ * Makes an error message safe to send in a gRPC status. The function truncates the text, because it may quote client input of any
+ * length. It also replaces lone surrogates, because grpc-js throws on them.
  */
 export function statusText(message: string): string {
   const bytes = Buffer.from(message);

@@ -12,18 +12,19 @@ interface DiskBindingDeps {
   readonly node: Pick<RaftNode, 'soft' | 'status' | 'changeConfig'>;
   readonly transport: Pick<Transport, 'found' | 'formatsOf'>;
   readonly self: { readonly id: NodeId; readonly diskId: string; readonly format: number };
-  /** Peer addresses from the configuration file, as host:port. */
+  /** Each member's peer address (host:port), as listed in the configuration file. */
   readonly addresses: ReadonlyMap<NodeId, string>;
 }
 
 /**
- * Binds each member to its disk by recording the disk id in the log. From then on, a wiped or cloned disk is rejected (R0). In a
- * new broker group, the first leader that has seen every member's disk id records them all. A new learner is bound as soon as it
- * reports its disk id. The leader also records the members' addresses, so that a joining or returning broker can find every
- * member.
+ * Starts a periodic task on the leader that binds each member to its disk, by recording the member's disk id in the log. After
+ * that, the broker group rejects the member if its disk is wiped or cloned (R0). In a new broker group, the first leader that has
+ * seen every member's disk id records all of the ids. A new learner is bound as soon as it reports its disk id. The task also
+ * records the members' addresses, so that a joining or returning broker can find every member.
  *
- * If all disks were created in a newer data format, the broker group switches to that format, because no older release could open
- * those disks anyway. Otherwise, the format changes only when an operator finalizes the upgrade, which is irreversible.
+ * If every member's disk was created in a data format newer than the broker group's, the task raises the broker group's format,
+ * because no older release could open those disks anyway. Otherwise, the format changes only when an operator finalizes the
+ * upgrade, which is irreversible.
  */
 export function keepDisksBound(deps: DiskBindingDeps): Scheduled {
   return deps.clock.every(checkMs, () => check(deps));

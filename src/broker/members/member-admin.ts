@@ -21,18 +21,24 @@ import type {
 } from '../../model/members.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 
-/** The limit on voters plus learners. A broker group has 1, 3 or 5 voters, and needs extra members during a membership change. */
+/**
+ * The maximum number of members, counting voters and learners. A broker group has 1, 3 or 5 voters, but needs extra members
+ * during a membership change.
+ */
 const membersMax = 9;
 
 export type MemberAdminDeps = MemberSources &
   RecoveryDeps & {
     readonly node: Pick<RaftNode, 'soft' | 'status' | 'options' | 'transferTo' | 'changeConfig'>;
     readonly clock: Clock;
-    /** Returns why the broker group or its NameServers cannot use the given data format yet, or undefined if they can. */
+    /** Returns the reason why the broker group or the NameServers cannot use the data format yet, or undefined if all of them can. */
     readonly formatGap: (format: number) => string | undefined;
   };
 
-/** Changes the broker group's membership while this broker is the leader. */
+/**
+ * Serves the admin requests that inspect or change the broker group's membership. Except for recovery from a lost majority, the
+ * requests succeed only on the leader.
+ */
 export class MemberAdmin implements MemberService {
   readonly group: string;
   readonly #deps: MemberAdminDeps;
@@ -143,8 +149,8 @@ export class MemberAdmin implements MemberService {
   }
 
   /**
-   * Returns an error message if a member or a NameServer is too old to support draining. An old NameServer would keep routing
-   * clients to a drained broker.
+   * Returns an error message if a member or a NameServer runs a release that does not support draining a broker. NameServers are
+   * checked because an old one would keep routing clients to the drained broker.
    */
   #modeObstacle(): string | undefined {
     const members = groupMembers(this.group, this.#deps);

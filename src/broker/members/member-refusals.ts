@@ -3,14 +3,14 @@ import type { ConfigRefusal, ProposalRefusal, TransferFailure } from '../../raft
 
 interface Refusal {
   readonly code: ErrorCode;
-  /** The reason, and what to do about it. */
+  /** The message for the operator: why the change was refused, and what to do about it. */
   readonly text: string;
 }
 
 const pending = (text: string): Refusal => ({ code: 'CHANGE_PENDING', text });
 const refused = (text: string): Refusal => ({ code: 'CHANGE_REFUSED', text });
 
-/** The messages that operators see when a membership change is refused. */
+/** The error code and operator message for each reason that Raft can give for refusing a membership change. */
 export const changeRefusals: Readonly<Record<ConfigRefusal | ProposalRefusal, Refusal>> = {
   termNotCommitted: pending('the leader is new and has not committed an entry in its term yet; try again'),
   configPending: pending('an earlier change is not committed yet; try again when it is'),

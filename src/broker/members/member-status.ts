@@ -25,7 +25,7 @@ export interface MemberSources {
 
 type Status = ReturnType<RaftNode['status']>;
 
-/** Returns the leader's view of the members. */
+/** Returns the broker group's members and the replication state of each. The caller must ensure that this broker is the leader. */
 export function groupMembers(group: string, sources: MemberSources): GroupMembers {
   const status = sources.node.status();
   const { config, configIndex, term, commit, last } = status;
@@ -97,13 +97,13 @@ function seat(member: Member, sources: MemberSources, status: Status): GroupMemb
     busy: peer.busy,
     caughtUp: peer.state === 'replicate' && near && stalledMs === 0,
     stalledMs,
-    // An unreachable member may be running a different version when it returns.
+    // Report no format for an unreachable member, because it may be running a different release when it reconnects.
     knownFormat: transport.reachable(member.id) ? transport.formatsOf(member.id)?.known : undefined,
     mode: member.mode ?? 'open',
   };
 }
 
-/** The state of a member that has just been added. */
+/** The default replication state for a member that was just added, and that the leader does not track yet. */
 const unknownPeer: Pick<Status['peers'][number], 'match' | 'lastAckAt' | 'state' | 'busy'> = {
   match: toIndex(0),
   lastAckAt: toMillis(0),
@@ -111,7 +111,7 @@ const unknownPeer: Pick<Status['peers'][number], 'match' | 'lastAckAt' | 'state'
   busy: false,
 };
 
-/** Returns the total size of the entries after index `match`. Entries up to the floor have been deleted and are not counted. */
+/** Returns the total size in bytes of the log entries after index `match`. Entries that retention has deleted are not counted. */
 function bytesAbove(match: Index, log: LogSizes, { floor, last }: Status): number {
   const from = toIndex(Math.max(match, floor) + 1);
   return from > last ? 0 : log.fit(from, last, Number.MAX_SAFE_INTEGER).bytes;

@@ -28,7 +28,7 @@ export function membershipOf({
   return own !== undefined && ours ? own.role : 'none';
 }
 
-/** Returns the mode that an operator has set for this broker. */
+/** Returns whether an operator has drained or closed this broker. The mode is `open` by default. */
 export function modeOf({ node, self }: MembershipSource): MemberMode {
   return node.config.members.find(({ id }) => id === self.id)?.mode ?? 'open';
 }

@@ -17,7 +17,7 @@ export interface RecoveryDeps {
   readonly transport: Pick<Transport, 'diskOf' | 'reachable'>;
   readonly log: Pick<RaftLog, 'read'>;
   readonly clock: Clock;
-  /** Returns one of the member's addresses at which a TCP connection succeeds. Absent in a simulation. */
+  /** Returns an address at which the member accepts TCP connections, or undefined if it has none. Simulations omit this function. */
   readonly openPortOf?: (member: NodeId) => Promise<string | undefined>;
   readonly self: { readonly id: NodeId; readonly diskId: string };
 }
@@ -48,8 +48,8 @@ export async function survivorOf(deps: RecoveryDeps, options: RecoverOptions = {
 }
 
 /**
- * Removes all other members, so that this broker continues alone (R61). Refuses while a majority of the voters is reachable,
- * because that majority holds every acknowledged entry.
+ * Recovers from a lost majority by removing all other members, so that this broker continues as the only member (R61). Refuses
+ * while a majority of the voters is reachable, because that majority holds every acknowledged entry.
  */
 export async function recoverAlone(
   deps: RecoveryDeps,
@@ -95,8 +95,8 @@ function obstacleOf(deps: RecoveryDeps): string | undefined {
 }
 
 /**
- * Returns an error message if a majority of the voters still accepts TCP connections. Those voters are running, even if a problem
- * such as an expired certificate makes them unreachable for Raft.
+ * Returns a reason to refuse the recovery if a majority of the voters still accepts TCP connections. Those voters are running,
+ * even if Raft cannot reach them because of a problem such as an expired certificate.
  */
 async function openPortsObstacle(
   deps: RecoveryDeps,
@@ -122,8 +122,8 @@ function textOf(refusal: RecoveryRefusal, { node }: RecoveryDeps): string {
 }
 
 /**
- * Whether the member is reachable and still uses the disk that it is bound to. A replacement disk holds none of the acknowledged
- * entries.
+ * Returns whether the member is reachable and still has the disk whose id is recorded in the log. A member with a replacement
+ * disk does not count, because that disk holds none of the acknowledged entries.
  */
 function answers({ id, diskId }: Member, { self, transport }: RecoveryDeps): boolean {
   if (id === self.id) return true;

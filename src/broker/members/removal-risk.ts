@@ -1,7 +1,7 @@
 import type { GroupMember, GroupMembers, RemoveOptions } from '../../model/members.ts';
 
 interface RemovalRisk {
-  /** Whether the broker group would be unable to commit the removal itself, in which case `--force` does not help. */
+  /** True if the remaining voters could not even commit the member's removal. `--force` cannot override this risk. */
   readonly fatal: boolean;
   readonly why: string;
 }
@@ -11,7 +11,7 @@ function margin(voters: readonly GroupMember[]): number {
   return voters.filter(({ alive }) => alive).length - (Math.floor(voters.length / 2) + 1);
 }
 
-/** Returns why the member cannot be removed now, or undefined if it can. */
+/** Returns the reason why the member cannot be removed from the broker group now, or undefined if the removal is allowed. */
 export function removalObstacle(
   { members }: GroupMembers,
   name: string,

@@ -16,13 +16,14 @@ interface SuccessorCheckDeps {
 }
 
 /**
- * Checks whether a member that reports an unexpected disk id has a legitimate replacement disk. A broker that was offline or lost
- * the end of its log may have missed the replacement. Without this check, the broker would ignore that member (R0), even if the
- * member is now the leader.
+ * Checks whether a member that reports an unexpected disk id has had its disk legitimately replaced. This broker may have missed
+ * the replacement if it was offline or lost the end of its log. Without the check, this broker would ignore that member (R0),
+ * even if the member is now the leader.
  *
- * The broker fetches an entry header from the member and compares it with its own copy. The entry is at or after the one that
- * bound the members to their disks. A header holds a hash of all earlier entries, so only a disk with the same history can match.
- * If a majority lost its disks and bootstrapped a new broker group, its headers do not match.
+ * This broker fetches the header of one log entry from the member and compares it with the local copy. It picks an entry at or
+ * after the configuration entry that recorded the members' disk ids. A header contains a hash of all earlier entries, so the
+ * headers match only if both logs have the same history. They do not match if a majority of the brokers lost their disks and
+ * bootstrapped a new broker group.
  */
 export class SuccessorCheck implements AsyncDisposable {
   readonly #deps: SuccessorCheckDeps;

@@ -22,9 +22,12 @@ import {
 const firstPauseMs = 100;
 const longestPauseMs = 2000;
 
-/** What the broker reports to NameServers. Each change creates a new report with a higher version. */
+/**
+ * A snapshot of the Raft state and topics that the broker reports to NameServers. Each change creates a report with a higher
+ * version.
+ */
 export interface BrokerReport {
-  /** Starts at 1. */
+  /** The report's sequence number, which starts at 1. */
   readonly version: number;
   readonly state: ReplicaStateMessage;
   readonly topics: Topics;
@@ -38,20 +41,26 @@ export interface LinkEvents {
 interface Stream {
   readonly client: Client;
   readonly call: ClientDuplexStream<RegisterRequest, RegisterResponse>;
-  /** The report that the NameServer will have once it has read everything sent so far. */
+  /** The last report written to this stream. The next report is encoded as a diff against it. */
   sent: BrokerReport | undefined;
   sentAtMs: number;
   receivedAtMs: number;
-  /** The version of the last initial registration (full or short) until the NameServer acknowledges it, and 0 afterwards. */
+  /**
+   * The version of the last report that was sent as a whole rather than as a diff. The value is reset to 0 when the NameServer
+   * acknowledges that report.
+   */
   unacknowledgedFull: number;
-  /** Whether the unacknowledged or next registration omits the placements (see `shortRegistration`). */
+  /** Whether the next or still unacknowledged registration is a short one, which lists the topics without their placements. */
   isShort: boolean;
-  /** Whether the NameServer accepts a placement encoded as a diff against the previous one. */
+  /** Whether the NameServer accepts a topic's placement as a diff against the topic's previous placement. */
   takesChanges: boolean;
   blocked: boolean;
 }
 
-/** Builds the request that brings the NameServer's copy up to date with the report. */
+/**
+ * Builds a request with the differences between the last report sent on the stream and the report `now`. If nothing has been sent
+ * yet, the request contains the whole report.
+ */
 function registerRequest(
   identity: BrokerIdentityMessage,
   { sent, takesChanges }: Stream,
@@ -70,9 +79,9 @@ function registerRequest(
 }
 
 /**
- * Builds a short registration: one that omits the placements, because other brokers have usually reported them already. If the
- * NameServer lacks a placement, it requests a full registration. An older NameServer always requests one, because it reads this
- * message as a diff against an unknown version.
+ * Builds a short registration, which lists the broker's topics without their placements. The NameServer usually has the
+ * placements from other brokers already. If it lacks one, it requests a full registration. An older NameServer always requests a
+ * full registration, because it reads this message as a diff against an unknown version.
  */
 function shortRegistration(
   identity: BrokerIdentityMessage,
@@ -83,8 +92,9 @@ function shortRegistration(
 }
 
 /**
- * Maintains the registration with one NameServer, and reopens the stream whenever it breaks or times out. While the stream is
- * blocked by backpressure, only the newest report is kept. That report is sent as a single diff when the stream drains.
+ * Keeps the broker registered with one NameServer over a gRPC stream, and reopens the stream whenever it breaks or times out.
+ * While backpressure blocks the stream, the link keeps only the broker's newest state report. When the stream drains, the link
+ * sends all accumulated changes as a single diff.
  */
 export class RegistrarLink {
   readonly #address: string;
@@ -120,15 +130,15 @@ export class RegistrarLink {
     return this.#knownFormat;
   }
 
-  /** Sends the report now, or as soon as the stream is no longer blocked. */
+  /** Sends the broker's report to the NameServer. If backpressure blocks the stream, the report is sent when the stream drains. */
   offer(report: BrokerReport): void {
     this.#latest = report;
     if (this.#stream !== undefined) this.#catchUp(this.#stream);
   }
 
   /**
-   * Reconnects, sends heartbeats, and closes a stream that has timed out.
-   * @param stalledMs how long this process was stalled, which does not count toward the timeout
+   * Does the link's periodic work: reconnects to the NameServer, sends a heartbeat, or closes a stream that has timed out.
+   * @param stalledMs how long this process was stalled since the last call. That time does not count toward the timeout.
    */
   tick(now: number, stalledMs: number): void {
     const stream = this.#stream;
@@ -143,7 +153,7 @@ export class RegistrarLink {
     else if (now - stream.sentAtMs >= heartbeatMs) this.#send(stream);
   }
 
-  /** Deregisters the broker. Resolves when the NameServer confirms it, or after `limitMs`. */
+  /** Deregisters the broker from the NameServer. Resolves when the NameServer confirms, or after `limitMs` at the latest. */
   async close(limitMs: number): Promise<void> {
     const stream = this.#stream;
     this.#stream = undefined;
@@ -209,7 +219,7 @@ export class RegistrarLink {
     if (this.#stream === stream && stream.sent !== this.#latest) this.#send(stream);
   }
 
-  /** Sends the latest report. If nothing has changed, the message serves as the heartbeat. */
+  /** Sends the broker's latest state to the NameServer. If nothing has changed, the empty diff serves as a heartbeat. */
   #send(stream: Stream): void {
     if (stream.blocked) return;
     const report = this.#latest;

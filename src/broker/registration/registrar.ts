@@ -10,7 +10,7 @@ import { RegistrarLink, type BrokerReport } from './registrar-link.ts';
 import { systemClock, type Scheduled } from '../../runtime/clock.ts';
 
 const tickMs = 100;
-/** Topic changes within this interval are batched. Leadership changes are never delayed. */
+/** The minimum interval between two reports of topic changes to the NameServers. Leadership changes are reported without delay. */
 const topicsPauseMs = 50;
 const closeLimitMs = 500;
 
@@ -21,23 +21,23 @@ const roleNames = {
   leader: 'LEADER',
 } as const satisfies Record<Role, ReplicaStateMessage['role']>;
 
-/** The broker's current view of its broker group. */
+/** The state of the local broker group as this broker sees it. The registrar reports this state to the NameServers. */
 export interface RegistrarState {
-  /** Whether the broker is a member of its broker group. Only members register, because routes must not include other brokers. */
+  /** Whether the broker is a member of its broker group. Only members register, so that clients are never routed to a non-member. */
   readonly member: boolean;
   /** The names of all members of the broker group. */
   readonly members?: readonly string[];
   readonly term: number;
   readonly role: Role;
   readonly leader: string | undefined;
-  /** May be a mutable map, because the registrar copies it whenever `topicsVersion` changes. */
+  /** The broker group's topics. The map may be mutable, because the registrar copies it whenever `topicsVersion` changes. */
   readonly topics: Topics;
   readonly topicsVersion: number;
-  /** The newest data format that the broker group uses. */
+  /** The data format that the broker group currently uses. */
   readonly format: number;
-  /** The names of all broker groups in the cluster. The same array object is returned until the names change. */
+  /** The names of all broker groups in the cluster. The caller passes the same array object until the names change. */
   readonly brokerGroups: readonly string[];
-  /** Whether routes should omit this broker. */
+  /** Whether this broker is drained, in which case NameServers should not route clients to it. */
   readonly drained: boolean;
   /** The mode of the broker group, such as open or draining. */
   readonly mode: BrokerGroupMode;
@@ -47,17 +47,17 @@ interface RegistrarOptions {
   /** NameServer addresses as host:port. */
   readonly addresses: readonly string[];
   readonly self: BrokerIdentityMessage;
-  /** Returns the current state. It must be cheap, because it runs every 100 ms and on each `changed()` call. */
+  /** Returns the broker's current state. The function must be cheap, because it runs every 100 ms and on each `changed()` call. */
   readonly state: () => RegistrarState;
-  /** @default plaintext, unsigned */
+  /** The TLS and authentication settings for connections to the NameServers. @default plaintext, unsigned */
   readonly dialer?: Dialer | undefined;
   readonly logger?: Logger;
 }
 
 /**
- * Keeps the broker registered with every NameServer while the broker is a member of its broker group. Changes are sent within 100
- * ms. A leader change is sent immediately if the caller invokes `changed()`. An unresponsive NameServer costs at most one
- * connection attempt every 2 seconds.
+ * Keeps the broker registered with every NameServer while the broker is a member of its broker group. The registrar polls the
+ * broker's state and reports changes within 100 ms. The caller can invoke `changed()` to report a leader change immediately. If a
+ * NameServer stays unreachable, reconnection backs off to one attempt every 2 seconds.
  */
 export class Registrar implements AsyncDisposable {
   readonly #state: () => RegistrarState;
@@ -100,7 +100,10 @@ export class Registrar implements AsyncDisposable {
     return this.#links.filter((link) => link.registered).length;
   }
 
-  /** Checks the state for changes, and reports a new leader immediately. The call is cheap if nothing changed. */
+  /**
+   * Reads the broker's state and reports any change to the NameServers. A change of the Raft state, such as a new leader, is sent
+   * immediately. The call is cheap if nothing changed.
+   */
   changed(): void {
     const now = performance.now();
     const current = this.#state();
@@ -124,7 +127,8 @@ export class Registrar implements AsyncDisposable {
   #follow(member: boolean): void {
     if (member === this.#links.length > 0) return;
     if (member) this.#links = Array.from(this.#addresses, this.#openLink);
-    // Closing never fails and has its own timeout. If the process exits first, the streams break anyway.
+    // There is no need to await the close: it never fails and has its own timeout. If the process exits first, the streams end
+    // anyway.
     else void this.#closeLinks();
   }
 
@@ -135,14 +139,14 @@ export class Registrar implements AsyncDisposable {
   }
 
   /**
-   * Returns the newest data format that the broker group and all NameServers support. A NameServer cannot relay data in a format
-   * that it does not support.
+   * Returns the data format to advertise: the broker group's format, or an older one if a NameServer does not support it. The
+   * limit exists because a NameServer cannot relay data in a format that it does not support.
    */
   #sharedFormat(format: number): number {
     return Math.min(format, ...this.#links.map(({ knownFormat = format }) => knownFormat));
   }
 
-  /** Returns a snapshot of the topics, or the previous snapshot if nothing changed. */
+  /** Returns a copy of the broker's topic map. If the topics have not changed since the last report, returns that report's copy. */
   #copyTopics({ topics, topicsVersion }: RegistrarState): Topics {
     const before = this.#report.topics;
     if (topicsVersion === this.#topicsVersion) return before;

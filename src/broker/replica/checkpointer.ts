@@ -4,8 +4,8 @@ import type { Clock, Scheduled } from '../../runtime/clock.ts';
 import type { Store } from '../../store/store.ts';
 
 /**
- * A checkpoint starts once this many log bytes have accumulated since the last one, which roughly bounds the replay after a
- * restart.
+ * A checkpoint starts once the log has grown by this many bytes since the last checkpoint. This roughly limits how much of the
+ * log a restart must replay.
  */
 const unsavedBytesMax = 256 * 1024 * 1024;
 const checkIntervalMs = 500;
@@ -18,14 +18,14 @@ interface CheckpointerDeps {
     Store,
     'appliedIndex' | 'persistedIndex' | 'hasCheckpoint' | 'unsavedBytes' | 'checkpoint'
   > & { readonly queues: Pick<Store['queues'], 'abandon'> };
-  /** Returns the last entry that is durable on this disk. A checkpoint must never be ahead of the log (I11). */
+  /** Returns the index of the last log entry that is synced to this disk. A checkpoint must never include later entries (I11). */
   durable(): Index;
   onFailed(error: Error): void;
 }
 
 /**
- * Checkpoints the replicated state after a time interval or a number of log bytes, to keep the replay after a restart short.
- * Checkpoints never block requests.
+ * Saves the replicated state to disk as a checkpoint, so that a restart replays only a short part of the log. A checkpoint starts
+ * when `intervalMs` has passed or the log has grown by `unsavedBytesMax`. Checkpoints never block requests.
  */
 export class Checkpointer implements AsyncDisposable {
   readonly #deps: CheckpointerDeps;

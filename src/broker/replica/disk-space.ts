@@ -6,18 +6,21 @@ import { delay, type Clock } from '../../runtime/clock.ts';
 import type { Disk } from '../../runtime/disk.ts';
 
 const checkIntervalMs = 1000;
-/** Hysteresis for the disk limits: usage must fall this many percentage points below a limit before the disk counts as below it. */
+/**
+ * After disk usage has crossed a limit, it must fall this many percentage points below the limit to clear the condition. The
+ * margin prevents flapping.
+ */
 const slackPercent = 2;
-/** The maximum fraction of the disk that the ballast file uses. */
+/** The maximum fraction of the disk to reserve with the ballast file, which is deleted to free space when the disk is full. */
 const ballastShare = 0.01;
 const chunk = Buffer.alloc(1 << 20);
-/** The ballast file is written slowly to leave the disk's bandwidth to the log. */
+/** The pause after writing each chunk of the ballast (reserved space) file, which leaves most of the disk's bandwidth to the log. */
 const chunkPauseMs = 20;
 
 interface DiskSpaceDeps {
   readonly disk: Disk;
   readonly clock: Clock;
-  /** Data directory. */
+  /** The broker's data directory. */
   readonly dir: string;
   readonly settings: DiskSettings;
   readonly logger: LogSink;
@@ -34,8 +37,8 @@ function usedPercent(disk: Disk, dir: string): number {
 }
 
 /**
- * Removes the ballast file if disk usage has reached the hard limit. The caller must do this before opening the data directory,
- * because startup also needs free space.
+ * Deletes the ballast file, which reserves disk space for emergencies, if disk usage has reached the hard limit. The caller must
+ * do this before opening the data directory, because startup also needs free space.
  */
 export async function makeRoom(disk: Disk, dir: string, settings: DiskSettings): Promise<void> {
   if (!disk.exists(ballastPath(dir)) || usedPercent(disk, dir) < settings.hardLimitPercent) return;
@@ -43,8 +46,9 @@ export async function makeRoom(disk: Disk, dir: string, settings: DiskSettings):
 }
 
 /**
- * Checks disk usage once a second and maintains a ballast file, which reserves space for emergencies. At the hard limit, the file
- * is removed so that Raft votes and log truncations can still be written. The file is recreated when there is space again.
+ * Checks disk usage once a second and maintains a ballast file, which reserves space for emergencies. When usage reaches the hard
+ * limit, the file is deleted so that the broker can still write Raft votes and log truncations. The file is recreated when the
+ * disk has space again.
  */
 export class DiskSpace implements AsyncDisposable {
   readonly #deps: DiskSpaceDeps;
@@ -53,9 +57,9 @@ export class DiskSpace implements AsyncDisposable {
   #level: DiskFullLevel = 'none';
   #usedPercent = 0;
   #unreadable = false;
-  /** Set when writing the ballast file fails. The write is not retried until the disk fullness level changes. */
+  /** True after a failure to write the ballast (reserved space) file. The write is not retried until `#level` changes. */
   #ballastFailed = false;
-  /** Set while the ballast is being written or removed. */
+  /** The running write or deletion of the ballast (reserved space) file, if any. */
   #ballast: Promise<void> | undefined;
 
   constructor(deps: DiskSpaceDeps) {

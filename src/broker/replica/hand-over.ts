@@ -12,8 +12,8 @@ interface HandOverDeps {
 }
 
 /**
- * Returns the reachable voters that can take over leadership, best first. They are sorted by log length, except that busy voters
- * come after the others and drained voters come last.
+ * Returns the reachable voters that can take over leadership, best candidate first. Voters with more of the log come first. Busy
+ * voters come after those, and drained voters come last.
  */
 export function handOverTargets({
   node,
@@ -34,8 +34,9 @@ export function handOverTargets({
 }
 
 /**
- * Transfers leadership before a leader stops, so that clients wait for one round trip instead of an election (R52).
- * @returns whether this node is no longer the leader
+ * Transfers leadership to another voter, typically before this broker stops. Clients then wait for one round trip instead of an
+ * election (R52).
+ * @returns true if this broker is no longer the leader
  */
 export async function handOver(deps: HandOverDeps, withinMs: number): Promise<boolean> {
   const { clock, node } = deps;

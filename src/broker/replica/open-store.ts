@@ -29,7 +29,7 @@ export interface OpenStoreOptions {
   readonly limits?: Partial<StoreLimits> | undefined;
 }
 
-/** The data structures derived from the log, and the resources to dispose when closing them. */
+/** The data structures that a replica derives from its log. Disposing `resources` closes them. */
 export interface OpenedStore {
   readonly queues: ConsumeQueues;
   readonly boundaries: BoundaryStates;
@@ -40,9 +40,9 @@ export interface OpenedStore {
 const derived = ['state', 'consumequeue'];
 
 /**
- * Opens the replicated state and the ConsumeQueues, which are derived from the log. If either is damaged or incomplete, both are
- * quarantined and rebuilt, starting from the state at the log's floor (B41, B64). A disk read error does not trigger the
- * quarantine.
+ * Opens the replicated state and the ConsumeQueues, which are both derived from the log. If either is damaged or incomplete, both
+ * are moved to the quarantine directory and rebuilt from the log, starting with the snapshot at the log's floor (B41, B64). A
+ * disk read error is thrown instead, and no files are moved.
  */
 export async function openStore(options: OpenStoreOptions): Promise<OpenedStore> {
   try {
@@ -60,8 +60,8 @@ export async function openStore(options: OpenStoreOptions): Promise<OpenedStore>
 }
 
 /**
- * Verifies the snapshot of the state at the floor. A rebuild starts from that snapshot, so no files may be quarantined if the
- * snapshot is damaged.
+ * Verifies the snapshot of the replicated state at the log's floor. A rebuild starts from that snapshot, so the caller must not
+ * move the existing files away if the snapshot is damaged.
  * @throws FlotillaError DATA_CORRUPT
  */
 function checkFloorState({ disk, dir, log }: OpenStoreOptions): void {
@@ -99,7 +99,7 @@ async function open(options: OpenStoreOptions): Promise<OpenedStore> {
   return { queues, boundaries, store, resources: stack.move() };
 }
 
-/** Opens the message index, which indexes each entry that the store applies. */
+/** Opens the search index for messages. The index is updated with each log entry that the store applies. */
 export async function openMessageIndex(
   home: DataDir,
   { clock, log, store, logger }: Pick<OpenStoreOptions, 'log' | 'logger'> & { clock: Clock; store: Store },
@@ -113,8 +113,8 @@ export async function openMessageIndex(
 }
 
 /**
- * Returns the log position up to which the message index can be trusted: the end of the last entry in the stored state. That
- * entry is known to be synced. Later entries are applied and indexed again.
+ * Returns the log position up to which the message index can be trusted after a restart. This is the end of the last entry that
+ * the checkpoint includes, because that entry is known to be synced. Later entries are applied and indexed again.
  */
 async function endOfStored(log: CommitLog, { appliedIndex }: Store): Promise<number> {
   // If the entry is damaged, fall back to the floor, so that no part of the index is trusted. The entry is repaired later.

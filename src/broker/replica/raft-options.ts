@@ -3,11 +3,17 @@ import type { BrokerConfig } from '../../config/types.ts';
 import type { RaftNodeOptions } from '../../raft/driver/node-setup.ts';
 
 const mebibyte = 1 << 20;
-/** Bounds on the Raft node's tick interval: short enough for heartbeats, and long enough that an idle broker uses little CPU. */
+/**
+ * The bounds of the Raft node's tick interval. Ticks must be frequent enough to send heartbeats on time, but rare enough that an
+ * idle broker uses little CPU.
+ */
 const tickMsMin = 5;
 const tickMsMax = 100;
 
-/** Returns the timeouts and size limits of the Raft node. The size limits are chosen so that each fits within the next larger one. */
+/**
+ * Returns the Raft node's timeouts and size limits. The size limits nest: a batch fits in an append message, which fits in a
+ * follower's replication window, which fits in the limit on uncommitted bytes.
+ */
 export function raftNodeOptions(
   config: Pick<BrokerConfig, 'name' | 'raft'>,
   { diskId, recordBytesMax }: { diskId: string; recordBytesMax: number },

@@ -47,7 +47,7 @@ export interface ReplicaPlatform<T extends Transport> {
   readonly lock: CommitLogOptions['lock'];
   readonly writer: CommitLogOptions['writer'];
   readonly openDb: OpenStateDb;
-  /** Creates the transport. Called once, after the identity has been read from the disk. The replica closes the transport. */
+  /** Creates the Raft transport. The replica calls this once, after reading its identity from disk, and later closes the transport. */
   openTransport(self: LogIdentity): T;
 }
 
@@ -57,7 +57,7 @@ interface ReplicaDeps<T extends Transport> {
   /** Called when the replica cannot continue because its disk failed or an invariant was violated. */
   readonly onFatal: (error: Error) => void;
   readonly onPhase?: OnPhase;
-  /** Called with the session when this broker becomes leader, and with undefined when it steps down. */
+  /** Called with the new leader session when this broker becomes leader, and with undefined when it steps down. */
   readonly onLeading?: (session: LeaderSession | undefined) => void;
 }
 
@@ -107,7 +107,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     this.#stack = stack;
   }
 
-  /** Recovers the data on the disk. The replica participates in its broker group only after `start()`. */
+  /** Opens the data directory and recovers the log and state. The replica takes part in Raft only after `start()` is called. */
   static async open<T extends Transport>(config: ReplicaConfig, deps: ReplicaDeps<T>): Promise<Replica<T>> {
     const { platform, logger, onFatal } = deps;
     const { disk, random, openDb } = platform;
@@ -197,7 +197,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     );
   }
 
-  /** The leader session, while this broker is the leader and its state is up to date. */
+  /** The object that serves requests as leader. Undefined unless this broker leads and has applied all entries of earlier terms. */
   get session(): LeaderSession | undefined {
     return this.#parts.state.session;
   }
@@ -207,7 +207,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     const { platform, logger, onFatal } = this.#deps;
     const { clock } = platform;
     node.start();
-    // Hand over leadership to a broker with intact files. The local files are rebuilt at the next start.
+    // Hand over leadership to a broker whose ConsumeQueues are intact. The local ones are rebuilt at the next start.
     this.#parts.queues.onDistrust = (topic, queueId) => {
       logger.error({ topic, queueId }, 'a ConsumeQueue is damaged; it is rebuilt at the next start');
       void this.handOver();
@@ -268,7 +268,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     return this.#space?.usedPercent ?? 0;
   }
 
-  /** Returns the peers from which to fetch damaged entries. The leader comes first, because it has every entry. */
+  /** Returns the callbacks with which the log fetches damaged entries from peers. The leader is tried first, as it has every entry. */
   #repairSource(): RepairSource {
     const { node, transport } = this;
     return {
@@ -288,12 +288,12 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     if (!(await this.handOver())) this.node.notify({ kind: 'damaged' });
   }
 
-  /** The progress of the snapshot transfer (seed) while this replica is behind the leader's floor. */
+  /** The progress of the snapshot download (seed) from the leader, or undefined if no download is running. */
   get seeding(): SeedProgress | undefined {
     return this.#parts.seeder.progress;
   }
 
-  /** The time from proposing a batch to committing it, measured while this broker is the leader. */
+  /** A histogram of the time from proposing a batch to committing it, measured while this broker is the leader. */
   get commitTimes(): DurationHistogram {
     return this.#parts.state.commitTimes;
   }
@@ -303,12 +303,12 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     return this.#parts.counters.expired;
   }
 
-  /** Why age-based retention is suspended. Undefined if retention is running or this broker is not the leader. */
+  /** The reason why the leader distrusts its clock and has suspended age-based retention, or undefined if that is not the case. */
   get clockDoubt(): string | undefined {
     return this.#retention?.clockDoubt;
   }
 
-  /** Reads stored bytes for a peer or a backup. @throws FlotillaError */
+  /** Reads raw bytes from the log or from a state snapshot, for another member or a backup. @throws FlotillaError */
   fetch(request: FetchRequest): Promise<Buffer> {
     return serveFetch({ log: this.log, boundaries: this.#parts.boundaries }, request);
   }
@@ -323,7 +323,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     await this.#stack[Symbol.asyncDispose]();
   }
 
-  /** This replica's name, disk id and disk format. */
+  /** This replica's broker name, and the id and data format of its disk. */
   get self(): { readonly id: NodeId; readonly diskId: string; readonly format: number } {
     const { nodeId, diskId, format } = this.log.identity;
     return { id: nodeId, diskId, format };
@@ -357,14 +357,14 @@ function reportLeading(logger: LogSink, session: LeaderSession | undefined): voi
       );
 }
 
-/** Returns the peer addresses from the configuration file. */
+/** Returns each member's peer address from the configuration file, keyed by member name. */
 export function peerAddresses({ members }: Pick<ReplicaConfig, 'members'>): ReadonlyMap<NodeId, string> {
   return new Map(
     members.flatMap(({ name, peerAddress }) => (peerAddress === undefined ? [] : [[name, peerAddress]])),
   );
 }
 
-/** Returns the Raft configuration for an empty disk. A joining broker lists no members, so it starts no election (R59). */
+/** Returns the Raft membership for an empty disk. With `raft.join` it is empty, so the broker starts no election (R59). */
 function initialConfig({ members, raft }: ReplicaConfig): GroupConfig {
   if (raft.join) return { version: 0, members: [] };
   return {

@@ -9,7 +9,7 @@ import type { LeaderSession } from '../../store/leader/session.ts';
 import type { StoreLimits } from '../../store/limits.ts';
 import type { Store } from '../../store/store.ts';
 
-/** Deliberately breaks a replica's guarantees, so that tests can verify that the checks detect the violation. See `Sabotage`. */
+/** Injects deliberate bugs into a replica, so that tests can verify that their checks detect a broken guarantee. See `Sabotage`. */
 export class ReplicaSabotage {
   readonly #config: Pick<BrokerConfig, 'name' | 'sabotage'>;
 
@@ -17,18 +17,18 @@ export class ReplicaSabotage {
     this.#config = config;
   }
 
-  /** Implements `quorum-1`: the leader commits an entry without waiting for any follower. */
+  /** Injects the test bug `quorum-1`: the leader commits an entry without waiting for any follower. */
   get commitRule(): CommitRule | undefined {
     const { name, sabotage } = this.#config;
     return sabotage.includes('quorum-1') ? (_sets, matchOf) => matchOf(name) : undefined;
   }
 
-  /** Implements `no-dedup`: shrinks the deduplication window to 1. */
+  /** Injects the test bug `no-dedup`: the deduplication window shrinks to a single entry. */
   get limits(): Partial<StoreLimits> {
     return this.#config.sabotage.includes('no-dedup') ? { dedupWindow: 1 } : {};
   }
 
-  /** Implements `commit-early`: followers treat every entry that they receive as committed. */
+  /** Injects the test bug `commit-early`: followers treat every entry that they receive as committed. */
   intercept(transport: Pick<Transport, 'send'>): void {
     if (!this.#config.sabotage.includes('commit-early')) return;
     const send = transport.send.bind(transport);
@@ -36,14 +36,14 @@ export class ReplicaSabotage {
       send(message.kind === 'append' ? { ...message, leaderCommit: endOf(message) } : message, batches);
   }
 
-  /** Implements `forget-pack-key`: applies each pack with a wrong deduplication key. */
+  /** Injects the test bug `forget-pack-key`: the store applies each pack with a wrong deduplication key. */
   forget(store: Pick<Store, 'apply'>): void {
     if (!this.#config.sabotage.includes('forget-pack-key')) return;
     const apply = store.apply.bind(store);
     store.apply = (batch) => apply(batch.kind === 'data' ? withOtherPackKeys(batch) : batch);
   }
 
-  /** Implements `pack-count-off-by-one`: stores each pack with a message count that is one too low. */
+  /** Injects the test bug `pack-count-off-by-one`: the leader stores each pack with a message count that is one too low. */
   miscount({ sends }: Pick<LeaderSession, 'sends'>): void {
     if (!this.#config.sabotage.includes('pack-count-off-by-one')) return;
     const send = sends.send.bind(sends);
@@ -55,7 +55,7 @@ function endOf({ prevIndex, runs }: Append): Index {
   return toIndex(runs.reduce<number>((end, { count }) => end + count, prevIndex));
 }
 
-/** Returns a copy of the batch with a different key in each pack. */
+/** Returns a copy of the log batch in which one bit of each pack's deduplication key is flipped. */
 function withOtherPackKeys(batch: BatchInfo): BatchInfo {
   const data = Buffer.from(batch.data);
   for (
@@ -69,7 +69,10 @@ function withOtherPackKeys(batch: BatchInfo): BatchInfo {
   return { ...batch, data };
 }
 
-/** Returns a copy of the pack whose message count omits the last message. A pack with tags or with a single message is unchanged. */
+/**
+ * Returns a copy of the send request in which the pack's message count is one too low. Returns the original request if the pack
+ * has tags or holds a single message.
+ */
 function withoutLast(request: SendRequest): SendRequest {
   const { ends, tagHashes } = packParts(request.records, 0);
   if (request.count === 1 || tagHashes < request.records.length) return request;

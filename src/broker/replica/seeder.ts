@@ -12,7 +12,7 @@ import { withAsyncFile } from '../../runtime/disk.ts';
 import { isDiskError } from '../../runtime/disk-error.ts';
 import type { Store } from '../../store/store.ts';
 
-/** The pause between fetches, which leaves most of the leader's disk and network bandwidth to its clients. */
+/** The pause between fetching two chunks of a snapshot, which leaves most of the leader's disk and network bandwidth to clients. */
 const pauseMs = 15;
 
 export interface SeedProgress {
@@ -26,14 +26,15 @@ interface SeederDeps extends DataDir {
   readonly transport: Pick<Transport, 'fetch'>;
   readonly store: Store;
   readonly logger: LogSink;
-  /** Called when the fetch ends. If `ok` is true, the snapshot is durable on disk and ready to be installed in the store. */
+  /** Called when a snapshot download ends. If `ok` is true, the snapshot is synced to disk and ready to be installed in the store. */
   onFetched(order: SeedOrder, ok: boolean): void;
 }
 
 /**
- * Fetches a snapshot of the state at the leader's floor, for a replica that is behind that floor. A partial download can resume,
- * even after a restart or from another leader, because the snapshot is identical on all replicas and its file name includes its
- * checksum.
+ * Downloads a snapshot of the replicated state from the leader, when this replica needs log entries that the leader has deleted.
+ *
+ * A partial download can resume, even after a restart or from another leader. This works because the snapshot at a given floor is
+ * identical on all replicas, and the name of the partial file includes the snapshot's checksum.
  */
 export class Seeder implements AsyncDisposable {
   readonly #deps: SeederDeps;
@@ -46,12 +47,12 @@ export class Seeder implements AsyncDisposable {
     this.#deps = deps;
   }
 
-  /** The progress of the current fetch, or undefined if none is running. */
+  /** The progress of the current snapshot download, or undefined if none is running. */
   get progress(): SeedProgress | undefined {
     return this.#progress;
   }
 
-  /** Cancels any running fetch and starts fetching the given snapshot. Pass undefined to cancel without starting a new fetch. */
+  /** Cancels any running snapshot download and starts the download that `order` describes. If `order` is undefined, only cancels. */
   order(order: SeedOrder | undefined): void {
     this.#abort.abort();
     this.#abort = new AbortController();

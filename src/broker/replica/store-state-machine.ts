@@ -23,39 +23,42 @@ const sessionTickMs = 50;
 interface StoreStateMachineOptions {
   readonly clock: Clock;
   readonly electionTimeoutMs: number;
-  /** Test-only sabotage that acknowledges sends before they are committed. */
+  /** Injects a bug for tests: if true, the leader acknowledges sends before they are committed. */
   readonly ackEarly: boolean;
   readonly confirm: ConfirmLeadership;
-  /** How full the disk is, and the CommitLog position at which the oldest segment ends. */
+  /** Returns how full the disk is, and the CommitLog position at which the oldest segment ends. */
   readonly disk: () => { readonly level: DiskFullLevel; readonly oldestEnd: number };
-  /** Returns the newest data format that the broker group uses, which all members can read. */
+  /** Returns the data format that the broker group currently uses. All members can read that format. */
   readonly format: () => number;
-  /** The index of the log's records. */
+  /** The search index that the leader uses to find message records in the log. */
   readonly index: RecordIndex;
-  /** Called when the leader session has new writes for the Raft node to collect with `gather`. */
+  /** Called when the leader has queued new writes. The Raft node must then collect them by calling `gather`. */
   onWork(): void;
-  /** Called when a leader session begins or ends. */
+  /** Called with the new leader session when this broker starts to serve as leader, and with undefined when it stops. */
   onLeading(session: LeaderSession | undefined): void;
 }
 
 /**
- * Connects the store to the Raft node. A leader session begins when this broker has applied the first entry of its own term,
- * because all queue offsets are up to date from then on. The session ends when the role or term changes.
+ * Adapts the message store to the Raft node's state machine interface, and manages the leader session, which serves requests
+ * while this broker leads.
+ *
+ * The session begins when this broker has applied the first entry of its own term, because only then are all queue offsets up to
+ * date. The session ends when the broker's role or term changes.
  */
 export class StoreStateMachine implements StateMachine {
-  /** The time from proposing a batch to committing it, measured while this broker is the leader. */
+  /** A histogram of the time from proposing a batch to committing it, measured while this broker is the leader. */
   readonly commitTimes: DurationHistogram = new DurationHistogram();
   readonly #store: Store;
   readonly #options: StoreStateMachineOptions;
   #soft: SoftState | undefined;
-  /** The monotonic time at which the last known leader was lost, or -Infinity if this process has never known one. */
+  /** The monotonic time at which this broker last lost a known leader, or -Infinity if that has not happened in this process. */
   #leaderlessSinceMs = Number.NEGATIVE_INFINITY;
   /**
-   * The times of the newest entry, ignoring `termStart` entries. `madeMs` is its log timestamp, and `appliedMs` is the monotonic
-   * time at which it was applied.
+   * Two times of the last applied log entry, not counting the `termStart` entries that new leaders write. `madeMs` is the
+   * timestamp stored in the entry, and `appliedMs` is the monotonic time at which this broker applied it.
    */
   #newest: { readonly madeMs: number; readonly appliedMs: number };
-  /** This leader's uncommitted batches, oldest first. */
+  /** The log index and proposal time of each batch that this leader has proposed but not yet committed, oldest first. */
   readonly #inFlight: { readonly index: Index; readonly proposedMs: number }[] = [];
   #session: LeaderSession | undefined;
   #sessionTerm = -1;
@@ -135,8 +138,9 @@ export class StoreStateMachine implements StateMachine {
     const now = leaderTime(clock, this.#store.state.lastTimestampMs, (...leap) =>
       this.#session?.timeLeapt(...leap),
     );
-    // Estimate when the previous leader stopped, in log time. Add a locally measured duration to its last timestamp, because its
-    // clock may differ from ours. Subtract two election timeouts, which is how long detecting its loss can take.
+    // Estimate when the previous leader stopped, on the same time scale as the log's timestamps. Its clock may differ from ours,
+    // so start from its last timestamp and add the idle time that this broker measured afterwards. Subtract two election
+    // timeouts, because detecting the loss of a leader can take that long.
     const idleMs = this.#leaderlessSinceMs - 2 * electionTimeoutMs - this.#newest.appliedMs;
     const ledUntilMs = this.#newest.madeMs + Math.max(0, idleMs);
     const soon = clock.soon.bind(clock);

@@ -1,11 +1,11 @@
-/** A wall clock deviation above this counts as a jump. */
+/** The wall clock is considered to have jumped if it deviates from the monotonic clock or the log's timestamps by more than this. */
 const jumpMs = 10_000;
 
-/** The readings of the clocks at one instant. */
+/** The wall clock, the monotonic clock and the log's newest timestamp, all read at the same instant. */
 export interface Moment {
   readonly wallMs: number;
   readonly monotonicMs: number;
-  /** Store timestamp of the newest applied entry. */
+  /** The timestamp that the leader stored in the newest applied log entry. */
   readonly storedMs: number;
 }
 
@@ -16,7 +16,7 @@ export interface Moment {
  * - It has shifted relative to the monotonic clock since this broker became leader.
  * - The log holds timestamps that are ahead of the wall clock.
  * - The wall clock was ahead of the log's newest timestamp when this broker became leader. The log may just have been idle, but a
- * wrong clock looks the same. The distrust lasts as long as that gap, up to `maxAgeMs`.
+ * wrong clock looks the same. If the clock was ahead by some duration, it is distrusted for that same duration, up to `maxAgeMs`.
  */
 export class ClockFence {
   readonly #began: Moment;
@@ -28,7 +28,7 @@ export class ClockFence {
     this.#graceMs = began.storedMs === 0 || aheadMs <= jumpMs ? 0 : Math.min(aheadMs, maxAgeMs);
   }
 
-  /** Returns why the clock is not trusted, or undefined if it is. */
+  /** Returns the reason why retention must not trust the wall clock now, or undefined if the clock can be trusted. */
   doubt(now: Moment): string | undefined {
     const { wallMs, monotonicMs } = this.#began;
     const drift = now.wallMs - wallMs - (now.monotonicMs - monotonicMs);

@@ -8,7 +8,7 @@ import { delay, type Clock } from '../../runtime/clock.ts';
 import type { Store } from '../../store/store.ts';
 
 const tickMs = 500;
-/** The pause after removing each topic's old ConsumeQueue files. */
+/** The pause between deleting the old ConsumeQueue files of one topic and those of the next. */
 const pauseMs = 1;
 
 interface FloorApplierDeps {
@@ -18,14 +18,15 @@ interface FloorApplierDeps {
   readonly queues: Pick<ConsumeQueues, 'dropFiles'>;
   readonly boundaries: Pick<BoundaryStates, 'has'>;
   readonly logger: LogSink;
-  /** Called when the log prefix up to the floor has been removed from this disk. */
+  /** Called after this broker has deleted its log segments below the new floor. */
   onAdvanced(floor: LogFloor): void;
   onFailed(error: Error): void;
 }
 
 /**
- * Deletes the local segments below the floor that the leader has decided (S9). Waits until this replica could restart without
- * those segments, which requires a local checkpoint that covers the new floor, and a durable snapshot of the state at that floor.
+ * Deletes this broker's log segments below the floor that the leader has decided (S9). The deletion waits until the broker could
+ * restart without those segments. That requires a local checkpoint at or beyond the new floor, and a durable snapshot of the
+ * state at the new floor.
  */
 export class FloorApplier implements AsyncDisposable {
   readonly #deps: FloorApplierDeps;

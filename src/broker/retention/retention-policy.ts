@@ -1,7 +1,7 @@
 import type { Boundary } from '../../commitlog/read/log-facts.ts';
 import type { RetentionSettings } from '../../config/types.ts';
 
-/** The inputs to a leader's retention decision. All positions are CommitLog positions. */
+/** The facts from which the leader decides which log segments to delete. All positions are byte positions in the CommitLog. */
 export interface RetentionView {
   /**
    * The segment boundaries that could become the new floor, in ascending order. The last boundary is the start of the active
@@ -9,25 +9,31 @@ export interface RetentionView {
    */
   readonly boundaries: readonly Boundary[];
   readonly segmentBytes: number;
-  /** The end of the log. */
+  /** The byte position at which the CommitLog ends. */
   readonly end: number;
-  /** Data below this position is older than the age limit. The value is 0 if age-based retention does not apply. */
+  /** All data below this CommitLog position is older than the retention age limit. The value is 0 if no data may be deleted by age. */
   readonly oldTo: number;
   /** Whether the disk is nearly full, in which case the oldest segment is deleted regardless of its age. */
   readonly spaceShort: boolean;
   /** The maximum number of segments to delete now, so that a wrong clock cannot empty the log within minutes (S10). */
   readonly segmentsMax: number;
-  /** Entries up to this index are committed, covered by a durable checkpoint, and no longer needed by any replica. */
+  /**
+   * The highest log index that may be deleted. Entries up to this index are committed, covered by a durable checkpoint, and no
+   * longer needed by any replica.
+   */
   readonly indexMax: number;
-  /** No consumer group still needs the data below this position. */
+  /** The CommitLog position of the oldest message that a consumer group still needs. Retention may delete only data below it. */
   readonly unconsumedFrom: number;
-  /** The size of all delayed messages and open transactions, which are rewritten before their segment is deleted. */
+  /**
+   * The total size of all delayed messages and open transactions. Retention must copy them to the end of the log before it
+   * deletes their segments.
+   */
   readonly pendingBytes: number;
-  /** The part of `pendingBytes` in the oldest segment. Required only if `spaceShort` is true. */
+  /** The size of the delayed messages and open transactions in the oldest segment. Required only if `spaceShort` is true. */
   readonly oldestPendingBytes?: number;
 }
 
-/** Returns the new floor, or undefined if the floor should not move. */
+/** Returns the segment boundary below which retention should delete the log, or undefined if nothing should be deleted now. */
 export function nextFloor(settings: RetentionSettings, view: RetentionView): Boundary | undefined {
   const { boundaries, end, oldTo, spaceShort, segmentBytes } = view;
   const { maxBytes, minSegments } = settings;

@@ -12,12 +12,12 @@ import { nextFloor, type RetentionView } from './retention-policy.ts';
 
 const tickMs = 1000;
 const segmentsPerMinute = 10;
-/** The maximum time for which a replica that is being seeded blocks the removal of segments. */
+/** The maximum time for which retention keeps old segments for a follower that is downloading a snapshot (seed). */
 const seedHoldMs = 600_000;
 const minuteMs = 60_000;
 /**
- * How long the clock must be distrusted before a warning is logged. Shorter periods are normal if the log was idle for a few
- * minutes before this broker became leader.
+ * How long retention must have distrusted the wall clock before it logs a warning. Shorter periods are normal if the log was idle
+ * for a few minutes before this broker became leader.
  */
 const doubtWarningMs = 10 * minuteMs;
 
@@ -30,30 +30,36 @@ interface RetentionDeps {
   readonly store: Pick<Store, 'log' | 'persistedIndex' | 'queues' | 'state'>;
   readonly settings: RetentionSettings;
   readonly logger: LogSink;
-  /** Returns the session while this broker is the leader. */
+  /** Returns the leader session, through which retention proposes a new floor. Returns undefined if this broker is not the leader. */
   session(): FloorSession | undefined;
   spaceShort(): boolean;
-  /** Returns the index above which entries are needed by replicas that are being seeded, or undefined if no seed is running. */
+  /**
+   * Returns the highest log index that retention may delete while a follower is receiving a snapshot (seed) or catching up after
+   * one. Returns undefined if no follower is doing so.
+   */
   neededFrom(): Index | undefined;
 }
 
-/** Runs on the leader and decides which segments to delete. It checks once a second and proposes a new floor when one is due (S9). */
+/**
+ * Decides which old log segments to delete. Once a second, the leader evaluates the retention settings, and proposes a new floor
+ * through Raft if segments are due for deletion (S9).
+ */
 export class Retention implements Disposable {
   readonly #deps: RetentionDeps;
   readonly #timer: Disposable;
   #fence: ClockFence | undefined;
   #doubt: string | undefined;
-  /** The monotonic time since which the wall clock has been distrusted, and whether the warning has been logged. */
+  /** Set while retention distrusts the wall clock. Holds the monotonic time at which that began, and whether a warning was logged. */
   #doubted: { readonly sinceMs: number; readonly isLogged: boolean } | undefined;
-  /** The newest store timestamp from before this broker became leader. */
+  /** The newest timestamp that the log held before this broker became leader. */
   #storedBeforeMs: number;
   #busy = false;
-  /** The number of segments that may still be deleted in this minute. */
+  /** How many segments retention may delete now. This is a token bucket that refills at `segmentsPerMinute`. */
   #allowance = segmentsPerMinute;
   #allowanceAtMs: number;
   #heldSinceMs: number | undefined;
   #waitsFor = '';
-  /** The store timestamp of the first entry at each boundary. */
+  /** A cache of the timestamp of each segment's first entry, keyed by the segment's start position. */
   readonly #beganMs = new Map<number, number>();
 
   constructor(deps: RetentionDeps) {
@@ -67,7 +73,10 @@ export class Retention implements Disposable {
     this.#timer[Symbol.dispose]();
   }
 
-  /** Why age-based retention is suspended. Undefined if retention is running or this broker is not the leader. */
+  /**
+   * The reason why this leader distrusts its wall clock and has suspended age-based retention. Undefined if the clock is trusted
+   * or this broker is not the leader.
+   */
   get clockDoubt(): string | undefined {
     return this.#doubt;
   }
@@ -126,7 +135,7 @@ export class Retention implements Disposable {
     const { log, store, settings } = this.#deps;
     const boundaries = log.boundaries();
     const [first] = boundaries;
-    // Skip if the last decision has not been carried out yet, or if there is only one segment.
+    // Do nothing if the log has only one segment, or if the segments below the last decided floor have not been deleted yet.
     if (first === undefined || store.state.floor.position >= first.position) return;
     if (boundaries.length <= settings.minSegments) return;
     const view = await this.#view(boundaries, now);
@@ -170,8 +179,8 @@ export class Retention implements Disposable {
   }
 
   /**
-   * Returns the last segment boundary before which all data is at least as old as `beforeMs`. Checking the first entry after each
-   * boundary is enough, because timestamps in the log never decrease.
+   * Returns the position of the last segment boundary below which all entries were written at or before the time `beforeMs`.
+   * Timestamps in the log never decrease, so it is enough to check the first entry after each boundary.
    */
   async #oldTo(boundaries: readonly Boundary[], beforeMs: number): Promise<number> {
     let oldTo = 0;
@@ -202,8 +211,9 @@ export class Retention implements Disposable {
   }
 
   /**
-   * Returns the highest index that running seeds allow retention to delete. A seed blocks retention for at most `seedHoldMs`,
-   * because the log would otherwise grow without bound. A slower seed must start over.
+   * Returns the highest log index that can be deleted without breaking a running snapshot transfer (seed) to a follower. A
+   * transfer holds back retention for at most `seedHoldMs`, because the log would otherwise grow without bound. A transfer that
+   * takes longer must start over.
    */
   #needed(boundaries: readonly Boundary[], { monotonicMs }: Moment): number {
     const needed = this.#deps.neededFrom();
@@ -226,12 +236,15 @@ export class Retention implements Disposable {
   }
 }
 
-/** Rewrites the delayed messages and open transactions below the position. Returns whether all of them are safely stored. */
+/**
+ * Copies the delayed messages and open transactions that are stored below the CommitLog position `below` to the end of the log.
+ * Returns whether all of the copies are safely stored.
+ */
 function storePendingAgain(session: FloorSession, below: number): Promise<boolean> {
   return new Promise((resolve) => session.storePendingAgain(below, resolve));
 }
 
-/** Resolves when the proposal has been committed or has failed. */
+/** Proposes a new log floor through Raft. Resolves when the proposal has been committed or has failed. */
 function propose(session: FloorSession, floor: Boundary): Promise<void> {
   return new Promise((resolve) => session.advanceFloor(floor, () => resolve()));
 }

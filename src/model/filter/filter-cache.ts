@@ -4,18 +4,18 @@ import { parseSql } from './sql/parser.ts';
 import { parseTags, TagFilter } from './tag-filter.ts';
 import type { FilterExpression, MessageFilter } from './message-filter.ts';
 
-/** A filter ready for use. */
+/** A subscription's filter expression, parsed and ready to test messages. */
 export interface CompiledFilter {
   /**
-   * The filter's canonical form, at most about 300 characters. Expressions with the same set of tags or the same SQL text have
-   * the same canonical form.
+   * A normalized text of the filter, at most about 300 characters long. Two filters have the same normalized text if they list
+   * the same set of tags or have the same SQL text.
    */
   readonly canonical: string;
-  /** Undefined if the filter matches every message. */
+  /** The object that tests messages against the filter, or undefined if the filter matches every message. */
   readonly matcher: MessageFilter | undefined;
 }
 
-/** @throws FilterSyntaxError */
+/** Parses a tag or SQL filter expression and compiles it. @throws FilterSyntaxError */
 export function compileFilter({ kind, expression }: FilterExpression): CompiledFilter {
   if (kind === 'sql')
     return {
@@ -30,19 +30,19 @@ export function compileFilter({ kind, expression }: FilterExpression): CompiledF
 
 const canonicalCharsMax = 256;
 
-/** Truncates a long expression and appends its hash, because the canonical form appears in logs and reports. */
+/** Shortens a long filter text to a prefix plus a hash of the whole text, because the text appears in logs and reports. */
 function abbreviated(text: string): string {
   if (text.length <= canonicalCharsMax) return text;
   return `${text.slice(0, canonicalCharsMax)}... md5 ${hash('md5', text)}`;
 }
 
-/** The memory overhead of a cache entry, counted in characters. */
+/** The estimated memory overhead of one cache entry, in characters, which is the unit of the cache's size limit. */
 const entryChars = 256;
 
-/** An LRU cache of compiled filters. Clients send their filter expression with every receive. */
+/** An LRU cache of compiled filters. It exists because clients send their filter expression with every receive request. */
 export class FilterCache {
   readonly #charsMax: number;
-  /** Ordered from least to most recently used. */
+  /** The compiled filters, keyed by kind and expression, and ordered from least to most recently used. */
   readonly #filters = new Map<string, CompiledFilter>();
   #chars = 0;
 
@@ -54,7 +54,7 @@ export class FilterCache {
     return this.#filters.size;
   }
 
-  /** @throws FilterSyntaxError */
+  /** Returns the compiled filter from the cache, or compiles and caches it. @throws FilterSyntaxError */
   get(filter: FilterExpression): CompiledFilter {
     const key = `${filter.kind} ${filter.expression}`;
     const known = this.#filters.get(key);

@@ -4,13 +4,13 @@ export interface FilterExpression {
   readonly expression: string;
 }
 
-/** Tests messages against a filter. The tests are synchronous, so many subscriptions can share one instance. */
+/** Tests messages against a filter. The methods are synchronous, so many subscriptions can safely share one instance. */
 export interface MessageFilter {
   /**
-   * Runs a quick test on the 8-byte tag hash from a ConsumeQueue entry. The test can return false positives, but no false
-   * negatives.
+   * Returns whether a message may match, judging only by the 8-byte tag hash in its ConsumeQueue entry. This quick test can give
+   * false positives, but no false negatives.
    */
   mayMatch(tagHash: Buffer): boolean;
-  /** Runs the exact test, which needs the whole stored record. */
+  /** Returns whether the message matches the filter. This test is exact, so it needs the message's whole stored record. */
   matches(record: Buffer): boolean;
 }

@@ -5,8 +5,8 @@ import { messageTag, propertyTag } from '../message/fields.ts';
 import { FieldCursor } from '../../bytes/field-cursor.ts';
 
 /**
- * Reads the properties that a filter expression names, for one message at a time. Other properties are not decoded. The caller
- * must pass only records that the gateway has validated.
+ * Extracts from a message record the properties that a filter expression refers to, and skips all other properties. It holds the
+ * values of one message at a time. The caller must pass only records that the gateway has validated.
  */
 export class PropertyReader implements PropertySource {
   readonly #names: readonly Buffer[];
@@ -53,7 +53,10 @@ export class PropertyReader implements PropertySource {
     if (slot >= 0) this.#texts[slot] = message.toString('utf8', valueStart, valueEnd);
   }
 
-  /** Returns the index in `#names` of the name at [start, end), or -1. A plain loop avoids allocating a closure per property. */
+  /**
+   * Finds the property name at bytes [start, end) of the message in `#names`, and returns its index or -1. The search uses a
+   * plain loop to avoid allocating a closure per property.
+   */
   #slotOf(message: Buffer, start: number, end: number): number {
     for (let slot = 0; slot < this.#names.length; slot++) {
       const name = this.#names[slot];

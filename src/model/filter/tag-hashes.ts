@@ -1,9 +1,9 @@
 import { tagHash } from '../message/message-record.ts';
 
-/** The length of the hash prefix that is compared. Six bytes are enough for a quick test, and fit in a safe integer. */
+/** How many leading bytes of a tag's hash are compared. Six bytes are enough for a quick test, and fit in a safe integer. */
 const hashBytes = 6;
 
-/** A set of tags that can be queried with the tag hashes from ConsumeQueue entries. */
+/** A set of tags that is queried by tag hash, so that a filter can test a ConsumeQueue entry without reading the message. */
 export class TagHashes {
   readonly #hashes: ReadonlySet<number>;
 

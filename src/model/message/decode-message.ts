@@ -5,13 +5,13 @@ import { skipField } from '../../bytes/protobuf.ts';
 import { bodyEncoding, messageTag, propertyTag, systemTag } from './fields.ts';
 import { readTime } from './time.ts';
 
-/** The limit of a decompressed body, which guards against gzip bombs. */
+/** The maximum size of a message body after decompression. The limit guards against gzip bombs. */
 const bodyBytesMax = 64 * 1024 * 1024;
 const nothing: Buffer = Buffer.alloc(0);
 
 /**
- * The fields of an `apache.rocketmq.v2.Message`. They are parsed in one pass, because the protobuf library would be several times
- * slower.
+ * The decoded fields of an `apache.rocketmq.v2.Message`. This class parses them itself in one pass, because the protobuf library
+ * would be several times slower.
  */
 export class MessageFields {
   /** The body as stored, which may be compressed. */
@@ -27,8 +27,9 @@ export class MessageFields {
   #isCompressed = false;
 
   /**
-   * Parses the message in [start, end). The caller passes a range, because creating a buffer view would cost as much as the
-   * parsing. Throws `DecodeError`.
+   * Parses the message in the range [start, end) of `bytes`. The constructor takes a range because creating a buffer view would
+   * cost as much as the parsing.
+   * @throws DecodeError
    */
   constructor(bytes: Buffer, start = 0, end = bytes.length) {
     const reader = new Reader(bytes, start, Math.min(end, bytes.length));
@@ -55,7 +56,10 @@ export class MessageFields {
     }
   }
 
-  /** Like `body`, but does not throw. If decompression fails, returns the stored bytes and the reason. */
+  /**
+   * Returns the decompressed body without throwing. If decompression fails, returns the stored bytes and the reason in
+   * `bodyError`.
+   */
   readableBody(): { readonly body: Buffer; readonly bodyError?: string } {
     try {
       return { body: this.body() };

@@ -8,9 +8,9 @@ import { writeProperty } from './user-property.ts';
 
 /** A message to be sent. */
 export interface OutgoingMessage {
-  /** Topic key: `name` or `namespace%name`. */
+  /** The topic's name, written as `name` or `namespace%name`. */
   readonly topic: string;
-  /** Undefined if the message gets its id from its pack. */
+  /** The message id. Undefined if the message will be sent in a pack, which assigns the ids of its messages. */
   readonly id: string | undefined;
   /** Whether the application chose the id, in which case the message may have been sent before. @default false */
   readonly mayBeDuplicate?: boolean;
@@ -28,7 +28,7 @@ export interface OutgoingMessage {
   readonly isCompressed?: boolean | undefined;
 }
 
-/** Encodes an `apache.rocketmq.v2.Message` without the protobuf library, which would cost as much as the rest of a send. */
+/** Encodes an `apache.rocketmq.v2.Message`. It avoids the protobuf library, which would double the CPU cost of sending a message. */
 export function encodeMessage(message: OutgoingMessage): Buffer {
   const { body, topic, properties = {} } = message;
   const writer = new Writer({ capacity: body.length + 256 });
@@ -39,7 +39,7 @@ export function encodeMessage(message: OutgoingMessage): Buffer {
   return (typeof body === 'string' ? writer.string(body) : writer.bytes(body)).finish();
 }
 
-/** Converts a pack to standalone messages with the same ids. */
+/** Unpacks a pack into standalone protobuf messages. Each message keeps the id that it had in the pack. */
 export function messagesOfPack(pack: Buffer, topic: string): readonly Buffer[] {
   const reader = new PackReader(pack);
   const resource = resourceField(splitKey(topic));

@@ -38,19 +38,19 @@ export const systemTag = {
   priority: varint(22),
 } as const;
 
-/** An entry of the map `user_properties`. */
+/** The protobuf field tags of one entry in a message's `user_properties` map. */
 export const propertyTag = { key: sized(1), value: sized(2) } as const;
 export const resourceTag = { resourceNamespace: sized(1), name: sized(2) } as const;
 export const deadLetterQueueTag = { topic: sized(1), messageId: sized(2) } as const;
 export const digestTag = { type: varint(1), checksum: sized(2) } as const;
-/** A Timestamp or a Duration. */
+/** The field tags of a protobuf Timestamp or Duration. */
 export const timeTag = { seconds: varint(1), nanos: varint(2) } as const;
 
 export const messageType = { NORMAL: 1, FIFO: 2, DELAY: 3, TRANSACTION: 4, PRIORITY: 6 } as const;
 export type MessageType = keyof typeof messageType;
 export const bodyEncoding = { IDENTITY: 1, GZIP: 2 } as const;
 
-/** The value types of system properties. `time`, `digest` and `texts` are embedded messages. */
+/** The kinds of value that a message's system property can have. `time`, `digest` and `texts` are embedded protobuf messages. */
 export const shape = { unknown: 0, text: 1, number: 2, time: 3, digest: 4, texts: 5 } as const;
 
 const embeddedShapes = new Map<number, number>([
@@ -63,14 +63,14 @@ const embeddedShapes = new Map<number, number>([
   [systemTag.deadLetterQueue, shape.texts],
 ]);
 
-/** The value type (`shape`) of each system property, by field number. */
+/** Maps the protobuf field number of each system property to the kind of its value, as listed in `shape`. */
 export const systemShapes = new Uint8Array((Math.max(...Object.values(systemTag)) >>> 3) + 1);
 for (const tag of Object.values(systemTag))
   systemShapes[tag >>> 3] =
     embeddedShapes.get(tag) ?? ((tag & 7) === wireType.varint ? shape.number : shape.text);
 
 const leaf: EmbeddedMessage = { isRepeated: false, embedded: new Map() };
-/** The embedded messages of a `Message`. */
+/** The fields of a protobuf `Message` whose values are themselves messages, and whose repeated occurrences must be merged. */
 export const embeddedInMessage: EmbeddedMessages = new Map([
   [messageTag.topic, leaf],
   [

@@ -2,35 +2,36 @@ import { createHash } from 'node:crypto';
 import { assert } from '../../errors/flotilla-error.ts';
 import { readU64, writeU64 } from '../../bytes/u64.ts';
 
-/** The record kind of a message in a queue. */
+/** The value of the `kind` byte in the CommitLog record of a message that is in a queue. */
 export const messageKind = 1;
-/** The record kinds of a message that is waiting for its delivery time, or for its transaction to end. */
+/** The values of the `kind` byte for a delayed message (`delayedKind`) and for a message in an open transaction (`halfKind`). */
 export const delayedKind = 5;
 export const halfKind = 6;
 
 /**
- * The layout of a message record: this fixed header, the topic (UTF-8), and the client's protobuf Message. The Message is stored
- * as received, with one exception: if a non-repeated embedded message occurs several times, its occurrences are merged.
+ * The byte offsets of the header fields in a message's CommitLog record. A record consists of this fixed-size header, the topic
+ * name (UTF-8), and the client's protobuf Message. The Message is stored as received, except that multiple occurrences of a
+ * non-repeated embedded message are merged into one.
  */
 export const messageRecord = {
   fixedBytes: 88,
-  /** u32: size of the whole record */ bytes: 0,
-  /** u8 = messageKind */ kind: 4,
-  /** u8: MessageType number of apache.rocketmq.v2 */ messageType: 5,
-  /** u16 */ topicBytes: 6,
-  /** u32; assigned by the leader */ queueId: 8,
-  /** u32: where the payload of system_properties starts, counted from the start of the message */ systemPropertiesStart: 12,
-  /** u64; assigned by the leader */ queueOffset: 16,
-  /** u64 ms; assigned by the leader */ storeTimestamp: 24,
-  /** 8 bytes: first 8 bytes of md5(tag), zero without a tag */ tagHash: 32,
-  /** 16 bytes: md5(topic key, 0x00, message id): the dedup key */ idHash: 40,
-  /** 16 bytes: md5 of the body as transferred */ bodyMd5: 56,
-  /** u32: length of the payload of system_properties */ systemPropertiesBytes: 72,
-  /** u32: where the message id starts, counted from the start of the message */ messageIdStart: 76,
-  /** u16 */ messageIdBytes: 80,
-  /** u16: where the tag starts within the message's system_properties payload; 0xffff without a tag */ tagStart: 82,
-  /** u16 */ tagBytes: 84,
-  /** u16: bit 0 = has digest, bit 1 = has body_encoding, bit 2 = has born_timestamp in the stored message */ flags: 86,
+  /** u32: the size of the whole record in bytes. */ bytes: 0,
+  /** u8: the record kind, which is `messageKind` for a message in a queue. */ kind: 4,
+  /** u8: the message type, as a value of the MessageType enum of apache.rocketmq.v2. */ messageType: 5,
+  /** u16: the length in bytes of the topic name that follows the header. */ topicBytes: 6,
+  /** u32: the id of the message's queue, which the leader assigns. */ queueId: 8,
+  /** u32: the byte offset of the value of `system_properties`, relative to the start of the protobuf Message. */ systemPropertiesStart: 12,
+  /** u64: the message's offset in its queue, which the leader assigns. */ queueOffset: 16,
+  /** u64: the time at which the leader stored the message, in ms since 1970. */ storeTimestamp: 24,
+  /** 8 bytes: the first 8 bytes of the MD5 of the message's tag, or zeros if the message has no tag. */ tagHash: 32,
+  /** 16 bytes: the deduplication key, which is the MD5 of the topic name with its namespace, a zero byte, and the message id. */ idHash: 40,
+  /** 16 bytes: the MD5 of the message body as the client sent it, which may be compressed. */ bodyMd5: 56,
+  /** u32: the length in bytes of the value of `system_properties`. */ systemPropertiesBytes: 72,
+  /** u32: the byte offset of the message id, relative to the start of the protobuf Message. */ messageIdStart: 76,
+  /** u16: the length of the message id in bytes. */ messageIdBytes: 80,
+  /** u16: the byte offset of the message's tag within the value of `system_properties`, or 0xffff if the message has no tag. */ tagStart: 82,
+  /** u16: the length of the message's tag in bytes. */ tagBytes: 84,
+  /** u16: which optional fields the stored Message has. Bit 0 is the digest, bit 1 `body_encoding`, and bit 2 `born_timestamp`. */ flags: 86,
 } as const;
 
 const M = messageRecord;
@@ -63,7 +64,7 @@ export const messageView = {
       at + M.fixedBytes + data.readUInt16LE(at + M.topicBytes) + data.readUInt32LE(at + M.messageIdStart);
     return data.toString('utf8', start, start + data.readUInt16LE(at + M.messageIdBytes));
   },
-  /** Returns undefined if the message has no tag. */
+  /** Returns the message's tag, or undefined if it has none. */
   tag: (data: Buffer, at: number): string | undefined => {
     const tagStart = data.readUInt16LE(at + M.tagStart);
     if (tagStart === 0xffff) return undefined;
@@ -93,5 +94,5 @@ export function tagHash(tag: string): Buffer {
   return createHash('md5').update(tag).digest().subarray(0, 8);
 }
 
-/** The bits of `messageRecord.flags`: which optional fields the stored message has. */
+/** The bit masks for `messageRecord.flags`. Each bit indicates that the stored message has that optional field. */
 export const recordFlag = { digest: 1, encoding: 2, bornTimestamp: 4 } as const;

@@ -3,7 +3,7 @@ import { messageKind, messageRecord as at, messageView } from './message-record.
 import { systemTag, timeTag } from './fields.ts';
 import { FieldCursor } from '../../bytes/field-cursor.ts';
 
-/** Returns the end of the message record at `start`, or -1 if the bytes there are not a complete message record. */
+/** Returns the offset at which the message record at `start` ends, or -1 if the bytes there are not a complete message record. */
 export function messageEnd(data: Buffer, start: number): number {
   if (start + at.fixedBytes > data.length) return -1;
   const end = start + data.readUInt32LE(start + at.bytes);
@@ -12,14 +12,14 @@ export function messageEnd(data: Buffer, start: number): number {
   return end > data.length || end - start < fixed ? -1 : end;
 }
 
-/** Whether the record at `start` names this topic (UTF-8). */
+/** Returns whether the message record at offset `start` belongs to `topic`, which is given as UTF-8 bytes. */
 export function hasTopic(data: Buffer, start: number, topic: Buffer): boolean {
   const bytes = data.readUInt16LE(start + at.topicBytes);
   const from = start + at.fixedBytes;
   return bytes === topic.length && data.compare(topic, 0, bytes, from, from + bytes) === 0;
 }
 
-/** Whether the buffer is exactly one message record with this topic, queue and offset. */
+/** Returns whether the buffer holds exactly one message record, and that record has the given topic, queue id and queue offset. */
 export function isMessageAt(record: Buffer, topic: Buffer, queueId: number, queueOffset: number): boolean {
   return (
     messageEnd(record, 0) === record.length &&
@@ -32,7 +32,7 @@ export function isMessageAt(record: Buffer, topic: Buffer, queueId: number, queu
 const fields = new FieldCursor();
 const embedded = new FieldCursor();
 
-/** Returns the tag of the protobuf field at `start`, where its value starts, and where it ends. */
+/** Parses the protobuf field at offset `start`. Returns the field's tag and the offsets at which its value starts and ends. */
 export function fieldAt(
   data: Buffer,
   start: number,
@@ -43,9 +43,10 @@ export function fieldAt(
   return field;
 }
 
-// The functions below read the record at `start`. If a field occurs more than once, the last occurrence counts, as in protobuf.
+// The functions below read system properties from the message record at offset `start`. As in protobuf, if a field occurs more
+// than once, the last occurrence wins.
 
-/** Returns the 32-bit FNV-1a hash of the message group, or undefined if the message has none. */
+/** Returns the 32-bit FNV-1a hash of the message's ordering key (message group), or undefined if the message has none. */
 export function messageGroupHash(data: Buffer, start: number): number | undefined {
   let hash: number | undefined;
   for (const field = systemFields(data, start); field.next();)
@@ -53,17 +54,20 @@ export function messageGroupHash(data: Buffer, start: number): number | undefine
   return hash;
 }
 
-/** Returns the delivery time in ms since 1970, or 0 if it is absent or negative. */
+/** Returns a delayed message's delivery time in ms since 1970, or 0 if the time is absent or negative. */
 export function deliveryMs(data: Buffer, start: number): number {
   return timeMs(data, start, systemTag.deliveryTimestamp) ?? 0;
 }
 
-/** Returns the delay in ms before the first transaction check, or undefined if the message sets none. */
+/**
+ * Returns how many ms the broker should wait before it first asks a producer for the outcome of the message's transaction.
+ * Returns undefined if the message does not specify this delay.
+ */
 export function recoveryMs(data: Buffer, start: number): number | undefined {
   return timeMs(data, start, systemTag.orphanedTransactionRecoveryDuration);
 }
 
-/** Returns the priority, which is at least 0. */
+/** Returns the message's priority, or 0 if the priority is absent or negative. */
 export function priorityOf(data: Buffer, start: number): number {
   let priority = 0;
   for (const field = systemFields(data, start); field.next();)
@@ -78,7 +82,10 @@ export function hasKey(data: Buffer, start: number, key: Buffer): boolean {
   return isFound;
 }
 
-/** Reads a Timestamp or Duration field in ms. Occurrences need no merging, because the gateway stores each such field in one piece. */
+/**
+ * Reads a Timestamp or Duration system property and returns it in ms. There is no need to merge several occurrences of the field,
+ * because the gateway merges them before the message is stored.
+ */
 function timeMs(data: Buffer, start: number, tag: number): number | undefined {
   let ms: number | undefined;
   for (const field = systemFields(data, start); field.next();) {

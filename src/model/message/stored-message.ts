@@ -1,12 +1,12 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { messageRecord, messageView } from './message-record.ts';
 
-/** A message as a replica stores it. The buffers are views of `record`. */
+/** The parsed fields of a message's CommitLog record. The buffers share memory with `record`. */
 export interface StoredMessage {
   readonly topic: string;
   readonly queueId: number;
   readonly queueOffset: number;
-  /** ms since 1970. */
+  /** The time at which the leader stored the message, in ms since 1970. */
   readonly storeTimestamp: number;
   readonly messageId: string;
   /** The client's encoded protobuf `Message`. */

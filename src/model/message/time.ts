@@ -2,14 +2,15 @@ import { varintBytes, writeVarint, type Reader } from '../../bytes/bytes.ts';
 import { skipField } from '../../bytes/protobuf.ts';
 import { timeTag } from './fields.ts';
 
-/** The size of the protobuf Timestamp or Duration that `writeTime` writes, without its tag and length. */
+/** Returns how many bytes `writeTime` writes for this Timestamp or Duration. The field's tag and length prefix are not included. */
 export function timeBytes(ms: number): number {
   return 2 + varintBytes(Math.floor(ms / 1000)) + varintBytes((ms % 1000) * 1_000_000);
 }
 
 /**
- * Writes non-negative milliseconds as seconds and nanos. Zero values are written explicitly, so that they override the sender's
- * values when protobuf merges two occurrences of the field.
+ * Writes a non-negative number of milliseconds as a protobuf Timestamp or Duration, and returns the offset after it. Seconds and
+ * nanos are written even if they are zero. They must override the client's values when a decoder merges this occurrence of the
+ * field with one that the client sent.
  */
 export function writeTime(into: Buffer, offset: number, ms: number): number {
   into[offset] = timeTag.seconds;
@@ -24,7 +25,7 @@ export function encodeTime(ms: number): Buffer {
   return bytes;
 }
 
-/** Returns the milliseconds of a Timestamp or Duration. */
+/** Reads a protobuf Timestamp or Duration and returns its value in milliseconds. */
 export function readTime(reader: Reader): number {
   let seconds = 0;
   let nanos = 0;

@@ -1,6 +1,9 @@
 import { rawMethod } from '../frame.ts';
 
-/** The method of proto/flotilla/v1/consume.proto. Its frames have a custom codec, so that messages pass through undecoded. */
+/**
+ * The streaming gRPC method defined in proto/flotilla/v1/consume.proto. It exchanges raw bytes, which a custom codec parses, so
+ * that the delivered messages pass through the server without being decoded.
+ */
 export const consumeMethod = rawMethod('/flotilla.v1.Consume/Stream', {
   requestStream: true,
   responseStream: true,
@@ -8,7 +11,7 @@ export const consumeMethod = rawMethod('/flotilla.v1.Consume/Stream', {
 
 const offsetPart = 3;
 
-/** Returns the receipt handle of the message that is `by` queue offsets later in the same delivery. */
+/** Derives a receipt handle from the handle of an earlier message in the same delivery. `by` is the difference in queue offsets. */
 export function laterHandle(handle: string, by: number): string {
   if (by === 0) return handle;
   const parts = handle.split('.');

@@ -1,44 +1,50 @@
 import { DecodeError, Reader, Writer } from '../../bytes/bytes.ts';
 import { readPacked, skipField, writePacked } from '../../bytes/protobuf.ts';
 
-/** The subscription that opens a stream. */
+/** The subscription that a client sends in the first request of a consume stream. */
 export interface ConsumeOpen {
-  /** The consumer group and the topic are each `name` or `namespace%name`. */
+  /** The consumer group's name. This name and the topic's are each written as `name` or `namespace%name`. */
   readonly group: string;
   readonly topic: string;
   /** A tag filter such as `a || b`. An empty filter matches all messages. */
   readonly tags: string;
-  /** An SQL filter to use instead of tags, or ''. */
+  /** An SQL filter to use instead of the tag filter, or '' for none. */
   readonly sql: string;
-  /** The lease duration. If it is 0, the leases are renewed while the client is alive. */
+  /** How long each delivered message is leased to the client. If it is 0, the broker renews the leases while the client is alive. */
   readonly leaseMs: number;
-  /** Asks the server to redeliver first any batches that were lost on earlier streams with the same resume id. */
+  /** Lets this stream continue a broken one. The server first redelivers the message batches that the client did not receive. */
   readonly resume?: Resume | undefined;
 }
 
 export interface Resume {
-  /** Identifies the streams that resume each other. If the id is '', lost batches are not redelivered. */
+  /** A random id that the client reuses when it reopens a broken stream. If the id is '', lost batches are not redelivered early. */
   readonly id: string;
-  /** The batches that arrived on streams with this id: all batches up to the first number, plus those listed after it. */
+  /**
+   * The numbers of the message batches that the client received on earlier streams with this id. The first element means that all
+   * batches up to that number arrived. Any further elements are later batches that also arrived.
+   */
   readonly arrived: readonly number[];
 }
 
 const actions = ['acknowledge', 'giveBack', 'reject', 'extend'] as const;
-/** `check` only asks whether the leases are still valid. */
+/** What a client does with messages that it holds. `check` changes nothing, and only asks whether their leases are still valid. */
 export type SettlementAction = (typeof actions)[number] | 'check';
 
-/** The maximum length of an error text. It keeps a dead letter within the space that the log reserves for it. */
+/**
+ * The maximum length of the error text that a consumer attaches to a failed message. The text is stored in the dead letter, which
+ * must fit in the space that the log reserves for it.
+ */
 export const errorCharsMax = 500;
 
-/** Why messages are given back. */
+/** The details that a consumer supplies when it gives back (nacks) messages. */
 export interface GiveBackCause {
   /** True if no handler has seen the messages, so the delivery does not count as an attempt. @default false */
   readonly isUntouched?: boolean | undefined;
-  /** True if the messages should stay hidden for the delay in the consumer group's retry policy. @default false */
+  /** True if the messages should be redelivered after the delay that the consumer group's retry policy specifies. @default false */
   readonly isByPolicy?: boolean | undefined;
   /**
-   * The error that the handler or decoder threw. It is recorded if this attempt turns the message into a dead letter. @default
-   * none
+   * The error that the consumer's handler or decoder threw. If the message becomes a dead letter as a result, the error is stored
+   * with it. @default none
    */
   readonly error?: string | undefined;
 }
@@ -47,21 +53,21 @@ export function hasCause({ isUntouched = false, isByPolicy = false, error = '' }
   return isUntouched || isByPolicy || error !== '';
 }
 
-/** An action, such as an acknowledgement, on consecutive messages of one delivery. */
+/** A client's request to acknowledge, give back, reject, extend or check the leases of consecutive messages from one delivery. */
 export interface Settlement extends GiveBackCause {
-  /** Matches the result to this settlement. The client must keep the number unique among its settlements in flight. */
+  /** A request id that the server repeats in its response. The client must keep it unique among its settlements in flight. */
   readonly sequence: number;
   readonly action: SettlementAction;
-  /** The receipt handle of the delivery. */
+  /** The receipt handle of the delivery that contained the messages. */
   readonly handle: string;
-  /** The index, within the delivery, of the first message to settle. */
+  /** The zero-based index, within the delivery, of the first message that the action applies to. */
   readonly first: number;
   readonly count: number;
-  /** For `giveBack`, how long the messages stay hidden. For `extend`, how long the leases last from now. */
+  /** For `giveBack`, the delay before the messages are redelivered. For `extend`, the new lease duration, counted from now. */
   readonly durationMs: number;
 }
 
-/** Flow control credit: the additional messages and bytes that the server may send. */
+/** A flow control grant from the client: how many more messages and bytes the server may send on the stream. */
 export interface Credit {
   readonly messages: number;
   readonly bytes: number;
@@ -72,7 +78,7 @@ export interface ConsumeRequest {
   readonly open?: ConsumeOpen | undefined;
   readonly credit: Credit;
   readonly settlements: readonly Settlement[];
-  /** Stops deliveries, regardless of the remaining credit. */
+  /** If true, the server stops delivering messages on this stream, even if the client's flow control credit is not used up. */
   readonly stop?: boolean;
 }
 
@@ -155,7 +161,7 @@ function writeSettlement(writer: Writer, settlement: Settlement): void {
   writer.patchLength(at);
 }
 
-/** Throws `DecodeError`. */
+/** Decodes a request frame of a consume stream. @throws DecodeError */
 export function decodeConsumeRequest(frame: Buffer): ConsumeRequest {
   const reader = new Reader(frame);
   const credit = { messages: 0, bytes: 0 };

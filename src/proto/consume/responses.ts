@@ -3,32 +3,32 @@ import { DecodeError, Reader, Writer } from '../../bytes/bytes.ts';
 import { readPacked, skipField, writePacked } from '../../bytes/protobuf.ts';
 import { outcomeNumber, outcomeOf } from '../outcome-wire.ts';
 
-/** Messages with consecutive offsets in one queue, either as single messages or as a pack. */
+/** A delivery (run) of messages that have consecutive offsets in one queue. It holds either individual messages or one pack. */
 export interface DeliveredRun {
-  /** The receipt handle of the first message. `laterHandle` derives the others. */
+  /** The receipt handle of the first message. Use `laterHandle` to derive the handles of the other messages. */
   readonly handle: string;
   /** The delivery attempt, starting at 1. */
   readonly attempt: number;
-  /** How long the consumer group hides a message that fails on this attempt. */
+  /** The redelivery delay that the consumer group's retry policy specifies if a message fails on this attempt. */
   readonly retryDelayMs: number;
   /** The number of attempts after which a message is dead-lettered, or 0 if the server does not report it. */
   readonly maxAttempts: number;
   /**
-   * Whether the broker group supports lease checks, and giving back unprocessed messages without counting an attempt. @default
-   * false
+   * Whether the broker group supports two newer requests: checking whether a lease is still valid, and giving back an unprocessed
+   * message without counting a delivery attempt. @default false
    */
   readonly canRelease?: boolean;
   readonly queueId: number;
-  /** The offset of the first message. */
+  /** The queue offset of the first delivered message. */
   readonly queueOffset: number;
-  /** Empty if the run is a pack. */
+  /** The delivered messages if they were stored individually. The array is empty if `pack` is set. */
   readonly singles: readonly SingleMessage[];
-  /** A pack whose messages are all delivered. `PackReader` decodes it. */
+  /** The delivered messages if they were stored as a pack. Every message in it is part of the delivery. `PackReader` decodes it. */
   readonly pack: Buffer | undefined;
 }
 
 export interface SingleMessage {
-  /** A protobuf `Message` of apache.rocketmq.v2, as it was sent. */
+  /** The encoded apache.rocketmq.v2 `Message`, exactly as the producer sent it. */
   readonly message: Buffer;
   /** When the message was stored, in ms since 1970. */
   readonly storedMs: number;
@@ -36,11 +36,14 @@ export interface SingleMessage {
   readonly bodyMd5: Buffer;
 }
 
-/** The result of a settlement. */
+/** The result of a client's request to acknowledge, give back, reject, extend or check the leases of delivered messages. */
 export interface SettledRun {
-  /** The ranges of messages whose leases had expired, as flat pairs of start index and count. Indexes are relative to the delivery. */
+  /**
+   * The messages to which the action was not applied because their leases had expired. The array is a flat list of pairs: the
+   * index of a message within the delivery, and the number of consecutive messages from there.
+   */
   readonly lost: readonly number[];
-  /** For `extend`, the new handle of each message, or '' if its lease was lost. */
+  /** For an `extend` request, the new receipt handle of each message, or '' for a message whose lease had already expired. */
   readonly handles: readonly string[];
 }
 
@@ -52,13 +55,16 @@ export interface Settled {
 export interface ConsumeResponse {
   readonly deliveries: readonly DeliveredRun[];
   readonly settled: readonly Settled[];
-  /** Confirms `stop`: no more deliveries follow. */
+  /** True if the server confirms the client's `stop` request. No more messages are delivered on the stream after this response. */
   readonly stopped?: boolean;
-  /** The number of the batch that this response completes, or 0. */
+  /**
+   * The sequence number of the message batch that this response completes, or 0 if it completes none. When the client resumes a
+   * broken stream, it reports these numbers so that the server can redeliver the missing batches.
+   */
   readonly batch?: number;
   /**
-   * The client address of the topic's leader, where the client could consume without forwarding. It is '' if this server is the
-   * leader or there is no suitable leader.
+   * The client address of the leader that stores most of the topic's messages. Consuming there would avoid forwarding. The value
+   * is '' if this server is that leader or there is no suitable leader.
    */
   readonly leader?: string;
 }
@@ -100,12 +106,12 @@ export function encodeConsumeResponse(response: ConsumeResponse): Buffer {
   return writer.finish();
 }
 
-/** Returns the bytes that count against the client's credit. */
+/** Returns how many bytes a delivery uses of the client's flow control credit. Only the messages or the pack are counted. */
 export function creditBytes({ singles, pack }: DeliveredRun): number {
   return singles.reduce((sum, { message }) => sum + message.length, pack?.length ?? 0);
 }
 
-/** Returns an upper bound for the encoded size of a run. */
+/** Returns an upper bound for the encoded size of a delivery, in bytes. */
 export function runBytes({ handle, singles, pack }: DeliveredRun): number {
   const extraBytes = 40;
   const headBytes = 64 + handle.length * 3;
@@ -150,7 +156,7 @@ function writeSettled(writer: Writer, { sequence, outcome }: Settled): void {
   writer.patchLength(start);
 }
 
-/** Decodes a response. The messages share memory with the frame. Throws `DecodeError`. */
+/** Decodes a response frame of a consume stream. The returned messages share memory with the frame. @throws DecodeError */
 export function decodeConsumeResponse(frame: Buffer): ConsumeResponse {
   const reader = new Reader(frame);
   const deliveries: DeliveredRun[] = [];
@@ -175,7 +181,7 @@ const runNumbers = new Map<number, (typeof runNumberNames)[number]>(
   runNumberNames.map((name) => [deliveryTag[name], name]),
 );
 
-/** Decodes a run. The messages share memory with the reader's buffer. Throws `DecodeError`. */
+/** Decodes one delivery. The returned messages share memory with the reader's buffer. @throws DecodeError */
 export function readRun(reader: Reader): DeliveredRun {
   const run = { attempt: 0, retryDelayMs: 0, maxAttempts: 0, queueId: 0, queueOffset: 0 };
   const messages: Buffer[] = [];

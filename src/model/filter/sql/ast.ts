@@ -3,7 +3,10 @@ import type { NumericValue } from './values.ts';
 export type Ordering = '<' | '<=' | '>' | '>=';
 export type TextMatch = 'CONTAINS' | 'STARTSWITH' | 'ENDSWITH';
 
-/** A string, number or truth value. A property is a string that is converted to the type of the other operand. */
+/**
+ * An expression that yields a string, a number or a truth value. A message property is a string, which a comparison converts to
+ * the type of the other operand.
+ */
 export type Operand =
   | { readonly kind: 'property'; readonly name: string }
   | { readonly kind: 'text'; readonly value: string }
@@ -14,7 +17,7 @@ export type Operand =
 /** An expression that is true, false or unknown. `negated` means that NOT precedes the operator. */
 export type Condition =
   | { readonly kind: 'constant'; readonly value: 'TRUE' | 'FALSE' | 'NULL' }
-  /** A bare property that is used as a condition. */
+  /** A property name that stands alone as a condition. It is true if the property's value is `true`, ignoring case. */
   | { readonly kind: 'flag'; readonly name: string }
   | { readonly kind: 'not'; readonly condition: Condition }
   | { readonly kind: 'and' | 'or'; readonly conditions: readonly Condition[] }

@@ -2,13 +2,16 @@ import { isCondition, isNumeric, type Condition, type Operand } from './ast.ts';
 import { FilterSyntaxError } from '../syntax-error.ts';
 import type { NumericValue } from './values.ts';
 
-/** Semantic checks beyond the grammar. As in RocketMQ, they reject an expression at parse time, before any message is tested. */
+/**
+ * A syntax tree node and its start index in the filter expression. The functions in this file type-check such nodes. As in
+ * RocketMQ, a type error rejects the expression at parse time, before any message is tested.
+ */
 interface Placed {
   readonly node: Operand;
   readonly at: number;
 }
 
-/** @throws FilterSyntaxError */
+/** Returns the node as a condition. @throws FilterSyntaxError if the node is a string or a number */
 export function asCondition({ node, at }: Placed): Condition {
   if (node.kind === 'property') return { kind: 'flag', name: node.name };
   if (isCondition(node)) return node;

@@ -11,13 +11,16 @@ import { booleanOf, equalNumbers, numberOf, type NumericValue } from './values.t
 
 /** Provides a message's properties to a compiled condition. */
 export interface PropertySource {
-  /** Returns undefined if the message does not have the property. */
+  /** Returns the value of the property at index `slot` of `CompiledSql.names`, or undefined if the message lacks that property. */
   text(slot: number): string | undefined;
 }
 
 type Evaluate<T> = (source: PropertySource) => T;
 
-/** A condition compiled to a function of the properties in `names`. A property's slot is its index in `names`. */
+/**
+ * A compiled SQL filter. `names` lists the message properties that the filter reads, and `evaluate` looks each one up by its
+ * index (slot) in that list.
+ */
 export interface CompiledSql {
   readonly names: readonly string[];
   readonly evaluate: Evaluate<Truth>;
@@ -29,8 +32,8 @@ export function compileSql(condition: Condition): CompiledSql {
 }
 
 /**
- * Compiles a condition to closures. A comparison is UNKNOWN if a property is missing, or if a numeric comparison meets a
- * non-numeric string.
+ * Compiles an SQL condition to closures. A comparison evaluates to UNKNOWN if the message lacks the property, or if the
+ * comparison is numeric and the property's value is not a number.
  */
 class Compiler {
   readonly names: string[] = [];

@@ -4,8 +4,8 @@ import type { Condition, Operand } from './ast.ts';
 export const tagName = 'TAGS';
 
 /**
- * Returns the tags that the condition allows: a message with any other tag cannot match. Returns undefined if the condition does
- * not restrict the tag.
+ * Returns a set of tags such that only messages with one of those tags can satisfy the SQL condition. Returns undefined if the
+ * condition does not restrict the tag.
  */
 export function impliedTags(condition: Condition): ReadonlySet<string> | undefined {
   switch (condition.kind) {

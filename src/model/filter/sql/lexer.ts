@@ -18,7 +18,7 @@ const keywords = [
 export type Keyword = (typeof keywords)[number];
 export type Sign = '=' | '<>' | '<' | '<=' | '>' | '>=' | '(' | ')' | ',' | '+' | '-';
 
-/** `at` is the index of the token's first character, and `source` is its original text. */
+/** A token of an SQL filter. `at` is the index of the token's first character in the expression, and `source` is its original text. */
 export type Token = { readonly at: number; readonly source: string } & (
   | { readonly kind: 'keyword'; readonly keyword: Keyword }
   | { readonly kind: 'sign'; readonly sign: Sign }
@@ -38,10 +38,10 @@ const signs = new Map<string, Sign>(
   (['=', '<>', '<', '<=', '>', '>=', '(', ')', ',', '+', '-'] as const).map((each) => [each, each]),
 ).set('!=', '<>');
 const controlCharacter = /\p{Cc}/u;
-/** As in RocketMQ, integer literals are signed 64-bit values. */
+/** The largest magnitude of an integer literal. As in RocketMQ, integer literals are signed 64-bit values. */
 const integerMax = 2n ** 63n;
 
-/** Splits an expression into tokens; the last one is `end`. */
+/** Splits an SQL filter expression into tokens. The last token has the kind `end`. */
 export class Lexer {
   readonly #source: string;
   #at = 0;
@@ -50,7 +50,7 @@ export class Lexer {
     this.#source = source;
   }
 
-  /** @throws FilterSyntaxError */
+  /** Reads the next token. @throws FilterSyntaxError */
   next(): Token {
     this.#skipBlanks();
     const at = this.#at;

@@ -5,8 +5,13 @@ import { Lexer, type Keyword, type Sign, type Token } from './lexer.ts';
 import { FilterSyntaxError } from '../syntax-error.ts';
 
 /**
- * Parses RocketMQ 5's dialect of SQL92 filters. The precedence, from lowest to highest, is: OR; AND; NOT; equality and IS NULL;
- * comparisons, BETWEEN, IN and string operators; signs.
+ * Parses a filter in RocketMQ 5's dialect of SQL92. Operator precedence, from lowest to highest, is:
+ * 1. OR
+ * 2. AND
+ * 3. NOT
+ * 4. equality and IS NULL
+ * 5. comparisons, BETWEEN, IN and the string operators
+ * 6. unary plus and minus
  * @throws FilterSyntaxError
  */
 export function parseSql(expression: string): Condition {
@@ -15,7 +20,7 @@ export function parseSql(expression: string): Condition {
   return new Parser(expression).parse();
 }
 
-/** A node with its start index in the source. */
+/** A syntax tree node and the index in the filter expression at which it starts. */
 type Placed = { readonly node: Operand; readonly at: number };
 
 class Parser {

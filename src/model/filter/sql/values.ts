@@ -1,4 +1,7 @@
-/** A number from an expression or a property. Integers that a double would round are bigints, so that 64-bit ids stay distinct. */
+/**
+ * A number in an SQL filter or a message property. An integer that a double cannot represent exactly is held as a bigint, so that
+ * distinct 64-bit ids do not compare as equal.
+ */
 export type NumericValue = number | bigint;
 
 /**

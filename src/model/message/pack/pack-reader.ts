@@ -11,7 +11,10 @@ import {
   producerBytes,
 } from './layout.ts';
 
-/** Returns a message's id in the format of the official clients: 01, the producer's bytes and the message's sequence number. */
+/**
+ * Returns the id of the pack's message at `index`. The id has the format of the official RocketMQ clients: a hex string of 01,
+ * the 12-byte producer id and the message's sequence number.
+ */
 export function packedMessageId(pack: Buffer, index: number): string {
   const producer = pack.toString('hex', packRecord.producer, packRecord.producer + producerBytes);
   const number = (pack.readUInt32LE(packRecord.firstNumber) + index) >>> 0;
@@ -29,7 +32,7 @@ export class PackReader {
   #idBlock = -1;
   #idPrefix = '';
   readonly count: number;
-  /** When the first message was created, in ms since 1970. */
+  /** The time at which the pack's first message was created, in ms since 1970. */
   readonly bornMs: number;
   /** When the pack was stored, in ms since 1970. */
   readonly storedMs: number;
@@ -54,12 +57,12 @@ export class PackReader {
     this.storedMs = readU64(pack, storeTimestamp);
   }
 
-  /** Returns a view of a protobuf `Message` without topic, message id and born timestamp. */
+  /** Returns the message at `index` as a view of the pack. It is a protobuf `Message` without topic, message id and born timestamp. */
   message(index: number): Buffer {
     return this.#pack.subarray(this.startOf(index), this.startOf(index + 1));
   }
 
-  /** Returns where a message starts in the pack, which is also where the previous message ends. */
+  /** Returns the byte offset in the pack at which the message at `index` starts, which is also where the previous message ends. */
   startOf(index: number): number {
     return (
       this.#messages + (index === 0 ? 0 : this.#pack.readUInt32LE(this.#ends + (index - 1) * packColumn.end))
@@ -77,7 +80,7 @@ export class PackReader {
   }
 }
 
-/** Returns a range of a pack's messages as a separate pack. */
+/** Returns a pack that contains only `count` of the given pack's messages, starting at index `first`. */
 export function cutPack(pack: Buffer, first: number, count: number): Buffer {
   if (first === 0 && count === pack.readUInt32LE(packRecord.count)) return pack;
   const { messages, ends, tagHashes } = packParts(pack, 0);

@@ -23,13 +23,13 @@ export interface PackedMessage {
 }
 
 export interface PackHead {
-  /** Topic key: `name` or `namespace%name`. */
+  /** The topic's name, written as `name` or `namespace%name`. */
   readonly topic: string;
   /** 12 random bytes that identify the producer. */
   readonly producer: Uint8Array;
-  /** The sequence number of the first message. A message id consists of the producer's bytes and the sequence number. */
+  /** The sequence number of the pack's first message. Each message id is built from the producer's id and the sequence number. */
   readonly firstNumber: number;
-  /** ms since 1970 */
+  /** The time at which the pack's first message was created, in ms since 1970. */
   readonly bornMs: number;
 }
 
@@ -45,7 +45,7 @@ export class PackWriter {
   #lastTag = '';
   #lastTagHash = noTag;
 
-  /** @param bytes expected size of the messages */
+  /** @param bytes the expected total size of the messages, which sets the initial buffer capacity */
   constructor(head: PackHead, bytes = 4096) {
     const topic = Buffer.from(head.topic);
     const fixed = Buffer.alloc(packRecord.fixedBytes);
@@ -64,17 +64,17 @@ export class PackWriter {
     return this.#ends.length;
   }
 
-  /** The size that the record would have if it were finished now. */
+  /** The size in bytes that the pack would have if it were finished now. */
   get bytes(): number {
     return this.#writer.length + this.count * (packColumn.end + (this.#tagged ? packColumn.tagHash : 0));
   }
 
-  /** Whether further messages should go into the next pack. */
+  /** Whether the pack has reached its target size or message limit, so that the producer should start a new pack. */
   get full(): boolean {
     return this.bytes >= packLimits.fullBytes || this.count === packLimits.messages;
   }
 
-  /** Appends a message. If a field has the wrong type, throws and leaves the pack unchanged. */
+  /** Appends a message to the pack. If a field of the message has the wrong type, the method throws and leaves the pack unchanged. */
   append(message: PackedMessage): void {
     const start = this.#writer.length;
     try {
@@ -100,8 +100,9 @@ export class PackWriter {
   }
 
   /**
-   * Returns the finished record. The caller must not append messages afterwards.
-   * @param slice selects the broker group of a multi-group topic. @default derived from the dedup key
+   * Completes the pack and returns its bytes. The caller must not append messages afterwards.
+   * @param slice the pack's slice, which selects the broker group if the topic spans several. @default derived from the
+   * deduplication key
    */
   finish(slice?: number): Buffer {
     const writer = this.#writer;
