@@ -6,21 +6,30 @@ import { openFiles } from '../runtime/open-files.ts';
 import { headBytes, type Front } from './front.ts';
 
 export interface ClientPortOptions {
-  /** host:port. Port 0 selects a free port. */
+  /** The address to listen on, as host:port. Port 0 selects a free port. */
   readonly address: string;
-  /** Each connection goes to the first front that recognizes its protocol. The port closes the fronts, even if listening fails. */
+  /**
+   * The protocols to serve. Each connection goes to the first front that recognizes its protocol. `ClientPort` owns the fronts
+   * and closes them, even if it fails to listen.
+   */
   readonly fronts: readonly Front[];
-  /** On shutdown, the port drains the gateway before it closes the fronts. */
+  /**
+   * The gateway behind the fronts. On shutdown, `ClientPort` ends the gateway's long polls and streams before it closes the
+   * fronts.
+   */
   readonly gateway?: Pick<Gateway, 'drain'> | undefined;
-  /** @default plaintext only */
+  /** The TLS settings of the port. @default plaintext only */
   readonly tls?: PortTls | undefined;
 }
 
-/** How long a new connection may take to send its first bytes. */
+/** How long a new connection may take to send the first bytes, which identify its protocol. */
 const headTimeoutMs = 10_000;
 const defaultGraceMs = 2000;
 
-/** The client port of a broker or NameServer. It terminates TLS and dispatches each connection to a front by its first bytes. */
+/**
+ * The port on which a broker or NameServer serves clients. It terminates TLS, and uses each connection's first bytes to choose
+ * the front that serves the connection.
+ */
 export class ClientPort implements AsyncDisposable {
   readonly #options: ClientPortOptions;
   readonly #undecided = new Set<Socket>();
@@ -31,7 +40,10 @@ export class ClientPort implements AsyncDisposable {
     this.#options = options;
   }
 
-  /** @throws FlotillaError PORT_IN_USE */
+  /**
+   * Starts listening for clients.
+   * @throws FlotillaError PORT_IN_USE
+   */
   static async listen(options: ClientPortOptions): Promise<ClientPort> {
     const port = new ClientPort(options);
     const admit = (socket: Socket): boolean => openFiles.admit(socket, 'client');

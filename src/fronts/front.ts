@@ -5,7 +5,7 @@ export const headBytes = 4;
 
 /** Serves one wire protocol. A front decodes requests, calls the gateway and encodes the results. See docs/adding-a-front.md. */
 export interface Front {
-  /** Whether a connection that starts with these `headBytes` bytes speaks this protocol. */
+  /** Whether a connection speaks this front's protocol, judging by `head`, the connection's first `headBytes` bytes. */
   recognizes(head: Buffer): boolean;
   /** Starts serving a connection. The socket is already decrypted and paused, and its first bytes are still unread. */
   accept(socket: Socket): void;

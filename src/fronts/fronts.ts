@@ -17,16 +17,19 @@ export interface FrontHost {
   readonly hasTls: boolean;
   readonly isReady: () => boolean;
   readonly rpcTimes: RpcTimes;
-  /** Additional gRPC services of the client port. */
+  /** Further gRPC services that the process serves on its client port, in addition to the standard ones. */
   readonly services?: readonly FrontService[];
 }
 
 export type OpenFront = (gateway: Gateway, host: FrontHost) => Front;
 
-/** The protocols of the client port, in the order in which the port tries them. List a new front before gRPC. */
+/**
+ * The factories for all fronts, in the order in which the client port offers them a new connection. A new front must be listed
+ * before the gRPC front, which accepts every connection.
+ */
 export const fronts: readonly OpenFront[] = [openGrpcFront];
 
-/** The RocketMQ 5 API and Flotilla's own API share one HTTP/2 server. */
+/** Creates the front that serves both the RocketMQ 5 API and Flotilla's own API on one HTTP/2 server. */
 function openGrpcFront(gateway: Gateway, host: FrontHost): Front {
   const services = [
     ...(host.services ?? []),

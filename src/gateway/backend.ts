@@ -18,12 +18,15 @@ export interface ClusterBackend {
    */
   lookupTopic(topic: string, limits: CallLimits): Promise<Outcome<TopicConfig | undefined>>;
   /**
-   * Gives back the messages of a result that could not be delivered, so that they do not stay hidden until their leases expire.
-   * Returns immediately and ignores failures.
+   * Gives back the messages that `result` leased, because the result could not be delivered to the client. The messages would
+   * otherwise stay invisible until their leases expire. Returns immediately and ignores failures.
    */
   giveBack<Req, Res>(operation: Operation<Req, Res>, request: Req, result: Res): void;
   clientAlive(clientId: string): void;
   clientGone(clientId: string): void;
-  /** Reports that a client's connection broke. The client may be alive, but it may have lost responses. */
+  /**
+   * Reports to the leaders that a client's connection broke. The client may still be alive, but responses with leased messages
+   * may not have reached it.
+   */
   clientCutOff(clientId: string): void;
 }

@@ -1,22 +1,28 @@
-/** The part of an AbortSignal that calls use. Most calls only read `aborted`, so a front may create the signal on demand. */
+/**
+ * The part of an AbortSignal that calls to the cluster use. Most calls only read `aborted`, so a front can pass a cheaper object
+ * that creates a real signal on demand.
+ */
 export type Cancellation = Pick<AbortSignal, 'aborted' | 'addEventListener' | 'removeEventListener'>;
 
-/** Limits how long a call to the cluster may take. */
+/** The deadline, cancellation signal and other options of one call to the cluster. */
 export interface CallLimits {
-  /** The deadline, on the monotonic clock of this process. */
+  /** The deadline, in ms on the monotonic clock of this process. */
   readonly deadlineMs: number;
   readonly signal: Cancellation;
-  /** The sender guarantees that no earlier attempt can have stored these messages. @default false */
+  /**
+   * True if the producer guarantees that no earlier attempt can have stored these messages, so the gateway can skip duplicate
+   * checks. @default false
+   */
   readonly isFirstAttempt?: boolean;
   /**
-   * Set for a receive call that retries a lost response, whose messages may be leased in any broker group. Until this time, the
-   * call checks every broker group for those leases before it leases new messages.
+   * Set for a receive call that tries to recover the messages of a lost response. Those messages may be leased in any broker
+   * group. Until this monotonic time, the call checks every broker group for them before it leases new messages.
    */
   readonly recoverUntilMs?: number;
   /**
-   * If set, a call to several broker groups may return a partial result, and passes the names of any leaderless broker groups to
-   * this callback. A call to a single broker group fails fast if that broker group has been leaderless for longer than an
-   * election takes. If unset, calls wait for leaders.
+   * If this callback is set, the call does not wait for a broker group that has been leaderless for longer than an election
+   * takes. The callback receives the names of those broker groups. A call to several broker groups then returns a partial result,
+   * and a call to a single broker group fails. Without the callback, calls wait for leaders until the deadline.
    */
   readonly onMissing?: ((brokerGroups: readonly string[]) => void) | undefined;
 }
@@ -28,18 +34,24 @@ export interface ClientDeadline {
   readonly cancellation: Cancellation;
 }
 
-/** The timeout of an operation whose client set no deadline. It is long enough for an election. */
+/** The timeout of an operation if the client set no deadline. The timeout is long enough for a leader election. */
 const defaultOperationMs = 2500;
-/** The longest timeout of an operation, excluding the transfer time of its messages. */
+/**
+ * The longest timeout of an operation, however late the client's deadline is. The time needed to transfer the operation's
+ * messages is added to this limit.
+ */
 const operationMsMax = 10_000;
-/** The slowest supported transfer rate: two hops of 1 Mbit/s each, to the leader and from there to a follower. */
+/**
+ * The slowest transfer rate that timeouts allow for. It corresponds to two consecutive hops at 1 Mbit/s each: from the gateway to
+ * the leader, and from the leader to a follower.
+ */
 const slowBytesPerMs = 62.5;
-/** The time reserved for the response to reach the client. */
+/** An operation ends this long before the client's deadline, so that the response has time to reach the client. */
 const responseReserveMs = 300;
 
 /**
- * Returns limits that end an operation shortly before the client's deadline.
- * @param bytes the size of the messages in the request
+ * Returns the `CallLimits` for serving a client's request. Their deadline is shortly before the client's own deadline.
+ * @param bytes the total size of the messages in the request, for which extra transfer time is allowed
  */
 export function operationLimits(client: ClientDeadline, bytes = 0): CallLimits {
   const now = performance.now();

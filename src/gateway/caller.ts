@@ -20,8 +20,8 @@ import { groupKey, topicKey, type ResourceName } from './validate/names.ts';
 import { validated } from './validate/rejected.ts';
 
 /**
- * An authenticated client. Every request, including requests through the objects that this class returns, checks the user's
- * current rights. Revoking a right therefore also affects open connections.
+ * An authenticated client's access to the cluster. Each request checks the user's current rights, including requests made through
+ * the objects that this class returns. Revoking a right therefore also affects open connections.
  */
 export class Caller {
   readonly #state: GatewayState;
@@ -33,7 +33,10 @@ export class Caller {
     this.#rights = rights;
   }
 
-  /** This process's view of the cluster's brokers and topics, for building routes. The view is not filtered by rights. */
+  /**
+   * This process's view of the cluster's brokers and topics, from which fronts build routes. The view also contains topics that
+   * the user may not see.
+   */
   get view(): ClusterView {
     return this.#state.backend.view;
   }
@@ -69,8 +72,9 @@ export class Caller {
   }
 
   /**
-   * Validates the names and returns the object through which a consumer group receives and acknowledges a topic's messages.
-   * @param namespace the default for names that have no namespace
+   * Validates the topic and consumer group names, and returns the `Subscription` through which the client receives and
+   * acknowledges messages.
+   * @param namespace the namespace for names that specify none
    */
   subscribe(
     topic: ResourceName | null | undefined,
@@ -83,7 +87,10 @@ export class Caller {
     });
   }
 
-  /** Checks a right, so that a front can refuse a handshake early. Each request is still authorized separately. */
+  /**
+   * Returns a refusal if the user lacks the right to perform `action` on the resource. Fronts use this method to reject a
+   * handshake early. The gateway still authorizes each later request separately.
+   */
   authorize(action: Action, resource: ResourceKind, key: string): Refusal | undefined {
     return authorize(this.#rights, action, resource, key);
   }
@@ -92,7 +99,7 @@ export class Caller {
     return validated(() => checkFilter(filter, this.#state.filters));
   }
 
-  /** Returns a topic's settings. Any right on the topic is sufficient. */
+  /** Returns a topic's settings. The user must have at least one right on the topic. */
   async topic(key: string, limits: CallLimits): Promise<Outcome<TopicConfig>> {
     return authorize(this.#rights, actions, 'topic', key) ?? findTopic(this.#state.backend, key, limits);
   }

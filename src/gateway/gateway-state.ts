@@ -13,17 +13,20 @@ import type { EarlyConsumers } from './receive/early-consumers.ts';
 import { Rejected } from './validate/rejected.ts';
 import { topicInView } from './view/topics.ts';
 
-/** What administrators can inspect and change in this process. */
+/** The parts of this broker or NameServer process that administrator requests can inspect and change. */
 export interface LocalProcess {
   /** Encrypts the secret keys of users. It is undefined if authentication is disabled. */
   readonly secrets?: SecretBox | undefined;
   readonly diagnostics?: () => Diagnostics;
-  /** `replica` and `members` are undefined on a NameServer. */
+  /** This broker's copy of its broker group's data. `replica` and `members` are undefined on a NameServer. */
   readonly replica?: LocalReplica;
   readonly members?: MemberService;
 }
 
-/** The state that all callers share. It grants unchecked access to the cluster, so it never leaves `src/gateway`. */
+/**
+ * The gateway's internal state, which all clients share. It gives access to the cluster without checking rights, so code outside
+ * `src/gateway` must never receive it.
+ */
 export interface GatewayState {
   readonly backend: ClusterBackend;
   readonly clients: Clients;

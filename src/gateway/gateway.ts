@@ -14,16 +14,16 @@ import { limits } from './validate/limits.ts';
 
 export interface GatewayOptions extends ClientLimits {
   readonly backend: ClusterBackend;
-  /** @default authentication is disabled */
+  /** Verifies the credentials of clients. @default authentication is disabled */
   readonly authenticator?: Authenticator;
   readonly logger?: GatewayLogger;
   /** Counts the requests that are refused because a limit is reached. */
   readonly refusals?: Refusals;
-  /** How far in the future a delivery time may be. @default 40 days */
+  /** How far in the future a delayed message's delivery time may be. @default 40 days */
   readonly delayMsMax?: number;
-  /** The clock against which delivery times are checked. @default the system clock */
+  /** Returns the current time in ms since 1970, against which delivery times are checked. @default the system clock */
   readonly wallMs?: () => number;
-  /** Returns this broker's drain mode. @default always open */
+  /** Returns this broker's mode, which says whether the broker is drained. @default always `open` */
   readonly mode?: () => MemberMode;
   readonly busyClients?: BusyClientTable;
   readonly local?: LocalProcess;
@@ -38,8 +38,8 @@ export interface GatewayStats {
 }
 
 /**
- * The protocol-neutral entry to the cluster, shared by all fronts of a process. A front can reach the cluster only through the
- * `Caller` that `authenticate` returns. `Caller` validates and authorizes every request, so a front cannot skip a permission
+ * The protocol-neutral entry point to the cluster, shared by all fronts of a process. A front can reach the cluster only through
+ * the `Caller` that `authenticate` returns. `Caller` validates and authorizes every request, so a front cannot skip a permission
  * check.
  */
 export class Gateway implements Authenticator<Caller> {
@@ -84,7 +84,10 @@ export class Gateway implements Authenticator<Caller> {
     };
   }
 
-  /** Ends the long polls and command streams that would delay a shutdown. Other requests are still served. */
+  /**
+   * Prepares for shutdown by ending the long polls and Telemetry streams, which would otherwise delay it. The gateway still
+   * serves other requests.
+   */
   drain(): void {
     this.#state.clients.close();
   }

@@ -5,7 +5,10 @@ import type { SendTimes } from '../metrics/send-times.ts';
 import type { Router } from './forward/router.ts';
 import type { Gateway } from './gateway.ts';
 
-/** The depths of bounded queues, keyed by the refusal reason that applies when the queue is full. */
+/**
+ * The current depths of a process's bounded request queues, in requests and in bytes. Each queue is keyed by the refusal reason
+ * that the metrics report when the queue is full.
+ */
 export interface QueueDepths {
   readonly requests: Readonly<Record<string, number>>;
   readonly bytes: Readonly<Record<string, number>>;
@@ -17,7 +20,7 @@ interface GatewayParts {
   readonly rpcTimes: RpcTimes;
   readonly router: Router;
   readonly gateway: Gateway;
-  /** The queues of this process outside the gateway. */
+  /** Returns the depths of this process's request queues that are not part of the gateway. */
   readonly otherQueues?: () => QueueDepths;
 }
 

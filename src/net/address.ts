@@ -1,6 +1,5 @@
 import { isIP, isIPv6, SocketAddress } from 'node:net';
 
-/** A TCP endpoint. */
 export interface HostPort {
   /** Host name or IP address, without brackets. */
   readonly host: string;
@@ -31,7 +30,10 @@ export function targetFault(text: string): string | undefined {
   return /^(?:dns|ipv4|ipv6|unix):\D/.test(text) ? undefined : addressFault(text);
 }
 
-/** Explains why clients cannot connect to a valid `host:port`, such as a wildcard address. Returns undefined if they can connect. */
+/**
+ * Explains why a well-formed `host:port` cannot be connected to, because it has a wildcard host or port 0. Returns undefined if
+ * the address is usable.
+ */
 export function callFault(address: string): string | undefined {
   const { host, port } = splitAddress(address);
   if (wildcard.test(host))
@@ -46,7 +48,7 @@ export function isLoopback(address: string): boolean {
   return /^(?:127\.[\d.]+|::1|::ffff:127\.[\d.]+|(?:.+\.)?localhost)$/i.test(splitAddress(address).host);
 }
 
-/** Splits a valid `host:port`. */
+/** Splits `host:port` into the host, without any IPv6 brackets, and the port. The caller must have validated the address. */
 export function splitAddress(address: string): HostPort {
   const colon = address.lastIndexOf(':');
   const host = address.slice(0, colon).replace(/^\[(.*)\]$/, '$1');

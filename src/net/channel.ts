@@ -4,13 +4,13 @@ import { splitAddress } from './address.ts';
 import { callCause } from './connection-causes.ts';
 import { TlsCredentials } from './tls-credentials.ts';
 
-/** The largest gRPC message on any port. A batch of maximum-size messages fits. */
+/** The maximum size of a gRPC message on any port. It is large enough for a batch of maximum-size messages. */
 export const messageBytesMax = 64 * 1024 * 1024;
 
 /**
- * The options of every server and channel. The flow control window limits the bytes in flight per call. With a 1 MiB window, a 1
- * MiB message takes one round trip instead of one per 64 KiB. In exchange, a call that is not being read buffers up to 1 MiB, and
- * that data can delay a ping reply by 8 s at 1 Mbit/s.
+ * The gRPC options that all servers and client channels share. The flow control window limits the bytes in flight per call. With
+ * a 1 MiB window, a 1 MiB message takes one round trip instead of one per 64 KiB. The drawback is that a call whose data is not
+ * being read buffers up to 1 MiB. At 1 Mbit/s, that much data can also delay a ping reply by 8 s.
  */
 export const channelOptions = {
   'grpc-node.flow_control_window': 1024 * 1024,
@@ -21,8 +21,8 @@ export const channelOptions = {
 const secureClients = new WeakSet<Client>();
 
 /**
- * Opens a client with its own connection, ignoring any HTTP proxy set in the environment. All connections to the cluster use this
- * function.
+ * Opens a gRPC client that has its own connection and ignores any HTTP proxy set in the environment. All gRPC connections to the
+ * cluster are opened by this function.
  * @param address host:port
  */
 export function openClient(

@@ -1,6 +1,7 @@
 /**
- * The kinds of connections. A persistent connection is retried continuously, so its failure is reported until `cleared` is
- * called. Other failures expire. Failures on the client port are only logged, because clients are not part of the cluster.
+ * The kinds of connections whose failures a server logs. The server retries a persistent connection continuously, so its failure
+ * stays in the diagnostics until `cleared` is called. Other failures expire after `expiryMs`. Failures on the client port are
+ * logged but left out of the diagnostics, because clients are not part of the cluster.
  */
 const kinds = {
   replication: { isPersistent: true, isInbound: false, text: 'cannot connect to broker' },
@@ -13,9 +14,12 @@ const kinds = {
 
 export interface Connection {
   readonly kind: keyof typeof kinds;
-  /** `host:port` of the server, or the host of an inbound connection. */
+  /** For an outbound connection, the `host:port` of the server. For an inbound connection, the remote host. */
   readonly address: string;
-  /** The name of the broker at the other end of a replication link. It identifies the link, because the address may change. */
+  /**
+   * For a replication link, the name of the broker at the other end. The name identifies the link, because the broker's address
+   * may change.
+   */
   readonly peer?: string;
 }
 
@@ -43,14 +47,17 @@ interface Failure {
 }
 
 const logIntervalMs = 60_000;
-/** A connection is reported only after it has been failing for this long, because short failures are normal during a restart. */
+/**
+ * A failing connection appears in `ConnectionLog.current` only after it has been failing for this long, because short failures
+ * are normal during a restart.
+ */
 const reportAfterMs = 1000;
 const expiryMs = 3000;
 const entriesMax = 256;
 
 /** Logs a process's failed connections, at most once a minute per cause, and tracks the connections that keep failing. */
 export class ConnectionLog implements ConnectionObserver {
-  /** Failed attempts by kind. */
+  /** The total number of failed connection attempts for each kind of connection. */
   readonly totals = new Map<string, number>(Object.keys(kinds).map((kind) => [kind, 0]));
   readonly #logger: Logger | undefined;
   readonly #now: () => number;
@@ -92,8 +99,8 @@ export class ConnectionLog implements ConnectionObserver {
   }
 
   /**
-   * Logs a failure unless it was logged in the last minute, and returns whether it did. Inbound failures from all hosts share one
-   * rate limit, so that remote hosts cannot flood the log.
+   * Logs a failure, unless the same failure was logged in the last minute. Returns whether a line was logged. Inbound failures
+   * from all hosts share one rate limit, so that remote hosts cannot flood the log.
    */
   #log(connection: Connection, cause: string): boolean {
     const key = `${kinds[connection.kind].isInbound ? connection.kind : keyOf(connection)} ${cause}`;

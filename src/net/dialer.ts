@@ -2,13 +2,13 @@ import { credentials, Metadata, type ChannelCredentials } from '@grpc/grpc-js';
 import type { ConnectionObserver } from './connection-log.ts';
 import { signedHeaders, type KeyPair } from './signature.ts';
 
-/** How this process connects and authenticates to a port of the cluster. */
+/** The settings with which this process connects and authenticates to a broker or NameServer. */
 export interface Dialer {
-  /** The credentials for a new connection. */
+  /** The TLS or plaintext credentials for a new gRPC connection. */
   readonly credentials: ChannelCredentials;
-  /** Returns the headers for a new call. */
+  /** Returns the gRPC headers for a new call, including a signature if this dialer signs its calls. */
   metadata(): Metadata;
-  /** Receives the failures of a server's connections to other servers. */
+  /** The observer to which a server reports its failed connections to other servers. */
   readonly connections?: ConnectionObserver | undefined;
 }
 

@@ -10,15 +10,15 @@ import { channelOptions, messageBytesMax } from './channel.ts';
 import { UnaryServer, type UnaryService } from './unary-server.ts';
 import { TcpPort, type TcpPortOptions } from './tcp-port.ts';
 
-/** A gRPC service to be served. */
+/** A gRPC service's definition and handlers. */
 export interface GrpcService extends UnaryService {
-  /** All methods, including those in `unary`. */
+  /** The handlers of all methods, including the methods that `unary` also lists. */
   readonly implementation: UntypedServiceImplementation;
 }
 
 /**
- * Serves gRPC on the connections that are passed to `accept`. Channelz must stay enabled, because grpc-js otherwise leaves
- * sessions open in a forced shutdown.
+ * A gRPC server that does not listen itself, but serves the sockets passed to `accept`. The channelz feature of grpc-js must stay
+ * enabled, because a forced shutdown otherwise leaves HTTP/2 sessions open.
  */
 export class GrpcEndpoint {
   readonly #server: Server;
@@ -66,7 +66,10 @@ export class GrpcServer implements AsyncDisposable {
     this.#tcp = tcp;
   }
 
-  /** @throws FlotillaError PORT_IN_USE */
+  /**
+   * Starts serving the services on `address` (host:port).
+   * @throws FlotillaError PORT_IN_USE
+   */
   static async listen(
     address: string,
     services: readonly GrpcService[],
@@ -99,7 +102,10 @@ export class GrpcServer implements AsyncDisposable {
   }
 }
 
-/** Returns the HTTP/2 servers from a private field of grpc-js. If the field is missing, the server only loses its optimizations. */
+/**
+ * Returns the HTTP/2 servers inside a grpc-js server, which keeps them in a private field. Returns an empty list if the installed
+ * version lacks that field, in which case the server still works but is slower.
+ */
 function http2ServersOf(server: Server): readonly Http2Server[] {
   const servers: unknown = Reflect.get(server, 'http2Servers');
   return servers instanceof Map ? [...servers.keys()].filter(isHttp2Server) : [];

@@ -1,14 +1,18 @@
 import { Duplex } from 'node:stream';
 import { Metadata, type ServerWritableStream } from '@grpc/grpc-js';
 
-/** Messages are joined into pieces of about this size. At most one piece is buffered for a client that is not reading. */
+/**
+ * The target size of one write, into which several gRPC messages are joined. At most one such write is buffered for a client that
+ * is not reading.
+ */
 const pieceBytesMax = 256 * 1024;
-/** The prefix of each gRPC message: a compression flag and the length. */
+/** The size of the prefix of each gRPC message, which holds a compression flag and the message length. */
 const prefixBytes = 5;
 
 /**
- * Writes serialized messages to a server stream, as fast as the client reads them. The messages are joined into large writes,
- * because grpc-js would use one event loop turn and one socket write per message, which costs more than encoding the message.
+ * Writes serialized gRPC messages to a server stream, as fast as the client reads them. The messages are joined into large
+ * writes, because grpc-js would spend one event loop turn and one socket write per message. That overhead costs more than
+ * encoding the message.
  * @returns true if all messages were written, or false if the signal was aborted or the connection broke
  */
 export async function writeMessages<Req>(
@@ -59,8 +63,8 @@ function join(messages: readonly Buffer[], bytes: number): Buffer {
 }
 
 /**
- * Writes a piece and waits for the write callback, because a piece that the stream has accepted may still be buffered in this
- * process.
+ * Writes a buffer and waits until the stream has flushed it, because data that the stream has accepted may still be buffered in
+ * this process. Returns false if the write fails or the signal aborts.
  */
 function written(stream: Pick<Duplex, 'write'>, piece: Buffer, signal: AbortSignal): Promise<boolean> {
   return new Promise((resolve) => {

@@ -2,10 +2,10 @@ import { lookup } from 'node:dns/promises';
 import { createServer, type Server, type Socket } from 'node:net';
 import { splitAddress } from './address.ts';
 
-/** The error codes for an address that this machine does not have, such as ::1 without IPv6. */
+/** The error codes with which listening fails if this machine does not have the address, such as ::1 without IPv6. */
 const notHere = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT']);
 
-/** Listens for TCP connections on every address of a host name. */
+/** Listens for TCP connections on every IP address to which a host name resolves. */
 export class Listener {
   readonly port: number;
   readonly #servers: readonly Server[];

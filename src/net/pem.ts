@@ -1,6 +1,9 @@
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
 
-/** Parses PEM in any text encoding, or one DER certificate. The caller must prefix an error's message with the file name. */
+/**
+ * Parses the certificates in a PEM file of any text encoding, or one DER certificate. If this function throws, the caller must
+ * prefix the error message with the file name.
+ */
 export function parseCertificates(bytes: Buffer): readonly [X509Certificate, ...X509Certificate[]] {
   const blocks = blocksOf(bytes, '(?:TRUSTED |X509 )?CERTIFICATE');
   try {
@@ -13,7 +16,7 @@ export function parseCertificates(bytes: Buffer): readonly [X509Certificate, ...
   }
 }
 
-/** Parses a PEM or DER key. The caller must prefix an error's message with the file name. */
+/** Parses a private key in PEM or DER format. If this function throws, the caller must prefix the error message with the file name. */
 export function parsePrivateKey(bytes: Buffer): KeyObject {
   const [block] = blocksOf(bytes, '[A-Z ]*PRIVATE KEY');
   if (block?.includes('ENCRYPTED') === true)
@@ -35,7 +38,10 @@ export function pemOf(certificates: readonly X509Certificate[]): Buffer {
   return Buffer.from(certificates.map(String).join(''));
 }
 
-/** Returns the PEM blocks with this label. Removing zero bytes decodes UTF-16 of either byte order, because PEM is ASCII. */
+/**
+ * Returns the PEM blocks whose label matches the regular expression `label`. The file may be UTF-16 of either byte order: PEM is
+ * ASCII, so removing the zero bytes is enough to decode it.
+ */
 function blocksOf(bytes: Buffer, label: string): readonly string[] {
   const text = bytes.toString('latin1').replaceAll('\0', '').replaceAll(/\r\n?/g, '\n');
   return text.match(new RegExp(`-----BEGIN ${label}-----[^]*?-----END ${label}-----`, 'g')) ?? [];

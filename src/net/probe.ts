@@ -3,11 +3,14 @@ import { splitAddress } from './address.ts';
 
 const timeoutMs = 1000;
 
-/** The result of a probe. `refused` proves that no process is listening, but `silent` proves nothing. */
+/**
+ * The result of a test connection to a TCP port. `refused` proves that no process is listening. `silent` covers timeouts and
+ * other errors, after which a process may still be listening.
+ */
 export type Probe =
   { readonly state: 'open' } | { readonly state: 'refused' | 'silent'; readonly cause: string };
 
-/** Opens a TCP connection and closes it again. Never rejects. */
+/** Tests whether a process listens on `address` by opening a TCP connection and closing it again. The promise never rejects. */
 export function probe(address: string): Promise<Probe> {
   return new Promise((resolve) => {
     const socket = connect(splitAddress(address));
@@ -24,7 +27,10 @@ export function probe(address: string): Promise<Probe> {
   });
 }
 
-/** Whether every address of the host refused the connection. A process may be listening on an address that did not respond. */
+/**
+ * Whether all IP addresses of the host refused the connection. If even one address failed in another way, a process may be
+ * listening there.
+ */
 function isRefusal(error: NodeJS.ErrnoException): boolean {
   if (error instanceof AggregateError) return error.errors.every(isRefusal);
   return error.code === 'ECONNREFUSED';

@@ -1,7 +1,6 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 
-/** Access key and secret key of a user. */
 export interface KeyPair {
   readonly accessKey: string;
   readonly secretKey: Buffer;

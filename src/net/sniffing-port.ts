@@ -25,7 +25,7 @@ export class SniffingPort {
   readonly #tls: PortTls;
   readonly #tlsServer: TlsServer;
   readonly #accept: (socket: Socket) => void;
-  /** The connections that have not sent their first byte. */
+  /** The connections that have not sent their first byte yet, and so may still turn out to be TLS or plaintext. */
   readonly #undecided = new Set<Socket>();
   /** Remembers each socket's remote address, which is no longer available after the socket closes. */
   readonly #hosts = new WeakMap<Socket, string | undefined>();
@@ -58,7 +58,7 @@ export class SniffingPort {
     for (const socket of this.#undecided) socket.destroy();
   }
 
-  /** Handles a new connection. */
+  /** Reads the first byte of a new connection. Then starts the TLS handshake, or accepts or rejects the connection as plaintext. */
   take(socket: Socket): void {
     this.#undecided.add(socket);
     this.#hosts.set(socket, socket.remoteAddress);
@@ -90,8 +90,8 @@ export class SniffingPort {
   }
 
   /**
-   * Reports a failed handshake. For an invalid client certificate, Node.js reports only a closed connection, so the cause is read
-   * from the socket.
+   * Reports a failed TLS handshake. If the client certificate is invalid, the error from Node.js says only that the connection
+   * closed, so this method reads the real cause from the socket.
    */
   #onHandshakeError(error: Error, socket: TLSSocket): void {
     const plain: unknown = Reflect.get(socket, '_parent');

@@ -5,8 +5,9 @@ function isTimer(value: unknown): value is NodeJS.Timeout {
 }
 
 /**
- * Disables the server's deadline timer on bidirectional streams, so that only clients enforce those deadlines. grpc-js stores
- * timeouts in 32 bits, so the 60-year deadline that Java clients set on Telemetry would expire immediately.
+ * Disables the server's deadline timer on bidirectional streams, so that only clients enforce those deadlines. The Java client
+ * sets a 60-year deadline on its Telemetry stream. That deadline would expire immediately, because grpc-js stores timeouts in 32
+ * bits.
  */
 export const ignoreStreamDeadlines: ServerInterceptor = ({ requestStream, responseStream }, call) => {
   if (requestStream && responseStream && 'deadlineTimer' in call && isTimer(call.deadlineTimer))

@@ -4,9 +4,12 @@ import { Listener } from './listener.ts';
 import { SniffingPort, type PortTls } from './sniffing-port.ts';
 
 export interface TcpPortOptions {
-  /** @default plaintext only */
+  /** The TLS settings of the port. @default plaintext only */
   readonly tls?: PortTls | undefined;
-  /** Decides whether to admit a connection. If it returns false, it must have closed the socket. @default admits all connections */
+  /**
+   * Decides whether to admit a new connection. To reject a connection, the function must close the socket and return false.
+   * @default admits all connections
+   */
   readonly admit?: ((socket: Socket) => boolean) | undefined;
 }
 
@@ -21,6 +24,7 @@ export class TcpPort {
   }
 
   /**
+   * Starts listening.
    * @param address host:port. Port 0 selects a free port
    * @throws FlotillaError PORT_IN_USE
    */

@@ -5,13 +5,13 @@ import { CallCredentials, ChannelCredentials, experimental } from '@grpc/grpc-js
 import { handshakeCause } from './connection-causes.ts';
 
 /**
- * TLS credentials for gRPC clients. They replace the built-in credentials of grpc-js, which send an IP address as the server
- * name. RFC 6066 forbids that, and Node.js 26 rejects it.
+ * TLS credentials for gRPC clients. The built-in credentials of grpc-js cannot be used, because they send an IP address as the
+ * TLS server name (SNI). RFC 6066 forbids that, and Node.js 26 rejects it.
  */
 export class TlsCredentials extends ChannelCredentials {
   readonly #context: () => SecureContext;
 
-  /** @param context called for each connection, so that renewed certificates take effect */
+  /** @param context returns the TLS context. It is called for each new connection, so that renewed certificates take effect */
   constructor(context: () => SecureContext) {
     super();
     this.#context = context;
@@ -38,7 +38,7 @@ export class TlsCredentials extends ChannelCredentials {
   }
 }
 
-/** Creates credentials with fixed certificates. Throws if the certificates are unusable. */
+/** Creates gRPC client credentials from certificates that are never reloaded. Throws if the certificates are unusable. */
 export function tlsCredentials(options: SecureContextOptions): ChannelCredentials {
   const context = clientContext(options);
   return new TlsCredentials(() => context);

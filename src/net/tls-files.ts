@@ -14,16 +14,16 @@ import {
 
 interface TlsFilesOptions {
   readonly paths: TlsPaths;
-  /** How often the files are read again. @default 5000 */
+  /** How often the TLS files are checked for changes. @default 5000 */
   readonly pollMs?: number;
   /** Called when the files change. If `problem` is set, the new contents are unusable and the old contents stay in use. */
   readonly onChange?: (problem: Error | undefined) => void;
 }
 
 /**
- * Certificates that are reloaded when their files change. The files are polled, because they may be symbolic links that are
- * swapped, as in Kubernetes. A key may be replaced later than its certificate, so new contents take effect only once the key and
- * the certificate match and are valid.
+ * Holds TLS certificates and keys, and reloads them when their files change. The files are polled instead of watched, because
+ * they may be symbolic links that are swapped, as in Kubernetes. A key may be replaced later than its certificate, so new
+ * contents take effect only once the key matches the certificate and the certificate is valid.
  */
 export class TlsFiles implements Disposable {
   readonly #options: TlsFilesOptions;
@@ -55,7 +55,7 @@ export class TlsFiles implements Disposable {
     return this.#material;
   }
 
-  /** Why the current contents of the files are not in use, or undefined if they are. */
+  /** The reason why the latest contents of the TLS files were rejected, or undefined if they are in use. */
   get rejection(): string | undefined {
     return this.#rejection;
   }
@@ -65,13 +65,13 @@ export class TlsFiles implements Disposable {
     return new TlsCredentials(() => (this.#clientContext ??= clientContext(this.#material.options)));
   }
 
-  /** Calls the listener when new contents take effect. Returns a function that unsubscribes. */
+  /** Calls the listener whenever reloaded certificates take effect. Returns a function that unsubscribes. */
   onMaterial(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  /** Reads the files now. */
+  /** Reads the TLS files now, and switches to their contents if they have changed and are usable. */
   async refresh(): Promise<void> {
     if (this.#reading) return;
     this.#reading = true;

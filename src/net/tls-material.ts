@@ -5,15 +5,15 @@ import { FlotillaError, toError } from '../errors/flotilla-error.ts';
 import type { CertificateStatus } from '../model/diagnostics.ts';
 import { parseCertificates, parsePrivateKey, pemOf } from './pem.ts';
 
-/** PEM or DER files. The certificate and the key must be set together. */
+/** The paths of the TLS files, each in PEM or DER format. `certFile` and `keyFile` must be set together. */
 export interface TlsPaths {
   readonly certFile?: string | undefined;
   readonly keyFile?: string | undefined;
-  /** The authorities that may issue the peer's certificate. */
+  /** The file with the certificate authorities that are trusted to issue the peer's certificate. */
   readonly caFile?: string | undefined;
 }
 
-/** The contents of the files. An entry is undefined if its file is not configured. */
+/** The raw contents of the TLS files. An entry is undefined if its file is not configured. */
 export type TlsBytes = Readonly<Record<keyof TlsPaths, Buffer | undefined>>;
 
 export interface TlsMaterial {
@@ -22,7 +22,10 @@ export interface TlsMaterial {
   readonly certificates: readonly CertificateStatus[];
 }
 
-/** @throws FlotillaError CONFIG_INVALID */
+/**
+ * Reads the configured TLS files without parsing them.
+ * @throws FlotillaError CONFIG_INVALID if a file is unreadable
+ */
 export async function readTlsBytes(paths: TlsPaths): Promise<TlsBytes> {
   const [certFile, keyFile, caFile] = await Promise.all(
     [paths.certFile, paths.keyFile, paths.caFile].map(read),
@@ -39,7 +42,7 @@ async function read(path: string | undefined): Promise<Buffer | undefined> {
 }
 
 /**
- * Parses the files without checking validity periods.
+ * Parses the TLS files and checks that the key matches the certificate. Does not check whether the certificates have expired.
  * @throws FlotillaError CONFIG_INVALID, naming the file and the cause
  */
 export function parseTlsMaterial(paths: TlsPaths, bytes: TlsBytes): TlsMaterial {
@@ -59,7 +62,10 @@ export function parseTlsMaterial(paths: TlsPaths, bytes: TlsBytes): TlsMaterial 
   return { options, certificates: statusesOf(paths, chain, authorities) };
 }
 
-/** @throws FlotillaError CONFIG_INVALID */
+/**
+ * Parses a file's contents with `parse`, and adds the file's path to any error message.
+ * @throws FlotillaError CONFIG_INVALID
+ */
 export function parseFile<T>(path: string, bytes: Buffer, parse: (bytes: Buffer) => T): T {
   try {
     return parse(bytes);
@@ -77,8 +83,9 @@ function checkContext(paths: TlsPaths, options: TlsMaterial['options']): void {
 }
 
 /**
- * Returns the certificates that determine when each file expires. A chain expires with its earliest certificate. A CA file
- * expires with the last authority that issued the chain, or with its last authority if none issued the chain.
+ * Returns one validity period for the certificate file and one for the CA file. The certificate file expires as soon as any
+ * certificate in its chain does. The CA file expires when all of its authorities that issued the chain have expired. If none of
+ * them issued the chain, all authorities in the CA file count.
  */
 function statusesOf(
   { certFile = '', caFile = '' }: TlsPaths,

@@ -1,7 +1,10 @@
 import type { Http2Server, IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import { status, type ServiceDefinition } from '@grpc/grpc-js';
 
-/** The parts of a call, other than its messages, that a handler may use. The call objects of grpc-js also implement this interface. */
+/**
+ * The headers, deadline, peer and cancellation state of a gRPC call. The call objects of both grpc-js and `UnaryServer` implement
+ * this interface.
+ */
 export interface CallHead {
   readonly metadata: { get(name: string): (string | Buffer)[] };
   readonly cancelled: boolean;
@@ -22,19 +25,25 @@ interface Failure {
 }
 
 /**
- * Ends a call with a failure, or with null and the response. If the response cannot be serialized, the function throws, and the
- * handler may call it again with a failure.
+ * The callback with which a handler ends a unary call. The handler passes either a failure, or null and the response. The
+ * callback throws if the response cannot be serialized, and the handler may then call it again with a failure.
  */
 export type Respond<Res> = (failure: Failure | null, response?: Res) => void;
 
-/** Declared as a method because method parameters are bivariant, so a service can list handlers with different request types. */
+/**
+ * The handler of a unary gRPC method. The type is derived from a method because TypeScript checks method parameters bivariantly,
+ * which lets a service list handlers with different request types.
+ */
 export type UnaryHandler<Req, Res> = {
   handle(call: UnaryCall<Req>, respond: Respond<Res>): void;
 }['handle'];
 
 export interface UnaryService {
   readonly definition: ServiceDefinition;
-  /** The unary methods by name. Their deserializers must never throw (decoding.ts). */
+  /**
+   * The unary methods that `UnaryServer` serves without grpc-js, by name. Their request deserializers must never throw (see
+   * decoding.ts).
+   */
   readonly unary?: Readonly<Record<string, UnaryHandler<unknown, unknown>>>;
 }
 
@@ -44,7 +53,7 @@ interface Method {
   readonly write: (response: unknown) => Buffer;
 }
 
-/** The prefix of a gRPC message: a compression flag and the length. */
+/** The size of the prefix of each gRPC message, which holds a compression flag and the message length. */
 const prefixBytes = 5;
 const failureHeaders = { ':status': 200, 'content-type': 'application/grpc+proto' };
 const responseHeaders = {
@@ -65,9 +74,9 @@ const unitMs = new Map([
 const ignore = (): void => undefined;
 
 /**
- * Serves unary calls directly on node:http2, because the objects, events and timers of grpc-js make up a quarter of a send's cost
- * in the gateway. Streams, compressed calls and calls with unusual headers are left to grpc-js. The handler receives the call's
- * deadline, but this class does not enforce it.
+ * Serves unary gRPC calls directly on node:http2, bypassing grpc-js. The objects, events and timers of grpc-js would make up a
+ * quarter of the gateway's cost per send. grpc-js still serves streams, compressed calls and calls with unusual headers. Handlers
+ * can read a call's deadline, but this class does not enforce it.
  */
 export class UnaryServer {
   readonly #methods = new Map<string, Method>();
@@ -152,7 +161,7 @@ class Http2Call implements UnaryCall<unknown> {
     });
   }
 
-  /** Mirrors `Metadata.get` of grpc-js. */
+  /** Returns the values of a request header, as `Metadata.get` does in grpc-js. */
   get(name: string): string[] {
     const value = this.#headers[name];
     return typeof value === 'string' ? [value] : (value ?? []);

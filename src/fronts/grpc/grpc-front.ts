@@ -7,9 +7,12 @@ import type { Front } from '../front.ts';
 export interface FrontService extends GrpcService {
   /** Ends the service's streams and timers. The front calls this method once, when the server stops. */
   drain?(): void;
-  /** Returns the metric label for a response, if the protocol reports failures in the body. @default 'OK' */
+  /**
+   * Returns the result code of a response, for use as a metric label. Only services that report failures in the response body
+   * need this method. @default 'OK'
+   */
   codeOf?(response: unknown): string;
-  /** The methods that have their own latency metric. */
+  /** The names of the methods to leave out of the general RPC latency metric, because they have their own metric. */
   readonly untimed?: readonly string[];
 }
 
@@ -28,8 +31,8 @@ const serverOptions: ServerOptions = {
 };
 
 /**
- * Pings detect clients that vanished, so that their long polls end. They also detect broken HTTP/2 sessions, whose sockets Node.js
- * stops reading but never closes.
+ * Keepalive pings detect clients that vanished, so that the server can end their long polls. Pings also detect broken HTTP/2
+ * sessions. Node.js stops reading the socket of such a session, but never closes the socket.
  */
 const defaultKeepalive: Keepalive = { timeMs: 60_000, timeoutMs: 20_000 };
 

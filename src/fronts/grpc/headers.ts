@@ -1,7 +1,10 @@
 export interface CallHeaders {
-  /** The whole `authorization` header, which contains commas, or '' if it is absent. */
+  /**
+   * The complete value of the `authorization` header, or '' if it is absent. `header` cannot be used for this value, because it
+   * contains commas.
+   */
   readonly authorization: string;
-  /** Returns a header up to its first comma, or '' if it is absent. */
+  /** Returns a header's value up to the first comma, which drops repeated values. Returns '' if the header is absent. */
   header(name: string): string;
 }
 
@@ -22,7 +25,10 @@ export function wholeHeader(metadata: Metadata, name: string): string {
   return typeof value === 'string' ? value : '';
 }
 
-/** Returns a joined header (`a, b`) up to its first comma. Some clients send every header twice when they retry a call. */
+/**
+ * Returns the first value of a comma-separated header such as `a, b`. Some clients send every header twice when they retry a
+ * call, and the values arrive joined.
+ */
 export function firstPart(value: string): string {
   const comma = value.indexOf(',');
   return (comma === -1 ? value : value.slice(0, comma)).trim();

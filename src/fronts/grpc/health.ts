@@ -5,7 +5,7 @@ import type { HealthCheckResponse } from '../../proto/gen/grpc/health/v1/HealthC
 import { loadService } from '../../proto/loader.ts';
 import type { FrontService } from './grpc-front.ts';
 
-/** How often the service checks whether its state has changed, in order to notify watchers. */
+/** How often the health service checks whether the server's readiness has changed, so that it can notify `Watch` streams. */
 const checkIntervalMs = 250;
 const defaultWatchersMax = 1000;
 
@@ -49,7 +49,7 @@ interface HealthOptions {
 
 class Health {
   readonly #options: HealthOptions;
-  /** Maps each watcher to the last state that was sent to it. */
+  /** Maps each open `Watch` stream to the last health state that was sent on it. */
   readonly #watchers = new Map<Watcher, State>();
   #timer: NodeJS.Timeout | undefined;
   #closed = false;

@@ -24,7 +24,10 @@ export function timedCalls(service: FrontService, times: RpcTimes): FrontService
   return { ...service, implementation, unary, drain: () => service.drain?.() };
 }
 
-/** Narrows the handler's type. The caller must ensure that the handler's method has no streams. */
+/**
+ * Narrows a gRPC handler's type to a unary handler. This function checks only that the handler exists, so the caller must ensure
+ * that the method does not stream.
+ */
 function isUnary(handle: UntypedHandleCall | undefined): handle is Handler {
   return handle !== undefined;
 }
@@ -42,7 +45,10 @@ function timedCall(service: FrontService, handle: Handler, add: ReturnType<RpcTi
   };
 }
 
-/** Returns the code that the client sees: the Flotilla error code if there is one, otherwise the gRPC status. */
+/**
+ * Returns the metric label for a failed call: the Flotilla error code if the failure has one, and otherwise the name of the gRPC
+ * status.
+ */
 function codeOf(failure: NonNullable<Parameters<Respond<unknown>>[0]>): string {
   const metadata = 'metadata' in failure ? failure.metadata : undefined;
   const own = metadata instanceof Metadata ? errorCodeOf({ metadata }) : undefined;

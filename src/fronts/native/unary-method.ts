@@ -17,7 +17,7 @@ type Handler<Who, Req, Res> = (
 ) => Outcome<Res> | Promise<Outcome<Res>>;
 
 const defaultDeadlineMs = 10_000;
-/** The time reserved for the response to reach the client. */
+/** An operation ends this long before the client's deadline, so that the response has time to reach the client. */
 const deadlineMarginMs = 100;
 
 /** Authenticates a unary call, runs the handler, and turns a failed outcome into a gRPC error with a Flotilla error code. */

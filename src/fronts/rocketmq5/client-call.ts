@@ -9,7 +9,10 @@ import { unwrap } from './outcomes.ts';
 export interface ClientCall {
   readonly caller: Caller;
   readonly clientId: string;
-  /** The default namespace for topic and consumer group names that have no namespace. */
+  /**
+   * The namespace from the `x-mq-namespace` header. It applies to topic and consumer group names that specify no namespace
+   * themselves.
+   */
   readonly namespace: string;
   readonly context: CallContext;
 }

@@ -1,7 +1,7 @@
 import type { PollCall } from '../../gateway/receive/long-poll.ts';
 import type { CallHeaders } from '../grpc/headers.ts';
 
-/** One RPC, independent of the transport that carries it. */
+/** The headers, deadline and connection of one RPC, independent of the transport that serves it. */
 export interface CallContext extends CallHeaders, PollCall {}
 
 /** The serialized responses of one streaming RPC. */
@@ -9,6 +9,6 @@ export interface StreamResponse {
   readonly frames: Iterable<Buffer>;
   /** Called if the connection broke before the last frame was written, or if a frame could not be encoded. */
   readonly undelivered?: () => void;
-  /** Called exactly once, when the response is no longer buffered. */
+  /** Called exactly once, when all frames have been written or dropped and so no longer occupy memory. */
   readonly over?: () => void;
 }

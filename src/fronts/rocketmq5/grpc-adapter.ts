@@ -13,8 +13,8 @@ import type { Cancellation } from '../../gateway/call-limits.ts';
 import type { CallContext, StreamResponse } from './context.ts';
 
 /**
- * The abort reason for all calls. It is shared because grpc-js also cancels finished calls, and capturing a stack trace each time
- * would cost more than the call.
+ * The error with which every canceled call's signal is aborted. All calls share one object, because grpc-js also cancels calls
+ * that finished normally, and capturing a stack trace each time would cost more than the call itself.
  */
 const clientGone = new Error('the client canceled the call or its connection broke');
 
@@ -100,8 +100,8 @@ async function respondWith<Res>(
 }
 
 /**
- * Adapts a handler that returns serialized responses to a server stream. The responses are written as fast as the client reads
- * them.
+ * Wraps a handler that returns serialized responses, so that it serves a server-streaming gRPC method. The responses are written
+ * as fast as the client reads them.
  */
 export function serverStream<Req>(
   handle: (request: Req, context: CallContext) => Promise<StreamResponse>,
@@ -133,10 +133,13 @@ async function writeAll<Req>(
   if (delivered) call.end();
 }
 
-/** The server's half of a bidirectional stream. Anything sent after it has ended is dropped. */
+/** The server's sending side of a bidirectional gRPC stream. Messages sent after the stream has ended are dropped. */
 interface BidiStream<Res> {
   send(response: Res): void;
-  /** Sends a message that is not a response. Returns false if the client is gone or is not reading fast enough. */
+  /**
+   * Sends a message that the server initiates, as opposed to a response. Returns false without sending if the client is gone or
+   * is not reading fast enough.
+   */
   push(response: Res): boolean;
   end(): void;
   fail(code: keyof typeof grpcStatus, message: string): void;

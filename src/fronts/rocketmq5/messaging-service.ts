@@ -115,8 +115,8 @@ function alive<Req, Res>(handle: Handler<Req, Res>): Handler<Req, Res> {
 }
 
 /**
- * Wraps a handler so that each request marks the client as busy on this broker. Draining the broker waits until busy clients have
- * moved to another broker.
+ * Wraps a handler so that each request marks the client as actively using this broker (busy). When an operator drains the broker,
+ * the drain waits until all busy clients have moved to another broker.
  */
 function busy<Req, Res>(handle: Handler<Req, Res>): Handler<Req, Res> {
   return alive((request, call) => {
@@ -126,8 +126,8 @@ function busy<Req, Res>(handle: Handler<Req, Res>): Handler<Req, Res> {
 }
 
 /**
- * Wraps a handler to refuse requests while this broker is closed. A refused client retries on another broker, so it is not marked
- * as busy.
+ * Wraps a handler to refuse requests while this broker is in the mode `closed`. A refused client retries on another broker, so it
+ * does not count as actively using this broker.
  */
 function unlessClosed<Req, Res>(handle: Handler<Req, Res>): Handler<Req, Res> {
   const serve = busy(handle);
@@ -142,8 +142,9 @@ interface StatusOnly {
 }
 
 /**
- * Returns the service definition. Sends, deliveries and transaction checks contain messages, so they pass through as raw bytes.
- * Ack responses use a faster custom encoder, because they have one entry per message.
+ * Returns the gRPC definition of MessagingService, with some serializers replaced for speed. Sends, deliveries and transaction
+ * checks pass through as raw bytes, so that the messages in them are never decoded. Ack responses use a faster custom encoder,
+ * because they have one entry per message.
  */
 function messagingDefinition(): ServiceDefinition {
   const loaded = passUndecodable(

@@ -11,16 +11,17 @@ import {
 import { Rejected } from '../../gateway/validate/rejected.ts';
 
 /**
- * Maps the failures of one operation to RocketMQ status codes. Clients retry a send on every code except 4xxxx, and treat
- * MESSAGE_NOT_FOUND as an empty receive. They retry an ack until the status is OK or INVALID_RECEIPT_HANDLE, so
- * INVALID_RECEIPT_HANDLE is reserved for requests that can never succeed.
+ * The RocketMQ status codes with which one kind of request reports its failures. The choice determines how clients react:
+ * - Clients retry a send on every code except 4xxxx.
+ * - Clients treat MESSAGE_NOT_FOUND as an empty receive.
+ * - Clients retry an ack until the status is OK or INVALID_RECEIPT_HANDLE, so the latter is only for acks that can never succeed.
  */
 export interface FailureCodes {
-  /** No leader accepted the request in time, so it had no effect. */
+  /** The status code for a request that no leader accepted in time, and that therefore had no effect. */
   readonly unavailable: StatusCode;
-  /** The request may have taken effect. */
+  /** The status code for a request that may or may not have taken effect. */
   readonly unknown: StatusCode;
-  /** Overrides for the common table. */
+  /** The Flotilla error codes that this kind of request maps differently from the `common` table. */
   readonly special?: Partial<Record<ErrorCode, StatusCode>>;
 }
 
@@ -69,8 +70,8 @@ const common: Partial<Record<ErrorCode, StatusCode>> = {
   DISK_FULL: statusCode.TOO_MANY_REQUESTS,
 };
 /**
- * Returns the body status of a failed operation. The status text normally starts with the Flotilla error code. If no leader was
- * available or the outcome is unknown, the text starts with the name of the RocketMQ code instead.
+ * Converts a failed outcome to the RocketMQ status for the response body. The status text normally starts with the Flotilla error
+ * code. If no leader was available or the outcome is unknown, the text starts with the name of the RocketMQ code instead.
  */
 export function failureStatus(
   outcome: Exclude<Outcome<never>, { kind: 'done' }>,
@@ -84,13 +85,16 @@ export function failureStatus(
   return { code, message };
 }
 
-/** Returns the value of a successful outcome. @throws StatusError */
+/**
+ * Returns the value of a successful outcome.
+ * @throws StatusError if the outcome is a failure
+ */
 export function unwrap<T>(outcome: Outcome<T>): T {
   if (outcome.kind === 'done') return outcome.value;
   throw new StatusError(failureStatus(outcome, routeFailures));
 }
 
-/** @throws StatusError if there is a refusal */
+/** Throws the refusal as a `StatusError`. Does nothing if `refusal` is undefined. */
 export function throwIfRefused(refusal: Refusal | undefined): void {
   if (refusal !== undefined) unwrap(refusal);
 }

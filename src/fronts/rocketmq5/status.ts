@@ -38,7 +38,7 @@ export const statusCode = {
 
 export type StatusCode = (typeof statusCode)[keyof typeof statusCode];
 
-/** The `Status` message of a response body. */
+/** The `Status` message in which RocketMQ reports a call's result. It is part of the response body, unlike the gRPC status. */
 export interface BodyStatus {
   readonly code: StatusCode;
   readonly message: string;
@@ -46,7 +46,10 @@ export interface BodyStatus {
 
 export const okStatus: BodyStatus = { code: statusCode.OK, message: 'OK' };
 
-/** The status of a receive call that found no message. MESSAGE_NOT_FOUND with any other text means that no leader responded. */
+/**
+ * The status of a receive call that found no message. The front also uses the code MESSAGE_NOT_FOUND when no leader responded,
+ * but with a different text.
+ */
 export const nothingFound: BodyStatus = { code: statusCode.MESSAGE_NOT_FOUND, message: 'no new message' };
 
 const codeNames = new Map<number, string>(Object.entries(statusCode).map(([name, code]) => [code, name]));
@@ -55,7 +58,7 @@ function codeName(code: number): string {
   return codeNames.get(code) ?? String(code);
 }
 
-/** Prefixes the text with the name of the status code, because the Java client's exceptions show only the text. */
+/** Prefixes a status's text with the name of its code, because the Java client's exceptions show only the text. */
 export function named(status: BodyStatus): BodyStatus {
   const { code, message } = status;
   const name = codeName(code);
@@ -92,7 +95,7 @@ export function rejectedStatus({ reason, message }: Rejected): BodyStatus {
   return { code: reasonCodes[reason], message };
 }
 
-/** A handler throws this error to respond with the given body status. */
+/** An RPC handler throws this error to return the given RocketMQ status in the response body. */
 export class StatusError extends Error {
   override readonly name = 'StatusError';
   readonly status: BodyStatus;
@@ -103,14 +106,17 @@ export class StatusError extends Error {
   }
 }
 
-/** Converts an error that a handler threw to a body status. Rethrows unexpected errors. */
+/** Converts an error that an RPC handler threw to the RocketMQ status for the response body. Rethrows unexpected errors. */
 export function thrownStatus(error: unknown): BodyStatus {
   if (error instanceof StatusError) return error.status;
   if (error instanceof Rejected) return rejectedStatus(error);
   throw error;
 }
 
-/** Returns the status that all results share, or MULTIPLE_RESULTS if they differ. */
+/**
+ * Returns the overall status for a request with several entries: the first entry's status if all entries have the same code, and
+ * otherwise MULTIPLE_RESULTS.
+ */
 export function commonStatus(statuses: readonly BodyStatus[]): BodyStatus {
   const first = statuses[0];
   if (first === undefined) return okStatus;

@@ -15,13 +15,16 @@ export interface Credentials {
   readonly accessKey: string;
   /** Checks the client's signature or password against the user's secret key, in constant time. */
   verify(secretKey: Buffer): boolean;
-  /** When the client signed the request, in ms since 1970. It must be within `auth.clockSkew`. */
+  /**
+   * When the client signed the request, in ms since 1970. Authentication fails if this time differs from the server's clock by
+   * more than `auth.clockSkew`.
+   */
   readonly signedAtMs?: number;
 }
 
 /** Verifies credentials and returns a `T` that represents the authenticated client. */
 export interface Authenticator<T = Rights> {
-  /** False if authentication is disabled. `authenticate` then ignores its argument. */
+  /** False if authentication is disabled, in which case `authenticate` ignores the credentials and accepts every client. */
   readonly requiresCredentials: boolean;
   authenticate(credentials: Credentials | undefined): Checked<T>;
 }
@@ -36,7 +39,7 @@ const anonymous = done(allRights);
 export const noAuthentication: Authenticator = { requiresCredentials: false, authenticate: () => anonymous };
 
 interface UserAuthenticatorDeps {
-  /** The administrator from the configuration, which exists before any user is created. */
+  /** The keys of the administrator that the configuration defines. This administrator can log in before any user has been created. */
   readonly administrator: KeyPair;
   readonly users: UserSource;
   readonly secrets: SecretBox;
@@ -50,11 +53,14 @@ export class UserAuthenticator implements Authenticator {
   readonly requiresCredentials = true;
   readonly #deps: UserAuthenticatorDeps;
   /**
-   * Caches each user's decrypted secret, or `#decoy` if decryption failed. Entries never go stale, because changing a user
-   * creates a new object.
+   * Caches each user's decrypted secret key, or the random `#decoy` if decryption failed. Entries never go stale, because
+   * changing a user creates a new `User` object.
    */
   readonly #secrets = new WeakMap<User, Buffer>();
-  /** A random secret that is verified in place of an unknown user's secret, so that response times do not reveal which users exist. */
+  /**
+   * A random secret key against which the credentials of unknown users are verified. Authentication then takes equally long for
+   * known and unknown users, so response times do not reveal which users exist.
+   */
   readonly #decoy = randomBytes(32);
 
   constructor(deps: UserAuthenticatorDeps) {
@@ -108,7 +114,10 @@ const usersNotLoaded = refused(
   'NO_LEADER',
   "this server has not loaded the cluster's users yet; retry later",
 );
-/** All causes share one error message, so that the error does not reveal which users exist. */
+/**
+ * The refusal for an unknown user, a disabled user or a wrong secret key. All three share one message, so that the error does not
+ * reveal which users exist.
+ */
 const wrongCredentials = refused(
   'UNAUTHORIZED',
   'the signature does not match: the access key is unknown or disabled, or the secret key is wrong',

@@ -2,9 +2,12 @@ import { refused, type Refusal } from '../../errors/outcome.ts';
 import type { User } from '../../store/access-codec.ts';
 import { actions, type AccessRule, type Action, type ResourceKind } from '../../model/access.ts';
 
-/** A caller's current rights. Changes to the user take effect even on streams that are already open. */
+/**
+ * The access rights of an authenticated client. They reflect the user's current rules, so a change takes effect even on streams
+ * that are already open.
+ */
 export interface Rights {
-  /** The access key, or '' if authentication is disabled. */
+  /** The user's access key, or '' if authentication is disabled. */
   readonly user: string;
   /** Whether the caller may manage users, membership and leadership. */
   readonly administrator: boolean;
@@ -13,7 +16,10 @@ export interface Rights {
 
 export const allRights: Rights = { user: '', administrator: true, may: () => true };
 
-/** A deny rule overrides any allow rule, and anything that no rule allows is denied. */
+/**
+ * Whether the user may perform the action on the named resource. A deny rule overrides any allow rule, and anything that no rule
+ * allows is denied. An enabled administrator may do everything.
+ */
 export function mayUser(user: User, action: Action, resource: ResourceKind, name: string): boolean {
   if (!user.enabled || user.administrator) return user.enabled;
   let allowed = false;

@@ -25,7 +25,8 @@ export class SecretBox {
   }
 
   /**
-   * @param text keys of 64 hexadecimal digits, one per line. The first key encrypts, and any of the keys can decrypt
+   * Parses the file that holds the encryption keys.
+   * @param text one key per line, as 64 hexadecimal digits. The first key encrypts, and any of the keys can decrypt
    * @throws FlotillaError CONFIG_INVALID
    */
   static parse(text: string, origin: string): SecretBox {

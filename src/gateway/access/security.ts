@@ -29,12 +29,12 @@ interface Parts {
   readonly peerPorts: Dialer;
   readonly files: readonly TlsFiles[];
   readonly connections: ConnectionLog;
-  /** This dialer does not sign its calls. */
+  /** The dialer for the client ports of other servers. It does not sign calls; `dialerOf` adds the signature. */
   readonly clientPorts: Dialer;
   readonly logger: GatewayLogger | undefined;
 }
 
-/** What a process needs to authenticate its callers, and to authenticate itself to other processes. */
+/** Holds a process's TLS files and keys, with which it authenticates its clients and authenticates itself to other servers. */
 export class Security {
   readonly #parts: Parts;
 
@@ -43,7 +43,8 @@ export class Security {
   }
 
   /**
-   * Reads the configured files, and adds the watchers that reload the TLS files to `stack`.
+   * Reads the configured key and certificate files. The watchers that reload the TLS files are added to `stack`, which stops them
+   * when it is disposed.
    * @throws FlotillaError CONFIG_INVALID
    */
   static async open(
@@ -91,7 +92,7 @@ export class Security {
     return security;
   }
 
-  /** One status for each certificate file in use. */
+  /** The validity period of each certificate file that this process uses. */
   get certificates(): readonly CertificateStatus[] {
     const all = this.#parts.files.flatMap(({ material }) => material.certificates);
     return [...new Map(all.map((certificate) => [certificate.file, certificate])).values()];
@@ -114,7 +115,10 @@ export class Security {
     return this.#parts.clientPort;
   }
 
-  /** TLS for the admin port, with the client port's certificate. Probes and scrapes may still use plaintext. */
+  /**
+   * A factory that adds TLS to the HTTP admin port, using the client port's certificate, or undefined if the client port has no
+   * TLS. Health probes and metrics scrapes may still use plaintext.
+   */
   get adminFront(): ((accept: (socket: Socket) => void) => SniffingPort) | undefined {
     const { clientPort } = this.#parts;
     const tls = clientPort && { ...clientPort, required: false };
@@ -134,7 +138,10 @@ export class Security {
     return this.dialerOf(this.#parts.authentication?.administrator);
   }
 
-  /** Returns a dialer that calls client ports on behalf of a user. */
+  /**
+   * Returns a dialer for the client ports of other servers. The dialer signs its calls with `keys`, or leaves them unsigned if
+   * `keys` is undefined.
+   */
   dialerOf(keys: KeyPair | undefined): Dialer {
     const { clientPorts } = this.#parts;
     return keys === undefined ? clientPorts : signingDialer(clientPorts, keys);

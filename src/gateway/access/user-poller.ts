@@ -7,7 +7,10 @@ const everyMs = 1000;
 const retryMs = 100;
 const timeoutMs = 2000;
 
-/** Fetches the users from a leader every second, for a process that has no replica. Keeps the last result while no leader responds. */
+/**
+ * Fetches the cluster's users from a leader every second, for a process such as a NameServer that stores no copy of them. Keeps
+ * the last result while no leader responds.
+ */
 export class UserPoller implements Disposable {
   readonly #backend: Pick<ClusterBackend, 'call'>;
   readonly #closed = new AbortController();
@@ -20,7 +23,7 @@ export class UserPoller implements Disposable {
     this.#arm(0);
   }
 
-  /** Undefined until a leader has responded. */
+  /** The cluster's users by name, or undefined until a leader has responded for the first time. */
   get users(): ReadonlyMap<string, User> | undefined {
     return this.#users;
   }

@@ -18,7 +18,7 @@ type SetUser = Extract<AccessChange, { readonly kind: 'setUser' }>;
 
 interface UserChange extends Pick<SetUser, 'administrator' | 'enabled'> {
   readonly name: string;
-  /** An empty key leaves the user's secret unchanged. */
+  /** The user's new secret key, or '' to keep the current one. */
   readonly secretKey: string;
 }
 
@@ -28,7 +28,10 @@ const authDisabled = refused(
   'authentication is disabled on this server; set auth.enabled to manage users',
 );
 
-/** The operations that require an administrator. Only `Caller.administer` creates instances. */
+/**
+ * The operations that require an administrator. The methods do not check rights themselves, because only `Caller.administer`
+ * creates instances, after it has checked.
+ */
 export class ClusterAdmin {
   readonly #state: GatewayState;
 
@@ -91,8 +94,8 @@ export class ClusterAdmin {
   }
 
   /**
-   * Returns this broker's replica, or a refusal if the broker is not in the given broker group. The replica's log exposes the
-   * users and the messages of all topics.
+   * Returns this broker's replica, or a refusal if the broker is not in the given broker group. Only administrators may access
+   * the replica, because its log contains the users and the messages of all topics.
    */
   replicaOf(group: string): Outcome<LocalReplica> {
     const { replica } = this.#state.local;

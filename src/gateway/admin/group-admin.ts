@@ -35,7 +35,10 @@ export class GroupAdmin {
     return this.#authorizeView(group) ?? this.#backend.call(groupSettings, group, limits);
   }
 
-  /** @param partial if true, broker groups that have no leader are skipped and reported as missing */
+  /**
+   * Returns a consumer group's settings, offsets and subscriptions from all broker groups.
+   * @param partial if true, broker groups that have no leader are skipped and reported as missing
+   */
   async describe(group: string, partial: boolean, limits: CallLimits): Promise<Outcome<Parts<GroupStatus>>> {
     return (
       this.#authorizeView(group) ??

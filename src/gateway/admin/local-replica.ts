@@ -2,14 +2,17 @@ import { refused, type Outcome } from '../../errors/outcome.ts';
 import type { BrokerStatus } from '../../model/brokers.ts';
 import type { LogExtent, LogPart } from '../../model/log-copy.ts';
 
-/** The replica that this process holds; a NameServer holds none. */
+/** Read access to this broker's own copy of its broker group's data. A NameServer has no replica. */
 export interface LocalReplica {
   status(): BrokerStatus;
   /** Returns complete message records that are committed and applied on this replica, starting at `fromOffset`. */
   readQueue(topic: string, queueId: number, fromOffset: number, maxRecords: number): Promise<Buffer[]>;
-  /** Returns the extent of the log. Only the leader serves this request. */
+  /** Describes the range of the CommitLog that can be read with `readLog`. Only the leader serves this request. */
   describeLog(): Promise<Outcome<LogExtent>>;
-  /** @throws FlotillaError if this replica does not have the requested bytes */
+  /**
+   * Returns raw bytes from this replica's log or saved state.
+   * @throws FlotillaError if this replica does not have the requested bytes
+   */
   readLog(part: LogPart): Promise<Buffer>;
 }
 

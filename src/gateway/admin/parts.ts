@@ -3,7 +3,10 @@ import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { Operation } from '../operations/operation.ts';
 
-/** The combined result from the broker groups that have a leader, and the names of the leaderless broker groups. */
+/**
+ * The result of a query to all broker groups. `value` combines the responses, and `missing` names the broker groups that were
+ * skipped because they have no leader.
+ */
 export interface Parts<T> {
   readonly value: T;
   readonly missing: string[];

@@ -29,8 +29,9 @@ export class TopicAdmin {
   }
 
   /**
-   * @param brokerGroups broker group names, `all` or a count. If the list is empty, the topic uses the broker groups of the given
-   * placement. Without a placement, the cluster chooses one broker group
+   * Creates a topic.
+   * @param brokerGroups where to create the topic: broker group names, `all` or a count. If the list is empty, the topic uses the
+   * broker groups of the placement in its settings. If there is no placement either, the cluster chooses one broker group
    */
   async create(
     { placement: like, ...config }: TopicConfig,
@@ -71,7 +72,10 @@ export class TopicAdmin {
     return this.#authorize(name) ?? this.#backend.call(deleteTopic, name, limits);
   }
 
-  /** @param partial if true, broker groups that have no leader are skipped and reported as missing */
+  /**
+   * Returns a topic's settings and the offsets of its queues.
+   * @param partial if true, broker groups that have no leader are skipped and reported as missing
+   */
   async describe(name: string, partial: boolean, limits: CallLimits): Promise<Outcome<Parts<TopicStatus>>> {
     const refusal = this.#maySee(name) ? undefined : authorize(this.#rights, 'sub', 'topic', name);
     return refusal ?? askParts(this.#backend, { operation: describeTopic, request: name, partial }, limits);

@@ -7,8 +7,9 @@ import { updateTopic } from '../operations/topics.ts';
 import { onceReady, readyToGrow } from './wanted-groups.ts';
 
 /**
- * Changes a topic's settings in all of its broker groups. Adding queues to a FIFO topic that spans several broker groups requires
- * a new placement, which the topic's home decides. The queues are added last, because they cannot be removed again.
+ * Changes a topic's settings in all of its broker groups. Adding queues to a FIFO topic that spans several broker groups is a
+ * separate step, because the topic's home must decide a new placement. That step runs last, because queues cannot be removed
+ * again.
  */
 export async function changeTopic(
   backend: ClusterBackend,

@@ -13,7 +13,7 @@ import { hasLeader } from '../forward/every-group.ts';
 import { formatGap } from '../view/formats.ts';
 import { topicInView } from '../view/topics.ts';
 
-/** The settings that determine which broker groups may share a topic. */
+/** The topic settings that determine how the topic can be spread across broker groups. */
 type Shared = Pick<TopicConfig, 'name' | 'type' | 'queues'>;
 
 const retryForMs = 3000;
@@ -39,9 +39,9 @@ export async function onceReady<T>(
 }
 
 /**
- * Returns the placement of a new topic, or undefined if the cluster should choose a single broker group for it.
- * @param wanted broker group names, `all` or a count
- * @param isLast true on the last attempt, which no longer waits for broker groups that are starting
+ * Returns the placement for a new topic, or undefined if the cluster should choose a single broker group for the topic.
+ * @param wanted the broker groups that the user requested: names, `all` or a count
+ * @param isLast true if the caller will not retry, so that there is no more time to wait for broker groups that are starting
  */
 export function wantedPlacement(
   topic: Shared,
@@ -69,9 +69,10 @@ export function wantedPlacement(
 }
 
 /**
- * Decides whether to create a topic without a placement when the only broker group seems to use an old data format. A broker
- * group that has just started also seems old until its leader reports the format, so this function waits until the last attempt.
- * Without a placement, the topic could later be spread to broker groups that the user did not request.
+ * Handles the creation of a topic when the cluster's only broker group seems to use a data format that is too old to store the
+ * requested placement. A broker group that has just started also seems old until its leader reports the format, so this function
+ * asks the caller to retry until the last attempt. Only then does it allow a topic without a placement, because such a topic
+ * could later be spread to broker groups that the user did not request.
  */
 function withoutGoal({ groups }: ClusterView, isLast: boolean): Outcome<undefined> {
   if (isLast && groups.every(hasLeader)) return done(undefined);
@@ -107,7 +108,10 @@ export function wantedSpread(
   return done({ candidates, count, goal: goalOf(goal, view) });
 }
 
-/** Checks that a FIFO topic that spans several broker groups can grow to this number of queues now. */
+/**
+ * Checks whether the queue count of a multi-group FIFO topic can be raised to `queues` now. Returns CHANGE_PENDING if a broker
+ * group has no leader or its data format is too old.
+ */
 export function readyToGrow(topic: TopicConfig, queues: number, view: ClusterView): Outcome<null> {
   const problem = growthProblem(topic, queues);
   if (problem !== undefined) return refused('INVALID_ARGUMENT', problem);
@@ -120,7 +124,10 @@ export function readyToGrow(topic: TopicConfig, queues: number, view: ClusterVie
   return gap === undefined ? done(null) : refused('CHANGE_PENDING', gap);
 }
 
-/** Splits `wanted` into the broker groups to use now (`asked`) and the rule for later rebalancing (`goal`). */
+/**
+ * Splits the user's choice of broker groups into those to use now (`asked`) and the rule for later rebalancing (`goal`). The two
+ * differ only if `wanted` is a count followed by broker group names.
+ */
 function splitCount(
   wanted: readonly string[],
   known: readonly string[],
@@ -131,8 +138,9 @@ function splitCount(
 }
 
 /**
- * Returns the placement's goal: the rule by which the topic is rebalanced when broker groups join or are drained. The goal is
- * empty if the data format is too old to store it.
+ * Returns the `goal` to store in a topic's placement. The goal is the user's choice of broker groups (names, `all` or a count),
+ * by which the topic is rebalanced when broker groups join or are drained. Returns an empty list if the cluster's data format is
+ * too old to store a goal.
  */
 function goalOf(wanted: readonly string[], view: ClusterView): readonly string[] {
   const known = view.groups.map(({ name }) => name);
@@ -140,8 +148,8 @@ function goalOf(wanted: readonly string[], view: ClusterView): readonly string[]
 }
 
 /**
- * Returns the record that sets a broker group's mode. The mode `retired` is refused, because only the broker group itself may set
- * it.
+ * Validates a request to change a broker group's mode, and returns the record to send to the leaders. The mode `retired` is
+ * refused, because only the broker group itself may set that mode.
  */
 export function wantedMode(
   { name, mode: word }: { readonly name: string; readonly mode: string },

@@ -1,13 +1,19 @@
 import type { BusyClients } from '../../model/brokers.ts';
 
-/** How long a client counts as busy after its last request. It exceeds the official clients' 30-second route refresh interval. */
+/**
+ * How long after its last request a client still counts as using this process. The time exceeds the 30-second interval at which
+ * the official RocketMQ clients refresh their routes.
+ */
 const busyMs = 35_000;
-/** The minimum interval between updates of a client's entry. */
+/** The minimum interval between two updates of a client's last-activity time. */
 const updateIntervalMs = 1000;
 const reportedIdsMax = 5;
 const clientsMax = 100_000;
 
-/** The clients that send or receive through this process and would notice if it stopped. Route queries and heartbeats do not count. */
+/**
+ * Tracks the clients that send or receive messages through this process, and that would therefore notice if it stopped. Route
+ * queries and heartbeats do not count as activity.
+ */
 export class BusyClientTable {
   /** When each client was last active, in monotonic ms, oldest first. */
   readonly #notedMs = new Map<string, number>();

@@ -14,14 +14,14 @@ export interface ClientLimits {
   readonly pollsMax?: number;
   /** The maximum number of waiting long polls per client. @default 1,000 */
   readonly pollsPerClientMax?: number;
-  /** The maximum size of the messages that are buffered for clients that do not read them. @default 256 MiB */
+  /** The maximum total size of the messages that this process buffers for clients that are not reading them. @default 256 MiB */
   readonly unreadBytesMax?: number;
   /** The maximum size of the unread messages that are buffered for one connection. @default 64 MiB */
   readonly unreadBytesPerConnectionMax?: number;
 }
 
 interface ClientsOptions extends ClientLimits {
-  /** Returns this broker's drain mode. @default always open */
+  /** Returns this broker's mode, which says whether the broker is drained. @default always `open` */
   readonly mode?: () => MemberMode;
   readonly busyClients?: BusyClientTable;
 }
@@ -43,7 +43,10 @@ export type ClientTracker = Pick<
 /** The minimum interval between two reports to the leaders that a client is alive. */
 const reportEveryMs = 5000;
 
-/** The clients of this process, across all fronts: their liveness, their limits, and their streams for transaction checks. */
+/**
+ * Tracks the clients of this process across all fronts: whether they are alive, how many long polls and unread bytes they hold,
+ * and on which streams they accept transaction checks.
+ */
 export class Clients {
   readonly sessions = new SessionTable();
   readonly polls: PollLimits;
@@ -80,7 +83,10 @@ export class Clients {
     this.#backend.clientAlive(clientId);
   }
 
-  /** Records that the client sends or receives through this process. A drain waits until busy clients have moved to another broker. */
+  /**
+   * Records that the client sends or receives messages through this process. When an operator drains this broker, the drain waits
+   * until such clients have moved to another broker.
+   */
   markBusy(clientId: string): void {
     this.#busy.note(clientId);
   }
@@ -92,20 +98,24 @@ export class Clients {
   leave(clientId: string, origin: ClientOrigin): void {
     this.polls.endOf(clientId);
     this.#busy.remove(clientId);
-    // Leases record only the client id. If another client uses the same id, no lease may end early, so the leaders only stop
-    // renewing the most recent leases.
+    // Leases record only the client id. If another client uses the same id, ending the leases would affect that client too, so
+    // the leaders only stop renewing the most recent leases.
     if (this.sessions.leave(clientId, origin)) return this.cutOff(clientId);
     this.sessions.remove(clientId);
     this.#backend.clientGone(clientId);
   }
 
-  /** Reports a broken connection. The client may be alive, but it may have lost responses with leased messages. */
+  /**
+   * Reports to the leaders that a client's connection broke. The client may still be alive, but responses with leased messages
+   * may not have reached it.
+   */
   cutOff(clientId: string): void {
     this.#backend.clientCutOff(clientId);
   }
 
   /**
-   * Registers a client's command stream. If the stream replaces an older stream, ends the long polls on the old connection,
+   * Registers a stream on which the server can send commands to a client, such as RocketMQ's Telemetry stream. If the client
+   * already has a stream to the same address, its old connection is presumed dead. The long polls on other connections then end,
    * because the client would never receive their messages.
    */
   attach(clientId: string, stream: ClientStream, connection: string): void {
@@ -119,26 +129,29 @@ export class Clients {
     if (isBroken && this.sessions.knows(clientId)) this.cutOff(clientId);
   }
 
-  /** Routes the transaction checks for these topics to the given stream, which must be attached. */
+  /**
+   * Sends future transaction checks for these topics to the given client stream. The caller must have registered the stream with
+   * `attach`.
+   */
   routeChecks(clientId: string, stream: ClientStream, topics: readonly string[]): void {
     this.sessions.publishes(clientId, stream, topics);
     this.#checks.start();
   }
 
-  /** Returns a refusal if this broker is in the mode `closed`, in which it refuses to send or receive messages. */
+  /** Returns a refusal if this broker is in the mode `closed`, in which clients may not send or receive messages through it. */
   closedRefusal(): Rejected | undefined {
     if (!this.#drainPolicy.isClosed) return undefined;
     return new Rejected('drained', 'this broker is drained and refuses clients; retry on another broker');
   }
 
-  /** Returns a refusal if a streaming client should move to another broker now. */
+  /** Returns a refusal if this broker is drained and the client should move its produce or consume stream to another broker now. */
   streamRefusal(clientId: string): Rejected | undefined {
     return this.#drainPolicy.shouldLeave(clientId)
       ? new Rejected('drained', 'this broker is drained')
       : undefined;
   }
 
-  /** Ends all long polls and command streams. */
+  /** Ends all long polls and Telemetry streams, and stops relaying transaction checks. */
   close(): void {
     this.#checks[Symbol.dispose]();
     this.polls.endAll();

@@ -2,13 +2,16 @@ import { maySpend, type Share } from '../../store/share.ts';
 
 interface Poller {
   readonly clientId: string;
-  /** Polls are also limited per connection, because a client could evade the limit per client by inventing ids. */
+  /**
+   * Identifies the client's connection. Long polls are also limited per connection, because a client could evade the per-client
+   * limit by inventing client ids.
+   */
   readonly connection: string;
 }
 
 /**
- * Tracks the long polls of this gateway, and refuses polls that exceed the per-client or total limit. One connection may hold at
- * most as many polls as remain free for other connections.
+ * Tracks this gateway's long polls, and refuses a poll that would exceed the per-client or total limit. For fairness, one
+ * connection may hold at most as many polls as it leaves free for other connections.
  */
 export class PollLimits {
   readonly #byClient = new Map<string, Set<AdmittedPoll>>();
@@ -49,7 +52,7 @@ export class PollLimits {
     return poll;
   }
 
-  /** Ends the client's polls with an empty response, except those on the connection `spared`. */
+  /** Ends a client's long polls with an empty response, except for the polls on the connection `spared`. */
   endOf(clientId: string, spared = ''): void {
     for (const poll of this.#byClient.get(clientId) ?? []) if (poll.connection !== spared) poll.end();
   }
@@ -59,14 +62,17 @@ export class PollLimits {
   }
 }
 
-/** A long poll that may wait for messages. `release` must be called exactly once, when the poll has finished. */
+/**
+ * A long poll that `PollLimits` has admitted and counts against its limits. The caller must call `release` exactly once, when the
+ * poll has finished.
+ */
 export class AdmittedPoll {
   readonly #controller = new AbortController();
   readonly #callSignal: AbortSignal;
   readonly #onRelease: () => void;
   readonly #abort = (): void => this.#controller.abort();
   readonly connection: string;
-  /** Whether the server ended the poll, in which case the client still expects a response. */
+  /** Whether the server ended the poll early. The client then still expects a response, unlike a client that canceled the poll. */
   ended = false;
 
   constructor(connection: string, callSignal: AbortSignal, onRelease: () => void) {

@@ -1,4 +1,4 @@
-/** The maximum number of topics per stream. Real clients list only a few. */
+/** The maximum number of topics for which one producer stream receives transaction checks. Real clients list only a few topics. */
 const topicsPerStreamMax = 1000;
 
 /** A leader's request to a producer for the outcome of a transaction. */
@@ -6,7 +6,7 @@ export interface TransactionQuery {
   /** The stored record of the transaction's message. */
   readonly record: Buffer;
   readonly transactionId: string;
-  /** The client address of the leader that stores the message. */
+  /** The host:port at which clients reach the leader that stores the message. */
   readonly storeHost: string;
 }
 
@@ -16,13 +16,19 @@ export interface CommandStream {
   check(query: TransactionQuery): boolean;
 }
 
-/** The open streams of producers, indexed by the topics in their settings. */
+/**
+ * Tracks the open streams of producers by the topics that they publish to, so that a transaction check can be sent to a producer
+ * of the right topic.
+ */
 export class Publishers {
-  /** Maps a topic key to its streams, least recently used first. */
+  /**
+   * Maps each topic key to the streams of the topic's producers. The stream that least recently received a transaction check
+   * comes first.
+   */
   readonly #streams = new Map<string, Set<CommandStream>>();
   readonly #topics = new Map<CommandStream, readonly string[]>();
 
-  /** The topics that have at least one producer. */
+  /** The topics that have at least one producer connected to this process. */
   get topics(): readonly string[] {
     return [...this.#streams.keys()];
   }
@@ -48,7 +54,10 @@ export class Publishers {
     this.#topics.delete(stream);
   }
 
-  /** Sends the check to one producer of the topic, in round-robin order. Returns false if no producer accepted it. */
+  /**
+   * Sends a transaction check to one producer of the topic, chosen in round-robin order. Returns false if no producer accepted
+   * the check.
+   */
   check(topic: string, query: TransactionQuery): boolean {
     const streams = this.#streams.get(topic) ?? new Set();
     for (const stream of streams) {

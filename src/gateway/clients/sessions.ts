@@ -1,17 +1,20 @@
 import { Publishers, type CommandStream } from './publishers.ts';
 import { SharedIdDetector, type ClientOrigin } from './shared-ids.ts';
 
-/** The operations that the server initiates on a client's command stream. */
+/** A long-lived stream on which the server sends commands to a client, such as RocketMQ's Telemetry stream. */
 export interface ClientStream extends CommandStream {
   /** The address by which the client reached this process. */
   readonly authority: string;
-  /** Ends the stream without an error, because the client has too many streams. */
+  /** Ends the stream without an error. The server does this to a client's oldest stream when the client has too many streams. */
   end(): void;
-  /** Ends the stream with an error, so that the client reconnects here or elsewhere. */
+  /** Ends the stream with an error, so that the client reconnects to this server or another one. */
   close(reason: string): void;
 }
 
-/** The soft state of one client id. Correctness must not depend on it, because clients lose streams without noticing. */
+/**
+ * What this process remembers in memory about one client id. Correctness must not depend on this state, because clients can lose
+ * their streams without noticing.
+ */
 interface ClientSession {
   readonly clientId: string;
   /** The time of the last request, in monotonic ms. */
@@ -20,7 +23,10 @@ interface ClientSession {
   lastReportedMs: number;
   /** Maps each of the client's streams, oldest first, to the topics that the client publishes to. */
   readonly streams: Map<ClientStream, readonly string[]>;
-  /** Absent until the client receives with auto-renewed leases. */
+  /**
+   * Detects whether several consumers share this client id. It is absent until the client receives messages with automatically
+   * renewed leases.
+   */
   receivers?: SharedIdDetector;
 }
 
@@ -28,10 +34,13 @@ interface ClientSession {
 const leaseMs = 120_000;
 const sweepEveryMs = 10_000;
 const sessionsMax = 100_000;
-/** A client needs several streams if it connects to this process under several addresses. */
+/**
+ * The maximum number of Telemetry streams per client id. A client needs several streams if it reaches this process under several
+ * addresses.
+ */
 const streamsPerClientMax = 16;
 
-/** A bounded table of clients by `x-mq-client-id`. Expired entries are removed lazily. */
+/** A bounded table of client sessions, keyed by client id (`x-mq-client-id`). Expired sessions are removed lazily. */
 export class SessionTable {
   readonly #sessions = new Map<string, ClientSession>();
   readonly publishers = new Publishers();
@@ -83,15 +92,18 @@ export class SessionTable {
     (this.touch(clientId).receivers ??= new SharedIdDetector()).note(origin, this.#now());
   }
 
-  /** Records that the client at `origin` is shutting down. Returns whether another client still receives messages with the same id. */
+  /**
+   * Records that the client at `origin` is shutting down. Returns true if a different client still receives messages under the
+   * same client id.
+   */
   leave(clientId: string, origin: ClientOrigin): boolean {
     return this.#sessions.get(clientId)?.receivers?.leave(origin, this.#now()) === true;
   }
 
   /**
-   * Adds a stream, and returns whether the client id already has a stream to the same address. That happens if the client lost
-   * its older stream, or if a new client reuses the id. The older stream stays attached, because the Rust client keeps both
-   * streams and ends the newer stream first.
+   * Adds a stream to the client's session. Returns true if the client id already had a stream to the same server address, which
+   * means that the client lost its older stream or that a new client reuses the id. The older stream stays attached, because the
+   * Rust client keeps both streams and ends the newer one first.
    */
   attach(clientId: string, stream: ClientStream): boolean {
     const { streams } = this.touch(clientId);
@@ -120,8 +132,8 @@ export class SessionTable {
   }
 
   /**
-   * Selects which of a client's streams to one address receives transaction checks. It is the newest stream that lists topics,
-   * because older streams may be dead.
+   * Chooses the stream that receives transaction checks, among a client's streams to the server address `authority`. The newest
+   * stream that lists any topics is chosen, because older streams may be dead.
    */
   #choosePublisher(authority: string, streams: ClientSession['streams']): void {
     const same = streamsBy(authority, streams);
@@ -167,7 +179,7 @@ export class SessionTable {
   }
 }
 
-/** Returns the streams to one address, oldest first. */
+/** Returns a client's streams to the server address `authority`, oldest first. */
 function streamsBy(authority: string, streams: ClientSession['streams']): readonly ClientStream[] {
   return [...streams.keys()].filter((stream) => stream.authority === authority);
 }

@@ -1,6 +1,9 @@
 import { leaseLimits } from '../../store/lease-limits.ts';
 
-/** Distinguishes clients that use the same id: the connection, the dialed address, and the consumer group ('' for a producer). */
+/**
+ * The properties that distinguish clients that use the same client id: the connection, the server address that the client dialed
+ * (`authority`), and the consumer group ('' for a producer).
+ */
 export interface ClientOrigin {
   readonly connection: string;
   readonly authority: string;
@@ -9,7 +12,10 @@ export interface ClientOrigin {
 
 const callersMax = 16;
 
-/** Tracks the consumers that recently used one client id. Containers with the same host name and process id generate the same id. */
+/**
+ * Detects when several consumers use the same client id, by tracking where the id's recent requests came from. Ids collide, for
+ * example, when containers have the same host name and process id.
+ */
 export class SharedIdDetector {
   readonly #callers = new Map<string, ClientOrigin & { readonly seenMs: number }>();
 
@@ -22,9 +28,9 @@ export class SharedIdDetector {
   }
 
   /**
-   * Removes a client that is shutting down, and returns whether another client still uses the id. A client has one consumer group
-   * and one connection per address, so an entry belongs to another client if it has a different consumer group or a second
-   * connection to the same address.
+   * Removes a client that is shutting down, and returns whether another client still uses the same id. One client has only one
+   * consumer group, and only one connection per server address. A different consumer group, or a second connection to the same
+   * address, therefore indicates another client.
    */
   leave({ connection, authority, group }: ClientOrigin, nowMs: number): boolean {
     for (const [key, other] of this.#callers) {

@@ -10,11 +10,14 @@ import { messageRecord, messageView } from '../../model/message/message-record.t
 /** How often the dispatcher updates its long polls to reflect added or removed producers and topics. */
 const checkIntervalMs = 1000;
 const pollMs = 20_000;
-/** How long to wait for the leader's response beyond the poll time. */
+/** How long the dispatcher waits for a leader's response, in addition to the duration of the long poll. */
 const responseMs = 5000;
-/** The maximum number of topics in one poll. */
+/** The maximum number of topics in one long poll for transaction checks. */
 const topicsMax = 10_000;
-/** The pause before the next poll if a poll failed or no producer accepted its checks. */
+/**
+ * The pause before the next long poll if the previous poll failed, or if no producer accepted the transaction checks that it
+ * returned.
+ */
 const pauseMs = 1000;
 
 interface DispatcherDeps {
@@ -23,7 +26,7 @@ interface DispatcherDeps {
   onFailed(error: unknown): void;
 }
 
-/** One long poll at the leader of a broker group. */
+/** A loop that long-polls one broker group's leader for the transaction checks of a fixed list of topics. */
 interface Round {
   /** The polled topics, sorted by name. */
   readonly topics: readonly string[];
@@ -31,9 +34,9 @@ interface Round {
 }
 
 /**
- * Relays transaction checks from the leaders to the producers connected to this process. It keeps one long poll at each broker
- * group that hosts a TRANSACTION topic of these producers. The leader counts a check only after this class reports that a
- * producer accepted it.
+ * Relays transaction checks, which ask for the outcome of an open transaction, from the leaders to the producers connected to
+ * this process. The dispatcher keeps one long poll open at each broker group that hosts a TRANSACTION topic of these producers. A
+ * leader counts a check only after the dispatcher reports that a producer accepted it.
  */
 export class TransactionCheckDispatcher implements Disposable {
   readonly #deps: DispatcherDeps;
@@ -45,7 +48,7 @@ export class TransactionCheckDispatcher implements Disposable {
     this.#deps = deps;
   }
 
-  /** Starts polling. Later calls have no effect. */
+  /** Starts polling the leaders for transaction checks. Later calls have no effect. */
   start(): void {
     if (this.#closed.signal.aborted) return;
     this.#timer ??= systemClock.every(checkIntervalMs, () => this.#reconcile());
@@ -76,7 +79,10 @@ export class TransactionCheckDispatcher implements Disposable {
     }
   }
 
-  /** Maps each broker group to its TRANSACTION topics that have a producer connected to this process. */
+  /**
+   * Returns the topics to poll at each broker group: the broker group's TRANSACTION topics that have a producer connected to this
+   * process.
+   */
   #wanted(): ReadonlyMap<string, readonly string[]> {
     const { backend, publishers } = this.#deps;
     const published = publishers.topics;

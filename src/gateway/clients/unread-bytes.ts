@@ -1,8 +1,9 @@
 import { maySpend, type Share } from '../../store/share.ts';
 
 /**
- * Counts the bytes of leased messages that are still buffered in this process because a client is not reading them. The bytes are
- * limited per connection and in total. Messages that exceed a limit are given back, so that other consumers can receive them.
+ * Counts the bytes of messages that this process still buffers because clients have not read them, and limits these bytes per
+ * connection and in total. The gateway gives back leased messages that would exceed a limit, so that other consumers can receive
+ * them.
  */
 export class UnreadBytes {
   readonly #byConnection = new Map<string, Share>();
@@ -19,15 +20,18 @@ export class UnreadBytes {
     return this.#bytes;
   }
 
-  /** Whether the connection must read its buffered messages before it may receive more. */
+  /**
+   * Whether the connection has reached its limit of unread bytes, so that the client must read its buffered messages before it
+   * may receive more.
+   */
   isFull(connection: string): boolean {
     const held = this.#byConnection.get(connection)?.held ?? 0;
     return held >= Math.min(this.#maxPerConnection, this.#max - this.#bytes);
   }
 
   /**
-   * Reserves bytes, or returns undefined if that would exceed a limit. The caller must call the returned function once, when the
-   * response has been written or dropped.
+   * Counts a response's bytes as unread on the connection, and returns a function that releases them. Returns undefined instead
+   * if the bytes would exceed a limit. The caller must call the function once, when the response has been written or dropped.
    */
   hold(connection: string, bytes: number): (() => void) | undefined {
     const share = this.#byConnection.get(connection) ?? { held: 0 };
@@ -36,7 +40,7 @@ export class UnreadBytes {
     return this.add(connection, bytes);
   }
 
-  /** Counts bytes that are already buffered, regardless of the limits. Returns a function that releases them. */
+  /** Counts a response's bytes as unread on the connection without checking the limits. Returns a function that releases the bytes. */
   add(connection: string, bytes: number): () => void {
     const share = this.#byConnection.get(connection) ?? { held: 0 };
     this.#byConnection.set(connection, share);

@@ -10,7 +10,7 @@ import { heldBytes, type AnyOperation, type Operation } from '../operations/oper
 const backoffMinMs = 20;
 const backoffMaxMs = 50;
 
-/** A request that concerns a topic. */
+/** A request for a topic, before the router has chosen the broker group that will serve it. */
 export interface TopicRequest<Req, Res> {
   readonly operation: Operation<Req, Res>;
   readonly request: Req;
@@ -22,37 +22,53 @@ export interface CallRequest<Req, Res> {
   readonly operation: Operation<Req, Res>;
   readonly request: Req;
   readonly group: string;
-  /** Calls for the same topic share one quota of the gateway's capacity. Calls without a topic share one quota per broker group. */
+  /**
+   * The topic that the request concerns. The gateway limits its calls in flight per topic, or per broker group for calls that
+   * have no topic.
+   */
   readonly topic?: string;
-  /** Reroutes the call if the broker group refuses it with SLICE_MOVED. If this method is absent, the caller receives the refusal. */
+  /**
+   * Reroutes the call if the broker group refuses it with SLICE_MOVED, which means that the call was routed by a different
+   * placement. If this method is absent, the caller receives the refusal.
+   */
   follow?(what: CallRequest<Req, Res>, limits: CallLimits): Promise<Outcome<Res>>;
   /**
-   * Whether another broker group can serve the request now. If so, the call ends with SEND_ELSEWHERE. This method is called only
-   * while the request has definitely not reached a leader.
+   * Whether another broker group can serve the request in place of `group`. If so, the call ends with SEND_ELSEWHERE. The router
+   * asks only while it is certain that the request has not reached a leader.
    */
   hasFallback?(what: CallRequest<Req, Res>, limits: CallLimits): boolean;
 }
 
-/** Declared as a method because method parameters are bivariant, so only the caller needs to know the result type. */
+/**
+ * The callback that receives a call's outcome. The type is derived from a method because TypeScript checks method parameters
+ * bivariantly, which lets `Call` store a callback for any result type.
+ */
 export type Settle<T> = { settle(outcome: Outcome<T> | Promise<Outcome<T>>): void }['settle'];
 
 /** The services that a call needs from the router. */
 export interface CallHost {
-  /** The clock for all deadlines. */
+  /** Returns the monotonic time in ms. All deadlines refer to this clock. */
   nowMs(): number;
-  /** Called when an attempt has failed and a retry may succeed. `hint` is the current leader according to the refusing broker. */
+  /**
+   * Called when an attempt has failed and a retry may succeed. If a broker refused the attempt, `hint` names the leader that this
+   * broker reported.
+   */
   onWaiting(call: Call, hint: LeaderHint | undefined): void;
   onSettled(call: Call, outcome: Outcome<unknown>): void;
   readonly giveBack: ClusterBackend['giveBack'];
 }
 
 /**
- * One request in flight. The call makes one attempt at a time, and retries until it gets a final response or the deadline passes.
- * If an earlier attempt may have changed state (`#maybeDone`), a later refusal is reported as an unknown outcome.
+ * One request on its way to a broker group's leader. The call makes one attempt at a time, and retries until it gets a final
+ * response or its deadline passes. If an earlier attempt may have changed state (`#maybeDone`), the call reports a later refusal
+ * as an unknown outcome.
  */
 export class Call {
   readonly group: string;
-  /** Identifies the topic or broker group whose quota of the gateway's capacity this call uses. */
+  /**
+   * The key under which this call counts against the gateway's limits on calls in flight: its topic, or its broker group if it
+   * has no topic.
+   */
   readonly owner: string;
   readonly bytes: number;
   readonly deadlineMs: number;
@@ -62,7 +78,10 @@ export class Call {
   readonly #settle: Settle<unknown>;
   readonly #limits: CallLimits;
   readonly #host: CallHost;
-  /** Only calls that can wait for a long time get an abort listener. The periodic sweep detects when other calls are aborted. */
+  /**
+   * The listener on the caller's abort signal. Only calls that can wait at the leader for a long time, such as long polls, have a
+   * listener. For all other calls, `LeaderCalls` checks the signal periodically.
+   */
   readonly #onAbort: (() => void) | undefined;
   #target: Target | undefined;
   #withdraw: (() => boolean) | undefined;
@@ -102,7 +121,7 @@ export class Call {
     return this.#limits.signal.aborted;
   }
 
-  /** Whether the call is waiting and its backoff has elapsed. */
+  /** Whether the next attempt should start now: the call is unfinished, has no attempt in flight, and its backoff has elapsed. */
   due(nowMs: number): boolean {
     return !this.#settled && this.#target === undefined && nowMs >= this.#retryAtMs;
   }
@@ -213,17 +232,26 @@ export class Call {
   }
 }
 
-/** Whether the broker group refused the request because the gateway routed it by a different placement version. */
+/**
+ * Whether the broker group refused the request because its version of the topic's placement differs from the version that the
+ * gateway used for routing.
+ */
 export function wasMoved(outcome: Outcome<unknown>): boolean {
   return outcome.kind === 'refused' && outcome.code === 'SLICE_MOVED';
 }
 
-/** Whether the broker group redirected the messages to the topic's other broker groups. */
+/**
+ * Whether the broker group declined to store the messages, so that the gateway must send them to another broker group of the
+ * topic.
+ */
 export function wasRedirected(outcome: Outcome<unknown>): boolean {
   return outcome.kind === 'refused' && outcome.code === 'SEND_ELSEWHERE';
 }
 
-/** Returns the key of the capacity quota that a call uses: its topic, or its broker group if it has no topic. */
+/**
+ * Returns the key under which a call counts against the gateway's limits on calls in flight: its topic, or its broker group if it
+ * has no topic.
+ */
 export function ownerOf({ group, topic }: Pick<CallRequest<unknown, unknown>, 'group' | 'topic'>): string {
   return topic === undefined ? `group ${group}` : `topic ${topic}`;
 }

@@ -7,7 +7,7 @@ import { formatOf } from '../view/formats.ts';
 import type { CallRequest } from './call.ts';
 import type { LeaderCalls, RouterDeps } from './leader-calls.ts';
 
-/** A change that every broker group must apply. */
+/** A change to cluster-wide settings, such as users, which every broker group must apply. */
 export interface Change<Req, Res> extends Pick<CallRequest<Req, Res>, 'operation' | 'request'> {
   readonly route: EveryRoute<Req, Res>;
 }
@@ -15,8 +15,8 @@ export interface Change<Req, Res> extends Pick<CallRequest<Req, Res>, 'operation
 const incomplete = unknown('the change may not have reached all broker groups; retry it');
 
 /**
- * Applies a change to all broker groups. From data format 3 on, one broker group decides the change and the other broker groups
- * adopt its result, so concurrent changes converge to the same state everywhere.
+ * Applies a change of cluster-wide settings to all broker groups. With data format 3 or newer, one broker group commits the
+ * change first and the other broker groups adopt its result. Concurrent changes therefore converge to the same state everywhere.
  */
 export class EveryGroup {
   readonly #deps: Pick<RouterDeps, 'view' | 'onViewChange'>;
@@ -27,7 +27,7 @@ export class EveryGroup {
     this.#calls = calls;
   }
 
-  /** The caller must ensure that the cluster view contains at least one broker group. */
+  /** Applies the change to every broker group. The caller must ensure that the cluster view contains at least one broker group. */
   async change<Req, Res>(
     { operation, request, route }: Change<Req, Res>,
     limits: CallLimits,
@@ -53,8 +53,8 @@ export class EveryGroup {
   }
 
   /**
-   * The broker group to query for cluster-wide data. A broker group with an older data format may have missed changes, so it
-   * qualifies only if it is first in the cluster view.
+   * The name of the broker group from which to read cluster-wide settings. A broker group with a data format older than 3 may
+   * have missed changes, so it is chosen only if it is the first broker group in the cluster view.
    */
   get source(): string | undefined {
     const { groups } = this.#deps.view();
@@ -68,8 +68,9 @@ export class EveryGroup {
   }
 
   /**
-   * Sends the change to a broker group, and stops waiting as soon as that broker group has no leader. This is safe because its
-   * next leader fetches the change before it serves the affected data.
+   * Sends a committed change to another broker group, and returns whether that broker group has or will have the change. Stops
+   * waiting as soon as the broker group has no leader, because its next leader fetches missed changes before it serves the
+   * affected data.
    */
   async #propagate<Req, Res>(call: CallRequest<Req, Res>, { deadlineMs }: CallLimits): Promise<boolean> {
     const leaderless = new AbortController();
@@ -85,7 +86,10 @@ export class EveryGroup {
   }
 }
 
-/** Whether a new leader of the broker group fetches the cluster-wide changes that it missed (`src/broker/settings-reconciler.ts`). */
+/**
+ * Whether the broker group's data format is new enough that a new leader fetches the changes to cluster-wide settings that it
+ * missed. See `src/broker/settings-reconciler.ts`.
+ */
 export function catchesUp(group: BrokerGroupInfo): boolean {
   return formatOf(group) >= dataFormats.spread;
 }

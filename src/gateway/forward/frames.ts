@@ -6,21 +6,28 @@ import { dataFormats } from '../../model/data-formats.ts';
 import { decodeFrame, finishFrame, frameWriter } from '../../proto/frame.ts';
 import type { AnyOperation } from '../operations/operation.ts';
 
-/** The payload format version of forward frames. A frame with a different version breaks the stream. */
+/**
+ * The version of the frame format that gateways and leaders exchange. A receiver ends the stream if a frame has a different
+ * version.
+ */
 const version = 2;
 /**
- * The version is followed by a CRC-32 of the rest of the payload. TCP's checksum misses some corruption, which could alter a
- * message before it is stored, or confirm the wrong message to a producer.
+ * The byte offset of the CRC-32 in a frame's payload. The CRC follows the version byte and covers the rest of the payload. It is
+ * needed because TCP's checksum misses some corruption, which could alter a message before it is stored, or confirm the wrong
+ * message to a producer.
  */
 const crcAt = 1;
 const crcEnd = crcAt + 4;
 /**
- * A frame is sent when it reaches this size, and a larger request gets its own frame. A slow link transfers one frame of this
- * size per second, so responses keep arriving.
+ * The size at which a frame is sent without waiting for more entries. A larger request gets its own frame. Even a slow link
+ * transfers one frame of this size per second, so responses keep arriving.
  */
 const frameBytesTarget = 128 * 1024;
 
-/** The leader of a broker group according to one of its brokers. `leader` is undefined if that broker is not aware of a leader. */
+/**
+ * One broker's report of which broker leads its broker group, and in which Raft term. `leader` is undefined if the reporting
+ * broker knows of no leader.
+ */
 export interface LeaderHint {
   readonly leader: string | undefined;
   readonly term: number;
@@ -33,11 +40,17 @@ export interface Entry {
   readonly body: Reader;
 }
 
-/** Packs entries (u32 bytes after this field, u8 code, u32 id, body) into frames of about `frameBytesTarget`. */
+/**
+ * Batches requests, replies and notices into frames of about `frameBytesTarget` bytes. Each item is written as one entry: the
+ * length of the rest of the entry (u32), a code (u8), a request id (u32) and the body.
+ */
 export class FramePacker {
   readonly #group: string;
   #writer: Writer | undefined;
-  /** The initial size of the next buffer. It follows the size of the last frame, because growing a buffer requires a copy. */
+  /**
+   * The initial size in bytes of the next frame's buffer. It is derived from the size of the previous frame, because growing a
+   * buffer requires a copy.
+   */
   #capacity = 4096;
 
   constructor(group: string) {
@@ -52,7 +65,10 @@ export class FramePacker {
     return this.#writer?.length ?? 0;
   }
 
-  /** Starts an entry and returns the handle to pass to `end`. */
+  /**
+   * Starts an entry in the current frame. The caller must write the entry's body to the returned `writer`, and then pass the
+   * returned object to `end`.
+   */
   begin(code: number, id: number): { writer: Writer; at: number } {
     const writer = (this.#writer ??= frameWriter(this.#capacity).u8(version).u32(0).string(this.#group));
     const at = writer.length;
@@ -69,7 +85,7 @@ export class FramePacker {
     entry.writer.truncate(entry.at);
   }
 
-  /** Returns the packed frame, or undefined if nothing was added. */
+  /** Finishes and returns the current frame. Returns undefined if no entry was added since the previous call. */
   take(): Buffer | undefined {
     const writer = this.#writer;
     this.#writer = undefined;
@@ -97,15 +113,21 @@ export function readEntries(message: Buffer, visit: (group: string, entry: Entry
 }
 
 /**
- * Codes of notices, which are entries that get no response. `cancelReceive` contains a request id; other notices contain a client
- * id.
+ * The entry codes of notices, which are one-way messages from a gateway to a leader. The body of `cancelReceive` is a request id,
+ * and the body of the other notices is a client id.
  */
 export const noticeCode = { cancelReceive: 3, clientAlive: 11, clientGone: 12 } as const;
-/** The code of a request that asks a broker which broker leads its broker group. The response is always a `LeaderHint`. */
+/**
+ * The entry code of the `whoLeads` request, which asks a broker for the current leader of its broker group. The response is
+ * always a `LeaderHint`.
+ */
 export const whoLeadsCode = 13;
-/** A `whoLeads` request with this id also asks for the newest data format that the broker supports. No other request uses this id. */
+/**
+ * The request id that turns a `whoLeads` request into a format query: the broker also reports the newest data format that it
+ * supports. No other request uses this id.
+ */
 export const formatQueryId = 0;
-/** Codes of reply entries. */
+/** The entry codes of the replies that a broker sends to a gateway. */
 export const replyCode = { done: 0, refused: 1, unknown: 2, leader: 3 } as const;
 
 function writeHint(writer: Writer, hint: LeaderHint): void {
@@ -117,7 +139,10 @@ function readHint(reader: Reader): LeaderHint {
   return { leader: leader === '' ? undefined : leader, term: reader.u64() };
 }
 
-/** Packs the response to request `id`. A refusal includes the leader hint, so that the gateway knows where to retry. */
+/**
+ * Adds the response to request `id` to the current frame. A refusal also names the current leader, so that the gateway can retry
+ * there.
+ */
 export function packOutcome(
   packer: FramePacker,
   id: number,
@@ -141,13 +166,19 @@ export function packLeader(packer: FramePacker, id: number, hint: LeaderHint): v
   packer.end(entry);
 }
 
-/** Reads the reply to a format query. A broker that supports only data format 1 replies with just the hint. */
+/**
+ * Returns the newest data format that a broker supports, from its reply to a format query. A broker that supports only data
+ * format 1 omits the number and replies with just the leader hint.
+ */
 export function readFormat({ body }: Entry): number {
   readHint(body);
   return body.remaining > 0 ? body.varint() : dataFormats.first;
 }
 
-/** Reads a reply entry. `operation` is undefined for `whoLeads`, whose reply contains only the hint. */
+/**
+ * Decodes a broker's reply to a request for `operation`. `operation` is undefined for a `whoLeads` request, whose reply only
+ * names the leader.
+ */
 export function readOutcome(
   entry: Entry,
   operation: AnyOperation | undefined,
@@ -169,7 +200,7 @@ export function readOutcome(
   }
 }
 
-/** Maps an unknown error code from a newer version to INTERNAL. */
+/** Reads an error code. A code that only newer versions define is mapped to INTERNAL. */
 function readCode(reader: Reader): ErrorCode {
   const code = reader.string();
   return isErrorCode(code) ? code : 'INTERNAL';

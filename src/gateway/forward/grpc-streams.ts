@@ -17,22 +17,25 @@ export const forwardMethod = rawMethod('/flotilla.v1.Forward/Stream', {
   responseStream: true,
 });
 
-/** An empty message that notifies the gateway that a piece of its frame has arrived. */
+/**
+ * An empty gRPC message that the leader sends for each piece of an incomplete frame. It shows the gateway that the stream is
+ * making progress while a large frame is in transit.
+ */
 const moved = Buffer.alloc(0);
 
 const linkOptions = {
   'grpc.initial_reconnect_backoff_ms': 50,
   'grpc.min_reconnect_backoff_ms': 50,
   'grpc.max_reconnect_backoff_ms': 500,
-  // Detects a peer that vanished while the stream was idle. The timeout is long because on a slow link the ping response queues
-  // behind large frames.
+  // Keepalive pings detect a peer that vanished while the stream was idle. The timeout is long, because on a slow link the ping
+  // response queues behind large frames.
   'grpc.keepalive_time_ms': 5000,
   'grpc.keepalive_timeout_ms': 20_000,
 } as const;
 
 type PeerDialer = Pick<Dialer, 'credentials' | 'connections'>;
 
-/** Opens gRPC streams to one peer port. */
+/** Opens gRPC streams to one broker's peer port, the port on which brokers serve other servers of the cluster. */
 class GrpcChannel implements Channel {
   readonly #address: string;
   readonly #dialer: PeerDialer;
@@ -119,12 +122,13 @@ class GrpcOpened implements OpenedStream {
   }
 }
 
-/** Returns false if the stream's buffer is full. */
+/** Writes a frame to a stream. Returns false if the stream's buffer is full. */
 type Write = (frame: Buffer) => boolean;
 
 /**
- * Returns a function that writes frames, split into pieces if the other end can reassemble them.
- * @param headers the headers received from the other end
+ * Returns a function that writes frames to the gRPC call. The function splits large frames into pieces if the other end can
+ * reassemble them.
+ * @param headers the headers received from the other end, which say whether it can reassemble pieces
  */
 function writerOf(call: { write(message: Buffer): boolean }, headers: Metadata): Write {
   if (!takesPieces(headers)) return (frame) => call.write(frame);
@@ -146,7 +150,10 @@ function reasonOf(error: unknown): string {
   return toError(error).message;
 }
 
-/** Serves one call of the forward method as a stream, and passes its events to the handler that `accept` returns. */
+/**
+ * Serves an incoming `Forward/Stream` gRPC call from a gateway. Passes the stream to `accept`, and delivers the stream's events
+ * to the handler that `accept` returns.
+ */
 export function acceptGrpc(
   call: ServerDuplexStream<Buffer, Buffer>,
   accept: (stream: AcceptedStream) => StreamEvents,
@@ -195,7 +202,10 @@ export function acceptGrpc(
   call.sendMetadata(joiningHeaders());
 }
 
-/** Returns the real clock and network for a router. The router uses the credentials for every connection to a peer port. */
+/**
+ * Returns the real clock and network for a router, as opposed to simulated ones. The router uses `credentials` for every
+ * connection to another broker.
+ */
 export function systemPlatform(
   credentials: ChannelCredentials,
   connections?: ConnectionObserver,

@@ -25,40 +25,43 @@ import type { ClusterView } from '../../model/cluster.ts';
 export interface RouterDeps {
   readonly platform: RouterPlatform;
   readonly view: () => ClusterView;
-  /** Calls `listener` after each view change. Returns a function that unsubscribes. */
+  /** Calls `listener` after each change of the cluster view. Returns a function that unsubscribes. */
   readonly onViewChange: (listener: () => void) => () => void;
   readonly localLeader: (group: string) => BrokerGroupLeader | undefined;
   /** The broker name of this process, if it is a broker. */
   readonly selfName?: string;
-  /** The limits of each forward stream. */
+  /** The limits of each stream on which this gateway forwards requests to a leader. */
   readonly limits?: ForwardLimits;
   /**
-   * Limits on all calls in flight, including calls that wait for a leader. One topic or broker group may use at most as much
-   * capacity as remains free for all other calls.
+   * The maximum number and total size of this gateway's calls in flight, including calls that wait for a leader. The calls for
+   * one topic or broker group may use at most as much capacity as they leave free for other calls.
    * @default 65536 calls, 128 MiB
    */
   readonly callLimits?: { readonly calls: number; readonly bytes: number };
-  /** Counts refused calls. */
+  /** Counts the calls that are refused because a limit is reached. */
   readonly refusals?: Refusals;
   readonly sendTimes?: SendTimes;
 }
 
-/** How often the calls are checked while any call waits for a leader. Otherwise the longer `deadlineSweepMs` applies. */
+/**
+ * The interval at which calls are checked for due retries, deadlines and cancellation while at least one call waits for a leader.
+ * At other times, the longer `deadlineSweepMs` applies.
+ */
 const waitingSweepMs = 10;
 const deadlineSweepMs = 40;
 const probeEveryMs = 50;
 const aliveFlushMs = 200;
 const aliveMax = 16_384;
 
-/** The capacity used by the calls for one topic or one broker group. */
+/** The number and total size of the calls in flight for one topic, or for one broker group if the calls have no topic. */
 interface CallShare {
   readonly calls: Share;
   readonly bytes: Share;
 }
 
 /**
- * Delivers calls to the leader of their broker group. Retries a call until its deadline after a transient refusal, a broken
- * stream or a leader change. One timer serves all calls.
+ * Sends each call to the leader of the call's broker group. After a transient refusal, a broken stream or a leader change, this
+ * class retries the call until its deadline. One timer drives the retries and deadlines of all calls.
  */
 export class LeaderCalls implements Disposable {
   readonly #deps: RouterDeps;
@@ -70,7 +73,7 @@ export class LeaderCalls implements Disposable {
   readonly #probedAtMs = new Map<string, number>();
   readonly #host: CallHost;
   #aliveTimer: Scheduled | undefined;
-  /** The capacity in use, keyed by `Call.owner`. */
+  /** The number and total size of the calls in flight for each topic or broker group, keyed by `Call.owner`. */
   readonly #shares = new Map<string, CallShare>();
   #bytes = 0;
   #sweepTimer: Scheduled | undefined;
@@ -198,7 +201,7 @@ export class LeaderCalls implements Disposable {
     this.#leaders.prune();
   }
 
-  /** Sends the broker group's calls to its current leader if they are waiting or were sent to another broker. */
+  /** Sends all pending calls for a broker group to its current leader, except the calls that this leader has already received. */
   #redirect(group: string): void {
     const target = this.#leaders.target(group);
     if (target === undefined) return;
@@ -209,7 +212,7 @@ export class LeaderCalls implements Disposable {
     }
   }
 
-  /** Asks a broker for its broker group's leader, at most once every `probeEveryMs` per broker group. */
+  /** Asks one of a broker group's brokers which broker is the leader. Each broker group is asked at most once every `probeEveryMs`. */
   #probe(group: string): void {
     const now = this.#host.nowMs();
     if (now - (this.#probedAtMs.get(group) ?? -Infinity) < probeEveryMs) return;

@@ -6,9 +6,15 @@ import type { AnyOperation } from '../operations/operation.ts';
 import type { ForwardLimits, RouterPlatform } from './service-deps.ts';
 import type { BrokerGroupInfo, ClusterView } from '../../model/cluster.ts';
 
-/** A leader that accepts requests. Two targets are the same leader if and only if they are the same object. */
+/**
+ * A broker group's leader, in this process or remote, to which the gateway can send requests. Each leader has exactly one
+ * `Target` object, so callers compare targets by identity.
+ */
 export interface Target {
-  /** Returns a function that withdraws the request and reports whether it definitely never reached the leader. */
+  /**
+   * Sends a request to the leader. Returns a function that withdraws the request. That function returns true if the request
+   * definitely never reached the leader.
+   */
   run(operation: AnyOperation, request: unknown, reply: LinkReply): () => boolean;
   notify(code: number, clientId: string): void;
 }
@@ -19,7 +25,7 @@ interface LeadersDeps {
   readonly localLeader: (group: string) => BrokerGroupLeader | undefined;
   readonly selfName: string | undefined;
   readonly limits: ForwardLimits;
-  /** Called when a hint names a newer leader than the view does. */
+  /** Called when a broker reports a leader of `group` that is newer than the leader in the cluster view. */
   readonly onHint: (group: string) => void;
 }
 
@@ -66,16 +72,16 @@ class RemoteTarget implements Target {
 }
 
 /**
- * Tracks the leader of each broker group and owns the forward streams. Unless this broker is the leader itself, the leader comes
- * from the cluster view or from a newer hint by another broker. While the leader is unknown, the broker group's brokers are
- * probed in turn.
+ * Tracks the leader of each broker group, and owns the streams on which requests are forwarded to remote leaders. Unless this
+ * broker leads the broker group itself, the leader's name comes from the cluster view or from a newer report by another broker (a
+ * hint). While the leader is unknown, this class asks the broker group's brokers in turn.
  */
 export class Leaders {
   readonly #deps: LeadersDeps;
   readonly #hints = new Map<string, LeaderHint>();
   readonly #local = new Map<string, LocalTarget>();
   readonly #remote = new Map<string, RemoteTarget>();
-  /** Links with a probe in flight. */
+  /** The links to brokers that were asked for their leader and have not responded yet. */
   readonly #probed = new Set<ForwardLink>();
   #probeTurn = 0;
 
@@ -83,7 +89,7 @@ export class Leaders {
     this.#deps = deps;
   }
 
-  /** Returns the current leader, if one is known. */
+  /** Returns the broker group's current leader, or undefined if no leader is known. */
   target(groupName: string): Target | undefined {
     const local = this.#deps.localLeader(groupName);
     if (local !== undefined) return this.#localTarget(groupName, local);
@@ -91,13 +97,16 @@ export class Leaders {
     const group = this.#deps.view().groups.find(({ name }) => name === groupName);
     if (group === undefined) return undefined;
     const name = this.#leaderName(group);
-    // The view may still name this broker after it stepped down.
+    // The cluster view may still name this broker as the leader after it has stepped down.
     if (name === undefined || name === this.#deps.selfName) return undefined;
     const address = group.brokers.find((broker) => broker.name === name)?.peerAddress;
     return address === undefined ? undefined : this.#remoteTarget(groupName, address);
   }
 
-  /** Adopts a leader hint if it is newer than the cluster view and all earlier hints. A stale hint must not trigger a retry. */
+  /**
+   * Records the leader that a broker reported, if the report is newer than the cluster view and all earlier reports. A stale
+   * report is ignored, because it must not trigger a retry.
+   */
   learn(group: string, hint: LeaderHint): void {
     const viewed = this.#deps.view().groups.find(({ name }) => name === group);
     if (hint.leader === undefined || hint.term <= (this.#hints.get(group)?.term ?? -1)) return;
@@ -107,8 +116,8 @@ export class Leaders {
   }
 
   /**
-   * Asks one broker of the broker group, in round-robin order, which broker is the leader. A broker with a probe in flight is
-   * skipped, because even a late response to that probe is used.
+   * Asks one of the broker group's brokers, in round-robin order, which broker is the leader. Skips a broker that has not
+   * responded to the previous query yet, because even a late response is still used.
    */
   probe(groupName: string): void {
     const group = this.#deps.view().groups.find(({ name }) => name === groupName);

@@ -17,12 +17,15 @@ import {
 import type { ForwardLimits } from './service-deps.ts';
 import type { Channel, OpenedStream } from './streams.ts';
 
-/** Called once with a request's outcome. After a request is withdrawn, it is called only for long-running operations (`parks`). */
+/**
+ * The callback that receives a forwarded request's outcome, at most once. After a request is withdrawn, the callback still runs
+ * only if the operation can wait at the leader (`Operation.parks`).
+ */
 export type LinkReply = (outcome: Outcome<unknown>, hint: LeaderHint | undefined) => void;
 
 interface Request {
   readonly id: number;
-  /** Undefined for a `whoLeads` request. */
+  /** The operation to run, or undefined for a `whoLeads` request, which asks the broker for its leader. */
   readonly operation: AnyOperation | undefined;
   readonly request: unknown;
   readonly reply: LinkReply;
@@ -31,7 +34,7 @@ interface Request {
 }
 interface Notice {
   readonly code: number;
-  /** The request id for `cancelReceive`, and the client id for the other notices. */
+  /** What the notice refers to: a request id for `cancelReceive`, and a client id for the other notices. */
   readonly subject: number | string;
 }
 
@@ -39,15 +42,15 @@ const idsEnd = 0xffff_ffff;
 const noticesMax = 16_384;
 const pingIntervalMs = 1000;
 /**
- * The stream is considered broken after this many seconds without incoming data. A large frame does not trigger this timeout,
- * because each of its pieces counts as data.
+ * The link treats its stream as broken after this many seconds with pending requests but no incoming data. A large frame does not
+ * trigger this timeout, because it is transferred in pieces and each piece counts as data.
  */
 const silentSecondsMax = 10;
 
 /**
- * The gateway's end of one forward stream. All requests from one event loop turn are sent in one frame. The stream opens on
- * demand, and the next request reopens it after a failure. When the stream breaks, sent requests end with an unknown outcome, and
- * unsent requests are refused.
+ * The gateway's end of the stream on which it forwards requests to one broker. All requests from one event loop turn are sent in
+ * one frame. The stream opens on demand, and the next request reopens it after a failure. When the stream breaks, requests that
+ * were sent end with an unknown outcome, and requests that were not sent are refused.
  */
 export class ForwardLink {
   readonly #channel: Channel;
@@ -55,7 +58,7 @@ export class ForwardLink {
   readonly #limits: ForwardLimits;
   readonly #packer: FramePacker;
   readonly #requests = new Map<number, Request>();
-  /** Unsent items, in order. */
+  /** The requests and notices that have not been sent yet, oldest first. */
   #queue: (Request | Notice)[] = [];
   #bytes = 0;
   #notices = 0;
@@ -69,10 +72,13 @@ export class ForwardLink {
   #flushScheduled = false;
   #closed = false;
   #watch: Scheduled | undefined;
-  /** The time since data last arrived. It is counted in timer ticks, so that a suspension of this process does not add to it. */
+  /**
+   * The number of seconds since data last arrived on the stream. The link counts timer ticks instead of reading a clock, so that
+   * time during which this process was suspended does not count.
+   */
   #silentSeconds = 0;
 
-  /** Takes ownership of the channel. */
+  /** The link takes ownership of `channel`, and closes it in `close`. */
   constructor(channel: Channel, options: { group: string; limits: ForwardLimits; clock: Clock }) {
     this.#channel = channel;
     this.#clock = options.clock;
@@ -101,9 +107,9 @@ export class ForwardLink {
   }
 
   /**
-   * Withdraws a request. Returns true if the request definitely never left this process. A long-running request (`parks`) that
-   * was already sent stays tracked until the leader responds or the stream ends, so that messages leased at the last moment can
-   * be given back.
+   * Withdraws a request, and returns true if the request definitely never left this process. If a long poll (`Operation.parks`)
+   * was already sent, the link cancels it but still waits until the leader responds or the stream ends. Messages that the leader
+   * leased just before the cancellation can then be given back.
    */
   withdraw(id: number): boolean {
     const request = this.#requests.get(id);
@@ -114,7 +120,10 @@ export class ForwardLink {
     return !request.sent;
   }
 
-  /** Sends a best-effort notice. It is dropped if the stream is down or too many notices are queued. */
+  /**
+   * Sends a one-way notice that a client is alive or gone. The notice is dropped if the stream is down or too many notices are
+   * queued.
+   */
   notify(code: number, clientId: string): void {
     if (this.#closed || this.#notices >= noticesMax) return;
     this.#enqueue({ code, subject: clientId });
@@ -165,9 +174,9 @@ export class ForwardLink {
   }
 
   /**
-   * Queries the leader's data format in a checksummed frame, because headers without a format may be corrupt instead of coming
-   * from an old broker. Wrongly assuming format 1 would make the link send a pack as single messages, which the leader would not
-   * recognize as duplicates of that pack.
+   * Asks the leader for its newest data format, in a frame that has a checksum. The stream's response headers named no newer
+   * format, but that can mean corruption as well as an old broker. If the link wrongly assumed format 1, it would resend a pack
+   * as single messages, which the leader would not recognize as duplicates of the pack.
    */
   #queryFormat(): void {
     this.#packer.end(this.#packer.begin(whoLeadsCode, formatQueryId));
@@ -175,8 +184,8 @@ export class ForwardLink {
   }
 
   /**
-   * Detects a stream that is open but stalled, for example by corruption. Sends `whoLeads` as a ping, because a running leader
-   * responds to it immediately.
+   * Runs every second to detect a stream that is open but stalled, for example by corruption. Sends a `whoLeads` request as a
+   * ping, because a running broker responds to that request immediately.
    */
   #checkLiveness(): void {
     if (this.#requests.size === 0) return;
@@ -259,7 +268,10 @@ export class ForwardLink {
     }
   }
 
-  /** Completes the request that a reply belongs to. A reply to a request that was withdrawn and is no longer tracked is ignored. */
+  /**
+   * Passes a reply from the leader to the callback of the matching request. The reply is ignored if the request was withdrawn and
+   * is no longer tracked.
+   */
   #onReply(group: string, entry: Entry): void {
     if (entry.id === formatQueryId) return this.#onOpen(readFormat(entry));
     const request = this.#requests.get(entry.id);

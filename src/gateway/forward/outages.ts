@@ -3,16 +3,19 @@ import { ownersOf, type Placement } from '../../model/placement.ts';
 import { mark } from '../../marks/marks.ts';
 import type { Clock } from '../../runtime/clock.ts';
 
-/** An upper bound on the duration of an election. */
+/** The longest time that a leader election is expected to take. */
 const electionMaxMs = 5000;
 /**
- * How long new messages wait for their broker group's leader before they go to a fallback broker group. After the leader returns,
- * the fallback broker group is checked for duplicates for the same length of time.
+ * How long a broker group may be leaderless before the gateway sends its new messages to another broker group of the topic (the
+ * fallback). Once a leader is back, the gateway checks the fallback for duplicates for the same length of time.
  */
 export const awayAfterMs = 10_000;
-/** How long to check other broker groups for duplicates of sends that a previous leader redirected to them. */
+/**
+ * How long after a leader redirected a send to another broker group the gateway may still have to check that broker group for
+ * duplicates. The check is needed after a leader change, because the new leader has no record of the redirect.
+ */
 const redirectWindowMs = 60_000;
-/** The maximum delay between the first and the last gateway learning that a leader has failed or returned. */
+/** The longest expected time between the first and the last gateway learning that a broker group has lost or regained its leader. */
 const viewSkewMs = 2500;
 
 interface OutageDeps {
@@ -21,17 +24,20 @@ interface OutageDeps {
   readonly onViewChange: (listener: () => void) => () => void;
 }
 
-/** Records that a broker group's leader redirected sends. A later leader has no record of the redirected message ids. */
+/**
+ * Records that a broker group's leader in Raft term `term` redirected sends to other broker groups. The gateway keeps this record
+ * because the next leader will not know which messages were redirected.
+ */
 interface Redirects {
   readonly term: number;
   readonly untilMs: number;
-  /** Until this time, retries may be duplicates of sends that an earlier leader of the broker group redirected. */
+  /** Until this monotonic time, a retry may duplicate a send that a leader from before `term` redirected. */
   readonly formerUntilMs: number;
 }
 
 /**
- * Tracks how long each broker group has been leaderless, as seen by this process, and when it last redirected sends. In both
- * cases, another broker group (the fallback) may have stored messages in its place.
+ * Tracks how long each broker group has been leaderless, as seen by this process, and when each broker group last redirected a
+ * send. In both situations, another broker group (the fallback) may have stored messages that were meant for it.
  */
 export class Outages implements Disposable {
   readonly #deps: OutageDeps;
@@ -40,10 +46,13 @@ export class Outages implements Disposable {
    * leaderless.
    */
   readonly #since = new Map<string, number>();
-  /** When each broker group regained a leader after an outage during which its messages may have gone to a fallback broker group. */
+  /**
+   * When each broker group regained a leader, in monotonic ms. An outage is recorded only if it was long enough for gateways to
+   * send the broker group's messages elsewhere.
+   */
   readonly #returned = new Map<string, number>();
   readonly #redirects = new Map<string, Redirects>();
-  /** Every broker group that the view has ever listed. */
+  /** The name of every broker group that the cluster view has ever listed. */
   readonly #listed = new Set<string>();
   readonly #unsubscribe: () => void;
   readonly #startedMs: number;
@@ -68,8 +77,9 @@ export class Outages implements Disposable {
   }
 
   /**
-   * Whether the broker group's new messages should go to a fallback broker group.
-   * @param isFirstAttempt true if the broker group cannot have stored the messages already, which allows a shorter wait
+   * Whether the broker group has been leaderless for so long that its new messages should go to another broker group of the
+   * topic.
+   * @param isFirstAttempt true if no earlier attempt can have stored the messages, which allows a shorter wait
    */
   isAway(group: string, isFirstAttempt = false): boolean {
     const since = this.#sinceOf(group);
@@ -82,16 +92,16 @@ export class Outages implements Disposable {
   }
 
   /**
-   * Whether the broker group has left the cluster permanently. A broker group that is missing from the cluster view may also have
-   * just joined. It counts as gone only if the view listed it earlier, or if the placement gives it no slices, which is never
-   * true of a new broker group.
+   * Whether the broker group has left the cluster permanently. Being absent from the cluster view is not enough, because the
+   * broker group may have just joined. It must also have been in an earlier view, or own no slices in `placement`. A newly added
+   * broker group always owns slices.
    */
   isGone(group: string, placement?: Placement): boolean {
     if (this.#infoOf(group) !== undefined || !isComplete(this.#deps.view())) return false;
     return this.#listed.has(group) || (placement !== undefined && !ownersOf(placement).includes(group));
   }
 
-  /** Records that the broker group's leader redirected a message. */
+  /** Records that the broker group's leader redirected a send to another broker group. */
   noteRedirect(group: string): void {
     const term = this.#infoOf(group)?.term ?? 0;
     const known = this.#redirects.get(group);
@@ -115,8 +125,8 @@ export class Outages implements Disposable {
   }
 
   /**
-   * Whether a fallback broker group may have stored messages whose retries now go to the given broker group. That is possible if
-   * the given broker group is or recently was leaderless, or if its previous leader redirected sends.
+   * Whether another broker group may recently have stored messages in place of `group`, so that retries must be checked for
+   * duplicates there. That is possible if `group` is or recently was leaderless, or if its previous leader redirected sends.
    */
   mayHaveFallback(group: string): boolean {
     if (this.#previousLeaderRedirected(group)) return true;
@@ -159,8 +169,9 @@ export class Outages implements Disposable {
   }
 
   /**
-   * Whether the outage may have lasted long enough for another gateway to use a fallback broker group. Also returns true if the
-   * outage began before this process started, because its length is unknown.
+   * Whether a broker group that has been leaderless since the monotonic time `since` may have been down long enough for another
+   * gateway to send its messages elsewhere. Also returns true if the outage may have begun before this process started, because
+   * its length is then unknown.
    */
   #mayBeLong(since: number): boolean {
     return since < this.#startedMs + viewSkewMs || this.#nowMs() - since >= viewSkewMs;

@@ -5,7 +5,10 @@ import type { CallRequest } from './call.ts';
 import type { LeaderCalls } from './leader-calls.ts';
 import type { Outages } from './outages.ts';
 
-/** The minimum wait for a leader. A broker group's own brokers may report a new leader this much earlier than the cluster view. */
+/**
+ * The minimum time that a call waits for a leaderless broker group. The wait is useful because the broker group's own brokers may
+ * report a new leader up to this long before the cluster view shows it.
+ */
 const leaderHintMs = 200;
 
 interface PartCallsDeps {
@@ -15,8 +18,8 @@ interface PartCallsDeps {
 }
 
 /**
- * Calls broker groups for callers that accept a partial result. Skips a broker group that has been leaderless for longer than an
- * election takes.
+ * Calls a broker group on behalf of a caller that accepts a partial result. The call returns 'missing' instead of waiting if the
+ * broker group has been leaderless for longer than an election takes.
  */
 export class PartCalls {
   readonly #deps: PartCallsDeps;

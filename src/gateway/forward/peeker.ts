@@ -12,7 +12,7 @@ import type { LeaderCalls } from './leader-calls.ts';
 interface Holders {
   readonly groups: readonly string[];
   readonly type: TopicType | undefined;
-  /** The placement version, which changes when the topic is deleted and created again. */
+  /** The version of the topic's placement. It distinguishes this topic from a deleted topic that had the same name. */
   readonly incarnation: number;
 }
 
@@ -23,24 +23,37 @@ interface Place {
   readonly pollMs: number;
 }
 
-/** The timeout of a peek. A slower leader is skipped, because the next broker group may have messages too. */
+/**
+ * The timeout of a peek, which asks a leader whether it has messages without leasing any. The gateway skips a leader that is
+ * slower, because another broker group may have messages too.
+ */
 const turnMs = 100;
-/** The longer peek timeout, used if all broker groups are peeked without waiting or if the consumer group is new to a broker group. */
+/**
+ * The longer timeout for a peek (asking a leader whether it has messages). It applies when the gateway asks all broker groups
+ * without long-polling, and when the consumer group is new to one of the broker groups.
+ */
 const responseMs = 1000;
 const begunMax = 4096;
-/** How long to wait for messages after a successful peek. If another consumer leased them first, the gateway resumes peeking. */
+/**
+ * How long a receive call waits at a broker group that has just reported available messages. If another consumer leased those
+ * messages first, the gateway asks all broker groups again after this time.
+ */
 const takeMs = 50;
 
 /**
- * Receives from topics that span several broker groups. It first peeks (asks for available messages without leasing them), and
- * then receives from a broker group that has messages. An unresponsive broker group therefore holds no leases. If a broker group
- * joins the topic during a long poll, the leaders end the poll, and the next poll includes the new broker group.
+ * Receives messages from a topic that spans several broker groups. The gateway first peeks: it asks the broker groups whether
+ * they have messages, without leasing any. It then receives from one broker group that has messages, so an unresponsive broker
+ * group holds no leases. If a broker group joins the topic during a long poll, the leaders end the poll, and the next poll
+ * includes the new broker group.
  */
 export class Peeker {
   readonly #clock: Clock;
   readonly #calls: LeaderCalls;
   #turn = 0;
-  /** The broker groups in which a consumer group is known to have a start position, keyed by consumer group, topic and incarnation. */
+  /**
+   * For each consumer group and topic, the broker groups that are known to have stored the consumer group's start offset. The key
+   * also contains the placement version, which distinguishes a topic that was deleted and created again.
+   */
   readonly #begun = new Map<string, Set<string>>();
 
   constructor(clock: Clock, calls: LeaderCalls) {
@@ -78,8 +91,8 @@ export class Peeker {
   }
 
   /**
-   * Rotates the broker groups so that each is first equally often. A retry starts at the same broker group as its first attempt,
-   * on any gateway.
+   * Returns the broker groups in rotated order, so that each is asked first equally often. The rotation depends on the attempt id
+   * if there is one, so a retry on any gateway starts at the same broker group as the first attempt.
    */
   #inTurn(groups: readonly string[], attemptId: string): readonly string[] {
     const at = (attemptId === '' ? this.#turn++ : crc32(attemptId)) % groups.length;
@@ -98,13 +111,14 @@ export class Peeker {
   }
 
   /**
-   * Peeks without waiting, normally only at the first broker group that has a leader. More broker groups are included in these
-   * cases:
-   * - A FIFO topic needs all of them, because a retry must find the messages of its first attempt.
-   * - A PRIORITY topic needs all of them, because the highest priority comes first.
-   * - A new consumer group must get a start position in all of them before its first response. Otherwise, if it starts at the
-   * latest message, it would miss messages that the other broker groups store in the meantime.
-   * - A retry for a lost batch even waits for leaderless broker groups, because leasing new messages would use up its attempt id.
+   * Asks for available messages without waiting for new ones, and returns the best broker group to receive from. Normally asks
+   * only the first broker group that has a leader, with these exceptions:
+   * - For a FIFO topic, it asks all broker groups, because a retry must find the messages leased by its first attempt.
+   * - For a PRIORITY topic, it asks all broker groups, because the highest priority must be delivered first.
+   * - For a new consumer group, it asks all broker groups, so that each sets a start offset before the first response. A consumer
+   * group that starts at the latest message would otherwise miss messages that the other broker groups store in the meantime.
+   * - For a retry of a lost batch, it even waits for leaderless broker groups, because leasing new messages would use up the
+   * attempt id.
    */
   async #peekOnce(
     request: ReceiveRequest,
@@ -131,7 +145,10 @@ export class Peeker {
     return best && placeOf(best.group, best.outcome);
   }
 
-  /** Peeks at all broker groups until one of them has messages. The result is undefined if no broker group has messages. */
+  /**
+   * Asks all broker groups concurrently for available messages, and returns the first broker group that has some. The result is
+   * undefined if none has messages within `request.pollMs`.
+   */
   #peekAt(
     request: PeekRequest,
     groups: readonly string[],
@@ -160,7 +177,8 @@ export class Peeker {
         remaining -= 1;
         hasResponse ||= outcome.kind === 'done';
         if (place !== undefined) finish(done(place));
-        // A waiting peek returns empty only when its time is up, and the other peeks end at the same time.
+        // A long-polling peek returns empty only when its poll time is over, and the peeks at the other broker groups end at the
+        // same time.
         else if (hasResponse && (waits || remaining === 0)) finish(done(undefined));
         else if (remaining === 0 && outcome.kind !== 'done') finish(outcome);
       };
@@ -183,15 +201,19 @@ export class Peeker {
 }
 
 /**
- * Returns where to receive after a peek, or undefined if the peek found nothing. If the leader does not support peeks, the
- * gateway sends it an ordinary long poll instead.
+ * Converts a broker group's response to a peek (a query for available messages) into instructions for the receive call. Returns
+ * undefined if the broker group has no messages. If its leader is too old to support peeks, the receive call becomes an ordinary
+ * long poll.
  */
 function placeOf(group: string, outcome: Outcome<PeekResult>): Place | undefined {
   if (outcome.kind === 'refused' && outcome.code === 'UNSUPPORTED') return { group, pollMs: Infinity };
   return outcome.kind === 'done' && outcome.value.has !== 'nothing' ? { group, pollMs: takeMs } : undefined;
 }
 
-/** Ranks a peek result. Messages that are already leased to this attempt id rank highest, followed by the highest priority. */
+/**
+ * Scores a broker group's report of available messages, so that the gateway can receive from the broker group with the highest
+ * score. Messages that are already leased to this attempt id score highest. Other messages score by priority.
+ */
 function rankOf(outcome: Outcome<PeekResult>): number {
   if (outcome.kind !== 'done' || outcome.value.has === 'nothing') return -1;
   // In a PRIORITY topic, each broker group has one queue per priority, so the queue id gives the priority.

@@ -2,7 +2,10 @@ import { leaseLimits } from '../../store/lease-limits.ts';
 
 const keptMs = leaseLimits.lostResponsesMs;
 
-/** Tracks the clients that recently received a response. If the gateway fails, those responses may be lost. */
+/**
+ * Tracks the clients for which a leader recently sent leased messages to one gateway. If the stream to that gateway breaks, the
+ * messages may not have reached these clients.
+ */
 export class RecentResponses {
   /** The monotonic time of each client's last response, oldest first. */
   readonly #respondedMs = new Map<string, number>();

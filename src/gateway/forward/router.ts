@@ -29,16 +29,19 @@ import type { ClusterView } from '../../model/cluster.ts';
 
 export type { RouterDeps } from './leader-calls.ts';
 
-/** The timeout for giving back leases. After it, the leases are left to expire. */
+/**
+ * The timeout for giving back messages that could not be delivered to a client. If the request times out, the leases simply
+ * expire.
+ */
 const giveBackBudgetMs = 2000;
 /** The timeout for reporting a disconnected client to the leaders. It is long enough to outlast an outage. */
 const cutOffBudgetMs = 60_000;
 const never: Cancellation = new AbortController().signal;
 
 /**
- * Presents the cluster as a single backend. The router finds the broker groups that a request concerns and forwards the request
- * to their leaders, local or remote. At the deadline, a request that definitely reached no leader is refused with NO_LEADER. A
- * change that may have reached a leader ends with an unknown outcome.
+ * Presents the cluster to the gateway as a single backend. The router determines which broker groups a request concerns, and
+ * forwards the request to their leaders, in this process or remote. At the deadline, a request that definitely reached no leader
+ * is refused with NO_LEADER. A state-changing request that may have reached a leader ends with an unknown outcome.
  */
 export class Router implements ClusterBackend, AsyncDisposable {
   readonly #deps: RouterDeps;
@@ -50,7 +53,10 @@ export class Router implements ClusterBackend, AsyncDisposable {
   readonly #everyGroup: EveryGroup;
   readonly #sends: SliceSends;
   readonly #shared: SharedTopics;
-  /** One function for all calls, which avoids allocating a closure per message. */
+  /**
+   * Reroutes a send after its topic's placement has changed. All calls share this function, which avoids allocating a closure per
+   * message.
+   */
   readonly #follow = <Req, Res>(what: CallRequest<Req, Res>, limits: CallLimits): Promise<Outcome<Res>> =>
     this.#sends.follow(what, limits);
 
@@ -147,8 +153,8 @@ export class Router implements ClusterBackend, AsyncDisposable {
     const groups = route.ofSeveral === undefined ? [] : this.#places.severalOf(what.topic);
     if (route.ofSeveral !== undefined && groups.length > 0) {
       const { type, placement } = known?.config ?? {};
-      // Dead-letter topics have no placement and need no incarnation, because consumer groups always start at the first dead
-      // letter.
+      // A dead-letter topic has no placement. It needs no incarnation either, because consumer groups always start at its first
+      // message.
       const holders = { groups, type, incarnation: placement?.version ?? 0 };
       return route.ofSeveral(what.request, (wanted) => this.#peeker.receive(wanted, holders, limits));
     }
@@ -171,8 +177,8 @@ export class Router implements ClusterBackend, AsyncDisposable {
   }
 
   /**
-   * Routes a request to the broker group that has a particular message. If no broker group has it, the message may have just been
-   * migrated, so the request is retried once with the topic's newest placement.
+   * Routes a request about one message, such as a recall, to the broker group that stores the message. If no broker group has the
+   * message, it may have just been migrated, so the router retries once with the topic's newest placement.
    */
   async #onMessageHolders<Req, Res>(
     what: TopicRequest<Req, Res>,
@@ -195,7 +201,7 @@ export class Router implements ClusterBackend, AsyncDisposable {
     shared?: SharedRoute<Req, Res>,
   ): Promise<Outcome<Res>> {
     if (group === undefined) return this.#onUnknownTopic(what, limits, shared);
-    // Every send passes through here, and copying with spread syntax would cost more than the rest of this class.
+    // Every send passes through here, and copying `what` with spread syntax would cost more than the rest of this class.
     const { operation, request, topic } = what;
     return this.#calls.call({ operation, request, topic, group, follow: this.#follow }, limits);
   }
@@ -249,8 +255,8 @@ export class Router implements ClusterBackend, AsyncDisposable {
       const placement = placementOf(found);
       const there = this.#places.stillThere(placement);
       const groups = homeFirst(placement).filter((holder) => there.includes(holder));
-      // Send a create request first to the broker group that is known to host the topic. If the topic has a new home that has not
-      // received it yet, that home would create a separate topic.
+      // Send a create request first to the broker group that is known to host the topic. Otherwise, a new home that has not
+      // received the topic yet would create a second topic with the same name.
       return route.created === undefined ? groups : [group, ...groups.filter((other) => other !== group)];
     }
     const emptiest = this.#places.emptiest();
@@ -328,7 +334,7 @@ export class Router implements ClusterBackend, AsyncDisposable {
   }
 }
 
-/** Returns all results, or the first failure. */
+/** Combines outcomes into one. Returns the list of their values if all succeeded, and otherwise the first failure. */
 function allDone<T>(outcomes: readonly Outcome<T>[]): Outcome<readonly T[]> {
   const results: T[] = [];
   for (const outcome of outcomes) {

@@ -4,25 +4,25 @@ import type { BrokerGroupLeader } from '../../store/leader/session.ts';
 import type { LeaderHint } from './frames.ts';
 import type { Dial } from './streams.ts';
 
-/** The clock and network that a router uses. */
+/** The clock and network that a router uses. Simulations substitute their own. */
 export interface RouterPlatform {
   readonly clock: Clock;
   readonly dial: Dial;
 }
 
 /**
- * The limits of one forward stream. Both ends enforce them and refuse excess requests with OVERLOADED. A stream must not fill up
- * before the gateway's total capacity (`RouterDeps.callLimits`), because only the total is shared fairly among topics. The
- * defaults therefore equal the total.
+ * The limits of one stream on which a gateway forwards requests to a leader. Both ends enforce the limits and refuse excess
+ * requests with OVERLOADED. The defaults equal the gateway's total limits (`RouterDeps.callLimits`). A stream must not fill up
+ * earlier, because only the total is shared fairly among topics.
  */
 export interface ForwardLimits {
-  /** @default 65536 */
+  /** The maximum number of requests that await a response. @default 65536 */
   readonly requests: number;
-  /** Bytes of requests that await a response. @default 128 MiB */
+  /** The maximum total size of the requests that await a response. @default 128 MiB */
   readonly bytes: number;
   /**
-   * Bytes of responses that the gateway has not read. Above this limit, the leader delivers no messages to the gateway. @default
-   * 64 MiB
+   * The maximum total size of the responses that the leader buffers because the gateway is not reading them. Above this limit,
+   * the leader delivers no messages to the gateway. @default 64 MiB
    */
   readonly unsentBytes: number;
 }
@@ -36,7 +36,10 @@ export interface ForwardServiceDeps {
   readonly clock: Clock;
   /** The name of this broker's own broker group. Requests for another broker group are refused with NOT_LEADER. */
   readonly groupName: string;
-  /** Returns this broker's leader session, or undefined if this broker does not lead the broker group. */
+  /**
+   * Returns the object that runs requests on this broker while it leads the broker group. Returns undefined if this broker is not
+   * the leader.
+   */
   readonly localLeader: (group: string) => BrokerGroupLeader | undefined;
   /** Returns the broker group's current leader according to this broker. */
   readonly leaderHint: (group: string) => LeaderHint;

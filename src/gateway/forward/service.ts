@@ -10,7 +10,10 @@ interface ForwardService {
   readonly stats: Readonly<ForwardStats>;
 }
 
-/** Creates the peer-port service through which other gateways reach this broker's leader session. */
+/**
+ * Creates the gRPC service through which the gateways of other processes forward requests to this broker while it is the leader.
+ * The service runs on the broker's peer port.
+ */
 export function createForwardService(deps: ForwardServiceDeps): ForwardService {
   const stats: ForwardStats = { streams: 0, requests: 0, overloaded: 0, malformed: 0 };
   const limits = deps.limits ?? defaultForwardLimits;

@@ -20,7 +20,7 @@ import { RecentResponses } from './recent-responses.ts';
 import type { ForwardLimits, ForwardServiceDeps } from './service-deps.ts';
 import type { AcceptedStream, StreamEvents } from './streams.ts';
 
-/** Counters summed over all streams of a service. */
+/** Counters summed over all streams on which gateways forward requests to this broker. */
 export interface ForwardStats {
   streams: number;
   requests: number;
@@ -38,7 +38,10 @@ export type SessionDeps = ForwardServiceDeps & {
   readonly stats: ForwardStats;
 };
 
-/** The leader's end of one forward stream. It runs requests and packs all replies from one event loop turn into one frame. */
+/**
+ * The leader's end of the stream on which one gateway forwards requests. The session runs the requests, and sends all replies
+ * from one event loop turn in one frame.
+ */
 export class ForwardSession implements StreamEvents {
   readonly #stream: AcceptedStream;
   readonly #deps: SessionDeps;
@@ -77,7 +80,10 @@ export class ForwardSession implements StreamEvents {
     this.#write();
   }
 
-  /** Cancels the waiting long polls. Replies that the leader produces later are discarded. */
+  /**
+   * Cleans up after the stream has ended. Cancels the waiting long polls, discards any later replies, and reports to the leader
+   * which clients may have lost responses.
+   */
   ended(): void {
     if (this.#ended) return;
     this.#ended = true;
@@ -112,7 +118,7 @@ export class ForwardSession implements StreamEvents {
         this.#schedule();
         return;
       case noticeCode.cancelReceive:
-        // A canceled request responds immediately. If the request has already responded, the cancellation has no effect.
+        // The leader responds to a canceled request immediately. If it has already responded, the cancellation has no effect.
         this.#held.get(entry.body.u32())?.cancel?.();
         return;
       case noticeCode.clientAlive:
@@ -160,7 +166,7 @@ export class ForwardSession implements StreamEvents {
     });
   }
 
-  /** Whether the gateway has too many unread replies. */
+  /** Whether the replies that the gateway has not read yet exceed `limits.unsentBytes`. */
   get #isFull(): boolean {
     return this.#unsentBytes + this.#packer.bytes > this.#deps.limits.unsentBytes;
   }

@@ -14,7 +14,10 @@ import type { Outages } from './outages.ts';
 import type { SliceSends } from './slice-sends.ts';
 import { isMissing, type TopicPlaces } from './topic-places.ts';
 
-/** Passing this elapsed time to `Operation.again` yields a request that does not wait. */
+/**
+ * An elapsed time that exceeds any poll time. Passing it to `Operation.again` turns a long poll into a request that returns
+ * immediately.
+ */
 const maxElapsedMs = Number.MAX_SAFE_INTEGER;
 
 /** Routes requests for topics that span several broker groups. */
@@ -56,9 +59,9 @@ export class SharedTopics {
   }
 
   /**
-   * Applies a change to all broker groups of the topic. A new topic is created in its home first, and the other broker groups
-   * copy the result. Any other change is applied to the home last, so that a retry still finds the topic and completes the
-   * change.
+   * Applies a topic change (create, update or delete) to all of the topic's broker groups. A new topic is created in its home
+   * first, and the other broker groups copy the result. Any other change is applied to the home last, so that a retry after a
+   * partial failure still finds the topic and completes the change.
    */
   async change<Req, Res>(
     what: TopicRequest<Req, Res>,
@@ -148,8 +151,8 @@ export class SharedTopics {
   }
 
   /**
-   * Returns the broker groups to call. If the caller accepts a partial result, leaderless broker groups are omitted, unless all
-   * are leaderless.
+   * Returns the broker groups to call. If the caller accepts a partial result, this method omits the broker groups that have been
+   * leaderless for longer than an election takes, unless that would omit all of them.
    */
   #needed(groups: readonly string[], { onMissing }: CallLimits): readonly string[] {
     const missing = onMissing === undefined ? [] : groups.filter((group) => this.#outages.isGivenUp(group));
@@ -181,12 +184,18 @@ export class SharedTopics {
   }
 }
 
-/** Whether the topic is moving to the responding broker group, which has not created it yet and so has none of its messages. */
+/**
+ * Whether a TOPIC_NOT_FOUND outcome is explained by a placement change in progress. A broker group that is joining the topic may
+ * not have created the topic yet, in which case it has none of the topic's messages.
+ */
 function isYetToCome({ formerOwners }: Placement, outcome: Outcome<unknown>): boolean {
   return formerOwners.length > 0 && isMissing(outcome);
 }
 
-/** Joins all results, or returns the first failure. */
+/**
+ * Merges the results of several broker groups with the route's `join` method. If any broker group failed, returns the first
+ * failure instead.
+ */
 function joinedParts<Req, Res>(
   outcomes: readonly Outcome<Res>[],
   route: SharedPartsRoute<Req, Res>,

@@ -20,33 +20,39 @@ import { isMissing, type TopicPlace, type TopicPlaces } from './topic-places.ts'
 
 interface SliceSendsDeps {
   readonly clock: Clock;
-  /** Counts refused sends. */
+  /** Counts the sends that are refused because too many are being rerouted. */
   readonly refusals: Refusals | undefined;
   readonly calls: LeaderCalls;
   readonly outages: Outages;
   readonly places: TopicPlaces;
 }
 
-/** The placement used to route a send. */
+/** The inputs for choosing a send's broker group: the operation's routing rules and the topic's placement. */
 interface Choice<Req, Res> {
   readonly route: SharedWriteRoute<Req, Res>;
   readonly placement: Placement;
 }
 
-/** The pause before a retry. A broker group usually learns a new placement within this time. */
+/**
+ * The pause before resending to a broker group that may have a stale placement. A broker group usually receives a new placement
+ * within this time.
+ */
 const pauseMs = 20;
-/** Limits the memory held by sends that are being rerouted after a refusal. */
+/** The maximum total size of the sends that wait to be rerouted because their topic's placement changed. */
 const followingBytesMax = 32 * 1024 * 1024;
 
 /**
- * Routes new messages to the broker group that accepts writes for their slice. If that broker group has a newer placement, it
- * refuses the send, and this gateway fetches the placement and retries within the deadline. A slow or full broker group redirects
- * the send to the topic's other broker groups. Both cases are transparent to clients.
+ * Routes each send to the broker group that owns its slice. If that broker group has a newer placement and refuses the send, the
+ * gateway fetches the new placement and retries until the deadline. If the broker group is slow or full, it redirects the send,
+ * and the gateway tries the topic's other broker groups. Clients notice neither case.
  */
 export class SliceSends {
   readonly #deps: SliceSendsDeps;
   #followingBytes = 0;
-  /** One function for all calls, which avoids allocating a closure per message. */
+  /**
+   * Implements `CallRequest.hasFallback`: whether the send's broker group has been leaderless for too long and another broker
+   * group can store the messages. All calls share this function, which avoids allocating a closure per message.
+   */
   readonly #hasFallback = <Req, Res>(
     { operation: { route }, request, group, topic = '' }: CallRequest<Req, Res>,
     { isFirstAttempt }: CallLimits,
@@ -71,7 +77,10 @@ export class SliceSends {
     return isElsewhere(outcome) ? this.#follow(what, choice.route, choice.placement, limits) : outcome;
   }
 
-  /** Reroutes a send that was refused by the broker group that used to be the topic's only host. */
+  /**
+   * Reroutes a send that failed with SLICE_MOVED. The gateway had sent it to the topic's only broker group, but the topic's
+   * placement has changed since then.
+   */
   follow<Req, Res>(
     { operation, request, group, topic = '' }: CallRequest<Req, Res>,
     limits: CallLimits,
@@ -179,9 +188,9 @@ export class SliceSends {
   }
 
   /**
-   * Sends FIFO messages to the broker group that owns their queue. There is no fallback while the owner is leaderless, because
-   * messages stored elsewhere could overtake earlier messages. For the same reason, the duplicate check waits for a leaderless
-   * former owner.
+   * Sends FIFO messages to the broker group that owns their queue. If that owner is leaderless, the send waits instead of using
+   * another broker group, because messages stored elsewhere could overtake earlier messages. For the same reason, the duplicate
+   * check after a queue has moved waits until the former owner has a leader.
    */
   async #tryInOrder<Req, Res>(
     { operation, request, topic }: TopicRequest<Req, Res>,
@@ -207,8 +216,9 @@ export class SliceSends {
   }
 
   /**
-   * Offers a redirected send to the topic's other broker groups in a fixed order, so that retries take the same path. If all of
-   * them redirect it too, the first available broker group receives it again and may not redirect it.
+   * Handles a send that its broker group redirected. Tries the topic's other broker groups in a fixed order, so that a retry
+   * takes the same path. If they all redirect the send too, resends it to the first available broker group and forbids another
+   * redirect.
    */
   async #redirect<Req, Res>(
     { operation, request, topic = '', group }: CallRequest<Req, Res>,
@@ -231,7 +241,10 @@ export class SliceSends {
     return ask(writeTargets[0] ?? group, false);
   }
 
-  /** Returns the broker groups that may have stored the message in an earlier attempt, and so must be checked for a duplicate. */
+  /**
+   * Returns the broker groups that the gateway must check for a duplicate before it sends to `writeTarget`. An earlier attempt
+   * may have been stored by the slice's former owner, or by a broker group that substituted for `writeTarget`.
+   */
   #groupsToCheck(placement: Placement, slice: number, writeTarget: string): string[] {
     const { outages } = this.#deps;
     const former = formerOwnerOf(placement, slice);
@@ -258,8 +271,8 @@ const severalOwners = refused(
 );
 
 /**
- * Whether the broker group refused because the gateway's placement differs from its own, or because it does not have the topic
- * yet.
+ * Whether a broker group refused a send because its placement differs from the gateway's, or because it does not have the topic
+ * yet. In both cases, the gateway must route the send again.
  */
 function isElsewhere(outcome: Outcome<unknown>): boolean {
   return wasMoved(outcome) || isMissing(outcome);

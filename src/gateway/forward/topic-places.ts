@@ -20,13 +20,13 @@ export interface TopicPlace {
 }
 
 interface NewestPlace extends TopicPlace {
-  /** Whether all broker groups of the topic have this placement. */
+  /** Whether all of the topic's broker groups have stored this version of the placement. */
   readonly isEverywhere: boolean;
 }
 
 /**
- * How long to cache a topic's location from a leader, while the cluster view catches up. The time is short, so that this gateway
- * soon notices if the topic is deleted through another gateway.
+ * How long the gateway caches a topic's location after learning it from a leader. The cache bridges the time until the cluster
+ * view shows the topic. The time is short, so that this gateway soon notices if the topic is deleted through another gateway.
  */
 const learnedForMs = 2000;
 const learnedMax = 4096;
@@ -39,7 +39,10 @@ export const groupsUnknown = refused(
 );
 const never = new AbortController().signal;
 
-/** Finds the broker group that hosts a topic. It uses the cluster view, and queries the leaders if the view lacks the topic. */
+/**
+ * Finds the broker groups that host a topic. The lookup uses the cluster view, and queries the leaders if the view lacks the
+ * topic.
+ */
 export class TopicPlaces {
   readonly #deps: RouterDeps;
   readonly #ask: Asking;
@@ -52,7 +55,10 @@ export class TopicPlaces {
     this.#ask = ask;
   }
 
-  /** Returns the topic's location from the view or the cache, without sending a request. */
+  /**
+   * Returns the topic's broker group and settings from the cluster view or the cache, without sending a request. Returns
+   * undefined if neither has the topic.
+   */
   known(topic: string): TopicPlace | undefined {
     const seen = this.#seen(topic);
     const learned = this.#learned.get(topic);
@@ -73,8 +79,9 @@ export class TopicPlaces {
   }
 
   /**
-   * Returns the broker groups that hold messages of a topic that spans several broker groups. They normally come from the
-   * placement. A dead-letter topic has no placement, and exists in each broker group that held the original messages.
+   * Returns the broker groups that host a topic, normally from its placement. A dead-letter topic has no placement, but exists in
+   * each broker group that held the original messages. Returns an empty list for a topic that has no placement and at most one
+   * broker group.
    */
   severalOf(topic: string): readonly string[] {
     const placement = this.known(topic)?.config.placement;
@@ -83,16 +90,20 @@ export class TopicPlaces {
     return holders.length > 1 ? holders.map(({ name }) => name) : [];
   }
 
-  /** Returns the placement's broker groups that have not left the cluster. If all have left, returns the full list. */
+  /**
+   * Returns the broker groups of a placement, without those that have left the cluster. If all of them have left, returns the
+   * full list.
+   */
   stillThere(placement: Placement): readonly string[] {
     const there = placement.groups.filter((name) => !this.#ask.outages.isGone(name, placement));
     return there.length > 0 ? there : placement.groups;
   }
 
   /**
-   * Finds a topic's location. The result is undefined only if every broker group reports that the topic does not exist.
-   * @param isNew true if the topic is about to be created. A broker group that has been leaderless for longer than an election
-   * takes is then not waited for, and the topic list from its last leader is used instead
+   * Finds the broker group that hosts a topic, and the topic's settings. The result is undefined only if every broker group
+   * confirms that the topic does not exist.
+   * @param isNew true if the topic is about to be created. The lookup then does not wait for a broker group that has been
+   * leaderless for longer than an election takes, and relies on the topic list from its last leader
    */
   async find(topic: string, limits: CallLimits, isNew = false): Promise<Outcome<TopicPlace | undefined>> {
     const known = this.known(topic);
@@ -121,8 +132,8 @@ export class TopicPlaces {
   }
 
   /**
-   * Queries the broker groups that have a leader for the topic's newest placement. Concurrent callers share one query. The
-   * outcome is TOPIC_NOT_FOUND if no broker group has the topic.
+   * Fetches a topic's newest placement from the leaders of its broker groups, skipping leaderless broker groups. Concurrent
+   * callers share one query. The outcome is TOPIC_NOT_FOUND if no broker group has the topic.
    */
   newest(topic: string, placement: Placement): Promise<Outcome<NewestPlace>> {
     const known = this.#asking.get(topic);
@@ -162,8 +173,9 @@ export class TopicPlaces {
   }
 
   /**
-   * Returns the topic's newest placement. During a move, waits up to `syncMs` until all of the topic's broker groups have that
-   * placement. A broker group that is still receiving the topic could otherwise miss a change or recreate a deleted topic.
+   * Returns the topic's newest placement, for a caller that is about to change or delete the topic. While slices are moving,
+   * waits up to `syncMs` until all of the topic's broker groups have that placement. A broker group that is still joining the
+   * topic could otherwise miss the change, or recreate the topic after its deletion.
    */
   async agreed({ group, config }: TopicPlace): Promise<TopicPlace> {
     const untilMs = this.#nowMs() + syncMs;
@@ -180,7 +192,10 @@ export class TopicPlaces {
     }
   }
 
-  /** Returns a refusal if an unreachable broker group may have the topic, or undefined if it is known not to have the topic. */
+  /**
+   * Checks whether a leaderless broker group might host the topic. Returns a NO_LEADER refusal if the cluster view lacks the
+   * broker group's topic list, and otherwise undefined.
+   */
   #doubt(group: string, topic: string): Outcome<never> | undefined {
     const known = this.#deps.view().groups.find(({ name }) => name === group);
     if (known?.hasUnknownTopics !== true) return undefined;
@@ -194,7 +209,10 @@ export class TopicPlaces {
     );
   }
 
-  /** Waits until the cluster view is complete, and returns the names of all broker groups. Returns an empty list at the deadline. */
+  /**
+   * Returns the names of all broker groups, after waiting until the cluster view lists them all. Returns an empty list if the
+   * deadline passes first.
+   */
   async groups(limits: CallLimits): Promise<readonly string[]> {
     if (!isComplete(this.#deps.view())) await this.#completeView(limits);
     const view = this.#deps.view();
@@ -229,8 +247,8 @@ export class TopicPlaces {
   }
 
   /**
-   * Returns the open broker group with the fewest topics, preferring broker groups that have a leader or are electing one. Ties
-   * are broken by name, so all gateways make the same choice.
+   * Chooses the broker group for a new topic: the one with the fewest topics among those that are not drained. Prefers broker
+   * groups that have a leader or are electing one. Ties are broken by name, so all gateways make the same choice.
    */
   emptiest(): string | undefined {
     const { groups: all } = this.#deps.view();
@@ -268,7 +286,10 @@ export function isMissing(outcome: Outcome<unknown>): boolean {
   return outcome.kind === 'refused' && outcome.code === 'TOPIC_NOT_FOUND';
 }
 
-/** Returns a refusal if the lookup failed, so that the broker group may still have the topic. TOPIC_NOT_FOUND is not a failure. */
+/**
+ * Returns a refusal if a topic lookup failed and so leaves open whether the broker group has the topic. Returns undefined for a
+ * definite response, which includes TOPIC_NOT_FOUND.
+ */
 function doubtOf(outcome: Outcome<TopicStatus>): Outcome<never> | undefined {
   if (outcome.kind === 'unknown') return refused('NO_LEADER', outcome.message);
   return outcome.kind === 'refused' && outcome.code !== 'TOPIC_NOT_FOUND' ? outcome : undefined;

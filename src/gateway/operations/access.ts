@@ -31,7 +31,10 @@ const userList = listOf<User>(
   1,
 );
 
-/** Reads the users if they have changed. The request is the digest of the caller's copy of the users, or '' if it has no copy. */
+/**
+ * Returns the cluster's users, unless the caller's copy is up to date. The request is the digest of the caller's copy, or '' if
+ * the caller has no copy.
+ */
 export const readAccess: Operation<string, AccessSnapshot> = {
   name: 'readAccess',
   code: 15,

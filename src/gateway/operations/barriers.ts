@@ -13,7 +13,7 @@ const queueIds = listOf<number>(
 );
 const responses: readonly BarrierResponse[] = ['waits', 'passed', 'gone'];
 
-/** Returns the end offsets of a FIFO topic's queues at the time when they moved to another broker group. */
+/** Asks the former owner of a FIFO topic's queues for the end offsets that the queues had when they moved to another broker group. */
 export const queueEnds: Operation<MovedQueues, readonly (readonly QueueEnd[])[]> = {
   name: 'queueEnds',
   code: 43,

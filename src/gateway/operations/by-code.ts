@@ -29,7 +29,7 @@ const subjects = [
   remains,
 ];
 
-/** All operations, keyed by wire code. */
+/** All operations that a gateway can forward to a leader, keyed by the code that identifies them on the wire. */
 export const operationsByCode: ReadonlyMap<number, AnyOperation> = new Map(
   subjects.flatMap((subject) => Object.values<AnyOperation>(subject)).map((row) => [row.code, row]),
 );

@@ -15,7 +15,7 @@ export const text: Codec<string> = {
   read: (reader) => reader.string(),
 };
 
-/** The hash of a message id, as stored in the record. */
+/** The codec for the 16-byte hash of a message id, as stored in the message's record. */
 export const idHash: Codec<Buffer> = {
   write: (writer, value) => void writer.bytes(value),
   read(reader) {
@@ -25,7 +25,10 @@ export const idHash: Codec<Buffer> = {
   },
 };
 
-/** Encodes a count followed by the items. `itemBytes` is the minimum size of one item. */
+/**
+ * Returns a codec for a list, encoded as a count followed by the items. `itemBytes` is the minimum encoded size of one item,
+ * which lets the reader reject an impossible count.
+ */
 export function listOf<T>(item: Codec<T>, itemBytes: number): Codec<readonly T[]> {
   return {
     write(writer, items) {
@@ -55,7 +58,7 @@ export const queuePositions = listOf<QueuePosition>(
   2,
 );
 
-/** Encodes a value in its log format, prefixed with its length. */
+/** Returns a codec that reuses a value's CommitLog encoding (`write` and `read`), and prefixes the bytes with their length. */
 export function asLogged<T>(
   write: (writer: Writer, value: T) => void,
   read: (reader: Reader) => T,
@@ -70,7 +73,10 @@ export function asLogged<T>(
   };
 }
 
-/** Encodes an optional last field, which older brokers neither send nor expect. An absent field is read as null. */
+/**
+ * Returns a codec for an optional field at the end of a request or result. Older brokers neither send nor expect the field, and
+ * an absent field is read as null.
+ */
 export function maybe<T>(value: Codec<T>): Codec<T | null> {
   return {
     write: (writer, present) => void (present !== null && value.write(writer, present)),

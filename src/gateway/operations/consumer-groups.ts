@@ -146,8 +146,9 @@ export const listGroups: Operation<null, readonly GroupPart[]> = {
   changes: false,
   request: nothing,
   /**
-   * The result lists the consumer groups, then their lag times, then their shared topics, which must be counted only once across
-   * broker groups. Brokers that support only data format 1 neither send nor expect the last two lists.
+   * The result has three lists: the consumer groups, their lag in ms, and their topics that span several broker groups. The third
+   * list lets the gateway count such a topic only once. Brokers that support only data format 1 neither send nor expect the last
+   * two lists.
    */
   result: {
     write(writer, parts) {

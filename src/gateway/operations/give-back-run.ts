@@ -7,12 +7,12 @@ import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
 import { changeInvisible, giveBackLeases } from './receive.ts';
 
-/** The maximum number of concurrent lease changes. */
+/** The maximum number of concurrent requests when the leases of consecutive messages are changed one by one. */
 const changesMax = 256;
 
 /**
- * Gives back consecutive messages, in one request if the leader supports that. Returns the ranges of messages whose leases were
- * already lost, as pairs of zero-based start index and count.
+ * Gives back consecutive messages that were leased together, in one request if the leader supports that. Returns the messages
+ * whose leases had already been lost, as a flat list of pairs: a zero-based start index and a count.
  */
 export async function giveBackRun(
   backend: Pick<ClusterBackend, 'call'>,
@@ -31,7 +31,11 @@ export async function giveBackRun(
   return outcome.kind === 'done' ? done(outcome.value.lost) : outcome;
 }
 
-/** Changes each message's lease with a separate request. Returns the new handles, with '' for each lost lease. */
+/**
+ * Calls `change` separately for each of `count` consecutive messages, the first of which has the receipt handle `handle`. Returns
+ * the new receipt handles, with '' for each lease that was already lost. `lost` lists those leases as pairs of start index and
+ * count.
+ */
 export async function changeEach(
   { handle, count }: Pick<GiveBackRequest, 'handle' | 'count'>,
   change: (handle: string) => Promise<Outcome<string>>,
@@ -54,7 +58,10 @@ export async function changeEach(
   return done({ lost, handles });
 }
 
-/** Combines the outcomes after a failure. Unless every change was refused, the overall outcome is unknown. */
+/**
+ * Returns the overall outcome when at least one of several lease changes failed. The outcome is a refusal only if every change
+ * was refused. Otherwise it is unknown, because some changes may have taken effect.
+ */
 function partly(
   outcomes: readonly Outcome<string>[],
   failure: Exclude<Outcome<never>, { kind: 'done' }>,

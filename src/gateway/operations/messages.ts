@@ -12,7 +12,7 @@ import { pick } from '../../bytes/bytes.ts';
 import { listOf, text } from './codecs.ts';
 import type { Codec, Operation, Placed } from './operation.ts';
 
-/** A search in one broker group, starting where the previous search ended. */
+/** A request to search one broker group's log for messages. `from` is the log position at which the previous page of results ended. */
 export type PlacedSearch = Placed<{ readonly wanted: MessageSearch; readonly from: LogPlace }>;
 
 const logPlace: Codec<LogPlace> = {

@@ -6,51 +6,66 @@ import type { LeaderRequest } from '../../store/leader/session.ts';
 import type { Placement } from '../../model/placement.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 
-/** A value addressed to one broker group. */
+/** A request together with the name of the broker group that must serve it. */
 export type Placed<T> = T & { readonly brokerGroup: string };
 
-/** Encodes a value for the stream between two brokers. `brokerGroup` is the broker group of the leader at one end of the stream. */
+/**
+ * Encodes and decodes a request or result on the stream between a gateway and a leader. The `brokerGroup` argument of `read`
+ * names the leader's broker group.
+ */
 export interface Codec<T> {
-  /** @param format the newest data format that the reader supports; passed only for requests */
+  /**
+   * Encodes the value.
+   * @param format the newest data format that the receiving leader supports. It is passed only for requests
+   */
   write(writer: Writer, value: T, format?: number): void;
   read(reader: Reader, brokerGroup: string): T;
 }
 
-/** Receives from whichever of the topic's broker groups has messages. */
+/** Receives messages from whichever of the topic's broker groups has messages available. */
 type ReceiveFromAny = (request: ReceiveRequest) => Promise<Outcome<readonly Delivery[]>>;
 
 /** Routes to the broker group that hosts the topic. */
 export interface TopicRoute<Req, Res> {
   readonly to: 'topic';
   topic(request: Req): string;
-  /** Serves the request if several broker groups host the topic. @default the first broker group serves the request */
+  /**
+   * Serves the request if several broker groups host the topic. Only the receive operation defines this method.
+   * @default the first broker group serves the request
+   */
   ofSeveral?(request: Req, receive: ReceiveFromAny): Promise<Outcome<Res>>;
-  /** The route for a topic that has a placement. If this field is absent, the placement is ignored. */
+  /** How to route the request if the topic has a placement. If this field is absent, the router ignores the placement. */
   readonly shared?: SharedRoute<Req, Res>;
 }
-/** Routes to the broker group that accepts new messages for a slice. */
+/** Routes a send to the broker group that currently accepts new messages for the send's slice. */
 export interface SharedWriteRoute<Req, Res> {
   readonly to: 'write target';
   slice(request: Req): number;
-  /** Returns the slice of each message if the messages must stay in order, and otherwise undefined. */
+  /**
+   * Returns the slice of each message in the request if they are FIFO messages, which must stay in order. Returns undefined for
+   * other message types.
+   */
   slicesInOrder(request: Req, placement: Placement): readonly number[] | undefined;
   /**
-   * Tags the request with the placement version that was used to route it.
-   * @param isRedirectable whether the broker group may redirect the request to other broker groups
+   * Returns a copy of the request, tagged with the placement version that the gateway used to route it.
+   * @param isRedirectable whether the receiving broker group may redirect the request to the topic's other broker groups
    */
   chosenBy(request: Req, version: number, isRedirectable: boolean): Req;
-  /** The operation that checks whether an earlier attempt was stored by a fallback broker group or by the slice's former owner. */
+  /**
+   * The operation that asks a broker group whether it stored an earlier attempt of the send. The gateway runs it on the slice's
+   * former owner, and on broker groups that may have substituted for the current owner.
+   */
   readonly repeated: Operation<Req, Res>;
-  /** Whether the result of `repeated` reports a duplicate. */
+  /** Whether the result of the duplicate check (`repeated`) says that the broker group already stores the messages. */
   isKnown(result: Res): boolean;
 }
-/** Routes to the topic's home. */
+/** Routes to the topic's home, the broker group that decides the topic's placement. */
 export interface SharedHomeRoute {
   readonly to: 'home';
 }
 /**
- * Routes to the broker group that accepts new messages for the message's slice, and then to the topic's other broker groups until
- * one has the message.
+ * Routes a request about one stored message, such as a recall. The gateway first asks the broker group that accepts new messages
+ * for the message's slice. If that broker group lacks the message, the gateway asks the topic's other broker groups.
  */
 export interface SharedHolderRoute<Req> {
   readonly to: 'holder';
@@ -58,16 +73,17 @@ export interface SharedHolderRoute<Req> {
   /** The error code with which a broker group reports that it does not have the message. */
   readonly denial: ErrorCode;
 }
-/** Routes to every broker group that hosts a part of the topic. */
+/** Routes to all broker groups in the topic's placement, and merges their results. */
 export interface SharedPartsRoute<Req, Res> {
   readonly to: 'parts';
   /**
-   * Returns the portion of the request for the broker group at index `part` of the placement's `parts` broker groups. Returns
-   * undefined if the request does not concern that broker group.
-   * @default the whole request
+   * Returns the portion of the request that concerns one broker group, or undefined if no portion does.
+   * @param part the broker group's index in the placement
+   * @param parts the number of broker groups in the placement
+   * @default every broker group receives the whole request
    */
   part?(request: Req, part: number, parts: number): Req | undefined;
-  /** @param results the results of the broker groups that responded, in placement order */
+  /** Merges the results of the broker groups that responded. `results` is in placement order. */
   join(results: readonly Res[], request: Req): Res;
   /** Whether a long poll should return this result now instead of waiting. */
   isReady?(result: Res, request: Req): boolean;
@@ -75,13 +91,13 @@ export interface SharedPartsRoute<Req, Res> {
 export type SharedRoute<Req, Res> =
   SharedWriteRoute<Req, Res> | SharedHolderRoute<Req> | SharedPartsRoute<Req, Res> | SharedHomeRoute;
 
-/** Routes a change of a topic to the broker groups that host it. */
+/** Routes a request that creates, updates or deletes a topic to all broker groups that host the topic. */
 export interface TopicChangeRoute<Req, Res> {
   readonly to: 'changed topic';
   /**
-   * Returns the request for the topic's other broker groups, given the first broker group's result. Only operations that create a
-   * topic define this method. A new topic is created in the broker groups of its placement, or otherwise in the broker group with
-   * the fewest topics.
+   * Defined only by operations that create a topic. Converts the first broker group's result to the request for the topic's other
+   * broker groups. A new topic is created in the broker groups of its placement or, if it has none, in the broker group with the
+   * fewest topics.
    */
   created?(result: Res): Req;
   /** Returns the requested placement of a new topic. */
@@ -99,8 +115,8 @@ export interface HandleRoute<Req, Res> {
   topic(request: Req): string;
   handles(request: Req): readonly string[];
   /**
-   * Joins the results if the handles come from several broker groups. Each broker group receives the whole request and processes
-   * only the handles that it issued.
+   * Merges the results if the request's receipt handles come from several broker groups. Each broker group receives the whole
+   * request and processes only the handles that it issued.
    */
   join?(results: readonly Res[]): Outcome<Res>;
 }
@@ -108,17 +124,24 @@ interface GroupRoute<Req> {
   readonly to: 'broker group';
   brokerGroup(request: Req): string;
 }
-/** Routes to all broker groups and joins their results. A broker group that responds with GROUP_NOT_FOUND is skipped. */
+/**
+ * Routes a query to all broker groups and merges their results. A broker group that lacks the requested consumer group
+ * (GROUP_NOT_FOUND) is left out of the merge.
+ */
 export interface AllRoute<Req, Res> {
   readonly to: 'all';
   join(results: readonly Res[], request: Req): Outcome<Res>;
 }
-/** Routes a change that every broker group must apply. A retry completes a partially applied change. */
+/**
+ * Routes a change that every broker group must apply, such as a change to a user. If only some broker groups applied the change,
+ * a retry completes it.
+ */
 export interface EveryRoute<Req, Res> {
   readonly to: 'every';
   /**
-   * Converts the deciding broker group's result to the request for the other broker groups, or returns null to send them the
-   * original request. If this method is absent, all broker groups apply the change concurrently.
+   * If this method is defined, one broker group applies the change first. The method converts that broker group's result to the
+   * request for the other broker groups, or returns null to send them the original request. Without this method, all broker
+   * groups apply the change concurrently.
    */
   forOthers?(result: Res): Req | null;
 }
@@ -133,9 +156,9 @@ type Route<Req, Res> =
   | AllRoute<Req, Res>
   | EveryRoute<Req, Res>;
 
-/** One operation on a broker group: how its request is routed to the leader, how it is encoded, and how it is retried. */
+/** Describes one kind of request that a gateway sends to broker group leaders: how the request is routed, encoded and retried. */
 export interface Operation<Req, Res> extends LeaderRequest<Req, Res> {
-  /** The operation's code on the stream between brokers. */
+  /** The number that identifies the operation on the stream between a gateway and a leader. */
   readonly code: number;
   /**
    * The data format that introduced the operation. The operation is not sent to leaders that do not support this format.
@@ -145,24 +168,37 @@ export interface Operation<Req, Res> extends LeaderRequest<Req, Res> {
   readonly route: Route<Req, Res>;
   readonly request: Codec<Req>;
   readonly result: Codec<Res>;
-  /** Whether the operation changes state. If so, a lost response makes the outcome unknown rather than refused. */
+  /**
+   * Whether the operation changes state. If it does and a response is lost, the gateway reports an unknown outcome instead of a
+   * refusal.
+   */
   readonly changes: boolean;
-  /** Set if the request may wait (park) at the leader for a long time. The caller can cancel a waiting request. */
+  /**
+   * Set if the request may wait at the leader for a long time, as a long poll does. The caller can cancel the request while it
+   * waits.
+   */
   readonly parks?: true;
-  /** Estimates the memory that a waiting request holds beyond `smallRequestBytes`. */
+  /** Estimates the bytes of memory that a pending request holds in addition to the fixed `smallRequestBytes`. */
   extraBytes?(request: Req): number;
-  /** Returns the requests that give back the leases in a result that cannot be delivered. */
+  /**
+   * Returns the requests that give back the messages leased in `result`. They are used if the result cannot be delivered to the
+   * client.
+   */
   giveBack?(request: Req, result: Res): readonly GiveBackRequest[];
   /**
-   * Returns the client id if the result contains auto-renewed leases. If the response is lost, the leader must stop renewing
-   * those leases, because the client never received the messages.
+   * Returns the id of the client to which `result` leases messages with automatic renewal, or undefined if there are no such
+   * leases. If the response is lost, the leader must stop renewing those leases, because the client never received the messages.
    */
   leasesTo?(request: Req, result: Res): string | undefined;
-  /** Returns the request for a retry `elapsedMs` after the first attempt. If absent, the retry uses the same request. */
+  /**
+   * Returns the request to send as a retry, `elapsedMs` after the first attempt. A long poll, for example, shortens its poll
+   * time. If this method is absent, a retry sends the original request.
+   */
   again?(request: Req, elapsedMs: number): Req;
   /**
-   * Interprets the refusal of a retry whose earlier attempt may have taken effect. Returns the overall outcome if the error code
-   * determines it, or undefined if the outcome remains unknown.
+   * Called when a retry is refused with `code` and an earlier attempt may have taken effect. Returns the overall outcome if the
+   * code determines it. For example, TOPIC_NOT_FOUND means that a topic deletion has succeeded. Returns undefined if the outcome
+   * remains unknown.
    */
   repeated?(code: ErrorCode): Outcome<Res> | undefined;
 }
@@ -170,10 +206,10 @@ export interface Operation<Req, Res> extends LeaderRequest<Req, Res> {
 /** An operation whose request and result types are erased. */
 export type AnyOperation = Operation<unknown, unknown>;
 
-/** The approximate memory that a request without messages holds. */
+/** The estimated bytes of memory that a pending request holds, not counting any messages in it. */
 export const smallRequestBytes = 512;
 
-/** Estimates the memory that a waiting request holds. */
+/** Estimates the bytes of memory that a request holds while it awaits a response. */
 export function heldBytes<Req>(operation: Operation<Req, unknown>, request: Req): number {
   return smallRequestBytes + (operation.extraBytes?.(request) ?? 0);
 }

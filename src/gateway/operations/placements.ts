@@ -9,7 +9,7 @@ const topicConfig: Codec<TopicConfig> = { write: writeLastTopic, read: readLastT
 const nestedTopic = asLogged(writeLastTopic, readLastTopic);
 const names = listOf(text, 1);
 
-/** Redistributes the slices of a topic. */
+/** Asks a topic's home to redistribute the topic's slices among broker groups. */
 export const spreadTopic: Operation<SpreadRequest, TopicConfig> = {
   name: 'spreadTopic',
   code: 40,
@@ -50,7 +50,7 @@ export const growTopic: Operation<TopicGrowth, TopicConfig> = {
   run: ({ placements }, request, reply) => placements.grow(request, reply),
 };
 
-/** Delivers the placement decided by a topic's home to another broker group. */
+/** Sends a topic's new placement from the topic's home, which decided it, to another broker group. */
 export const takePlacement: Operation<Placed<PlacedTopic>, null> = {
   name: 'takePlacement',
   code: 39,

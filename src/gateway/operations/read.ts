@@ -85,7 +85,10 @@ function joinedReads(
   };
 }
 
-/** Whether any position advanced. Positions also advance past messages that the filter excludes. */
+/**
+ * Whether a read advanced its offset in at least one queue. A read can advance without returning messages, because it skips
+ * messages that the filter excludes.
+ */
 function hasMoved({ positions }: ReadMessagesResult, request: ReadMessagesRequest): boolean {
   return positions.some(({ queueOffset }, at) => queueOffset !== request.positions[at]?.queueOffset);
 }

@@ -21,7 +21,10 @@ import { packLimits } from '../../model/message/pack/layout.ts';
 import { filterCodec, listOf, nothing, numbers, text, whole } from './codecs.ts';
 import { smallRequestBytes, type Operation } from './operation.ts';
 
-/** The wire value that selects all queues. Gateways never request a single queue, because clients choose queue ids arbitrarily. */
+/**
+ * The value of the receive request's queue field that means "any queue". Gateways always send this value, because the queue ids
+ * that clients request are arbitrary.
+ */
 const anyQueue = 0;
 const receiveFlag = { autoRenew: 1, early: 2 } as const;
 
@@ -99,7 +102,7 @@ export const receive: Operation<ReceiveRequest, readonly Delivery[]> = {
 
 const peekFindings: readonly PeekResult['has'][] = ['nothing', 'messages', 'attempt'];
 
-/** Checks whether a receive would return messages, without leasing any. */
+/** Asks a leader whether a receive call would return messages, without leasing any. */
 export const peek: Operation<PeekRequest, PeekResult> = {
   name: 'peek',
   code: 34,
@@ -229,8 +232,8 @@ export const changeInvisible: Operation<ChangeInvisibleRequest, string> = {
 };
 
 /**
- * Gives back consecutive messages. Returns the ranges of messages whose leases were already lost, as flat pairs of zero-based
- * start index and count. If an earlier attempt succeeded, a retry reports every lease as lost.
+ * Gives back consecutive messages that were leased together. Returns the messages whose leases had already been lost, as a flat
+ * list of pairs: a zero-based start index and a count. If an earlier attempt succeeded, a retry reports every lease as lost.
  */
 export const giveBackLeases: Operation<GiveBackRequest, readonly number[]> = {
   name: 'giveBackLeases',
@@ -287,7 +290,10 @@ export const deadLetter: Operation<DeadLetterRequest, null> = {
   run: ({ deadLetters }, request, reply) => deadLetters.giveUp(request, reply),
 };
 
-/** Reports that one of a client's connections broke, so its most recent responses may have been lost. */
+/**
+ * Reports to all leaders that one of a client's connections broke, so the most recent responses to the client may have been lost.
+ * The request is the client id.
+ */
 export const clientCutOff: Operation<string, null> = {
   name: 'clientCutOff',
   code: 27,

@@ -5,8 +5,8 @@ import { isPack } from '../../model/message/pack/layout.ts';
 import { messageRecord } from '../../model/message/message-record.ts';
 
 /**
- * Throws unless the bytes are exactly `count` message records or one pack. The check is needed because the store does not
- * validate records.
+ * Throws `DecodeError` unless the bytes are exactly `count` message records or one pack. The leader checks forwarded sends in
+ * this way because the store does not validate records.
  */
 export function checkRecords(records: Buffer, count: number): void {
   if (isWholePack(records)) return;
@@ -27,8 +27,8 @@ function recordEnd(records: Buffer, at: number): number {
 }
 
 /**
- * Copies records for a retry, and resets the fields that a leader assigns: kind, queue, offset and timestamp. The first leader
- * owns the original buffer and may have written to it.
+ * Copies the records of a send for a retry, and resets the fields that a leader assigns: record kind, queue id, offset and store
+ * timestamp. The reset is needed because the leader of the first attempt owns the original buffer and may have written to it.
  */
 export function unassigned(records: Buffer): Buffer {
   const copy = Buffer.from(records);

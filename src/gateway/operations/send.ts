@@ -73,8 +73,9 @@ const sendCodecs: Pick<
 };
 
 /**
- * Checks whether a fallback broker group or the slice's former owner stored an earlier attempt of a send. If so, the result
- * contains the queues and offsets. Otherwise the result is empty. This operation never stores messages.
+ * Asks a broker group whether it stored an earlier attempt of a send. If it did, the result contains the messages' queues and
+ * offsets, and otherwise the result is empty. This operation never stores messages. Gateways send it to a slice's former owner,
+ * and to broker groups that may have substituted for the current owner.
  */
 export const duplicateSend: Operation<SendRequest, SendResult> = {
   ...sendCodecs,
@@ -86,7 +87,7 @@ export const duplicateSend: Operation<SendRequest, SendResult> = {
   run: ({ sends }, request, reply) => queryDuplicate(sends, request, reply),
 };
 
-/** Stores messages that are being migrated from a broker group that is being decommissioned. */
+/** Stores messages that another broker group hands over during its decommissioning. */
 export const acceptMigrated: Operation<Placed<SendRequest>, SendResult> = {
   name: 'acceptMigrated',
   code: 42,

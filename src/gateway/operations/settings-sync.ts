@@ -18,7 +18,10 @@ const brokerGroupRecord: Codec<BrokerGroupRecord> = {
 };
 const brokerGroupRecords = listOf(brokerGroupRecord, 5);
 
-/** Compares the caller's cluster-wide settings with a broker group's settings, and returns the records that differ. */
+/**
+ * Compares the calling leader's cluster-wide settings (users, consumer group settings and broker group modes) with another broker
+ * group's copy. Returns the records that differ.
+ */
 export const compareRecords: Operation<Placed<RecordQuery>, RecordResponse> = {
   name: 'compareRecords',
   code: 36,
@@ -66,7 +69,10 @@ export const forgetBrokerGroup: Operation<string, null> = {
   run: ({ brokerGroups }, name, reply) => brokerGroups.forget(name, reply),
 };
 
-/** Sets a broker group's mode. The first leader receives the record without a version and decides the change. */
+/**
+ * Sets a broker group's mode, such as `draining`. The gateway sends the record without a version to one leader, which commits and
+ * versions it. The gateway then sends the versioned record to the other broker groups.
+ */
 export const setBrokerGroupMode: Operation<BrokerGroupRecord, BrokerGroupRecord> = {
   name: 'setBrokerGroupMode',
   code: 41,

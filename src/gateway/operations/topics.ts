@@ -50,7 +50,7 @@ export const updateTopic: Operation<TopicUpdate, TopicConfig> = {
   code: 26,
   route: { to: 'changed topic', topic: ({ name }) => name, changed: (config) => config },
   changes: true,
-  /** The topic type (numbered from 1, or 0 if unspecified), followed by the change. */
+  /** The request is the topic type (numbered from 1, or 0 if unspecified), followed by the changed settings. */
   request: {
     write(writer, { type, ...change }) {
       writer.u8(type === undefined ? 0 : topicTypes.indexOf(type) + 1);
@@ -133,7 +133,10 @@ export const listTopics: Operation<null, readonly TopicConfig[]> = {
   },
   changes: false,
   request: nothing,
-  /** The topics are followed by their index settings and then their placements, which older brokers neither send nor expect. */
+  /**
+   * The result lists the topics, then their index settings, then their placements. Older brokers neither send nor expect the last
+   * two lists.
+   */
   result: {
     write(writer, topics) {
       topicList.write(writer, topics);

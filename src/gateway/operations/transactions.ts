@@ -36,7 +36,10 @@ export const endTransaction: Operation<EndTransactionRequest, null> = {
 
 const topics = listOf(text, 1);
 
-/** Polls one broker group's leader for transaction checks. The leader reissues any check that reaches no producer. */
+/**
+ * Long-polls one broker group's leader for transaction checks, which ask a producer for the outcome of an open transaction. The
+ * leader reissues any check that reaches no producer.
+ */
 export const pollChecks: Operation<Placed<PollChecksRequest>, readonly TransactionCheck[]> = {
   name: 'pollChecks',
   code: 19,

@@ -2,10 +2,10 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { FoundRecord, FoundRecords, LogPlace } from '../../model/message-search.ts';
 import { messageView } from '../../model/message/message-record.ts';
 
-/** A search cursor: the broker groups that have more results, and where to resume in each. */
+/** A search cursor. It maps each broker group that may have more results to the log position at which the search resumes. */
 export type Places = ReadonlyMap<string, LogPlace>;
 
-/** Formats a cursor as comma-separated `group:position:passed` entries. */
+/** Formats a search cursor as text, with one `brokerGroup:position:passed` entry per broker group, separated by commas. */
 export function formatPlaces(places: Places): string {
   return [...places]
     .map(([group, { position, passed }]) => `${encodeURIComponent(group)}:${position}:${passed}`)
@@ -14,7 +14,10 @@ export function formatPlaces(places: Places): string {
 
 const placePattern = /^((?:[^:%]|%[0-7][0-9A-F])+):(\d{1,15}):(\d{1,6})$/;
 
-/** @throws FlotillaError INVALID_ARGUMENT */
+/**
+ * Parses a search cursor that `formatPlaces` produced.
+ * @throws FlotillaError INVALID_ARGUMENT if the text is malformed
+ */
 export function parsePlaces(text: string): Places {
   const places = new Map<string, LogPlace>();
   for (const part of text === '' ? [] : text.split(',')) {
@@ -26,7 +29,7 @@ export function parsePlaces(text: string): Places {
   return places;
 }
 
-/** The records that one broker group found, starting at `from`. */
+/** The records that a search found in one broker group's log, starting at the log position `from`. */
 export interface GroupResult extends FoundRecords {
   readonly brokerGroup: string;
   readonly from: LogPlace;
@@ -36,7 +39,10 @@ interface Found extends FoundRecord {
   readonly result: GroupResult;
 }
 
-/** Merges the results of several broker groups. Returns the first `max` messages by store time, and the cursor that follows them. */
+/**
+ * Merges the search results of several broker groups. Returns the `max` messages that were stored earliest, and the cursor for
+ * the next page.
+ */
 export function firstOf(
   results: readonly GroupResult[],
   max: number,

@@ -13,7 +13,7 @@ import { limits } from '../validate/limits.ts';
 import { parsePlaces } from './found-messages.ts';
 import { groupsOf, searchGroups, traceInGroups, type SearchPage } from './search.ts';
 
-/** The limits of one response. */
+/** The maximum number of messages, and their maximum total size, in the response to one read. */
 const messagesMax = 8192;
 const bytesMax = 4 * 1024 * 1024;
 const localMessagesMax = 1024;
@@ -35,7 +35,7 @@ export class MessageReader {
     this.#rights = rights;
   }
 
-  /** Reads from the leader by queue offset. */
+  /** Reads messages from the leader, starting at the given queue offsets. */
   async read(request: ReadMessagesRequest, callLimits: CallLimits): Promise<Outcome<ReadMessagesResult>> {
     const refusal = this.#authorize(request.topic) ?? this.#check(request);
     if (refusal !== undefined) return refusal;
@@ -48,7 +48,7 @@ export class MessageReader {
     return this.#state.backend.call(readMessages, capped, callLimits);
   }
 
-  /** Reads from the replica of this broker, which may be behind its leader. */
+  /** Reads one queue's messages from this broker's own replica, which may lag behind the leader. */
   async readLocal({ topic, queueId, offset, maxMessages }: QueueRange): Promise<Outcome<Buffer[]>> {
     const { replica } = this.#state.local;
     const refusal = this.#authorize(topic);
@@ -76,7 +76,10 @@ export class MessageReader {
     }));
   }
 
-  /** Traces a message. A trace across all topics omits the topics that the caller may not read. */
+  /**
+   * Returns the recorded history of a message. If `topic` is '', all topics are traced, and the result omits the topics that the
+   * caller may not read.
+   */
   async trace(messageId: string, topic: string, callLimits: CallLimits): Promise<Outcome<MessageTrace>> {
     const { backend } = this.#state;
     const refusal = topic === '' ? undefined : this.#authorize(topic);

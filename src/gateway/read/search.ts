@@ -18,7 +18,10 @@ export interface SearchPage {
 
 const beginning = { position: 0, passed: 0 } as const;
 
-/** Returns the broker groups to search, and the starting position in each. */
+/**
+ * Returns the broker groups to search, each with the log position at which to start. `after` is the cursor from the previous
+ * page, and is empty for the first page.
+ */
 export async function groupsOf(
   backend: ClusterBackend,
   { topic }: Pick<MessageSearch, 'topic'>,
@@ -29,7 +32,7 @@ export async function groupsOf(
   const { groups } = backend.view;
   const having = groupsWith(topic, groups);
   if (topic !== '' && having.length === 0) {
-    // The view may not show a newly created topic yet.
+    // The cluster view may not show a newly created topic yet.
     const found = await backend.lookupTopic(topic, limits);
     if (found.kind !== 'done') return found;
     if (found.value === undefined) return refused('TOPIC_NOT_FOUND', `topic ${topic} does not exist`);
@@ -40,8 +43,8 @@ export async function groupsOf(
 }
 
 /**
- * Returns the broker groups that may have messages of the topic. For a dead-letter topic, this includes broker groups whose
- * topics are unknown because they are down.
+ * Returns the broker groups that may store messages of the topic. For a dead-letter topic, the list also includes broker groups
+ * that are down, because their topic lists are unknown.
  */
 function groupsWith(topic: string, groups: readonly BrokerGroupInfo[]): readonly BrokerGroupInfo[] {
   const isDeadLetterTopic = groupOfDeadLetters(topic) !== undefined;
@@ -52,7 +55,10 @@ function groupsWith(topic: string, groups: readonly BrokerGroupInfo[]): readonly
   );
 }
 
-/** Returns limits under which a call fails fast if its broker group has been leaderless for longer than an election takes. */
+/**
+ * Returns a copy of `limits` that makes a call fail, instead of waiting, if its broker group has been leaderless for longer than
+ * an election takes.
+ */
 function withoutMissing(limits: CallLimits): CallLimits {
   return { ...limits, onMissing: () => undefined };
 }
@@ -107,7 +113,10 @@ export async function traceInGroups(
   });
 }
 
-/** Sorts steps by time, keeping the order within each broker group. A step without a time is sorted by the previous step's time. */
+/**
+ * Sorts the steps of a message trace by time, keeping the order within each broker group. A step without a timestamp is sorted as
+ * if it had the previous step's timestamp.
+ */
 function byTime(steps: MessageTrace['steps']): MessageTrace['steps'] {
   let lastMs = 0;
   const timed = steps.map((step) => {

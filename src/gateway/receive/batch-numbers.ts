@@ -2,15 +2,16 @@ import { randomUUID } from 'node:crypto';
 import type { Resume } from '../../proto/consume/requests.ts';
 
 /**
- * Numbers the batches of one consume stream. The stream's id and the batch number form the attempt id of a receive call. A retry
- * with that attempt id gets the messages of a lost response, even from a new leader or on a new stream.
+ * Numbers the batches of messages that one consume stream delivers, so that lost batches can be recovered. Each receive call uses
+ * the stream's id and the batch number as its attempt id. A retry with the same attempt id gets the same messages, even from a
+ * new leader or on a new stream.
  */
 export class BatchNumbers {
   readonly #id: string;
   readonly #arrived: ReadonlySet<number>;
   /**
-   * The numbers of receive calls that returned nothing. They are reused, because a resumed stream treats every gap as a lost
-   * batch.
+   * The batch numbers of receive calls that returned no messages. These numbers are reused, because a resumed stream would treat
+   * a gap in the numbering as a lost batch.
    */
   readonly #unused: number[] = [];
   #last: number;

@@ -1,4 +1,7 @@
-/** How long a consumer group is remembered. Official clients retry a missing topic every 30 s, which renews the entry. */
+/**
+ * How long the gateway remembers that a consumer group requested a topic that did not exist. The official RocketMQ clients retry
+ * a missing topic every 30 s, which renews the entry.
+ */
 const rememberedMs = 120_000;
 const entriesMax = 10_000;
 
@@ -12,7 +15,7 @@ interface Consumed {
  * receive the topic from its first message, even if they are configured to start at the latest message.
  */
 export class EarlyConsumers {
-  /** When each entry expires, oldest first. */
+  /** The monotonic time at which each pair of consumer group and topic is forgotten, earliest first. */
   readonly #untilMs = new Map<string, number>();
 
   note(consumed: Consumed): void {

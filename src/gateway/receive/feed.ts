@@ -14,9 +14,12 @@ import type { FilterExpression } from '../../model/filter/message-filter.ts';
 
 type Failure = Exclude<Outcome<never>, { kind: 'done' }>;
 
-/** The result of one receive call. */
+/** The messages that one receive call leased for a consume stream. */
 export interface Batch {
-  /** Starts at 1. See `resume_id` in consume.proto. */
+  /**
+   * The batch's sequence number on its stream, starting at 1. Clients use it to recover lost batches; see `resume_id` in
+   * consume.proto.
+   */
   readonly number: number;
   readonly deliveries: readonly Delivery[];
 }
@@ -26,17 +29,23 @@ export interface FeedOptions {
   readonly filter: FilterExpression;
   /** The duration of the leases. If it is 0, the leader renews the leases while the client is alive. */
   readonly leaseMs: number;
-  /** Identifies an earlier feed whose lost batches are delivered first. */
+  /** Set if the client is resuming a broken stream. The batches that the client missed on that stream are delivered first. */
   readonly resume?: Resume | undefined;
 }
 
-/** The front's side of a feed. */
+/** The callbacks through which a `Feed` delivers messages and errors to the front that serves the client's stream. */
 export interface FeedHost {
-  /** Whether the client has fallen behind in reading, which pauses the feed. */
+  /**
+   * Whether too many responses are buffered because the client is not reading them. The feed leases no messages while this is
+   * true.
+   */
   readonly isFull: () => boolean;
-  /** Sends a batch to the client, and returns the bytes that count against the client's credit. */
+  /**
+   * Sends a batch to the client, and returns the number of bytes to deduct from the client's flow control credit. The front must
+   * call `giveBack` with any messages that it could not send.
+   */
   readonly deliver: (batch: Batch, giveBack: (lost: readonly Delivery[]) => void) => number;
-  /** Called when a receive call fails in a way that retrying on this feed cannot fix. */
+  /** Called when a receive call fails and a retry through this gateway would not help. */
   readonly failed: (failure: Refusal) => void;
   readonly threw: (error: unknown) => void;
 }
@@ -44,31 +53,49 @@ export interface FeedHost {
 type FeedRequest = FeedOptions & Pick<ReceiveRequest, 'topic' | 'group' | 'isEarly'>;
 type AuthorizingHost = FeedHost & { readonly authorize: () => Refusal | undefined };
 
-/** The limits of one receive call. */
+/** The maximum number of messages, and their maximum total size, that one receive call requests. */
 const messagesMax = 8192;
 const bytesMax = 1024 * 1024;
-/** The maximum number of concurrent receive calls. Pipelining hides the replication round trip that each lease requires. */
+/**
+ * The maximum number of concurrent receive calls per stream. Concurrent calls hide latency, because each call must wait until its
+ * leases are replicated.
+ */
 const receivesMax = 4;
-/** The time allowed for a response that the leader sends at the end of a poll. */
+/** How long a receive call waits for the leader's response, in addition to the duration of the long poll. */
 const responseMs = 2500;
 const pauseMs = 100;
-/** The feed fails after this long without a leader. Elections are shorter, so this process is probably partitioned from the leader. */
+/**
+ * A consume stream fails once its receive calls have reached no leader for this long. Elections take less time, so this process
+ * is then probably partitioned from the leader.
+ */
 const leaderlessMaxMs = 3000;
-/** How long `finish` waits for leases that are being written to the log. Only a stalled disk takes longer. */
+/**
+ * How long `Feed.finish` waits for receive calls whose leases are still being written to the log. Such a write takes longer only
+ * if a disk has stalled.
+ */
 const finishMaxMs = 200;
-/** How long a resumed stream waits for a broker group that may hold a lost batch: enough for an election or a NameServer restart. */
+/**
+ * How long a resumed stream waits for a leaderless broker group that may hold the leases of a lost batch. The time is enough for
+ * an election or a NameServer restart.
+ */
 const recoveryMs = 2000;
 
-/** Leases messages and pushes them to one consume stream, as long as the client grants credit (flow control) and keeps reading. */
+/**
+ * Leases messages and pushes them to one consume stream. The feed continues as long as the client keeps reading and has flow
+ * control credit, which is the number of messages and bytes that it is ready to accept.
+ */
 export class Feed {
   readonly #backend: ClusterBackend;
   readonly #subscription: FeedRequest;
   readonly #host: AuthorizingHost;
   readonly #closed = new AbortController();
-  /** The remaining credit, excluding the credit reserved for receive calls in flight. */
+  /**
+   * The number of messages and bytes that the client is still ready to accept, minus the amount reserved for receive calls in
+   * flight.
+   */
   readonly #credit = { messages: 0, bytes: 0 };
   readonly #batches: BatchNumbers;
-  /** When this stream resumed an earlier stream, or -Infinity if it did not. */
+  /** The monotonic time at which this stream resumed a broken stream, or -Infinity if this stream is new. */
   readonly #resumedAtMs: number;
   #leaderlessSinceMs: number | undefined;
   #receiving = 0;
@@ -90,7 +117,10 @@ export class Feed {
     this.pump();
   }
 
-  /** Starts receive calls if the credit allows. The host must call this method when the client has read its responses. */
+  /**
+   * Starts as many receive calls as the client's flow control credit allows. The front must call this method whenever the client
+   * has read buffered responses.
+   */
   pump(): void {
     const { messages, bytes } = this.#credit;
     const wanted = this.#flows || this.#mayHaveLostBatches ? receivesMax : 1;
@@ -114,8 +144,9 @@ export class Feed {
   }
 
   /**
-   * Whether leases from before the resume may still be valid. If so, the feed runs concurrent receive calls even while idle. A
-   * single call would keep reusing the lowest missing batch number, and never request a lost batch with a higher number.
+   * Whether this stream resumed a broken stream so recently that lost batches may still be leased. If so, the feed runs
+   * concurrent receive calls even while no messages arrive. A single call would keep reusing the lowest missing batch number, and
+   * would never request a lost batch with a higher number.
    */
   get #mayHaveLostBatches(): boolean {
     return performance.now() - this.#resumedAtMs < limits.clientAliveMs;
@@ -126,7 +157,10 @@ export class Feed {
     return this.#receiving === 0;
   }
 
-  /** Stops the feed, and gives back any messages that calls in flight return. Calls `then` once no more deliveries can follow. */
+  /**
+   * Stops leasing messages, and gives back any messages that the receive calls in flight still return. Calls `then` once no more
+   * deliveries can follow.
+   */
   close(then: () => void = () => undefined): void {
     this.#isFinishing = true;
     this.#closed.abort();
@@ -134,8 +168,9 @@ export class Feed {
   }
 
   /**
-   * Stops the feed gracefully. From data format 6 on, this is the same as `close`. With older formats, messages that arrive
-   * within `finishMaxMs` are still delivered, because giving them back would count as an attempt.
+   * Stops leasing messages without costing any message a delivery attempt, and calls `then` afterwards. With data format 6 or
+   * newer, this method is the same as `close`. With older formats, giving a message back counts as an attempt, so the feed still
+   * delivers messages that arrive within `finishMaxMs`.
    */
   finish(then: () => void): void {
     if (this.#backend.view.groups.every((group) => formatOf(group) >= dataFormats.releases))
@@ -203,7 +238,7 @@ export class Feed {
   }
 }
 
-/** Whether a retry cannot succeed. */
+/** Whether a receive call was refused with an error that no retry can fix. */
 function isFinal(failure: Failure): failure is Refusal {
   return failure.kind === 'refused' && errorCodes[failure.code].retry === 'no';
 }

@@ -9,34 +9,46 @@ import type { GatewayState } from '../gateway-state.ts';
 import { receive } from '../operations/receive.ts';
 import { Rejected } from '../validate/rejected.ts';
 
-/** The client's request behind a long poll. */
+/** The deadline, cancellation signal and connection of the client request that started a long poll. */
 export interface PollCall extends ClientDeadline {
   /** Aborts when the client cancels the request or its connection breaks. */
   readonly signal: AbortSignal;
-  /** Identifies the client's connection. Limits also apply per connection, because a client could evade them by inventing ids. */
+  /**
+   * Identifies the client's connection. The gateway also enforces its limits per connection, because a client could evade
+   * per-client limits by inventing client ids.
+   */
   readonly connection: string;
   /** The address that the client dialed. */
   readonly authority: string;
 }
 
-/** The messages that a long poll has leased. They count against the connection's unread bytes until `release` is called. */
+/**
+ * The messages that a long poll has leased. Their size counts against the connection's limit on unread bytes until the front
+ * calls `release`.
+ */
 export interface Polled {
   readonly deliveries: readonly Delivery[];
-  /** Releases the unread bytes. The front must call it exactly once, when the response has been written or dropped. */
+  /**
+   * Stops counting the messages against the connection's limit on unread bytes. The front must call this function exactly once,
+   * when the response has been written or dropped.
+   */
   readonly release: () => void;
-  /** Makes the messages visible again if the response could not be delivered. */
+  /** Makes the messages available to consumers again. The front calls this function if it could not deliver the response. */
   readonly giveBack: () => void;
 }
 
-/** Without a leader, an empty response is delayed this long, so that clients that poll again immediately do not spin. */
+/**
+ * If no leader is available, a long poll takes at least this long or its whole poll time. The pause keeps clients that poll again
+ * immediately from spinning.
+ */
 const leaderlessPauseMs = 1000;
 const unreadText =
   'the connection is not reading the messages that it has received; read them before receiving more';
 const nothing = done<Polled>({ deliveries: [], release: () => undefined, giveBack: () => undefined });
 
 /**
- * Runs one long poll within the limits on polls and unread bytes. The caller must have authorized the request. If there is no
- * message, the poll waits at the leader (`store/leader/waiting-receives`).
+ * Runs one long poll, unless that would exceed the gateway's limits on waiting polls or unread bytes. The caller must have
+ * authorized the request. If no message is available, the poll waits at the leader (see `store/leader/waiting-receives`).
  */
 export async function longPoll(
   state: GatewayState,
@@ -68,8 +80,8 @@ export async function longPoll(
 }
 
 /**
- * Adds an attempt id if the request has none, so that a retry after a failover finds the leases of a lost response. In a FIFO
- * topic, those leases would otherwise block their message groups.
+ * Adds an attempt id to a receive request that has none. If a failover loses the response, the retry can then recover the leased
+ * messages. In a FIFO topic, those leases would otherwise block their message groups until they expire.
  */
 export function withAttemptId(request: ReceiveRequest): ReceiveRequest {
   return request.attemptId === '' ? { ...request, attemptId: randomUUID() } : request;

@@ -29,11 +29,11 @@ import { longPoll, withAttemptId, type PollCall, type Polled } from './long-poll
 export interface PollOptions {
   readonly clientId: string;
   readonly filter: FilterExpression;
-  /** The maximum number of messages. It is clamped to the range from 1 to `limits.receiveBatch`. */
+  /** The maximum number of messages to receive. The gateway clamps the value to the range from 1 to `limits.receiveBatch`. */
   readonly batchSize: number;
   /** The duration of the leases. If it is undefined, the leader renews them while the client is alive. */
   readonly invisibleMs: number | undefined;
-  /** A retry with the same id gets the messages of a lost response. @default none */
+  /** Identifies this receive call. If the response is lost, a retry with the same id gets the same messages. @default none */
   readonly attemptId?: string | undefined;
   /** How long to wait for the first message. It is capped at `limits.pollMs`. */
   readonly pollMs: number;
@@ -64,7 +64,10 @@ export class Subscription {
     this.group = group;
   }
 
-  /** Returns a refusal if the caller may not consume now. The methods of this class already perform this check. */
+  /**
+   * Returns a refusal if the user lacks the right `sub` on the consumer group or on the topic. The other methods of this class
+   * call this method themselves.
+   */
   authorize(): Refusal | undefined {
     return (
       authorize(this.#rights, 'sub', 'group', this.group) ??
@@ -73,8 +76,8 @@ export class Subscription {
   }
 
   /**
-   * Returns the topic's settings. If the topic does not exist yet, records that the consumer group must start at its first
-   * message.
+   * Returns the topic's settings. If the topic does not exist yet, records that the consumer group must start at the topic's
+   * first message once the topic is created.
    */
   async lookUpTopic(callLimits: CallLimits): Promise<Outcome<TopicConfig>> {
     const found = this.authorize() ?? (await findTopic(this.#state.backend, this.topic, callLimits));
@@ -96,7 +99,10 @@ export class Subscription {
     );
   }
 
-  /** Returns a feed that leases messages as long as it has credit, for protocols in which the server pushes. */
+  /**
+   * Returns a `Feed`, which keeps leasing messages for as long as the client is ready to accept more. It serves protocols in
+   * which the server pushes messages.
+   */
   feed(options: FeedOptions, host: FeedHost): Checked<Feed> {
     const { backend, filters, earlyConsumers } = this.#state;
     const filter = validated(() => {
@@ -123,7 +129,7 @@ export class Subscription {
     return this.#call(checkLeases, { ...this.#keys(), entries }, callLimits);
   }
 
-  /** Hides a message for `invisibleMs` from now, and returns its new receipt handle. */
+  /** Changes a message's lease to end `invisibleMs` from now, and returns the message's new receipt handle. */
   async changeInvisible(
     handle: string,
     invisibleMs: number,
@@ -148,7 +154,10 @@ export class Subscription {
     return this.#call(deadLetter, { ...request, ...this.#keys() }, callLimits);
   }
 
-  /** Gives back consecutive messages. Returns the ranges whose leases were already lost, as pairs of start index and count. */
+  /**
+   * Gives back consecutive messages that were leased together. Returns the messages whose leases had already been lost, as a flat
+   * list of pairs: a start index and a count.
+   */
   async giveBack(
     run: Omit<GiveBackRequest, keyof Keys>,
     callLimits: CallLimits,

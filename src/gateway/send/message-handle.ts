@@ -1,12 +1,12 @@
 import { hash } from 'node:crypto';
 import { messageRecord, messageView } from '../../model/message/message-record.ts';
 
-/** The contents of a recall handle or a transaction id. */
+/** The decoded contents of a recall handle or a transaction id. Both identify a stored message by its topic and message id. */
 interface MessageHandle {
   /** The topic key, `name` or `namespace%name`. */
   readonly topic: string;
   readonly messageId: string;
-  /** The same hash as in the message's record (layout.ts). */
+  /** The MD5 hash of the topic key and message id, which the message's stored record also contains (see layout.ts). */
   readonly idHash: Buffer;
 }
 
@@ -14,8 +14,9 @@ const version = '1.';
 const charsMax = 4096;
 
 /**
- * Returns the handles of the messages, in order. A handle is `1.` followed by the input of the id hash (topic key, 0x00, message
- * id) in base64url.
+ * Returns a handle for each message record, in order. Producers use the handle as a recall handle or transaction id. A handle is
+ * `1.` followed by the base64url encoding of the topic key, a zero byte and the message id. The record's id hash is computed from
+ * the same bytes.
  */
 export function messageHandles(records: Buffer): readonly string[] {
   const handles: string[] = [];
@@ -31,8 +32,8 @@ export function messageHandles(records: Buffer): readonly string[] {
 }
 
 /**
- * Parses a handle, or returns undefined if the text is not a handle of this version. Never throws, because handles come from
- * clients.
+ * Parses a recall handle or transaction id. Returns undefined if the text is malformed or has another format version. Never
+ * throws, because the text comes from a client.
  */
 export function parseMessageHandle(text: string): MessageHandle | undefined {
   if (!text.startsWith(version) || text.length > charsMax) return undefined;

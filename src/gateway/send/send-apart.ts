@@ -8,17 +8,23 @@ import { send } from '../operations/send.ts';
 import { slicesInOrder } from '../operations/slices.ts';
 import { topicInView } from '../view/topics.ts';
 
-/** Messages that go to the same broker group. */
+/** The messages of a FIFO send request that go to the same broker group. */
 interface Part {
   /** The indexes of the messages in the request. */
   readonly at: number[];
   readonly records: Buffer[];
 }
 
-/** The outcome if only some messages were stored. A retry with the same message ids does not store those messages again. */
+/**
+ * The outcome of a split send in which only some messages may have been stored. A retry with the same message ids does not store
+ * those messages again.
+ */
 const incomplete = unknown('not all messages were stored; retry with the same message ids');
 
-/** Splits a FIFO request by broker group and sends each part separately. The messages are therefore not stored atomically. */
+/**
+ * Sends FIFO messages whose queues may belong to different broker groups, with one request per broker group. The messages are
+ * therefore not stored atomically.
+ */
 export async function sendApart(
   backend: Pick<ClusterBackend, 'view' | 'call'>,
   request: SendRequest,
@@ -43,7 +49,7 @@ export async function sendApart(
   return first !== undefined && outcomes.every(({ kind }) => kind === 'refused') ? first : incomplete;
 }
 
-/** Merges the results into the order of the request. */
+/** Merges the results from the broker groups into one result, which lists the messages in the order of the original request. */
 function joined(parts: readonly Part[], results: readonly SendResult[]): SendResult {
   const queueIds: number[] = [];
   const queueOffsets: number[] = [];

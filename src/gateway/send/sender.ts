@@ -15,7 +15,10 @@ import { parseMessageHandle } from './message-handle.ts';
 import { sendApart } from './send-apart.ts';
 
 interface SendOptions {
-  /** Whether to report duplicates and refuse ids that were recalled or rolled back. See `checkIdsHeader`. @default false */
+  /**
+   * Whether the leader reports which messages are duplicates, and refuses the ids of messages that were recalled or rolled back.
+   * See `checkIdsHeader`. @default false
+   */
   readonly checksIds?: boolean;
   /** Whether the messages may be stored non-atomically, which lets a FIFO request span several broker groups. @default false */
   readonly isApart?: boolean;
@@ -24,9 +27,9 @@ interface SendOptions {
 interface TransactionEnd {
   readonly topic: string;
   readonly transactionId: string;
-  /** The message id, which must match the transaction id. An empty message id is not checked. */
+  /** The id of the transaction's message. Unless it is empty, it must equal the message id that is encoded in `transactionId`. */
   readonly messageId: string;
-  /** Undefined if the producer does not know the outcome yet. */
+  /** Whether to commit or roll back, or undefined if the producer does not know the outcome yet. */
   readonly resolution: Resolution | undefined;
 }
 
@@ -40,13 +43,19 @@ export class Sender {
     this.#rights = rights;
   }
 
-  /** Validates the bytes of a SendMessageRequest without decoding them. `namespace` is the default for topics without a namespace. */
+  /**
+   * Validates a serialized SendMessageRequest without decoding it, and converts its messages to records for `send`. `namespace`
+   * applies to topic names that specify none.
+   */
   prepare(request: Buffer, namespace: string): Prepared {
     const { delayMsMax, wallMs } = this.#state;
     return prepareRequest(request, { namespace, nowMs: wallMs(), delayMsMax });
   }
 
-  /** Encodes and validates messages of one topic, for protocols with their own message format. */
+  /**
+   * Validates messages of one topic and converts them to records for `send`. This method is for fronts whose protocol does not
+   * use RocketMQ's message encoding.
+   */
   prepareMessages(messages: readonly OutgoingMessage[]): Outcome<PreparedMessages> {
     const request = new Writer();
     for (const message of messages) request.u8(messagesTag).bytes(encodeMessage(message));
@@ -86,7 +95,10 @@ export class Sender {
     return mapDone(outcome, () => handle.messageId);
   }
 
-  /** Commits or rolls back a transaction. Repeating the same resolution succeeds, and a conflicting one is refused. */
+  /**
+   * Commits or rolls back a transaction. Committing or rolling back twice succeeds, but a request that contradicts the earlier
+   * outcome is refused.
+   */
   async endTransaction(
     { topic, transactionId, messageId, resolution }: TransactionEnd,
     limits: CallLimits,
@@ -104,7 +116,10 @@ export class Sender {
     return this.#state.backend.call(endTransaction, { topic, idHash: handle.idHash, resolution }, limits);
   }
 
-  /** Routes the transaction checks for these topics to the client's attached stream. The list replaces the stream's earlier topics. */
+  /**
+   * Registers a producer's stream to receive the transaction checks for these topics, replacing the stream's earlier topics. The
+   * front must have attached the stream with `Clients.attach`.
+   */
   acceptChecks(clientId: string, stream: ClientStream, topics: readonly string[]): Outcome<null> {
     for (const topic of topics) {
       const refusal = this.#authorize(topic);

@@ -26,8 +26,9 @@ const separator = Buffer.of(1);
 const noTag = Buffer.alloc(packColumn.tagHash);
 
 /**
- * Validates a pack in place and writes its dedup key into it. The key covers everything that the producer wrote, so a
- * byte-identical retry is stored once, and no other pack is mistaken for a duplicate.
+ * Validates a pack without copying it, and writes the pack's deduplication key into its header. The key depends on every byte
+ * that the producer wrote. An identical retry is therefore stored only once, and a different pack is not mistaken for a
+ * duplicate.
  * @throws Rejected
  */
 export function checkPack(pack: Buffer, nowMs: number): PreparedMessages {
@@ -42,8 +43,9 @@ export function checkPack(pack: Buffer, nowMs: number): PreparedMessages {
 }
 
 /**
- * Writes the dedup key: the MD5 of the topic, 0x01, the checksum and the fields that distinguish a producer's packs. The key
- * cannot collide with a single message's key, which has 0x00 after the topic.
+ * Writes the pack's deduplication key into its header. The key is the MD5 of the topic, the byte 0x01, the pack's checksum and
+ * the header fields that distinguish a producer's packs. A single message's key cannot collide with it, because that key has 0x00
+ * after the topic.
  */
 function writeKey(pack: Buffer, topicEnd: number): void {
   const { crc, contents, fixedBytes } = packRecord;
@@ -98,7 +100,7 @@ function checkMessages(pack: Buffer, count: number, nowMs: number): void {
   if (start !== ends) throw malformed('the pack has bytes between its messages and its columns');
 }
 
-/** Whether the message consists only of a body. Most messages do, and they need no scan. */
+/** Whether a message in a pack consists of only a valid body. Most messages do, and they can skip the full validation. */
 function isBodyAlone(pack: Buffer, start: number, end: number): boolean {
   if (pack[start] !== messageTag.body) return false;
   reader.reset(pack, start + 1);
@@ -129,8 +131,8 @@ function checkMessage(pack: Buffer, { index, start, end, tagAt, tagged }: Place,
 }
 
 /**
- * Whether the scanned message may be in a pack. It must be NORMAL, and must not set fields that the pack sets for all its
- * messages.
+ * Whether the message that was just scanned is allowed in a pack. The message must be NORMAL, and must not set fields such as the
+ * topic, which the pack sets for all its messages.
  */
 function isPlain(): boolean {
   const { normal, flags, hasGroup, deliveryMs, priority } = scan;

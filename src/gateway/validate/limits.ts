@@ -4,19 +4,25 @@ import { groupLimits } from '../../model/groups.ts';
 
 /** The limits of the public API, with the values that RocketMQ 5 clients expect. */
 export const limits = {
-  /** The maximum size of a body as transferred. Exactly 4 MiB is accepted. */
+  /** The maximum size of a message body as the client sends it, which is after any compression. Exactly 4 MiB is accepted. */
   bodyBytes: 4 * 1024 * 1024,
   /** The maximum number of user properties per message. */
   userProperties: 128,
   /** The maximum combined size of the user properties, tag and keys, in UTF-8 bytes. */
   propertyBytes: 16 * 1024,
-  /** The maximum size of system_properties. Records store positions within that field as u16, and reserve 0xffff (layout.ts). */
+  /**
+   * The maximum encoded size of a message's system_properties. The limit exists because stored records hold offsets into that
+   * field as u16, with 0xffff reserved (see layout.ts).
+   */
   systemPropertyBytes: 0xfffe,
   /** A message group must be shorter than this, in UTF-8 bytes. */
   messageGroupBytes: 64,
   /** How far in the future a delivery timestamp may be, by default. */
   delayMs: 40 * 24 * 3_600_000,
-  /** The longest orphaned_transaction_recovery_duration. */
+  /**
+   * The largest allowed orphaned_transaction_recovery_duration, with which a producer sets the delay before a transaction is
+   * checked.
+   */
   recoveryMs: 3_600_000,
   /** The maximum number of messages per send request. */
   messagesPerRequest: 1024,
@@ -24,10 +30,10 @@ export const limits = {
   requestBytes: 16 * 1024 * 1024,
   /** The maximum number of messages per receive call. Larger values are silently capped. */
   receiveBatch: 32,
-  /** The range of invisible times that a consumer may request. */
+  /** The shortest and longest lease (invisible time) that a consumer may request. */
   invisibleMinMs: 10_000,
   invisibleMaxMs: leaseLimits.invisibleMaxMs,
-  /** The limits of auto-renewed leases. */
+  /** The limits on leases that the leader renews automatically while the client is alive. `leaseLimits` explains each limit. */
   clientAliveMs: leaseLimits.clientAliveMs,
   autoRenewMaxMs: leaseLimits.autoRenewMaxMs,
   afterGoodbyeMs: leaseLimits.afterGoodbyeMs,

@@ -6,7 +6,7 @@ const namePattern = /^[%|a-zA-Z0-9_-]+$/;
 const topicCharsMax = 127;
 const groupCharsMax = 120;
 
-/** The names that RocketMQ reserves for the system. Like RocketMQ, the gateway does not let applications use them. */
+/** The topic names that RocketMQ reserves for internal use. Like RocketMQ, the gateway does not let applications use them. */
 const systemTopics: ReadonlySet<string> = new Set([
   'TBW102',
   'SCHEDULE_TOPIC_XXXX',
@@ -37,7 +37,7 @@ export interface ResourceName {
   readonly name?: string;
 }
 
-/** Parses `name` or `namespace%name`, as operators write it. */
+/** Parses a topic or consumer group name that is written as `name` or `namespace%name`. */
 export function writtenName(key: string): ResourceName {
   const { namespace, name } = splitKey(key);
   return { resourceNamespace: namespace, name };
@@ -51,8 +51,8 @@ function check(name: string, charsMax: number): string | undefined {
 }
 
 /**
- * Explains why a namespace is invalid, or returns undefined. `%` is forbidden because it separates the namespace from the name in
- * a key, so two different resources could otherwise have the same key.
+ * Explains why a namespace is invalid, or returns undefined if it is valid. A namespace must not contain `%`, because keys have
+ * the form `namespace%name`, and two different resources could otherwise have the same key.
  */
 function namespaceFault(namespace: string): string | undefined {
   if (namespace === '') return undefined;
@@ -60,7 +60,10 @@ function namespaceFault(namespace: string): string | undefined {
   return fault === undefined ? undefined : `has a namespace that ${fault}`;
 }
 
-/** Returns the resource's own namespace, or the fallback from the request header. */
+/**
+ * Returns the namespace in a topic or consumer group name. If the name has none, returns `fallback`, which comes from the
+ * request's headers.
+ */
 function namespaceOf(resource: ResourceName | null | undefined, fallback: string): string {
   const own = resource?.resourceNamespace ?? '';
   return own === '' ? fallback : own;

@@ -10,18 +10,24 @@ import { malformed, WireReader } from './wire-reader.ts';
 import { wireType } from '../../bytes/protobuf.ts';
 import { messageRecord } from '../../model/message/message-record.ts';
 
-/** The messages of one request as records (layout.ts), ready to be sent to the leader. */
+/**
+ * The validated messages of one send request, converted to the store's record format (see layout.ts) and ready to be sent to the
+ * leader.
+ */
 export interface PreparedMessages {
   readonly ok: true;
   /** Topic key, `name` or `namespace%name`. */
   readonly topic: string;
-  /** `count` message records back to back; queue id, queue offset and store timestamp are zero. */
+  /**
+   * The `count` message records, back to back. Each record's queue id, queue offset and store timestamp are zero until the leader
+   * assigns them.
+   */
   readonly records: Buffer;
   readonly count: number;
   /** A bit mask in which bit `1 << MessageType` is set for every message type in the request. */
   readonly types: number;
 }
-/** A rejected request, none of whose messages may be stored. */
+/** A send request that failed validation. None of its messages may be stored. */
 interface RefusedMessages {
   readonly ok: false;
   /** If the request has several messages, the error text starts with `message <position>: ` to identify the invalid message. */
@@ -34,7 +40,7 @@ export type Prepared = PreparedMessages | RefusedMessages;
 interface PrepareOptions {
   /** The namespace for messages that specify none, or ''. */
   readonly namespace: string;
-  /** Wall clock, ms since 1970. */
+  /** The current time in ms since 1970, against which delivery timestamps are checked. */
   readonly nowMs: number;
   /** How far in the future a delivery timestamp may be. @default 40 days */
   readonly delayMsMax?: number;
@@ -47,13 +53,19 @@ const scan = new MessageScan();
 const outer = new WireReader();
 const noTag = 0xffff;
 const none: Buffer = Buffer.alloc(0);
-/** For error messages: the index of the current message (-1 for the request as a whole), and the number of messages. */
+/**
+ * The index of the message that is being validated (-1 while the request as a whole is checked), and the number of messages in
+ * the request. Both are used to report errors.
+ */
 let currentIndex = -1;
 let currentCount = 0;
-/** The input of idHash: topic key, 0x00, message id. All messages of a request share the first two parts. */
+/**
+ * A reusable buffer for the bytes from which a record's `idHash` is computed: the topic key, 0x00 and the message id. The first
+ * two parts are written once per request, because all of its messages share them.
+ */
 let identity: Buffer = Buffer.alloc(1024);
 
-/** The start and end positions of the messages in the request, as parallel arrays. */
+/** The byte ranges of the messages in a serialized request. Message `i` spans `starts[i]` to `ends[i]` in `source`. */
 interface Spans {
   readonly source: Buffer;
   readonly starts: readonly number[];
@@ -61,8 +73,8 @@ interface Spans {
 }
 
 /**
- * Converts a serialized SendMessageRequest to records without decoding it. Each message is validated in place and copied once,
- * unchanged.
+ * Converts a serialized SendMessageRequest to the store's record format without decoding it. Each message is validated in place
+ * and then copied once, unchanged, into its record.
  */
 export function prepareRequest(request: Buffer, options: PrepareOptions): Prepared {
   currentIndex = -1;
@@ -154,7 +166,8 @@ class RecordBuilder {
     const end = spans.ends[index] ?? 0;
     scan.scan(source, start, end, this.#options.nowMs);
     if (scan.normal) return this.#store(source, start, end, spans);
-    // Protobuf allows an embedded message to be split into parts. Merge them before storing, because some clients cannot.
+    // Protobuf allows an embedded message to be split into parts. Merge the parts before storing, because some clients cannot
+    // merge them.
     const joined = joinParts(source.subarray(start, end), embeddedInMessage);
     scan.scan(joined, 0, joined.length, this.#options.nowMs);
     this.#store(joined, 0, joined.length, spans);
@@ -232,7 +245,10 @@ class RecordBuilder {
     this.#records = Buffer.allocUnsafe(messageBytes(spans) + spans.starts.length * perRecord);
   }
 
-  /** Grows the buffer if necessary. Only a message whose split fields were merged can exceed the initial allocation. */
+  /**
+   * Grows the record buffer if `bytes` more bytes do not fit. The initial allocation is too small only if merging a message's
+   * split protobuf fields made the message larger.
+   */
   #reserve(bytes: number): void {
     if (this.#length + bytes <= this.#records.length) return;
     this.#records = Buffer.concat([this.#records, Buffer.alloc(bytes)]);
@@ -255,7 +271,10 @@ function impliedType(): number {
   return scan.priority === undefined ? messageType.NORMAL : messageType.PRIORITY;
 }
 
-/** Returns the declared message type, or the type that the fields imply. Throws `Rejected` if a field contradicts the type. */
+/**
+ * Returns the type of the message that was just scanned. If the producer declared no type, the type is inferred from the message
+ * group, delivery timestamp or priority. Throws `Rejected` if one of these fields contradicts the type.
+ */
 function typeOfMessage(): number {
   const type = scan.messageType === 0 ? impliedType() : scan.messageType;
   const fits =

@@ -47,7 +47,7 @@ export class Rejected extends Error implements Refusal {
   }
 }
 
-/** Runs a validator and returns its result or its rejection. */
+/** Runs a validator and returns its result as an outcome. If the validator throws `Rejected`, that error is returned as a refusal. */
 export function validated<T>(validate: () => T): Checked<T> {
   try {
     return done(validate());

@@ -21,8 +21,8 @@ function reject(reason: RejectReason, message: string): never {
 }
 
 /**
- * Locates and validates the parts of one protobuf `Message` in place. One instance is reused for all messages, and positions are
- * plain numbers, so nothing is allocated.
+ * Validates one serialized protobuf `Message` without decoding it, and records the byte offsets of its fields. One instance is
+ * reused for all messages, so a scan allocates nothing.
  *
  * If a scalar field occurs twice, protobuf uses the last value, so values are validated after the whole message has been read.
  * Keys and user properties are the exception: every occurrence is validated and counts toward the limits. If an embedded message
@@ -33,7 +33,10 @@ export class MessageScan {
   readonly #reader = new WireReader();
   /** How far in the future a delivery timestamp may be. The caller sets it before scanning. */
   delayMsMax: number = limits.delayMs;
-  /** Whether the message is in a pack. The pack determines the ids of its messages. */
+  /**
+   * Whether the message to scan is part of a pack. Such a message must not have its own id, because its id is derived from the
+   * pack.
+   */
   packed = false;
   namespaceStart = 0;
   namespaceEnd = 0;
@@ -41,34 +44,38 @@ export class MessageScan {
   nameEnd = 0;
   bodyStart = 0;
   bodyEnd = 0;
-  /** The start and end of the payload of system_properties. */
+  /** The start and end offsets of the contents of the message's system_properties field. */
   systemStart = 0;
   systemEnd = 0;
   /**
-   * Whether every embedded message is in one piece, and the tag and length of system_properties are minimally encoded. If false,
-   * the other results are invalid, and the caller must merge the parts and scan again.
+   * Whether the message has the usual protobuf encoding: no embedded message is split into parts, and the field tag and length of
+   * system_properties have no padding. If false, the other results of the scan are invalid, and the caller must merge the parts
+   * and scan again.
    */
   normal = true;
   messageIdStart = 0;
   messageIdEnd = 0;
-  /** The start and end of the tag, or both -1 if the message has no tag. */
+  /** The start and end offsets of the message's tag (the text that filters match), or both -1 if the message has no tag. */
   tagStart = -1;
   tagEnd = -1;
   hasGroup = false;
-  /** Undefined unless the message is delayed. */
+  /** The message's delivery timestamp in ms since 1970, or undefined if the message is not delayed. */
   deliveryMs: number | undefined;
   /** The message type that the producer declared, or 0 if it declared none. */
   messageType = 0;
   flags = 0;
-  /** Undefined if the message has no priority. */
+  /** The message's priority, or undefined if the producer set none. */
   priority: number | undefined;
-  /** Bit masks of the embedded messages seen so far (`1 << field`), in the message itself and in its system properties. */
+  /**
+   * Bit masks (`1 << field number`) of the embedded-message fields seen so far, which detect a field that occurs twice. One mask
+   * is for the `Message` itself, and the other is for its system properties.
+   */
   #embedded = 0;
   #embeddedInSystem = 0;
   #encoding = 0;
   #properties = 0;
   #propertyBytes = 0;
-  /** The `textFlag` bits of the last tag, message id and message group. */
+  /** The `textFlag` bits of the message's tag, message id and message group. If a field occurs twice, the last occurrence counts. */
   #tagFlags = 0;
   #messageIdFlags = 0;
   #groupFlags = 0;
@@ -76,6 +83,7 @@ export class MessageScan {
   #recoveryMs = 0;
 
   /**
+   * Scans the message between `start` and `end`, and stores the results in this object's fields.
    * @param nowMs the wall-clock time, for checking delivery timestamps
    * @throws Rejected with the reason for the first violation
    */
@@ -155,7 +163,10 @@ export class MessageScan {
   #textStart = 0;
   #textFlags = 0;
 
-  /** Reads one field of a message whose fields 1 to `known` are strings. Returns the field number, or 0 for an unknown field. */
+  /**
+   * Reads the next field of an embedded message in which fields 1 to `known` are all strings. Returns the field number, or 0 if
+   * the field is unknown and was skipped.
+   */
   #textField(end: number, known: number): number {
     const reader = this.#reader;
     const tag = reader.tag(end);
@@ -359,7 +370,7 @@ export class MessageScan {
   }
 }
 
-/** Whether a text is not blank and has no control characters. */
+/** Whether the `textFlag` bits describe a text that is not blank and has no control characters. */
 function isPlain(flags: number): boolean {
   return (flags & (textFlag.visible | textFlag.control)) === textFlag.visible;
 }

@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { malformed } from './wire-reader.ts';
 
-/** Flags of `inspectText`. */
+/** The bits of the value that `inspectText` returns. */
 export const textFlag = { control: 1, wide: 2, visible: 4, bar: 8 } as const;
 
 /**

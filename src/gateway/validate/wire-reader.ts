@@ -12,7 +12,7 @@ export function malformed(what: string): Rejected {
 export class WireReader {
   buffer: Buffer = Buffer.alloc(0);
   at = 0;
-  /** Upper 32 bits of the last varint. */
+  /** The upper 32 bits of the most recently read varint. */
   high = 0;
 
   reset(buffer: Buffer, at: number): void {
@@ -20,7 +20,7 @@ export class WireReader {
     this.at = at;
   }
 
-  /** Reads a varint and returns its lower 32 bits, unsigned. The upper bits are in `high`. */
+  /** Reads a varint and returns its lower 32 bits, unsigned. The upper 32 bits are stored in the field `high`. */
   varint(end: number): number {
     const first = this.buffer[this.at] ?? 0x80;
     if (first >= 0x80 || this.at >= end) return this.#longVarint(end);
@@ -62,7 +62,7 @@ export class WireReader {
     return value;
   }
 
-  /** Reads a tag or a length, which has at most 5 bytes. */
+  /** Reads a varint that encodes a field tag or a length, and rejects it if it has more than 5 bytes. */
   #short(end: number): number {
     const start = this.at;
     const value = this.varint(end);
@@ -70,7 +70,10 @@ export class WireReader {
     return value;
   }
 
-  /** Returns the last varint as an int64, given its lower 32 bits. The result is inexact above 2^53. */
+  /**
+   * Returns the most recently read varint as a signed 64-bit integer. `low` is the value that `varint` returned. The result is
+   * inexact above 2^53.
+   */
   signed(low: number): number {
     return (this.high | 0) * 2 ** 32 + low;
   }
@@ -82,7 +85,10 @@ export class WireReader {
     return tag;
   }
 
-  /** Reads the length of a length-delimited field. Its payload starts at `at` and does not extend past `end`. */
+  /**
+   * Reads the length of a length-delimited field, and checks that the field's contents end before or at `end`. Afterwards, `at`
+   * is the start of the contents.
+   */
   length(end: number): number {
     const length = this.#short(end);
     if (this.high !== 0 || length > end - this.at) throw malformed('a field is truncated');

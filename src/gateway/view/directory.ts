@@ -20,11 +20,14 @@ export interface LocalKnowledge {
   readonly group: string;
   readonly term: number;
   readonly leader: string | undefined;
-  /** All members. `live` means that the Raft driver can reach the member. */
+  /** The brokers of the broker group. A broker is `live` if this broker's Raft driver can reach it. */
   readonly brokers: readonly BrokerInfo[];
   /** The names of all members, including members whose address is unknown. */
   readonly members?: readonly string[];
-  /** The map may be mutable, because the directory copies it whenever `topicsVersion` changes. */
+  /**
+   * The broker group's topics by name. The broker may mutate this map, because `ClusterDirectory` copies it whenever
+   * `topicsVersion` changes.
+   */
   readonly topics: ReadonlyMap<string, TopicConfig>;
   readonly topicsVersion: number;
   /** The newest data format that the broker group uses. */
@@ -37,14 +40,14 @@ export interface LocalKnowledge {
 
 interface ClusterDirectoryOptions {
   readonly clusterName: string;
-  /** The broker that runs in this process, which always counts as live. */
+  /** The name of the broker that runs in this process. The cluster view always shows that broker as live. */
   readonly selfName?: string;
 }
 
 /**
- * This process's view of the cluster. Data on the process's own broker group comes from the Raft driver and the store, and data
- * on other broker groups comes from a NameServer. The directory keeps the last view while no NameServer responds, and emits a
- * view only when it changes.
+ * Maintains this process's view of the cluster. A broker's data on its own broker group comes from its Raft driver and store.
+ * Data on all other broker groups comes from a NameServer. The directory keeps the last view while no NameServer responds, and
+ * emits a view only when it changes.
  */
 export class ClusterDirectory implements Disposable {
   readonly #selfName: string | undefined;
@@ -53,7 +56,10 @@ export class ClusterDirectory implements Disposable {
   #remote: WatchState;
   #local: BrokerGroupInfo | undefined;
   #localTopicsVersion: number | undefined;
-  /** The broker groups in this broker's log. The view lists them as unreachable if no NameServer reports them. */
+  /**
+   * The names of the broker groups that this broker's log lists. If no NameServer reports one of them, the cluster view shows it
+   * as unreachable.
+   */
   #brokerGroups: readonly string[] = [];
   readonly #follows: { unsubscribe(): void }[] = [];
 
@@ -86,7 +92,7 @@ export class ClusterDirectory implements Disposable {
     };
   }
 
-  /** Applies the current and all future states from a NameServer watch (`WatchClient.state$`). */
+  /** Subscribes to a NameServer watch (`WatchClient.state$`), and merges each state that it emits into the cluster view. */
   follow(state$: Observable<WatchState>): void {
     this.#follows.push(
       state$.subscribe((state) => {
@@ -97,8 +103,8 @@ export class ClusterDirectory implements Disposable {
   }
 
   /**
-   * Updates the local broker's information, or clears it if `local` is undefined. The call is cheap if nothing changed, so the
-   * broker can make it on every event.
+   * Updates the cluster view with this broker's own information about its broker group, or removes that information if `local` is
+   * undefined. The call is cheap if nothing changed, so the broker can make it on every event.
    */
   setLocal(local: LocalKnowledge | undefined): void {
     const previous = this.#local;
@@ -172,8 +178,9 @@ export class ClusterDirectory implements Disposable {
   }
 
   /**
-   * Whether to use the NameServer's topic list instead of the local list. The NameServer's list is preferred if it comes from the
-   * leader, because this broker may lag behind the leader.
+   * Whether to use the NameServer's list of this broker group's topics instead of this broker's own list. The NameServer's list
+   * is used if it comes from a leader other than this broker and is not from an older term, because this broker may lag behind
+   * the leader.
    */
   #leaderSays(local: BrokerGroupInfo, other: BrokerGroupInfo): boolean {
     const leads = this.#selfName !== undefined && local.leader === this.#selfName;
@@ -182,8 +189,8 @@ export class ClusterDirectory implements Disposable {
 }
 
 /**
- * Keeps only the addresses from an unreachable NameServer's last report, because the Raft driver has fresher data on liveness and
- * leadership.
+ * Removes the leader and liveness data from an unreachable NameServer's last report on this broker's broker group. The Raft
+ * driver has fresher data on both, so only the report's addresses remain useful.
  */
 function outdated(group: BrokerGroupInfo): BrokerGroupInfo {
   const brokers = group.brokers.map((broker) => ({ ...broker, live: false }));

@@ -1,15 +1,16 @@
 import type { BrokerGroupInfo, ClusterView } from '../../model/cluster.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 
-/** Returns the newest data format that the broker group is reported to use. */
+/** Returns the data format that a broker group has reported, or the first data format if it has reported none. */
 export function formatOf({ format = dataFormats.first }: Pick<BrokerGroupInfo, 'format'>): number {
   return format;
 }
 
 /**
- * Checks that the named broker groups, and the NameServers that report them, support a data format. Returns undefined if they do.
- * Otherwise returns an error message that names the first outdated broker group and says what to do. Leaders and gateways run
- * this check before they write or send anything that older versions do not support.
+ * Checks that the named broker groups already use at least the given data format, and returns undefined if they do. Otherwise
+ * returns an error message that names the first outdated broker group and says what to do. An outdated NameServer also makes the
+ * check fail, because the formats are reported through it. Leaders and gateways run this check before they write or send anything
+ * that older versions do not support.
  */
 export function formatGap(
   { groups }: ClusterView,

@@ -61,8 +61,8 @@ function decodeGroup(message: RouteGroupMessage, topics: Topics): BrokerGroupInf
 }
 
 /**
- * Builds the message that turns a watcher's view `before` into `after`. The message contains the full view if `before` is
- * undefined.
+ * Builds the update that a NameServer sends to a watching process, to change that process's cluster view from `before` to
+ * `after`. If `before` is undefined, the update contains the full view.
  * @param short whether the watcher supports the compact encoding, which omits data that the watcher already has
  */
 export function watchMessage(
@@ -99,8 +99,9 @@ export function watchMessage(
 }
 
 /**
- * Returns the changes to a broker group's topics. A new broker group's topics are sent as a diff against another broker group's
- * topics if that is smaller, because broker groups that share topics have nearly the same list.
+ * Returns the smallest diff that gives a watcher a broker group's current topics. If the watcher has no topics for this broker
+ * group yet, the diff may be based on another broker group's topics (`topicsLike`). That diff is often smaller, because broker
+ * groups that share topics have nearly the same list.
  */
 function fewestChanges(
   previous: BrokerGroupInfo | undefined,
@@ -125,8 +126,8 @@ class SharedTopics {
   readonly #topics = new Map<string, { readonly topic: TopicConfig; readonly groups: number[] }>();
 
   /**
-   * Adds a broker group's topic. Returns false if the topic must be sent separately, because it has no placement or differs from
-   * the copy that was added first.
+   * Records that the broker group with index `group` hosts the topic. Returns false if the topic cannot be shared and must be
+   * sent with that broker group, because it has no placement or differs from the copy that was recorded first.
    */
   take(topic: TopicConfig, group: number): boolean {
     if (topic.placement === undefined) return false;
@@ -137,7 +138,10 @@ class SharedTopics {
     return true;
   }
 
-  /** @param known the topics that the watcher already has */
+  /**
+   * Encodes each collected topic once, together with the broker groups that host it.
+   * @param known the topics that the watcher already has
+   */
   messages(known: readonly Topics[], short: boolean): WatchResponse['sharedTopics'] {
     return Array.from(this.#topics.values(), ({ topic, groups }) => ({
       topic: encodeTopic(topic, known),
@@ -158,7 +162,10 @@ function hasBit(bits: Buffer, at: number): boolean {
   return ((bits[at >> 3] ?? 0) & (1 << (at & 7))) !== 0;
 }
 
-/** Applies a message from `watchMessage` on the watcher's side. Returns the same view object if nothing changes. */
+/**
+ * Applies a NameServer's update (built by `watchMessage`) to the watching process's cluster view. Returns `before` itself if
+ * nothing changes.
+ */
 export function applyWatchMessage(before: ClusterView, message: WatchResponse): ClusterView {
   const previous = new Map(before.groups.map((group) => [group.name, group]));
   const known = before.groups.map(({ topics }) => topics);

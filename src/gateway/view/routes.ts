@@ -28,14 +28,17 @@ function sameBrokers(a: readonly BrokerInfo[], b: readonly BrokerInfo[]): boolea
   return a === b || (a.length === b.length && a.every((broker, at) => sameBroker(broker, b[at])));
 }
 
-/** Returns an object with the `members` field for spreading, or an empty object if there are no members. */
+/**
+ * Returns `{ members }`, or `{}` if the list is empty, so that a caller can spread the result into an object and omit an empty
+ * list.
+ */
 export function membersOf({
   members = [],
 }: Pick<BrokerGroupInfo, 'members'>): Pick<BrokerGroupInfo, 'members'> {
   return members.length === 0 ? {} : { members };
 }
 
-/** Whether two versions of a broker group are equal apart from their topics. */
+/** Whether two descriptions of a broker group are equal apart from their topics. */
 export function sameBesidesTopics(a: BrokerGroupInfo, b: BrokerGroupInfo): boolean {
   return (
     a.name === b.name &&
@@ -50,8 +53,9 @@ export function sameBesidesTopics(a: BrokerGroupInfo, b: BrokerGroupInfo): boole
 }
 
 /**
- * Returns `next`, reusing the unchanged parts of `previous`, or `previous` itself if nothing changed. This prevents spurious
- * updates, because views are compared by identity.
+ * Returns the new description of a broker group (`next`), but reuses the objects of `previous` for the unchanged parts. Returns
+ * `previous` itself if nothing changed. Reusing objects prevents spurious updates, because cluster views are compared by
+ * identity.
  */
 export function settleGroup(previous: BrokerGroupInfo | undefined, next: BrokerGroupInfo): BrokerGroupInfo {
   if (previous === undefined || previous === next) return next;
@@ -62,15 +66,18 @@ export function settleGroup(previous: BrokerGroupInfo | undefined, next: BrokerG
 }
 
 /**
- * Returns a placeholder for a broker group that is listed in this broker's log but not by a NameServer. The placeholder has data
- * format 3, because older formats do not list broker groups in the log.
+ * Returns a placeholder for a broker group that this broker's log lists but no NameServer reports. The placeholder claims data
+ * format 3, because the log lists broker groups only from that format on.
  */
 export function silentGroup(name: string): BrokerGroupInfo {
   const unknown = { leader: undefined, brokers: [], topics: noTopics, hasUnknownTopics: true };
   return { name, term: 0, ...unknown, format: dataFormats.spread };
 }
 
-/** Keeps a broker group's previously reported topics if a restarted NameServer has not received them yet. */
+/**
+ * Returns `group`, with its topics filled in from the earlier report `before` if `group` marks them as unknown. A restarted
+ * NameServer reports unknown topics until it has received them again.
+ */
 export function withKnownTopics(
   group: BrokerGroupInfo,
   before: BrokerGroupInfo | undefined,
@@ -80,7 +87,10 @@ export function withKnownTopics(
   return { ...group, topics: before.topics, hasUnknownTopics: false };
 }
 
-/** Returns a view with these broker groups sorted by name, or the previous view if it contains the same objects. */
+/**
+ * Returns a cluster view that contains these broker groups, sorted by name. Returns `previous` itself if it already contains
+ * exactly the same objects.
+ */
 export function settleView(previous: ClusterView, groups: Iterable<BrokerGroupInfo>): ClusterView {
   const sorted = [...groups].sort(byName);
   const same =
@@ -89,7 +99,7 @@ export function settleView(previous: ClusterView, groups: Iterable<BrokerGroupIn
 }
 
 /**
- * Merges two reports about one broker group. `preferred` wins every tie.
+ * Merges two reports about the same broker group. If the rules below do not decide, `preferred` wins.
  * - The leader comes from the report with the higher term.
  * - The topics come from a report that names a leader, because only leaders change topics.
  * - A broker is live if either report says so, and its address comes from that report.

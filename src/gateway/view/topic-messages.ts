@@ -19,8 +19,9 @@ const permissions: Partial<Record<string, Permission>> = {
 };
 
 /**
- * Encodes a topic for a registration or a view.
- * @param known the topics that the receiver already has, if it supports the compact encoding
+ * Encodes a topic for a broker's registration with a NameServer, or for a NameServer's update to a watcher.
+ * @param known the topics that the receiver already has, if it supports the compact encoding. A known placement is omitted or
+ * sent as a diff
  */
 export function encodeTopic(topic: TopicConfig, known: readonly Topics[] = []): RouteTopicMessage {
   const { name, type, queues, permission, placement } = topic;
@@ -44,9 +45,9 @@ export function encodeKnownTopic(topic: TopicConfig): RouteTopicMessage {
 }
 
 /**
- * Decodes a topic. An unchanged topic reuses the object from `known`, so a topic that spans several broker groups is held in
- * memory once. If the message omits a placement that is not in `known`, the decoded placement has no broker groups. Unknown enum
- * values from a newer peer map to the default.
+ * Decodes a topic that `encodeTopic` encoded. If `known` already has an identical topic, that object is returned, so a topic that
+ * spans several broker groups is held in memory once. If the sender omitted the placement and `known` lacks it too, the decoded
+ * placement has no broker groups. Unknown enum values from a newer sender map to the default.
  */
 export function decodeTopic(message: RouteTopicMessage, known: readonly Topics[]): TopicConfig {
   const { name, type, queues, permission, placement, change } = message;

@@ -8,12 +8,15 @@ export interface TopicChanges {
   readonly removedTopics: readonly string[];
 }
 
-/** The target number of topics per page when a table is built. Pages may grow to twice this size. */
+/**
+ * The target number of topics in each page (hash bucket) of a `TopicTable`. The table is rebuilt once its pages average more than
+ * twice this number.
+ */
 const pageSize = 64;
 
 /**
- * An immutable, paged map of topics. A change creates a new table that shares all untouched pages with the old table, so changes
- * and diffs stay cheap as the number of topics grows.
+ * An immutable map of topics, divided into pages by a hash of the topic name. A change creates a new table that shares all
+ * untouched pages with the old table, so changes and diffs stay cheap as the number of topics grows.
  */
 class TopicTable implements ReadonlyMap<string, TopicConfig> {
   readonly size: number;
@@ -61,7 +64,10 @@ function pagesOf(topics: Topics): readonly Topics[] {
   return topics instanceof TopicTable ? topics.pages : [topics];
 }
 
-/** Combines pages into a table, splitting them if they are too full. A single page is returned as a plain map. */
+/**
+ * Builds a topic map from its pages (hash buckets). If the pages are too full, the topics are rehashed into more pages. A single
+ * page is returned as a plain map.
+ */
 function joined(pages: readonly Topics[]): Topics {
   const size = sizeOf(pages);
   const [first = noTopics] = pages;
@@ -133,12 +139,15 @@ export function applyTopicChanges(before: Topics, { topics, removedTopics }: Top
   return joined(pages.map((page, at) => changed.get(at) ?? page));
 }
 
-/** Takes a snapshot of a mutable topic map. Returns the previous snapshot if nothing changed. */
+/** Returns an immutable snapshot of a mutable topic map. Returns the previous snapshot, `before`, if nothing changed. */
 export function copyTopics(topics: Topics, before: Topics = noTopics): Topics {
   return applyTopicChanges(before, diffTopics(before, topics));
 }
 
-/** Returns the pairs of corresponding pages that may differ. */
+/**
+ * Pairs up the pages (hash buckets) of two topic maps for comparison, and omits the pages that both maps share. If the maps have
+ * different numbers of pages, returns the whole maps as one pair.
+ */
 function differingPages(before: Topics, after: Topics): readonly (readonly [Topics, Topics])[] {
   const [old, now] = [pagesOf(before), pagesOf(after)];
   if (old.length !== now.length) return [[before, after]];

@@ -15,8 +15,9 @@ export const isReadable = (topic: TopicConfig): boolean =>
   topic.permission === 'READ' || topic.permission === 'READ_WRITE';
 
 /**
- * Returns the brokers to advertise for a topic, in the view's stable order. They are the brokers of the broker groups that host
- * the topic. If the view lacks the topic, all brokers are returned, because any broker can serve any topic by forwarding.
+ * Returns the brokers to list in a topic's route for clients, in a stable order. These are the brokers of the broker groups that
+ * host the topic. If the cluster view lacks the topic, all brokers are returned, because any broker can forward requests for any
+ * topic.
  */
 export function advertisedBrokers(view: ClusterView, topic: string): readonly BrokerInfo[] {
   const holders = view.groups.filter((group) => group.topics.has(topic));
@@ -24,7 +25,10 @@ export function advertisedBrokers(view: ClusterView, topic: string): readonly Br
   return groups.flatMap(routedBrokers);
 }
 
-/** Whether client routes include this broker. Also returns true while the view lacks that broker's own broker group. */
+/**
+ * Whether the routes that clients receive include the named broker. Also returns true while the cluster view lacks the broker's
+ * broker group.
+ */
 export function isRouted(
   { groups }: ClusterView,
   { group, name }: { readonly group: string; readonly name: string },
@@ -34,8 +38,8 @@ export function isRouted(
 }
 
 /**
- * Returns the host:port to report as a message's store host: the leader of the broker group that has the queue. Uses any broker
- * group if the view lacks the topic, and returns '' if there is no broker.
+ * Returns the host:port to report as the broker that stored a message: the leader of the broker group that hosts the message's
+ * queue. Uses any broker group if the cluster view lacks the topic, and returns '' if there is no broker.
  */
 export function storeHostOf(view: ClusterView, topic: string, queueId = 0): string {
   const placement = topicInView(view, topic)?.placement;
@@ -49,8 +53,9 @@ export function storeHostOf(view: ClusterView, topic: string, queueId = 0): stri
 }
 
 /**
- * Returns the leader of the topic's only broker group, or of the broker group that receives more than half of the topic's
- * messages. Returns undefined if neither exists or the leader is drained.
+ * Returns the leader to which a topic's clients should connect directly. That is the leader of the topic's only broker group, or
+ * of the broker group that receives more than half of the topic's messages. Returns undefined if there is no such broker group or
+ * its leader is drained.
  */
 export function mainLeaderOf(view: ClusterView, topic: string): BrokerInfo | undefined {
   const placement = topicInView(view, topic)?.placement;

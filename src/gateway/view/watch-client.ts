@@ -19,21 +19,24 @@ const longestPauseMs = 2000;
 const tickMs = 100;
 
 interface WatchClientOptions {
-  /** NameServer addresses as host:port. If empty, the state never changes. */
+  /** The NameServer addresses, as host:port. If the list is empty, the client watches nothing and its state never changes. */
   readonly addresses: readonly string[];
   readonly clusterName: string;
-  /** @default plaintext, unsigned */
+  /** How to connect and authenticate to NameServers. @default plaintext, unsigned */
   readonly dialer?: Dialer | undefined;
-  /** Picks the first NameServer. @default Math.random */
+  /** The source of randomness for choosing which NameServer to try first. @default Math.random */
   readonly random?: () => number;
   /** How long to wait for a NameServer's response headers. @default 6 s */
   readonly firstResponseTimeoutMs?: number;
 }
 
 export interface WatchState {
-  /** The last view from a NameServer. It is kept while no NameServer responds. */
+  /** The last cluster view that a NameServer sent. The client keeps this view while no NameServer responds. */
   readonly view: ClusterView;
-  /** False until a NameServer responds, and again after all NameServers have failed in a row. */
+  /**
+   * Whether a NameServer is responding. It is false until the first response, and becomes false again once every NameServer has
+   * failed in succession.
+   */
   readonly reachable: boolean;
   /** True from startup until a NameServer responds or every NameServer has failed once. */
   readonly isConnecting?: boolean;
@@ -43,17 +46,20 @@ interface Watch {
   readonly address: string;
   readonly client: Client;
   readonly call: ClientReadableStream<WatchResponse>;
-  /** When this watch started or last received data. */
+  /** The monotonic time at which this watch started or last received data. */
   receivedAtMs: number;
-  /** How long the watch may stay silent after `receivedAtMs`. */
+  /** The watch fails if it receives no data for this many ms after `receivedAtMs`. */
   silentMsMax: number;
-  /** The view that this NameServer sent. */
+  /** The cluster view as this NameServer has reported it so far. */
   received: ClusterView;
-  /** The part of the earlier view that this NameServer has not reported on yet. */
+  /** The part of the previous cluster view, from before this watch started, that this NameServer has not reported on yet. */
   kept: ClusterView;
 }
 
-/** Removes the brokers that the NameServer has reported from the kept view, because the NameServer's data supersedes the kept data. */
+/**
+ * Returns `kept`, the cluster view left over from the previous NameServer, without the brokers that the current NameServer has
+ * reported in `received`. The current NameServer's data supersedes the old data.
+ */
 function prune(kept: ClusterView, received: ClusterView): ClusterView {
   const groups = kept.groups.map((group) => {
     const found = received.groups.find(({ name }) => name === group.name)?.brokers ?? [];
@@ -65,7 +71,10 @@ function prune(kept: ClusterView, received: ClusterView): ClusterView {
   return settleView(kept, groups);
 }
 
-/** Fills in the NameServer's view from the kept view, because a broker may be running but not yet registered with this NameServer. */
+/**
+ * Merges the current NameServer's view (`received`) with what is left of the previous view (`kept`). The old data is still
+ * needed, because a broker may be running but not yet registered with the current NameServer.
+ */
 function complete(received: ClusterView, kept: ClusterView): ClusterView {
   const groups = new Map(kept.groups.map((group) => [group.name, group]));
   for (const group of received.groups) {
@@ -75,7 +84,10 @@ function complete(received: ClusterView, kept: ClusterView): ClusterView {
   return settleView(received, groups.values());
 }
 
-/** Watches one NameServer, and switches to the next NameServer if the watch fails or times out. */
+/**
+ * Streams updates of the cluster view from one NameServer at a time, and switches to the next NameServer if the stream fails or
+ * times out.
+ */
 export class WatchClient implements AsyncDisposable {
   readonly #options: WatchClientOptions;
   readonly #state$: BehaviorSubject<WatchState>;
@@ -188,8 +200,8 @@ export class WatchClient implements AsyncDisposable {
   }
 
   /**
-   * Reuses the current objects for unchanged broker groups, because views are compared by identity and a new watch creates new
-   * objects.
+   * Returns `next`, but reuses the current view's objects for the broker groups that have not changed. Cluster views are compared
+   * by identity, so the new objects from a new watch would otherwise look like changes.
    */
   #keepIdentity(next: ClusterView): ClusterView {
     const { view } = this.state;

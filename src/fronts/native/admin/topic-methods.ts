@@ -13,7 +13,8 @@ import type { TopicConfig } from '../../../model/topics.ts';
 
 export function topicMethods(gateway: Gateway): UntypedServiceImplementation {
   return {
-    // These two authorize early, so that FORBIDDEN takes precedence over an error in decoding the settings.
+    // CreateTopic and UpdateTopic check rights before they decode the topic settings, so that FORBIDDEN takes precedence over a
+    // decoding error.
     CreateTopic: unaryMethod(
       gateway,
       async (caller, request: CreateTopicRequest__Output, limits) =>

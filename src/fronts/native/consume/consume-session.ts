@@ -37,25 +37,34 @@ interface SessionDeps {
 
 interface Opened {
   readonly clientId: string;
-  /** Whether the leader renews the leases while the client is alive. */
+  /** Whether the leader keeps renewing this stream's leases for as long as the client is alive. */
   readonly autoRenew: boolean;
   readonly subscription: Subscription;
   readonly settler: Settler;
   readonly feed: Feed;
 }
 
-/** The maximum number of settlement operations in flight. At this limit, the session stops reading the stream. */
+/**
+ * The maximum number of settlement operations (acks, nacks and other lease changes) in flight per stream. At this limit, the
+ * session stops reading the client's requests.
+ */
 const settlingMax = 256;
-/** The maximum size of the messages in one response. A larger message or pack gets its own response. */
+/**
+ * The maximum total size of the messages in one response. A single message or pack that is larger is sent in a response of its
+ * own.
+ */
 const responseBytes = 1024 * 1024;
-/** The number of ticks between refreshes of the consumer group's retry policy. */
+/** A session reloads its consumer group's retry policy once in this many calls of `tick`. */
 const policyTicks = 12;
 const resumeIdCharsMax = 64;
 const operationMs = 10_000;
 const never: AbortSignal = new AbortController().signal;
 const nothing: ConsumeResponse = { deliveries: [], settled: [] };
 
-/** One consume stream. */
+/**
+ * Serves one `flotilla.v1.Consume` stream. The session pushes leased messages to the consumer, and forwards the consumer's acks
+ * and other lease changes to the leaders.
+ */
 export class ConsumeSession {
   readonly #call: ServerDuplexStream<Buffer, Buffer>;
   readonly #deps: SessionDeps;
@@ -65,9 +74,12 @@ export class ConsumeSession {
   #ticks = 0;
   #settling = 0;
   #paused = false;
-  /** Set once the stream is ending and starts no new receive calls. `reason` is undefined if the client ended the stream. */
+  /**
+   * Set once the stream has begun to shut down, after which the session leases no more messages. `reason` is the error to end the
+   * stream with, or undefined if the client ended the stream.
+   */
   #leaving: { readonly reason: Refusal | undefined } | undefined;
-  /** Whether the client has been sent `stopped`. */
+  /** Whether the session has confirmed the client's `stop` request with a `stopped` response, after which no deliveries follow. */
   #stopped = false;
   /** Whether the stream has ended, so that further frames are ignored. */
   #isEnded = false;
@@ -91,7 +103,10 @@ export class ConsumeSession {
     call.sendMetadata(headers);
   }
 
-  /** Sends keepalives and does the session's other periodic work. The owner must call this method every few seconds. */
+  /**
+   * Sends a keepalive if the stream is idle, and does the session's other periodic work. The consume service must call this
+   * method every few seconds.
+   */
   tick(): void {
     this.#responses.sendKeepalive();
     if (this.#opened === undefined) return;
@@ -207,7 +222,10 @@ export class ConsumeSession {
     });
   }
 
-  /** Sends a batch and returns the bytes that count against the credit. */
+  /**
+   * Sends a batch of leased messages to the client, split into responses of at most `responseBytes`. Returns the number of bytes
+   * to deduct from the client's flow control credit.
+   */
   #deliver(
     subscription: Subscription,
     { number, deliveries }: Batch,
@@ -257,7 +275,10 @@ export class ConsumeSession {
     this.#opened?.feed.pump();
   }
 
-  /** Applies backpressure: the session stops reading from a client that does not read its responses. */
+  /**
+   * Pauses or resumes reading the client's requests. The session pauses while too many lease changes are in flight, or while the
+   * client is not reading its responses.
+   */
   #regulate(): void {
     const pause = this.#settling >= settlingMax || this.#responses.isFull;
     if (pause === this.#paused) return;
@@ -266,7 +287,10 @@ export class ConsumeSession {
     else this.#call.resume();
   }
 
-  /** Ends the stream once no receive call or settlement is in flight. */
+  /**
+   * Stops leasing messages, and ends the stream once no receive call or lease change is in flight. If `reason` is set, the stream
+   * ends with that error.
+   */
   #leave(reason: Refusal | undefined): void {
     this.#leaving ??= { reason };
     if (this.#opened === undefined) this.#leaveWhenIdle();
@@ -301,7 +325,7 @@ export class ConsumeSession {
   }
 }
 
-/** Whether the client or the network ended the call prematurely. */
+/** Whether the client or the network reset the call's HTTP/2 stream. Also returns true if the HTTP/2 stream cannot be inspected. */
 function wasReset(call: object): boolean {
   const stream = streamBelow(call);
   return stream === undefined || Reflect.get(stream, 'rstCode') !== 0;

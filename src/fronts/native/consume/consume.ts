@@ -7,7 +7,10 @@ import { headersOf } from '../../grpc/headers.ts';
 import { serverError } from '../server-error.ts';
 import { ConsumeSession } from './consume-session.ts';
 
-/** The interval between session ticks. It is half the keepalive interval that consume.proto guarantees. */
+/**
+ * How often each consume session does its periodic work, which includes sending keepalives. The value is half of the longest
+ * silence that consume.proto allows.
+ */
 const tickMs = 2500;
 
 /**

@@ -4,23 +4,29 @@ import { encodeConsumeResponse, type ConsumeResponse } from '../../../proto/cons
 import type { UnreadBytes } from '../../../gateway/clients/unread-bytes.ts';
 import { serverError } from '../server-error.ts';
 
-/** The maximum bytes buffered for a client that is not reading. At this limit, the stream stops leasing messages. */
+/**
+ * The maximum total size of the responses that one stream buffers for a client that is not reading. At this limit, the server
+ * stops leasing messages for the stream.
+ */
 const waitingBytesMax = 4 * 1024 * 1024;
 const keepaliveFrame = Buffer.alloc(0);
 
 interface Waiting {
-  /** Called if the response was never written. */
+  /** Called if the stream ends before the response has been written. */
   readonly lost: () => void;
-  /** Called when the response is no longer buffered. */
+  /** Removes the response's size from the connection's count of unread bytes. Called when the response is no longer buffered. */
   readonly release: () => void;
 }
 
-/** The outgoing responses of one stream. */
+/**
+ * Writes the responses of one consume stream, and tracks the responses that are still buffered because the client has not read
+ * them.
+ */
 export class ResponseQueue {
   readonly #call: ServerDuplexStream<Buffer, Buffer>;
   readonly #onDrain: () => void;
   readonly #unread: UnreadBytes;
-  /** The frames that are still buffered in this process. */
+  /** The responses that are still buffered in this process. */
   readonly #waiting = new Set<Waiting>();
   #bytes = 0;
   #isSilent = false;
@@ -57,13 +63,16 @@ export class ResponseQueue {
     });
   }
 
-  /** Sends an empty frame if nothing was sent since the previous call. The owner must call this method periodically. */
+  /**
+   * Sends an empty frame as a keepalive if no response was sent since the previous call. The consume session must call this
+   * method periodically.
+   */
   sendKeepalive(): void {
     if (this.#isSilent && this.#waiting.size === 0 && !this.#ended) this.#call.write(keepaliveFrame);
     this.#isSilent = true;
   }
 
-  /** Ends the stream after the responses that are already queued. */
+  /** Ends the stream after the responses that are already queued. If `failure` is set, the stream ends with that error. */
   end(failure?: Refusal): void {
     if (this.#ended) return;
     this.#ended = true;

@@ -4,7 +4,10 @@ import { retryDelayMs, type GroupSettings } from '../../../model/groups.ts';
 import { messageView } from '../../../model/message/message-record.ts';
 import { isPack } from '../../../model/message/pack/layout.ts';
 
-/** Converts a delivery to the form that a consumer receives. */
+/**
+ * Converts leased messages to the `DeliveredRun` that is sent to a consumer, adding the retry delay and attempt limit from the
+ * consumer group's settings.
+ */
 export function runOf(
   { record, handle, attempt }: Delivery,
   settings: GroupSettings,
@@ -21,7 +24,10 @@ export function runOf(
   };
 }
 
-/** Converts records to the form that a reader receives: the stored bytes without the store's record header, and with no lease. */
+/**
+ * Converts stored records to the `DeliveredRun` that is sent to a reader. The lease fields are empty, because readers do not
+ * lease messages. Single messages are sent without the store's record header, and a pack is sent whole.
+ */
 export function readRunOf(record: Buffer): DeliveredRun {
   return {
     handle: '',

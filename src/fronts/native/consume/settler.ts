@@ -8,7 +8,7 @@ import { limits } from '../../../gateway/validate/limits.ts';
 import { addNumber } from '../../../model/number-ranges.ts';
 import type { Subscription } from '../../../gateway/receive/subscription.ts';
 
-/** The longest accepted receipt handle. Brokers issue only shorter handles. */
+/** The maximum length of a receipt handle in a request. All handles that brokers issue are shorter. */
 const handleCharsMax = 512;
 const tooMany = `a request may settle at most ${packLimits.messages} messages`;
 const nothingLost: SettledRun = { lost: [], handles: [] };
@@ -21,7 +21,10 @@ export class Settler {
     this.#subscription = subscription;
   }
 
-  /** Starts the settlements. Returns several promises, so that fast results do not wait for slow results. */
+  /**
+   * Forwards the acks, nacks and other lease changes of one client request. Returns one promise per forwarded operation, so that
+   * the caller can report fast results without waiting for slow ones.
+   */
   settle(settlements: readonly Settlement[], callLimits: CallLimits): Promise<readonly Settled[]>[] {
     const results: Promise<readonly Settled[]>[] = [];
     const acks: Settlement[] = [];
@@ -82,7 +85,7 @@ export class Settler {
   }
 }
 
-/** Adds `first` to the start index of each (start index, count) pair. */
+/** Shifts a flat list of ranges, given as pairs of start index and count, by adding `first` to each start index. */
 function shifted(pairs: readonly number[], first: number): readonly number[] {
   return pairs.map((value, at) => (at % 2 === 0 ? value + first : value));
 }

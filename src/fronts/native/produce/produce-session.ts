@@ -24,18 +24,21 @@ import {
 } from '../../../proto/produce-wire.ts';
 import type { Caller } from '../../../gateway/caller.ts';
 
-/** Counters over all streams of a service. */
+/** Counters summed over all produce streams of this server. */
 export interface ProduceStats {
   streams: number;
   frames: number;
   malformed: number;
 }
 
-/** The limits of one produce stream. At either limit, the server stops reading the stream until it has sent responses. */
+/**
+ * The limits on the unfinished sends of one produce stream. When either limit is reached, the server stops reading the stream
+ * until some sends have completed.
+ */
 export interface ProduceLimits {
-  /** The maximum number of frames in flight. @default 512 */
+  /** The maximum number of request frames that await a response. @default 512 */
   readonly frames: number;
-  /** The maximum total size of the frames in flight. @default 32 MiB */
+  /** The maximum total size of the request frames that await a response. @default 32 MiB */
   readonly bytes: number;
 }
 
@@ -51,7 +54,10 @@ type FrameResult = Omit<ProduceResult, 'sequence'>;
 const defaultTimeoutMs = 10_000;
 const timeoutMaxMs = 60_000;
 
-/** One produce stream. Each frame becomes one send, and the stream pauses while too much is in flight. */
+/**
+ * Serves one `flotilla.v1.Produce` stream. Each frame from the client is one send request. The session stops reading the stream
+ * while too many sends are in flight.
+ */
 export class ProduceSession {
   readonly #call: ServerDuplexStream<Buffer, Buffer>;
   readonly #deps: SessionDeps;
@@ -119,8 +125,8 @@ export class ProduceSession {
   }
 
   /**
-   * Whether the frame spent longer in transit than its timeout. Expired frames are dropped, because the client has already
-   * retried them and the broker group might no longer detect the duplicate.
+   * Whether a send request spent longer in transit than its own timeout. The session drops such a request, because the client has
+   * already retried it and the broker group might no longer detect the duplicate.
    */
   #hasExpired({ sentMs = 0, timeoutMs }: ProduceHeader): boolean {
     return sentMs > 0 && this.#transit.measure(sentMs, performance.now()) > (timeoutMs || defaultTimeoutMs);
@@ -140,7 +146,7 @@ export class ProduceSession {
     this.#endWhenIdle();
   }
 
-  /** Handles an unexpected error, after which it is unknown whether the frame was stored. */
+  /** Fails the whole stream after an unexpected error in a send, because it is then unknown whether the messages were stored. */
   #fail(error: unknown): void {
     this.#deps.onInternalError(error);
     if (this.#closed.signal.aborted) return;
@@ -163,7 +169,7 @@ export class ProduceSession {
     const prepared = this.#deps.caller.sender.prepare(frame, this.#namespace);
     if (!prepared.ok) return { outcome: prepared.rejected };
     const isDelayed = prepared.types === 1 << messageType.DELAY;
-    // Compute the handles first, because the backend owns the records once they are sent.
+    // Compute the recall handles first, because the backend owns the records once they are sent.
     const recallHandles = isDelayed ? messageHandles(prepared.records) : undefined;
     const outcome = mapDone(await this.#store(prepared, isApart, limits), (places) => ({
       recallHandles,

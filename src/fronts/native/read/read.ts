@@ -25,7 +25,7 @@ const notReading = refused(
 /** Serves `flotilla.v1.Read`. */
 export function createReadService(gateway: Gateway): FrontService {
   const closing = new AbortController();
-  // Each read in flight adds a listener.
+  // Remove the listener limit, because each read in flight adds a listener.
   setMaxListeners(0, closing.signal);
   const read = async (
     caller: Caller,

@@ -16,8 +16,8 @@ const consumerTypes: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Serves Heartbeat. A client may send heartbeats without a Telemetry stream, because some clients lose that stream for minutes.
- * The client type may be unset, because some clients omit it when they probe a broker.
+ * Serves Heartbeat. The server accepts heartbeats from a client that has no Telemetry stream, because some clients lose that
+ * stream for minutes. It also accepts an unset client type, because some clients omit the type when they probe a broker.
  */
 export function heartbeat(
   request: HeartbeatRequest__Output,
@@ -35,8 +35,8 @@ export function heartbeat(
 }
 
 /**
- * Serves NotifyClientTermination. Ends the client's long polls immediately, because some clients do not stop until their polls
- * have ended. A producer's request names no consumer group.
+ * Serves NotifyClientTermination, by which a client announces its shutdown. Ends the client's long polls immediately, because
+ * some clients do not stop until their polls have ended. The request names a consumer group only if the client is a consumer.
  */
 export function notifyClientTermination(
   request: NotifyClientTerminationRequest__Output,

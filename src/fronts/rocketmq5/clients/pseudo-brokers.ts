@@ -12,13 +12,16 @@ interface Client extends Pick<Quirks, 'spareAddresses'> {
   readonly hasTls: boolean;
 }
 
-/** The Go client joins all addresses of a broker into one TLS server name, which may have at most 255 characters. */
+/**
+ * The maximum combined length of the addresses in one route entry. The Go client joins these addresses into one TLS server name,
+ * which may have at most 255 characters.
+ */
 const addressCharsMax = 250;
 
 /**
- * Returns one route entry for each live broker, with that broker's address. For some clients, an entry also lists the addresses
- * of the next brokers as spares, so that the client survives the loss of a minority. Each entry has a different address list,
- * because with identical lists one unresponsive broker could block every call.
+ * Returns the `Broker` entries of a topic's route, one for each live broker. For clients that need it, each entry also lists the
+ * addresses of the following brokers as spares, so that the client keeps working if a minority of the brokers fails. Each entry
+ * has a different address list, because with identical lists one unresponsive broker could block every call.
  */
 export function pseudoBrokers(brokers: readonly BrokerInfo[], client: Client): readonly Broker[] {
   const own = brokers.map(({ name, clientAddress }) => ({
@@ -31,8 +34,8 @@ export function pseudoBrokers(brokers: readonly BrokerInfo[], client: Client): r
   const asTarget = client.spareAddresses === 'IPv4 without TLS, as a target';
   const longest = Math.max(...brokers.map(({ clientAddress }) => clientAddress.length));
   const fitting = Math.max(1, Math.floor(addressCharsMax / (longest + 1)));
-  // A client that uses a gRPC target needs one more spare. gRPC skips a failed address for about a second, and the next broker
-  // may already be restarting during that second.
+  // A client that joins the addresses into one gRPC target needs one more spare. gRPC skips a failed address for about a second,
+  // and the next broker may already be restarting during that second.
   const spares = Math.floor(own.length / 2) + (asTarget ? 1 : 0);
   const count = Math.min(fitting, own.length, 1 + spares);
   return own.map((broker, at) => {
@@ -45,16 +48,22 @@ export function pseudoBrokers(brokers: readonly BrokerInfo[], client: Client): r
   });
 }
 
-/** Prefixes the first address with the scheme, so that the joined addresses form a gRPC target: `ipv4:10.0.0.1:1,10.0.0.2:1`. */
+/**
+ * Prefixes the first host with `ipv4:`. When the client joins the addresses with commas, they then form a valid gRPC target, such
+ * as `ipv4:10.0.0.1:1,10.0.0.2:1`.
+ */
 function targetOf([first, ...others]: readonly Address[]): Address[] {
   return [{ ...first, host: `ipv4:${first?.host ?? ''}` }, ...others];
 }
 
-/** Returns the address scheme for route entries with spare addresses, or undefined if the client accepts no spares. */
+/**
+ * Returns the address scheme to declare for route entries that list several brokers' addresses. Returns undefined if this client
+ * cannot use such entries with the given kinds of addresses.
+ */
 function sharedScheme(schemes: ReadonlySet<Scheme>, { spareAddresses, hasTls }: Client): Scheme | undefined {
   const [scheme = 'DOMAIN_NAME'] = schemes;
   const isNumeric = schemes.size === 1 && scheme !== 'DOMAIN_NAME';
-  // There is no scheme for several host names, but a client that accepts any address ignores the scheme.
+  // RocketMQ defines no scheme for a list of host names, but a client that accepts any address ignores the scheme.
   if (spareAddresses === 'any') return isNumeric ? scheme : 'IPv4';
   if (spareAddresses === undefined || !isNumeric) return undefined;
   const accepts = {

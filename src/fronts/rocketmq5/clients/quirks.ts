@@ -8,10 +8,13 @@ import {
 import type { CallContext } from '../context.ts';
 import { toDuration } from '../time.ts';
 
-/** The languages of the official clients. All differences between these clients are handled in this file. */
+/** The languages of the official RocketMQ 5 clients. This file handles all differences between these clients. */
 export type ClientLanguage = 'java' | 'go' | 'node' | 'python' | 'rust' | 'cpp' | 'dotnet' | 'other';
 
-/** Values of `x-mq-language`, and of `user_agent.language` in settings. */
+/**
+ * Maps the names by which clients report their language, in the `x-mq-language` header or in the `user_agent.language` field of
+ * their settings.
+ */
 const languages: ReadonlyMap<string, ClientLanguage> = new Map([
   ['JAVA', 'java'],
   ['GO', 'go'],
@@ -36,9 +39,9 @@ export function languageOf(header: string, userAgent?: string | number): ClientL
 
 /** Identifies a client implementation by the headers of a call and, if available, its settings. */
 interface ClientKind {
-  /** `x-mq-language` */
+  /** The value of the `x-mq-language` header. */
   readonly language: string;
-  /** `x-mq-client-version` */
+  /** The value of the `x-mq-client-version` header. */
   readonly version: string;
   /** `user_agent.language` from the client's settings. */
   readonly userAgent: string;
@@ -46,13 +49,19 @@ interface ClientKind {
 
 /** The workarounds that the official client of one language needs. */
 export interface Quirks {
-  /** The only kind of retry policy that the client's push consumer honors, or undefined if it honors both kinds. */
+  /**
+   * Set if the client's push consumer supports only one kind of retry policy: a list of delays, or exponential backoff. Undefined
+   * if it supports both kinds.
+   */
   readonly retry?: 'list' | 'exponential';
-  /** The client reads an exponential delay as a number of seconds, but then mistakenly applies that number in this unit. */
+  /**
+   * Set if the client has a unit bug in exponential backoff: it reads the number of seconds in a delay, but waits that many
+   * milliseconds.
+   */
   readonly secondsTakenFor?: 'milliseconds';
   /**
-   * The kind of spare addresses that the client accepts in a route entry. Set only for clients that need spare addresses to
-   * tolerate a broker that is down.
+   * Set if the client tolerates a broker failure only when each route entry also lists other brokers' addresses as spares. The
+   * value says which kinds of address the client accepts as spares.
    */
   readonly spareAddresses?: 'any' | 'numeric' | 'numeric without TLS' | 'IPv4 without TLS, as a target';
 }
@@ -64,15 +73,15 @@ interface Row extends Quirks {
 const isNode = (client: ClientKind): boolean => languageOf(client.language, client.userAgent) === 'node';
 
 /**
- * The Node.js client permanently avoids any broker that was ever unavailable. In a rolling restart, it would end up with one
- * usable broker, and its sends would fail when that broker restarts. The client therefore needs spare addresses, which it joins
- * into one gRPC target.
+ * The Node.js client needs other brokers' addresses as spares in each route entry, and joins them into one gRPC target. Without
+ * spares, it permanently avoids any broker that was ever unavailable. A rolling restart would leave it with one usable broker,
+ * and its sends would fail when that broker restarts.
  */
 const nodeAddresses = { spareAddresses: 'IPv4 without TLS, as a target' } as const;
 
-/** The first matching row applies. */
+/** The workarounds for each official client. A client gets the workarounds of the first row that matches it. */
 const rows: readonly Row[] = [
-  // This version turns a nack delay of 5 s into 5 ms, so the server multiplies the delays by 1,000.
+  // Up to version 1.0.8, the Node.js client turns a nack delay of 5 s into 5 ms, so the server multiplies the delays by 1,000.
   {
     is: (client) => isNode(client) && isUpTo(client.version, '1.0.8'),
     retry: 'exponential',
@@ -115,7 +124,10 @@ export function quirksOfCaller(
   });
 }
 
-/** Whether `version` is at most `last`. A version that does not have the form `major.minor.patch` counts as newer. */
+/**
+ * Whether `version` is the same as or older than `last`. A version that does not have the form `major.minor.patch` counts as
+ * newer.
+ */
 function isUpTo(version: string, last: string): boolean {
   const parts = /^(\d+)\.(\d+)\.(\d+)$/.exec(version)?.slice(1).map(Number);
   if (parts === undefined) return false;
@@ -162,10 +174,13 @@ function delaysOf({ maxAttempts, retry }: GroupSettings): number[] {
   return delays;
 }
 
-/** RocketMQ's exponential equivalent of the default list. */
+/** The exponential backoff that RocketMQ uses in place of the default list of retry delays. */
 const defaultExponential = { initialMs: 5000, maxMs: 7_200_000, multiplier: 2 };
 
-/** Returns an exponential policy. A list policy is approximated by delays that double from its first delay up to its longest delay. */
+/**
+ * Converts a retry policy to exponential backoff. A list of delays is approximated by a backoff that starts at the list's first
+ * delay and doubles up to the list's longest delay.
+ */
 function exponentialOf(retry: RetryPolicy): Extract<RetryPolicy, { kind: 'exponential' }> {
   if (retry.kind === 'exponential') return retry;
   const { delaysMs } = retry;

@@ -18,9 +18,9 @@ import type { ClientCall } from '../client-call.ts';
  * Serves QueryRoute. The route lists every live broker as if it held all queues of the topic. Any broker serves any request, so a
  * client fails over by choosing another broker and never has to find the leader.
  *
- * The same cluster view always yields the same bytes, because clients compare responses. The topic name is returned as the client
- * wrote it, because the name is the client's cache key. Adjacent queues belong to different brokers, because the Python client
- * retries a failed send at the next queue in the list.
+ * The response is deterministic for a given cluster view, because clients compare it with the previous response. It spells the
+ * topic name as the client did, because the client uses the name as a cache key. Adjacent queues belong to different brokers,
+ * because the Python client retries a failed send at the next queue in the list.
  */
 export async function queryRoute(
   request: QueryRouteRequest__Output,
@@ -66,8 +66,8 @@ export async function queryAssignment(
 }
 
 /**
- * Returns the brokers for a topic's route. Throws if no broker is live, because some clients would cache an empty route and
- * others would treat it as an error.
+ * Returns the brokers to list in a topic's route. Throws instead of returning an empty list, because some clients would cache an
+ * empty route and others would treat it as an error.
  */
 function requireBrokers(view: ClusterView, topic: string): readonly BrokerInfo[] {
   const brokers = advertisedBrokers(view, topic);

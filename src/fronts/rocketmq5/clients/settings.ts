@@ -11,7 +11,10 @@ import type { ClientCall } from '../client-call.ts';
 import { throwIfRefused, unwrap } from '../outcomes.ts';
 import { filterOf } from '../filter.ts';
 
-/** @throws Rejected or StatusError if the settings are invalid or name a resource that the caller may not use */
+/**
+ * Validates the settings that a client sent on its Telemetry stream.
+ * @throws Rejected or StatusError if the settings are invalid, or name a topic or consumer group that the caller may not use
+ */
 export function checkSettings(settings: Settings__Output, { caller, namespace }: ClientCall): void {
   const { publishing, subscription } = settings;
   if (publishing)
@@ -27,9 +30,9 @@ export function checkSettings(settings: Settings__Output, { caller, namespace }:
 }
 
 /**
- * Returns the client's own settings, completed with the values that the server decides. Names stay as written, because clients
- * copy them from the response.
- * @param decided the client's quirks, its consumer group's settings, and whether it must handle the messages of a message group
+ * Builds the response to a client's settings: the same settings, completed with the values that the server decides. Names keep
+ * the client's spelling, because clients copy them from the response.
+ * @param decided the workarounds for this client, its consumer group's settings, and whether it must process each message group
  * sequentially
  */
 export function settingsResponse(
@@ -60,8 +63,8 @@ export function settingsResponse(
 }
 
 /**
- * Builds the subscription settings for a consumer. Only simple consumers may choose their long-polling timeout. The Python client
- * reads only the whole seconds of that timeout.
+ * Builds the subscription settings that the server returns to a consumer. Only a RocketMQ SimpleConsumer may choose its own
+ * long-polling timeout. The Python client ignores fractions of a second in that timeout.
  */
 function subscriptionResponse({ subscription, clientType }: Settings__Output, isFifo: boolean): Subscription {
   const asked = clientType === 'SIMPLE_CONSUMER' ? durationMs(subscription?.longPollingTimeout) : undefined;

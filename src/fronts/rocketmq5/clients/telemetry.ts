@@ -19,16 +19,22 @@ import { encodeTransactionCheck } from './transaction-check.ts';
 
 type ClientSettings = NonNullable<TelemetryCommand__Output['settings']>;
 
-/** The maximum number of settings commands per stream that may wait for lookups at the leaders. */
+/**
+ * The maximum number of settings commands from one client stream that may await a response. Commands can queue up, because a
+ * response may need a lookup at the leaders.
+ */
 const pendingMax = 16;
 /** The timeout for looking up topics and consumer group settings. It fits within a client's usual request timeout. */
 const lookupMs = 2500;
 const deadlineSlackMs = 1000;
 
-/** The server's half of a Telemetry stream. After `end` or `fail` nothing more is sent or read. */
+/** The sending side of a client's Telemetry stream. After `end` or `fail`, the server neither sends nor reads anything more. */
 interface TelemetryStream {
   send(command: TelemetryCommand): void;
-  /** Sends a serialized command that is not a response. Returns false if the stream cannot accept it now. */
+  /**
+   * Sends a serialized command that the server initiates, such as a transaction check. Returns false if the stream cannot accept
+   * the command now.
+   */
   push(command: Buffer): boolean;
   end(): void;
   fail(code: 'INVALID_ARGUMENT' | 'UNAVAILABLE', message: string): void;
@@ -36,7 +42,7 @@ interface TelemetryStream {
   failInternally(error: unknown): void;
 }
 
-/** Receives the events of the client's half of the stream. */
+/** Handles what arrives from the client on a Telemetry stream. */
 interface TelemetryReceiver {
   onCommand(command: TelemetryCommand__Output): void;
   /** Called when the client ends the stream or the stream breaks. It may be called more than once. */
@@ -44,8 +50,9 @@ interface TelemetryReceiver {
 }
 
 /**
- * Serves Telemetry. Every settings command gets one response. The client id comes from the stream's headers, because commands do
- * not contain it. A client may still be alive after its stream has ended.
+ * Serves a Telemetry stream, on which a RocketMQ client sends its settings and receives transaction checks. Every settings
+ * command gets one response. The client id comes from the stream's headers, because commands do not contain it. The end of the
+ * stream does not imply that the client has stopped.
  */
 export function openTelemetry(
   gateway: Gateway,
@@ -122,7 +129,10 @@ async function responseTo(settings: ClientSettings, call: ClientCall): Promise<T
   return { status: okStatus, settings: settingsResponse(settings, { quirks, group, isFifo }) };
 }
 
-/** Returns the consumer group's settings, or the defaults if no leader responds. Clients request them again every few minutes. */
+/**
+ * Returns the settings of the client's consumer group, or the default settings if no leader responds. The defaults apply only
+ * temporarily, because clients request their settings again every few minutes.
+ */
 async function groupSettingsOf(
   { subscription }: ClientSettings,
   { caller, namespace }: ClientCall,
@@ -134,8 +144,8 @@ async function groupSettingsOf(
 }
 
 /**
- * Whether any subscribed topic is FIFO. A topic that is missing from the cluster view is looked up at the leaders, because
- * clients choose their consume mode from the first response.
+ * Whether the consumer subscribes to at least one FIFO topic. If the cluster view lacks a topic, this function asks the leaders,
+ * because a client chooses between ordered and concurrent consumption when it gets its first response.
  */
 async function readsFifo(
   { subscription }: ClientSettings,
@@ -152,7 +162,10 @@ async function readsFifo(
   return false;
 }
 
-/** Sends an error status and also fails the stream, because some clients notice only the status and others only the failure. */
+/**
+ * Rejects a Telemetry stream in two ways: it sends a command with an error status, and then fails the gRPC stream. Some clients
+ * notice only the status, and others only the failure.
+ */
 function refuse(stream: TelemetryStream, error: unknown): void {
   if (!(error instanceof Rejected || error instanceof StatusError)) return stream.failInternally(error);
   stream.send({ status: thrownStatus(error) });

@@ -2,7 +2,7 @@ import { Writer } from '../../../bytes/bytes.ts';
 import type { TransactionQuery } from '../../../gateway/clients/publishers.ts';
 import { spliceMessage } from '../receive/splice.ts';
 
-/** Fields of TelemetryCommand and RecoverOrphanedTransactionCommand. */
+/** The protobuf tags (field number and wire type) of the fields in TelemetryCommand and RecoverOrphanedTransactionCommand. */
 const fieldTag = { recoverOrphanedTransaction: 0x2a, message: 0x0a, transactionId: 0x12 } as const;
 
 /** Encodes the TelemetryCommand that asks a producer for the outcome of a transaction. */

@@ -18,8 +18,8 @@ export const deadHandleStatus: BodyStatus = named({
 });
 
 /**
- * Returns the status of a failed operation on a receipt handle. The status text names the code, because applications search the
- * text for INVALID_RECEIPT_HANDLE.
+ * Returns the RocketMQ status for a failed ack or other request that uses a receipt handle. The status text includes the name of
+ * the status code, because applications search the text for INVALID_RECEIPT_HANDLE.
  */
 export function handleFailure(outcome: Exclude<Outcome<never>, { kind: 'done' }>): BodyStatus {
   if (outcome.kind === 'refused' && outcome.code === 'RECEIPT_INVALID') return deadHandleStatus;
@@ -58,7 +58,10 @@ async function ackEntries(
   });
 }
 
-/** @throws StatusError if a name is invalid */
+/**
+ * Returns the `Subscription` for the topic and consumer group that the request names.
+ * @throws StatusError if a name is invalid
+ */
 export function subscriptionOf(
   { topic, group }: Pick<AckMessageRequest__Output, 'group' | 'topic'>,
   { caller, namespace }: ClientCall,
@@ -84,9 +87,9 @@ function ackResponse(
 }
 
 /**
- * Serves ChangeInvisibleDuration. A successful response contains the new receipt handle. A refusal contains the old handle,
- * because the Java and Go clients always replace their handle with the returned value and still need it to acknowledge the
- * message.
+ * Serves ChangeInvisibleDuration. A successful response contains the new receipt handle, and a refusal contains the old one. The
+ * Java and Go clients always overwrite their handle with the returned value, so without the old handle they could no longer
+ * acknowledge the message.
  */
 export async function changeInvisibleDuration(
   request: ChangeInvisibleDurationRequest__Output,

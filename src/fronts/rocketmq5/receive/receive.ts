@@ -11,10 +11,13 @@ import { storeHostOf } from '../../../gateway/view/topics.ts';
 import type { ClientCall } from '../client-call.ts';
 import { filterOf } from '../filter.ts';
 
-/** A poll ends this long before the client's deadline, because some clients set the deadline to the poll time. */
+/**
+ * A long poll ends at least this long before the client's gRPC deadline. Some clients set the deadline equal to the poll time,
+ * which would leave no time for the response.
+ */
 const pollReserveMs = 500;
 
-/** Serves ReceiveMessage. The response frames are a status, the messages, and the delivery time. */
+/** Serves ReceiveMessage. The response stream contains a status, then one frame per message, and finally the delivery timestamp. */
 export async function receiveMessage(
   request: ReceiveMessageRequest__Output,
   { caller, clientId, namespace, context }: ClientCall,

@@ -6,21 +6,22 @@ import { timeBytes, writeTime } from '../../../model/message/time.ts';
 import { bodyEncoding, digestTag, messageTag, systemTag } from '../../../model/message/fields.ts';
 
 const digestBytes = 38;
-/** Field `message` of ReceiveMessageResponse. */
+/** The protobuf tag of the field `message` in ReceiveMessageResponse. */
 const responseMessageTag = 0x12;
 const upperHex = Buffer.from('0123456789ABCDEF', 'latin1');
 
 /**
- * Encodes a ReceiveMessageResponse without decoding the stored message. The delivery's fields are appended to the message's
- * system_properties, where they override the sender's values, because decoders keep the last value of a field. Times always
- * include both seconds and nanos, because decoders would otherwise keep the sender's value for the omitted part.
+ * Encodes a ReceiveMessageResponse for one leased message, without decoding the stored bytes. The receipt handle and other
+ * delivery fields are appended to the message's system_properties. They override any values from the producer, because protobuf
+ * decoders keep the last value of a field. Times always include both seconds and nanos, because a decoder would otherwise keep
+ * the producer's value for the omitted part.
  * @param storeHost the host:port to report as the message's store host
  */
 export function spliceResponse(delivery: Delivery, storeHost: string): Buffer {
   return splice(delivery, storeHost, responseMessageTag);
 }
 
-/** Encodes only the delivered `Message`, without the enclosing response. */
+/** Encodes a stored message with its delivery fields as a protobuf `Message`, without an enclosing ReceiveMessageResponse. */
 export function spliceMessage(delivery: Delivery, storeHost: string): Buffer {
   return splice(delivery, storeHost, 0);
 }
@@ -112,7 +113,10 @@ function writeAdded(into: Buffer, offset: number, delivery: Delivery, storeHost:
   return writeVarint(into, writeVarint(into, at, systemTag.deliveryAttempt), delivery.attempt);
 }
 
-/** Writes Digest {type: MD5, checksum: upper-case hex}, the only format that all clients accept. */
+/**
+ * Writes the message's `body_digest` field as an MD5 checksum in upper-case hex, which is the only format that all clients
+ * accept. Returns the offset after the field.
+ */
 function writeDigest(into: Buffer, offset: number, record: Buffer): number {
   into[offset] = systemTag.bodyDigest;
   into[offset + 1] = digestBytes - 2;

@@ -20,7 +20,7 @@ export async function endTransaction(
   return { status: outcome.kind === 'done' ? okStatus : failureStatus(outcome, transactionFailures) };
 }
 
-/** Returns undefined if the producer does not know the outcome yet. */
+/** Returns whether the request commits or rolls back the transaction, or undefined if the producer does not know the outcome yet. */
 function resolutionOf({ resolution }: EndTransactionRequest__Output): Resolution | undefined {
   const found: unknown = resolution;
   if (found === 'COMMIT') return 'commit';

@@ -4,8 +4,8 @@ import { varintBytes, writeVarint } from '../../../bytes/bytes.ts';
 import { messageRecord } from '../../../model/message/message-record.ts';
 
 /**
- * Copies the message ids of a request, in order, each as `u16 length, bytes`. A copy is needed because the backend owns the
- * records once they are sent.
+ * Copies the message ids out of a send's records, in order, each as a u16 length followed by the bytes. The response needs this
+ * copy, because the backend owns the records once they are sent.
  */
 export function copyMessageIds(records: Buffer): Buffer {
   let bytes = 0;
@@ -23,7 +23,10 @@ export function copyMessageIds(records: Buffer): Buffer {
   return ids;
 }
 
-/** Returns empty ids for messages that could not be parsed, because a response needs one entry per message. */
+/**
+ * Returns `count` empty message ids in the format of `copyMessageIds`. A response needs one entry per message, even if the
+ * messages could not be parsed.
+ */
 export function emptyMessageIds(count: number): Buffer {
   return Buffer.alloc(2 * count);
 }
@@ -39,22 +42,25 @@ export function encodeStatus(status: BodyStatus): Buffer {
   return into;
 }
 
-/** The positions of the stored messages. Delayed and transactional messages also have a recall handle or a transaction id. */
+/**
+ * The queues and offsets of a send's stored messages. `handles` has each delayed message's recall handle, or each transactional
+ * message's transaction id.
+ */
 export interface Stored extends SendResult {
   readonly handles?: readonly string[] | undefined;
-  /** @default 'recallHandle' */
+  /** The response field in which `handles` are returned. @default 'recallHandle' */
   readonly handleField?: keyof typeof handleTag | undefined;
 }
 
-/** Fields of SendResultEntry. */
+/** The protobuf tags of the two SendResultEntry fields that can hold a message's handle. */
 const handleTag = { transactionId: 0x1a, recallHandle: 0x2a } as const;
 
 const okBytes = encodeStatus(okStatus);
 
 /**
- * Encodes a SendMessageResponse. Every entry has the overall status and the position of its message.
- * @param ids from `copyMessageIds`
- * @param result undefined unless the messages were stored
+ * Encodes a SendMessageResponse. Each message gets an entry with its id, its queue offset and the status of the whole request.
+ * @param ids the message ids, from `copyMessageIds`
+ * @param result where the messages were stored, or undefined if the send failed
  */
 export function encodeSendResponse(status: BodyStatus, ids: Buffer, result: Stored | undefined): Buffer {
   const statusBytes = status === okStatus ? okBytes : encodeStatus(status);
@@ -85,7 +91,10 @@ function entryBytes(idBytes: number, statusField: number, offset: number): numbe
   return statusField + 1 + varintBytes(idBytes) + idBytes + 1 + varintBytes(offset);
 }
 
-/** Returns the encoded size of a handle field. Handles are ASCII, so each character is one byte. */
+/**
+ * Returns the encoded size in bytes of the field that holds a recall handle or transaction id. Both are ASCII, so each character
+ * is one byte.
+ */
 function handleBytes(handle: string | undefined): number {
   return handle === undefined ? 0 : 1 + varintBytes(handle.length) + handle.length;
 }

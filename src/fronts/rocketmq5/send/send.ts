@@ -8,7 +8,10 @@ import { copyMessageIds, emptyMessageIds, encodeSendResponse, type Stored } from
 import { okStatus, rejectedStatus, type BodyStatus } from '../status.ts';
 import type { ClientCall } from '../client-call.ts';
 
-/** The response field that identifies a message in later calls, keyed by `PreparedMessages.types`. */
+/**
+ * The field in which a send response returns each message's handle, by which the producer later recalls the message or ends its
+ * transaction. The key is the message type's bit in `PreparedMessages.types`.
+ */
 const handleFields: Readonly<Record<number, Stored['handleField']>> = {
   [1 << messageType.DELAY]: 'recallHandle',
   [1 << messageType.TRANSACTION]: 'transactionId',
