@@ -6,6 +6,7 @@ import { interruption } from '../shared/interruption.ts';
 import { MissingGroups } from '../shared/missing.ts';
 import type { ClusterOptions } from '../shared/options.ts';
 import { consumeMessages, type ConsumeCounts } from './consumer.ts';
+import { checkFilterFlags } from './filter-flags.ts';
 import { messagePrinter } from './message-printer.ts';
 
 interface ConsumeOptions extends ClusterOptions, OutputOptions {
@@ -142,6 +143,7 @@ function checkUsage({ group, from, follow, filter, sql }: ConsumeOptions): void 
 /** Prints messages to stdout as they arrive, and a summary to stderr. */
 export async function consume(topic: string, options: ConsumeOptions): Promise<void> {
   checkUsage(options);
+  checkFilterFlags(options.filter, options.sql);
   const { group } = options;
   if (group === undefined) note(`${await readAll(topic, options)} read from "${topic}"`);
   else await receiveAll(topic, group, options);

@@ -10,18 +10,26 @@ const separator = /\s*[,;]\s*|\s+OR\s+|\s*\|\s*/;
  */
 export const tagFilter: Rule = (value) => {
   if (typeof value !== 'string') return expected('tags, or { sql }', () => false)(value);
-  const advice = ['', '*'].includes(value.trim()) ? undefined : adviceFor(value);
+  return tagFilterFault(value, (sql) => `{ sql: ${JSON.stringify(sql)} }`);
+};
+
+/** Formats an SQL condition as the user would pass it: as an SDK option or as a command-line flag. */
+type SqlSyntax = (sql: string) => string;
+
+/** Describes the likely mistake in a tag filter, as a suffix for the option's name. Returns undefined if there is none. */
+export function tagFilterFault(value: string, asSql: SqlSyntax): string | undefined {
+  const advice = ['', '*'].includes(value.trim()) ? undefined : adviceFor(value, asSql);
   return advice === undefined
     ? undefined
     : `: expected one tag, or several as "a || b", not ${shown(value)}; ${advice}`;
-};
+}
 
-function adviceFor(filter: string): string | undefined {
+function adviceFor(filter: string, asSql: SqlSyntax): string | undefined {
   const tags = filter.split('||').map((part) => part.trim());
-  const literally = `a tag that really has these characters is matched by { sql: "TAGS = '...'" }`;
-  if (condition.test(filter)) return `write a condition as { sql: ${JSON.stringify(filter)} }`;
+  const literally = `a tag that really has these characters is matched by ${asSql("TAGS = '...'")}`;
+  if (condition.test(filter)) return `write a condition as ${asSql(filter)}`;
   if (tags.every((tag) => tag === '') || tags.some((tag) => tag === '*' || tag.includes('&&')))
-    return `conditions are written as { sql: "TAGS = 'a' AND price > 20" }`;
+    return `conditions are written as ${asSql("TAGS = 'a' AND price > 20")}`;
   if (tags.some((tag) => tag.includes('*'))) return `tags have no wildcards, so list them; ${literally}`;
   const parts = tags.flatMap((tag) => tag.split(separator));
   if (parts.length === tags.length) return undefined;
