@@ -1,5 +1,9 @@
 import { tagFilterFault } from '../../client/arguments/tag-filter.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { note } from '../shared/format.ts';
+
+/** Matches a tag that resembles a comparison, such as `price >`. Such a tag is valid, so it causes only a warning. */
+const comparison = /^[\w$]+\s*([<>]|!=)|\s==?$/;
 
 /** Formats a condition as a flag, quoted for a POSIX shell. */
 function sqlFlag(sql: string): string {
@@ -16,4 +20,13 @@ export function checkFilterFlags(filter: string | undefined, sql: string | undef
   if (filter === undefined) return;
   const fault = tagFilterFault(filter, sqlFlag);
   if (fault !== undefined) throw new FlotillaError('INVALID_ARGUMENT', `--filter${fault}`);
+  const tag = filter
+    .split('||')
+    .map((part) => part.trim())
+    .find((part) => comparison.test(part));
+  if (tag !== undefined)
+    note(
+      `warning: --filter reads "${tag}" as a tag, not as a condition; for a condition, use ${sqlFlag('price > 20')}. ` +
+        'The consumer group skips messages with other tags; `flotilla group reset` delivers them again',
+    );
 }

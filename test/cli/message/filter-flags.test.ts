@@ -1,4 +1,5 @@
 import test from 'ava';
+import { connect } from '../../../src/client/index.ts';
 import { startGateway } from '../../gateway/harness.ts';
 import { flotilla } from '../flotilla.ts';
 
@@ -17,5 +18,20 @@ test('filter errors name flags instead of SDK options', async (t) => {
     t.is(code, 1);
     t.regex(stderr, message);
     t.regex(stderr, /code {2}INVALID_ARGUMENT/);
+  }
+});
+
+test('a tag that resembles a condition causes a warning, and still selects its messages', async (t) => {
+  const tags = { 'price >': true, 'price =': true, 'a->b': false, 'env=prod': false, '<none>': false };
+  for (const [tag, isWarned] of Object.entries(tags)) {
+    await using gateway = await startGateway();
+    gateway.backend.addTopic('orders');
+    await using client = await connect({ addresses: [gateway.address] });
+    await client.send('orders', 'hello', { tag });
+    const args = [...consume, '--filter', `new || ${tag}`, '-o', 'body'];
+    const { code, stdout, stderr } = await flotilla(args, { FLOTILLA_NAMESRV: gateway.address });
+    t.deepEqual([code, stdout], [0, 'hello\n'], stderr);
+    t.is(stderr.startsWith(`warning: --filter reads "${tag}" as a tag`), isWarned, stderr);
+    t.is(stderr.includes('--sql'), isWarned);
   }
 });
