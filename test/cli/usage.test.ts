@@ -40,6 +40,16 @@ test('every topic type can be given to create and update', (t) => {
   t.deepEqual(types, [all, all]);
 });
 
+test('topic types and permissions may be typed in any case', (t) => {
+  const commands = new Map(leaves(buildProgram(), 'flotilla'));
+  for (const name of ['create', 'update']) {
+    const command = commands.get(`flotilla topic ${name}`);
+    command?.parseOptions(['--type', 'fifo', '--permission', 'Read']);
+    t.like(command?.opts(), { type: 'FIFO', permission: 'READ' });
+    t.throws(() => command?.parseOptions(['--type', 'lifo']), { message: /'lifo'.*NORMAL, FIFO/ });
+  }
+});
+
 test('wrong usage exits 2 with an error in four parts on stderr', async (t) => {
   const run = await flotilla(['errors', 'explian']);
   t.is(run.code, 2);

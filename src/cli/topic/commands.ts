@@ -5,11 +5,21 @@ import { wholeNumber, withCluster, withOutput } from '../shared/options.ts';
 import { topicIndexes, type TopicConfig, type TopicType } from '../../model/topics.ts';
 
 const types: readonly TopicType[] = ['NORMAL', 'FIFO', 'DELAY', 'TRANSACTION', 'PRIORITY'];
+const permissions = ['READ_WRITE', 'READ', 'WRITE', 'NONE'];
 
 function byteQuota(text: string): number {
   const bytes = /^\d+$/.test(text) ? Number(text) : parseBytes(text);
   if (bytes !== undefined && Number.isSafeInteger(bytes)) return bytes;
   throw new InvalidArgumentError('expected bytes, for example 500KiB, 16MiB or 0');
+}
+
+/** Creates an option whose choices are upper case, but may be typed in any case. */
+function upperCaseOption(flags: string, description: string, choices: readonly string[]): Option {
+  return new Option(flags, description).choices(choices).argParser((text) => {
+    const choice = text.toUpperCase();
+    if (choices.includes(choice)) return choice;
+    throw new InvalidArgumentError(`Allowed choices are ${choices.join(', ')}.`);
+  });
 }
 
 function groupNames(text: string): readonly string[] {
@@ -27,9 +37,11 @@ function withSettings(command: CliCommand, defaults: Partial<TopicConfig>): CliC
       defaults.queues,
     )
     .addOption(
-      new Option('--permission <permission>', 'whether clients may read from and write to the topic')
-        .choices(['READ_WRITE', 'READ', 'WRITE', 'NONE'])
-        .default(defaults.permission),
+      upperCaseOption(
+        '--permission <permission>',
+        'whether clients may read from and write to the topic',
+        permissions,
+      ).default(defaults.permission),
     )
     .addOption(
       new Option(
@@ -74,7 +86,7 @@ export function addTopicCommands(program: CliCommand): void {
   withSettings(withCluster(topic.command('create <name>')), defaults)
     .description('create a topic; succeeds if an identical one exists (modifies state)')
     .addOption(
-      new Option('--type <type>', 'message type; cannot be changed later').choices(types).default('NORMAL'),
+      upperCaseOption('--type <type>', 'message type; cannot be changed later', types).default('NORMAL'),
     )
     .option(
       '--groups <groups>',
@@ -91,7 +103,7 @@ export function addTopicCommands(program: CliCommand): void {
   withSettings(withOutput(withCluster(topic.command('update <name>'))), {})
     .description("change a topic's settings (modifies state)")
     .addOption(
-      new Option('--type <type>', 'must match the current type, which cannot be changed').choices(types),
+      upperCaseOption('--type <type>', 'must match the current type, which cannot be changed', types),
     )
     .addOption(
       new Option(
