@@ -57,7 +57,7 @@ export const errorCodes = {
   TOPIC_NOT_FOUND: {
     retry: 'no',
     meaning: 'The topic does not exist.',
-    next: 'create it with `flotilla topic create NAME`',
+    next: 'check the name with `flotilla topic ls`; if the topic is new, create it with `flotilla topic create NAME`',
   },
   TOPIC_EXISTS: {
     retry: 'no',

@@ -31,6 +31,7 @@ test('an error about an unknown name suggests the most similar one', async (t) =
     const { code, stderr } = await flotilla(args, { FLOTILLA_NAMESRV: gateway.address });
     t.is(code, 1);
     t.regex(stderr, new RegExp(`^error: .*did you mean ${meant}\\?`, 'm'), args.join(' '));
+    t.notRegex(stderr, /next {2}create/, 'the advice must not contradict the suggestion');
   }
   for (const args of [['health'], ['members']]) {
     const { stderr } = await flotilla(['cluster', ...args, '--group', 'g1'], {

@@ -50,15 +50,14 @@ test('topic types and permissions may be typed in any case', (t) => {
   }
 });
 
-test('wrong usage exits 2 with an error in four parts on stderr', async (t) => {
+test('wrong usage exits 2 with an error, the next step and the code on stderr', async (t) => {
   const run = await flotilla(['errors', 'explian']);
   t.is(run.code, 2);
   t.is(run.stdout, '');
   t.is(
     run.stderr,
     [
-      "error: unknown command 'explian'",
-      '  why   did you mean explain?',
+      "error: unknown command 'explian', did you mean explain?",
       '  next  see `flotilla errors --help`',
       '  code  USAGE  (flotilla errors explain USAGE)',
       '',

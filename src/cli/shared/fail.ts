@@ -21,8 +21,8 @@ function usageFailure(error: CommanderError): Failure {
   const suggestion = /\(Did you mean (.+)\?\)/.exec(lines[1] ?? '')?.[1];
   return {
     code: 'USAGE',
-    message: lines[0] ?? 'invalid usage',
-    why: suggestion === undefined ? undefined : `did you mean ${suggestion}?`,
+    message: `${lines[0] ?? 'invalid usage'}${suggestion === undefined ? '' : `, did you mean ${suggestion}?`}`,
+    why: undefined,
     next: errorCodes.USAGE.next,
   };
 }
