@@ -127,7 +127,7 @@ test('elections, lost brokers and new members are noted, newest first', (t) => {
     events.newest.map(({ kind, text }) => `${kind}: ${text}`),
     [
       'leader: b became leader in term 2',
-      'trouble: a was stopped or removed',
+      'trouble: a became unreachable or was removed',
       'change: c joined',
       'trouble: a is no longer the leader; no new leader yet',
       'trouble: a stopped responding',

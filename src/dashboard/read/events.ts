@@ -64,6 +64,6 @@ function brokerChanges(before: BrokerGroupInfo, after: BrokerGroupInfo): Change[
     else if (live && !wasLive) found.push({ kind: 'change', text: `${name} is up` });
     else if (!live && wasLive) found.push({ kind: 'trouble', text: `${name} stopped responding` });
   }
-  for (const name of left) found.push({ kind: 'trouble', text: `${name} was stopped or removed` });
+  for (const name of left) found.push({ kind: 'trouble', text: `${name} became unreachable or was removed` });
   return found;
 }
