@@ -43,6 +43,19 @@ test('the progress of a consumer group begins with its lag, which fits on a phon
   t.deepEqual(headers, ['Topic', 'Queue', 'Lag', 'Lag time', 'Committed', 'Next offset', 'In flight']);
 });
 
+test('the reset form and command do not default to a dead-letter topic', async (t) => {
+  await using gateway = await startGateway();
+  const { backend } = gateway;
+  const queue = { queueId: 0, committedOffset: 5, maxOffset: 9, lag: 4, leased: 1 };
+  const queues = ['%DLQ%billing', 'orders'].map((topic) => ({ ...queue, topic }));
+  const status = { group: 'billing', settings: backend.groups.settings('billing'), subscriptions: [] };
+  backend.describeGroup = () => Promise.resolve(done({ ...status, queues }));
+  await using pages = await startDashboard(gateway);
+  const text = await (await pages.get('/groups/billing')).text();
+  t.regex(text, /<select name="topic"><option>orders<\/option><option>%DLQ%billing</);
+  t.regex(text, /group reset billing --topic orders /);
+});
+
 test('an unknown message id stays in the form, with an error', async (t) => {
   await using gateway = await startGateway();
   await using pages = await startDashboard(gateway);

@@ -1,6 +1,7 @@
 import { formatDuration } from '../../config/units.ts';
 import { count, span } from '../../model/figures.ts';
 import type { GroupSettings, Subscription } from '../../model/groups.ts';
+import { groupOfDeadLetters } from '../../model/resource-key.ts';
 import type { ConsumerGroupDetails, EarlierGroup, GroupQueuePicture } from '../model.ts';
 import { sparkline } from './chart.ts';
 import type { Page } from './layout.ts';
@@ -33,7 +34,8 @@ const idOf = ({ topic, queueId }: Queue): string => `${topic}/${queueId}`;
 /** Shows a consumer group's current state, followed by the last known state of any unavailable queues. */
 export function groupPage(details: ConsumerGroupDetails, mayChange: boolean): Page {
   const { group, status, queues, earlier } = details;
-  const topic = queues[0]?.topic ?? 'TOPIC';
+  const topics = topicsOf(queues);
+  const topic = topics[0] ?? 'TOPIC';
   return {
     title: group,
     commands: [
@@ -45,8 +47,14 @@ export function groupPage(details: ConsumerGroupDetails, mayChange: boolean): Pa
     main: markup`<p class="path"><a href="/groups">Consumer groups</a></p><h1>${group}</h1>
 ${status === undefined ? silence(details) : statusOf(details, status, mayChange)}
 ${earlier && earlierSection(earlier)}
-${mayChange && queues.length > 0 && resetSection(group, [...new Set(queues.map((queue) => queue.topic))])}`,
+${mayChange && queues.length > 0 && resetSection(group, topics)}`,
   };
+}
+
+/** Lists the topics with dead-letter topics last, because the first topic is the default for a reset. */
+function topicsOf(queues: readonly Queue[]): readonly string[] {
+  const rank = (topic: string): number => Number(groupOfDeadLetters(topic) !== undefined);
+  return [...new Set(queues.map(({ topic }) => topic))].toSorted((a, b) => rank(a) - rank(b));
 }
 
 /** Renders the placeholder that is shown when no leader has responded. */
