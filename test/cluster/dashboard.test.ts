@@ -79,7 +79,7 @@ browserTest(`a consumer group is reset after a preview of the effect${without}`,
     'nothing has changed yet',
   );
   await page.getByRole('button', { name: 'Reset billing' }).click();
-  await page.getByText('20 messages in the backlog').waitFor();
+  await page.getByText('Lag: 20 messages').waitFor();
   t.deepEqual(faults, []);
   await page.close();
 });

@@ -41,6 +41,7 @@ test('the progress of a consumer group begins with its lag, which fits on a phon
   const text = await (await pages.get('/groups/billing')).text();
   const headers = Array.from(text.matchAll(/<th [^>]*>([^<]*)/g), ([, header]) => header);
   t.deepEqual(headers, ['Topic', 'Queue', 'Lag', 'Lag time', 'Committed', 'Next offset', 'In flight']);
+  t.notRegex(text, /backlog/i);
 });
 
 test('the reset form and command do not default to a dead-letter topic', async (t) => {

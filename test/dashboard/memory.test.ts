@@ -38,7 +38,7 @@ test('consumer group data cached for one visitor is not shown to others', async 
     return async () => (await pages.get('/groups/billing', { cookie })).text();
   };
   const [root, bob] = [await enter('root'), await enter('bob')];
-  t.regex(await root(), /0<\/strong> messages in the backlog,/);
+  t.regex(await root(), /0<\/strong> messages,/);
   backend.describeGroup = () => Promise.resolve(refused('NO_LEADER', 'no leader'));
   t.regex(await root(), /Last known state,/);
   t.notRegex(await bob(), /Last known state,/);

@@ -60,7 +60,7 @@ test('a consumer group page shows partial data and names the broker group withou
   await using pages = await startDashboard(gateway);
   const text = await (await pages.get('/groups/billing')).text();
   t.regex(text, /The leader of g1 has not responded/);
-  t.regex(text, /<strong>≥ 0<\/strong> messages in the backlog/);
+  t.regex(text, /Lag: <strong>≥ 0<\/strong> messages/);
 });
 
 test('a shared topic shows the queues that are known when one of its broker groups has no leader', async (t) => {

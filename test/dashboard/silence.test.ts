@@ -71,7 +71,7 @@ test('a consumer group without fresh data keeps its last figures, with their age
   backend.describeGroup = () => Promise.resolve(done({ ...status, queues: [queue] }));
   await using pages = await startDashboard(gateway);
   const read = async (path: string): Promise<string> => wordsOf(await (await pages.get(path)).text());
-  t.regex(await read('/groups/billing'), /4 messages in the backlog, .* orders 3 4 /);
+  t.regex(await read('/groups/billing'), /Lag: 4 messages, .* orders 3 4 /);
   await read('/groups');
   backend.describeGroup = () => Promise.resolve(noLeader);
   const known = await read('/groups/billing');
@@ -83,12 +83,8 @@ test('a consumer group without fresh data keeps its last figures, with their age
     known,
     / its current progress cannot be determined\. .* Connected clients unknown Last known state, /,
   );
-  t.regex(known, /Last known state, .* ago 4 messages were in the backlog .* up to 17, .* orders 3 4 5 9 1$/);
-  t.regex(
-    await read('/groups/audit'),
-    /Last known state, .* ago 7 messages were in the backlog/,
-    'from the list',
-  );
+  t.regex(known, /Last known state, .* ago The lag was 4 messages .* up to 17, .* orders 3 4 5 9 1$/);
+  t.regex(await read('/groups/audit'), /Last known state, .* ago The lag was 7 messages/, 'from the list');
   t.notRegex(await read('/groups/other'), /Last known state,/);
   backend.describeGroup = () => Promise.resolve(refused('GROUP_NOT_FOUND', 'no consumer group billing'));
   t.regex(await read('/groups/billing'), /^Consumer groups billing no consumer group billing /);
@@ -126,14 +122,8 @@ test('stale data from a silent broker group is shown below the current data of t
   backend.missing = ['g1'];
   backend.describeGroup = () => Promise.resolve(done({ ...status, queues: queues.slice(0, 1) }));
   const text = await read();
-  t.regex(
-    text,
-    /The leader of g1 has not responded, .* ≥ 2 messages in the backlog, .* Connected clients unknown /,
-  );
-  t.regex(
-    text,
-    /Last known state, .* ago 5 messages were in the backlog Topic .* In flight orders 1 5 0 9 0 /,
-  );
+  t.regex(text, /The leader of g1 has not responded, .* Lag: ≥ 2 messages, .* Connected clients unknown /);
+  t.regex(text, /Last known state, .* ago The lag was 5 messages Topic .* In flight orders 1 5 0 9 0 /);
 });
 
 /** Two broker groups, each with a leader. */

@@ -26,7 +26,7 @@ const offsetColumns: readonly Column<Queue>[] = [
 ];
 const lagTime: Column<GroupQueuePicture> = {
   header: 'Lag time',
-  value: ({ lag, waitsSinceMs }) => (lag === 0 ? 'no backlog' : waitsSinceMs),
+  value: ({ lag, waitsSinceMs }) => (lag === 0 ? 'no lag' : waitsSinceMs),
   cell: ({ lag, waitsSinceMs = 0 }) => (lag === 0 ? '–' : span(Math.max(0, Date.now() - waitsSinceMs))),
 };
 const idOf = ({ topic, queueId }: Queue): string => `${topic}/${queueId}`;
@@ -60,7 +60,7 @@ function topicsOf(queues: readonly Queue[]): readonly string[] {
 /** Renders the placeholder that is shown when no leader has responded. */
 function silence({ silent, earlier }: ConsumerGroupDetails): Markup {
   const question = earlier === undefined ? 'the existence of this consumer group' : 'its current progress';
-  const terms = ['Backlog', 'Dead letters', 'Connected clients'];
+  const terms = ['Lag', 'Dead letters', 'Connected clients'];
   return markup`${missing(silent, `${question} cannot be determined`)}
 ${factList(terms.map((term) => [term, known(undefined, String)]))}`;
 }
@@ -83,7 +83,7 @@ function figureOf({ silent, queues, lag }: ConsumerGroupDetails): Markup {
   const isLeast = silent.length > 0;
   const total = queues.reduce((sum, queue) => sum + queue.lag, 0);
   const leased = queues.reduce((sum, queue) => sum + queue.leased, 0);
-  return markup`<p class="figure"><strong>${atLeast(count(total), isLeast)}</strong> ${total === 1 ? 'message in the backlog' : 'messages in the backlog'}, ${atLeast(count(leased), isLeast)} of them in flight ${sparkline(lag, 'recent lag', 100)}</p>`;
+  return markup`<p class="figure">Lag: <strong>${atLeast(count(total), isLeast)}</strong> ${total === 1 ? 'message' : 'messages'}, ${atLeast(count(leased), isLeast)} of them in flight ${sparkline(lag, 'recent lag', 100)}</p>`;
 }
 
 function clientsOf(subscriptions: readonly Subscription[], silent: readonly string[]): Content {
@@ -112,7 +112,7 @@ function progressOf(queues: readonly GroupQueuePicture[], silent: readonly strin
 /** Renders the last known state, worded in the past tense so that it is not mistaken for the current state. */
 function earlierSection({ ageMs, lag, settings, queues }: EarlierGroup): Markup {
   return markup`<section><h2>Last known state, ${span(ageMs)} ago</h2>
-<p class="figure"><strong>${count(lag)}</strong> ${lag === 1 ? 'message was' : 'messages were'} in the backlog</p>
+<p class="figure">The lag was <strong>${count(lag)}</strong> ${lag === 1 ? 'message' : 'messages'}</p>
 ${settings && settingsOf(settings)}
 ${queues.length > 0 && table(queues, { id: (queue) => `earlier ${idOf(queue)}`, columns: [...placeColumns, ...offsetColumns] })}</section>`;
 }
