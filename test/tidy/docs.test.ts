@@ -79,6 +79,13 @@ test('the flow control page describes every refusal reason', (t) => {
     );
 });
 
+test('the wire format page lists the settings that follow a topic', (t) => {
+  const page = readFileSync(join(root, 'docs', 'reference', 'wire.md'), 'utf8');
+  t.regex(page, /^\| `topic tail` .* index .*placement/m);
+  for (const operation of ['createTopic', 'describeTopic', 'updateTopic'])
+    t.regex(page, new RegExp(`\\| ${operation} .*, topic tail +\\|$`, 'm'));
+});
+
 test('scripts that the documents name exist', (t) => {
   const manifest: unknown = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
   const scripts = z.object({ scripts: z.record(z.string(), z.string()) }).parse(manifest).scripts;
