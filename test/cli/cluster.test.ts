@@ -92,7 +92,7 @@ async function resetsOfProgress(
   t.regex((await reset('--to', '1', '--yes')).stderr, /specify its queue with --queue/);
   t.regex((await reset('--to', 'soon', '--yes')).stderr, /expected earliest, latest, a time/);
   t.regex((await reset('--to', 'latest', '--queue', '7', '--yes')).stderr, /topic goods has no queue 7/);
-  t.regex((await reset('--to', 'latest')).stderr, /pass --yes to reset consumer group "tags" on one queue/);
+  t.regex((await reset('--to', 'latest')).stderr, /pass --yes to reset consumer group "tags" on 1 queue/);
 }
 
 test.serial('topics, messages and status over a cluster of one broker', async (t) => {

@@ -193,3 +193,14 @@ test('mutually exclusive options are refused before the cluster is contacted', a
     t.regex(stderr, /code {2}USAGE/);
   }
 });
+
+test('a count of one is singular', async (t) => {
+  await using gateway = await startGateway();
+  const run = (...args: string[]) => flotilla(args, { FLOTILLA_NAMESRV: gateway.address });
+  t.regex((await run('topic', 'create', 'orders', '--queues', '1')).stderr, /NORMAL, 1 queue\b/);
+  const config = { name: 'orders', type: 'NORMAL', queues: 1, permission: 'READ_WRITE' } as const;
+  const queues = [{ queueId: 0, minOffset: 0, maxOffset: 1 }];
+  gateway.backend.describeTopic = () => Promise.resolve(done({ config, queues, pending: 0, expired: 0 }));
+  t.regex((await run('topic', 'delete', 'orders', '--dry-run')).stderr, /with 1 message in 1 queue\n/);
+  t.regex((await run('topic', 'describe', 'orders')).stdout, / 1 message\n/);
+});

@@ -7,6 +7,7 @@ import { confirm } from '../shared/confirm.ts';
 import type { ClusterOptions } from '../shared/options.ts';
 import { note, print, printList, type OutputOptions } from '../shared/format.ts';
 import { writeNow } from '../shared/stdout.ts';
+import { several } from '../shared/table.ts';
 import type { UserInfo } from '../../model/access.ts';
 
 interface SetUserOptions extends ClusterOptions {
@@ -105,7 +106,7 @@ function enablement({ enable = false, disable = false }: SetUserOptions): boolea
 
 export async function deleteUser(name: string, options: ClusterOptions & { yes: boolean }): Promise<void> {
   const { rules } = await requireUser(name, options);
-  note(`deleting user "${name}" with ${rules.length} rules`);
+  note(`deleting user "${name}" with ${several(rules.length, 'rule')}`);
   if (!options.yes) await confirm('delete the user', name);
   await withAdmin(options, (admin) => admin.deleteUser(name));
   print(name);

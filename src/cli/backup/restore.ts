@@ -14,7 +14,7 @@ import { systemDisk } from '../../runtime/disk.ts';
 import { confirm } from '../shared/confirm.ts';
 import { note, printObject, type OutputOptions } from '../shared/format.ts';
 import { Progress } from '../shared/progress.ts';
-import { bytes } from '../shared/table.ts';
+import { bytes, count, several } from '../shared/table.ts';
 import { privateDisk } from './private-files.ts';
 
 interface Verified {
@@ -41,7 +41,7 @@ function verified(home: DataDir): Verified {
   let newestMs: number | undefined;
   const report = verifyLog(
     home,
-    (done, of) => progress.show(() => `checked ${done} of ${of} segments`),
+    (done, of) => progress.show(() => `checked ${count(done)} of ${several(of, 'segment')}`),
     ({ storeTimestampMs }) => {
       newestMs = storeTimestampMs;
     },

@@ -7,6 +7,7 @@ import { clusterConnection } from '../shared/cluster-client.ts';
 import { note, printObject, type OutputOptions } from '../shared/format.ts';
 import { interruption } from '../shared/interruption.ts';
 import type { ClusterOptions } from '../shared/options.ts';
+import { several } from '../shared/table.ts';
 import { Latencies } from './latencies.ts';
 import { Load } from './load.ts';
 
@@ -50,7 +51,7 @@ export async function benchConsume(options: BenchOptions): Promise<void> {
     const { clients, load } = bench;
     await skipOld(bench);
     await load.send(clients);
-    note(`${load.stored} messages stored; starting the consumers`);
+    note(`${several(load.stored, 'message')} stored; starting the consumers`);
     const startMs = performance.now();
     const receiving = new Receiving(bench);
     await receiving.end(load);
@@ -143,7 +144,7 @@ class Receiving {
     await Promise.all(this.#consumers.map((consumer) => consumer.close()));
     await this.#runs;
     if (this.messages < load.stored)
-      note(`warning: ${load.stored - this.messages} messages were not received`);
+      note(`warning: ${several(load.stored - this.messages, 'message was', 'messages were')} not received`);
   }
 }
 
@@ -157,7 +158,7 @@ async function report(
 ): Promise<void> {
   if (load.stored === 0 && load.failure !== undefined) throw load.failure;
   if (load.failure !== undefined)
-    note(`warning: ${load.failed} messages failed; first error: ${load.failure.message}`);
+    note(`warning: ${several(load.failed, 'message')} failed; first error: ${load.failure.message}`);
   const seconds = run.elapsedMs / 1000;
   const perSecond = run.messages / seconds;
   const latencies: Readonly<Record<string, number>> = { ...run.latencies?.figures() };

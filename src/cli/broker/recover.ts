@@ -6,7 +6,7 @@ import { groupName, type BrokerGroupOptions } from '../cluster/broker-group.ts';
 import { clusterDialer, withAdmin } from '../shared/cluster-client.ts';
 import { confirm } from '../shared/confirm.ts';
 import { note, printList, type OutputOptions } from '../shared/format.ts';
-import { count } from '../shared/table.ts';
+import { count, several } from '../shared/table.ts';
 
 const queryTimeoutMs = 2000;
 
@@ -130,7 +130,7 @@ function consequences(chosen: Survivor): readonly string[] {
     `these voters do not respond: ${silent.join(', ')}. If one of their disks still exists, start that broker instead to avoid data loss`,
     `"${broker}" has the most complete log and would become the only member, with data up to ${timeOf(chosen)}`,
     missing > 0
-      ? `at least ${count(missing)} committed entries are missing from its log, and other writes acknowledged after that time may also be lost`
+      ? `at least ${several(missing, 'committed entry is', 'committed entries are')} missing from its log, and other writes acknowledged after that time may also be lost`
       : 'writes acknowledged after that time may be lost, and there is no way to determine how many',
     'this cannot be undone: the other members are removed permanently and can rejoin only with empty disks',
   ];

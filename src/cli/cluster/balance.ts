@@ -4,7 +4,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { note, printList, type OutputOptions } from '../shared/format.ts';
 import type { ClusterOptions } from '../shared/options.ts';
-import { count } from '../shared/table.ts';
+import { several } from '../shared/table.ts';
 
 /** Minimum interval between progress reports. */
 const reportIntervalMs = 2000;
@@ -17,7 +17,7 @@ export async function balanceTopics(
   const topics = await withAdmin(options, (admin) => balance(admin, { dryRun, onTopic: progress() }));
   const shared = topics.filter(({ refusal }) => refusal === undefined).length;
   const done = dryRun ? 'would rebalance' : 'rebalanced';
-  note(topics.length === 0 ? 'no topics need rebalancing' : `${done} ${count(shared)} topics`);
+  note(topics.length === 0 ? 'no topics need rebalancing' : `${done} ${several(shared, 'topic')}`);
   printList<BalancedTopic>(options, {
     rows: topics,
     columns: [
@@ -32,7 +32,7 @@ export async function balanceTopics(
   if (pending > 0)
     throw new FlotillaError(
       'CHANGE_PENDING',
-      `${count(pending)} topics cannot be rebalanced yet: run the command again later`,
+      `${several(pending, 'topic')} cannot be rebalanced yet: run the command again later`,
     );
 }
 
@@ -43,6 +43,6 @@ function progress(): () => void {
     topics += 1;
     if (performance.now() - reportedAtMs < reportIntervalMs) return;
     reportedAtMs = performance.now();
-    note(`  ${count(topics)} topics so far`);
+    note(`  ${several(topics, 'topic')} so far`);
   };
 }

@@ -3,7 +3,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { confirm } from '../shared/confirm.ts';
 import { formatOf, note, printObject } from '../shared/format.ts';
-import { count } from '../shared/table.ts';
+import { several } from '../shared/table.ts';
 import { groupName, openBrokerGroup } from './broker-group.ts';
 import { requireDrainable } from './closing.ts';
 import { withGroupOf, drainAndWait, stillUsed } from './drain.ts';
@@ -70,7 +70,7 @@ async function decommissionGroup(wanted: string, options: DecommissionOptions): 
   const { mode, stored } = first.remains;
   if (mode !== 'leaving' || options.dryRun)
     note(
-      `its ${count(stored)} stored messages are not migrated: existing consumer groups consume their backlog before the broker group leaves, but new consumer groups will not receive these messages`,
+      `its ${several(stored, 'stored message is', 'stored messages are')} not migrated: existing consumer groups consume their backlog before the broker group leaves, but new consumer groups will not receive these messages`,
     );
   if (options.dryRun) {
     for (const line of leftLines(first)) note(line);

@@ -5,7 +5,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { modeOf, type BrokerGroupMode, type ClusterView } from '../../model/cluster.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { note, printList, printObject } from '../shared/format.ts';
-import { count } from '../shared/table.ts';
+import { count, several } from '../shared/table.ts';
 import { groupName } from './broker-group.ts';
 import { requireDrainable } from './closing.ts';
 import { printFindings } from './health.ts';
@@ -29,7 +29,7 @@ export async function drainGroup(wanted: string, options: ChangeOptions): Promis
   const total = topicsOf(view, name).length;
   if (options.dryRun) {
     requireDrainable(view, name);
-    printChange(name, `route new messages for ${count(total)} topics to other broker groups`, options);
+    printChange(name, `route new messages for ${several(total, 'topic')} to other broker groups`, options);
     return;
   }
   if (isIn(view, name, 'draining')) note(`broker group "${name}" is already drained`);

@@ -1,7 +1,7 @@
 import { setTimeout } from 'node:timers/promises';
 import { FlotillaError, unreachable } from '../../errors/flotilla-error.ts';
 import { note } from '../shared/format.ts';
-import { bytes, count } from '../shared/table.ts';
+import { bytes, several } from '../shared/table.ts';
 import type { BrokerGroupClient } from '../../client/admin/broker-group.ts';
 import type { Step } from './plan.ts';
 import type { GroupMember, GroupMembers } from '../../model/members.ts';
@@ -169,5 +169,5 @@ function catchUpStatus({ address, alive, state, matchIndex, lagEntries, lagBytes
   if (!alive)
     return matchIndex > 0 ? silent : `${silent}: was it started with raft.join and an empty data directory?`;
   if (state === 'seed') return 'it is receiving a snapshot and the retained log';
-  return `${count(lagEntries)} entries behind (${bytes(lagBytes)})`;
+  return `${several(lagEntries, 'entry', 'entries')} behind (${bytes(lagBytes)})`;
 }

@@ -3,7 +3,7 @@ import { withAdmin } from '../shared/cluster-client.ts';
 import { confirm } from '../shared/confirm.ts';
 import { note, printObject, type OutputOptions } from '../shared/format.ts';
 import type { ClusterOptions } from '../shared/options.ts';
-import { count } from '../shared/table.ts';
+import { several } from '../shared/table.ts';
 import { groupName } from './broker-group.ts';
 
 const namesMax = 10;
@@ -17,11 +17,13 @@ function lossLines(
   const shared = topics - lost.length;
   return [
     ...(lost.length > 0
-      ? [`${count(lost.length)} topics exist only on "${group}" and will be lost: ${names}`]
+      ? [
+          `${several(lost.length, 'topic exists', 'topics exist')} only on "${group}" and will be lost: ${names}`,
+        ]
       : []),
     ...(shared > 0
       ? [
-          `${count(shared)} topics will lose the messages stored on "${group}"; other broker groups keep the rest`,
+          `${several(shared, 'topic')} will lose the messages stored on "${group}"; other broker groups keep the rest`,
         ]
       : []),
   ];

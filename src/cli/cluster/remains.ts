@@ -1,5 +1,5 @@
 import type { BrokerGroupRemains } from '../../model/remains.ts';
-import { count } from '../shared/table.ts';
+import { count, several } from '../shared/table.ts';
 
 /** A broker group's remains (whatever blocks its decommissioning), and the time at which they were sampled. */
 export interface RemainsSample {
@@ -37,17 +37,17 @@ function topicLines({ topics, heldTopics, held }: BrokerGroupRemains): readonly 
 }
 
 const waiting = [
-  ['delayed', 'delayed messages'],
-  ['transactions', 'open transactions'],
-  ['letters', 'dead letters and expired transactions'],
+  ['delayed', 'delayed message', 'delayed messages'],
+  ['transactions', 'open transaction', 'open transactions'],
+  ['letters', 'dead letter or expired transaction', 'dead letters and expired transactions'],
 ] as const;
 
 function waitingLines({ remains, atMs }: RemainsSample, first: RemainsSample | undefined): readonly string[] {
   const passedMs = atMs - (first?.atMs ?? atMs);
-  const lines = waiting.flatMap(([field, what]) => {
+  const lines = waiting.flatMap(([field, noun, plural]) => {
     const left = remains[field];
     const time = timeLeft(left, first?.remains[field], passedMs);
-    return left === 0 ? [] : [`waiting    ${count(left)} ${what} to migrate${time}`];
+    return left === 0 ? [] : [`waiting    ${several(left, noun, plural)} to migrate${time}`];
   });
   return remains.problem === '' ? lines : [...lines, `           ${remains.problem}`];
 }

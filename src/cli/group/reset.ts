@@ -7,7 +7,7 @@ import { clusterConnection } from '../shared/cluster-client.ts';
 import { confirm } from '../shared/confirm.ts';
 import { note, printList, type OutputOptions } from '../shared/format.ts';
 import type { ClusterOptions } from '../shared/options.ts';
-import { count } from '../shared/table.ts';
+import { several } from '../shared/table.ts';
 
 interface ResetOptions extends ClusterOptions, OutputOptions {
   readonly topic: string;
@@ -29,8 +29,7 @@ export async function resetGroup(group: string, options: ResetOptions): Promise<
     ({ queueId }) => queue === undefined || queueId === queue,
   );
   if (rows.length === 0) throw new FlotillaError('INVALID_ARGUMENT', `topic ${topic} has no queue ${queue}`);
-  const queues = rows.length === 1 ? 'one queue' : `${count(rows.length)} queues`;
-  const what = `consumer group "${group}" on ${queues} of topic "${topic}"`;
+  const what = `consumer group "${group}" on ${several(rows.length, 'queue')} of topic "${topic}"`;
   printList(options, {
     rows,
     columns: [

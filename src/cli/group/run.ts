@@ -4,7 +4,7 @@ import { confirm } from '../shared/confirm.ts';
 import type { ClusterOptions } from '../shared/options.ts';
 import { formatOf, note, print, printList, printObject, type OutputOptions } from '../shared/format.ts';
 import { MissingGroups } from '../shared/missing.ts';
-import { count, span } from '../shared/table.ts';
+import { count, several, span } from '../shared/table.ts';
 import { formatRetryPolicy, parseRetryPolicy } from './retry-policy.ts';
 import {
   changedSettings,
@@ -125,8 +125,8 @@ export async function deleteGroup(
 ): Promise<void> {
   const missing = new MissingGroups();
   const { queues } = await withAdmin(options, (admin) => admin.describeGroup(group, missing.note));
-  const topics = missing.atLeast(String(new Set(queues.map(({ topic }) => topic)).size));
-  const extent = `the settings of consumer group "${group}" and its progress on ${topics} topics`;
+  const topics = missing.atLeast(several(new Set(queues.map(({ topic }) => topic)).size, 'topic'));
+  const extent = `the settings of consumer group "${group}" and its progress on ${topics}`;
   if (options.dryRun) return note(`would delete ${extent}`);
   note(`deleting ${extent}`);
   if (!options.yes) await confirm('delete the consumer group', group);

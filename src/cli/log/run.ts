@@ -13,7 +13,7 @@ import { safeFor } from '../shared/escape.ts';
 import { formatOf, note, print, printList, printObject, type OutputOptions } from '../shared/format.ts';
 import { Progress } from '../shared/progress.ts';
 import { writeNow } from '../shared/stdout.ts';
-import { count } from '../shared/table.ts';
+import { count, several } from '../shared/table.ts';
 
 interface DumpFlags {
   readonly from?: number;
@@ -137,7 +137,7 @@ export function verify(dir: string, options: OutputOptions): void {
   const format = formatOf(options);
   if (format === 'table') {
     print(
-      `${count(found.batches)} batches, ${count(found.records)} records, last entry ${last.index} of term ${last.term}`,
+      `${several(found.batches, 'batch', 'batches')}, ${several(found.records, 'record')}, last entry ${last.index} of term ${last.term}`,
     );
     for (const { position, what } of found.problems) print(`  at ${position}: ${what}`);
     print(`${found.verdict}: ${verdicts[found.verdict]}`);
@@ -159,7 +159,7 @@ function printIndex({ blocks, damagedSegments, problems }: IndexReport): void {
   for (const { position, what } of problems) print(`  at ${position}: ${what}`);
   for (const base of damagedSegments)
     print(`  the message index of segment ${base} is damaged; the broker will rebuild it`);
-  print(`message index: ${count(blocks)} blocks match the log`);
+  print(`message index: ${several(blocks, 'block matches', 'blocks match')} the log`);
 }
 
 function contentOf(message: Buffer): object {

@@ -3,7 +3,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { interruption } from '../shared/interruption.ts';
 import { note } from '../shared/format.ts';
 import { Progress } from '../shared/progress.ts';
-import { count } from '../shared/table.ts';
+import { count, several } from '../shared/table.ts';
 import { linesOf, newFacts, type InputFacts } from './lines.ts';
 import type { Pace } from './pace.ts';
 
@@ -26,7 +26,7 @@ async function* inputOf(file: string | undefined, signal: AbortSignal): AsyncGen
 
 /** Prints notes about properties of the input that may surprise the user. */
 function remarks({ blank, returns, encoding }: InputFacts): void {
-  if (blank > 0) note(`${count(blank)} blank ${blank === 1 ? 'line' : 'lines'} skipped`);
+  if (blank > 0) note(`${several(blank, 'blank line')} skipped`);
   if (encoding === 'UTF-16') note('the input is UTF-16; its messages are stored as UTF-8');
   if (encoding === 'UTF-8 with a byte order mark')
     note('the input begins with a byte order mark, which is stored with the first message');
@@ -91,7 +91,7 @@ export async function produceLines(
       await atQuota(async () => send(frame.bodies), signal);
       signal.removeEventListener('abort', waiting);
       line = frame.lastLine + 1;
-      progress.show(() => `${count(frame.lastLine)} lines stored`);
+      progress.show(() => `${several(frame.lastLine, 'line')} stored`);
     }
   } catch (error) {
     if (!signal.aborted) throw located(error, line);

@@ -1,6 +1,6 @@
 import { escapeControls } from './escape.ts';
 
-export { bytes, count, span } from '../../model/figures.ts';
+export { bytes, count, several, span } from '../../model/figures.ts';
 
 export interface Column<T> {
   readonly header: string;

@@ -8,7 +8,7 @@ import { confirm } from '../shared/confirm.ts';
 import type { ClusterOptions } from '../shared/options.ts';
 import { formatOf, note, print, printList, printObject, type OutputOptions } from '../shared/format.ts';
 import { MissingGroups } from '../shared/missing.ts';
-import { count } from '../shared/table.ts';
+import { count, several } from '../shared/table.ts';
 import { spreadTopic } from './spread.ts';
 import { groupOfQueue, ownersOf } from '../../model/placement.ts';
 import {
@@ -39,7 +39,7 @@ export async function createTopic(name: string, options: CreateOptions): Promise
   const config = { name, type, queues, permission, unconsumed, maxSendRate, maxSendBytes, index };
   const created = await withAdmin(options, (admin) => admin.createTopic(config, groups));
   note(
-    `topic "${created.name}" is ready: ${created.type}, ${created.queues} queues${placeOf(created)}, ${created.permission}`,
+    `topic "${created.name}" is ready: ${created.type}, ${several(created.queues, 'queue')}${placeOf(created)}, ${created.permission}`,
   );
   print(created.name);
 }
@@ -173,13 +173,13 @@ function messagesOf(status: TopicStatus): number {
 
 function waitingText({ config: { type }, pending, expired }: TopicStatus): string {
   if (type === 'DELAY') return `  ${count(pending)} waiting for delivery`;
-  if (type === 'TRANSACTION') return `  ${count(pending)} open transactions  ${count(expired)} expired`;
+  if (type === 'TRANSACTION') return `  ${several(pending, 'open transaction')}  ${count(expired)} expired`;
   return '';
 }
 
 function quotasOf({ maxSendRate, maxSendBytes }: TopicConfig): string[] {
   return [
-    ...(maxSendRate === undefined ? [] : [`${maxSendRate} messages/s`]),
+    ...(maxSendRate === undefined ? [] : [`${several(maxSendRate, 'message')}/s`]),
     ...(maxSendBytes === undefined ? [] : [`${formatBytes(maxSendBytes)}/s`]),
   ];
 }
@@ -208,7 +208,7 @@ export async function describeTopic(name: string, options: ClusterOptions & Outp
   const { type, permission, placement } = status.config;
   const waiting = waitingText(status);
   if (format === 'table') {
-    print(`${name}  ${type}  ${permission}  ${missing.atLeast(count(messages))} messages${waiting}`);
+    print(`${name}  ${type}  ${permission}  ${missing.atLeast(several(messages, 'message'))}${waiting}`);
     const quotas = quotasOf(status.config);
     if (quotas.length > 0) print(`quotas: ${quotas.join(', ')}`);
     if (placement?.goal[0] === 'all')
@@ -237,8 +237,8 @@ export async function deleteTopic(
   options: ClusterOptions & { yes: boolean; dryRun: boolean },
 ): Promise<void> {
   const status = await withAdmin(options, (admin) => admin.describeTopic(name));
-  const messages = count(messagesOf(status));
-  const extent = `topic "${name}" with ${messages} messages in ${status.queues.length} queues`;
+  const messages = several(messagesOf(status), 'message');
+  const extent = `topic "${name}" with ${messages} in ${several(status.queues.length, 'queue')}`;
   if (options.dryRun) {
     note(`would delete ${extent}`);
     return;

@@ -1,5 +1,5 @@
 import type { BrokerStatus } from '../../model/brokers.ts';
-import { count, span } from '../../model/figures.ts';
+import { count, several, span } from '../../model/figures.ts';
 import type { GroupMember } from '../../model/members.ts';
 import type { BrokerGroupPicture, BrokerPicture, ClusterEvent, ClusterPicture, MoveList } from '../model.ts';
 import { lineChart, sparkline } from './chart.ts';
@@ -8,7 +8,7 @@ import { markup, type Content, type Markup } from './markup.ts';
 import { changesOf } from './placement.ts';
 import { table } from './table.ts';
 import { topicLink } from './topics-page.ts';
-import { known, moment, prose, several } from './words.ts';
+import { known, moment, prose } from './words.ts';
 
 const eventsShown = 12;
 /**

@@ -1,9 +1,9 @@
-import { count } from '../../model/figures.ts';
+import { count, several } from '../../model/figures.ts';
 import type { TopicType } from '../../model/topics.ts';
 import type { PartPicture, PlacementPicture } from '../model.ts';
 import { markup, type Markup } from './markup.ts';
 import { table, type Column } from './table.ts';
-import { factList, several } from './words.ts';
+import { factList } from './words.ts';
 
 const modes = { open: 'open', draining: 'drained', leaving: 'leaving', retired: 'retired' } as const;
 

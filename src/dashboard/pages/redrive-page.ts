@@ -1,10 +1,10 @@
 import type { Redriven } from '../../client/admin/admin.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { several } from '../../model/figures.ts';
 import type { Page } from './layout.ts';
 import { markup, type Markup } from './markup.ts';
 import { noResponse } from './problem-page.ts';
 import { command } from './shell.ts';
-import { several } from './words.ts';
 
 /**
  * Previews a redrive of dead letters, with a button to run it.

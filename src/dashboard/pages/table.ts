@@ -1,10 +1,10 @@
-import { count } from '../../model/figures.ts';
+import { count, several } from '../../model/figures.ts';
 import type { Listing } from '../model.ts';
 import type { ListQuery } from '../read/listing.ts';
 import { csvOf } from './csv.ts';
 import type { Download } from './download.ts';
 import { markup, type Content, type Markup } from './markup.ts';
-import { atLeast, known, several } from './words.ts';
+import { atLeast, known } from './words.ts';
 
 export interface Column<T> {
   readonly header: string;

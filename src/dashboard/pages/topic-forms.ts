@@ -1,4 +1,4 @@
-import { count } from '../../model/figures.ts';
+import { count, several } from '../../model/figures.ts';
 import {
   permissions,
   topicIndexes,
@@ -11,7 +11,7 @@ import type { Page } from './layout.ts';
 import { markup, type Content, type Markup } from './markup.ts';
 import { command } from './shell.ts';
 import { table } from './table.ts';
-import { known, missingPart, several } from './words.ts';
+import { known, missingPart } from './words.ts';
 
 /** The form value that leaves a setting unchanged. The server ignores it because it is not a valid value of any setting. */
 const unchanged = 'unchanged';

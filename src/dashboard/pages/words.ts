@@ -1,11 +1,6 @@
 import { count } from '../../model/figures.ts';
 import { markup, type Content, type Markup } from './markup.ts';
 
-/** Formats a count with its noun: `1 broker`, `3 brokers`. */
-export function several(number: number, noun: string, plural: string = `${noun}s`): string {
-  return `${count(number)} ${number === 1 ? noun : plural}`;
-}
-
 /** Renders a UTC timestamp, which the page script converts to local time. */
 export function moment(atMs: number): Markup {
   const iso = new Date(atMs).toISOString();

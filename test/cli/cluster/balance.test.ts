@@ -59,7 +59,7 @@ test('balance spreads single-group topics and explains why others stay', async (
   backend.addTopic('busy');
   const done = await run();
   t.regex(done.stderr, /rebalanced 2 topics/);
-  t.regex(done.stderr, /1 topics cannot be rebalanced yet: run the command again later/);
+  t.regex(done.stderr, /1 topic cannot be rebalanced yet: run the command again later/);
   t.not(done.code, 0);
   t.deepEqual(backend.spreads.toSorted(), ['clicks', 'orders']);
 });

@@ -51,7 +51,7 @@ test.serial('a dry run does not promise a drain that would be refused', async (t
   backend.addTopic('orders');
   backend.shown = [{ name: 'g0' }, { name: 'g1', topics: new Map() }];
   const { stdout } = await run('cluster drain g0 --dry-run');
-  t.regex(stdout, /g0 +would route new messages for 1 topics to other broker groups/);
+  t.regex(stdout, /g0 +would route new messages for 1 topic to other broker groups/);
   for (const [other, refusal] of [
     [{ mode: 'draining' }, /"g0" is the last open group.*cluster undrain/],
     [{ format: dataFormats.spread }, /"g1" does not use data format 4 yet/],
@@ -119,6 +119,6 @@ test.serial('only topics that no other group hosts are lost with a broker group'
     { name: 'g0', topics: new Map([[letters.name, letters]]) },
     { name: 'g1', brokers: [], leader: undefined },
   ];
-  t.regex((await run(lose)).stderr, /1 topics exist only on "g1" and will be lost: orders\n/);
+  t.regex((await run(lose)).stderr, /1 topic exists only on "g1" and will be lost: orders\n/);
   t.regex((await run('cluster decommission gone')).stderr, /broker group "gone" has left the cluster/);
 });

@@ -1,4 +1,4 @@
-import { count } from '../../shared/table.ts';
+import { count, several } from '../../shared/table.ts';
 import type { Ledger } from './ledger.ts';
 
 /** The output of `flotilla demo --json`. Times are in milliseconds. */
@@ -96,7 +96,9 @@ export function summary(verdict: Verdict): string {
 /** Returns a one-sentence explanation of the result. */
 export function sentence(verdict: Verdict): string {
   if (verdict.result === 'pass') return 'no acknowledged message was lost';
-  if (verdict.lost > 0) return `${count(verdict.lost)} acknowledged messages were not received`;
-  if (verdict.phantom > 0) return `${count(verdict.phantom)} messages were received but never sent`;
+  if (verdict.lost > 0)
+    return `${several(verdict.lost, 'acknowledged message was', 'acknowledged messages were')} not received`;
+  if (verdict.phantom > 0)
+    return `${several(verdict.phantom, 'message was', 'messages were')} received but never sent`;
   return 'no message was acknowledged after the kill';
 }
