@@ -40,15 +40,24 @@ test('every topic type can be given to create and update', (t) => {
   t.deepEqual(types, [all, all]);
 });
 
-test('wrong usage exits 2 with an error in four parts on stderr', async (t) => {
+test('topic types and permissions may be typed in any case', (t) => {
+  const commands = new Map(leaves(buildProgram(), 'flotilla'));
+  for (const name of ['create', 'update']) {
+    const command = commands.get(`flotilla topic ${name}`);
+    command?.parseOptions(['--type', 'fifo', '--permission', 'Read']);
+    t.like(command?.opts(), { type: 'FIFO', permission: 'READ' });
+    t.throws(() => command?.parseOptions(['--type', 'lifo']), { message: /'lifo'.*NORMAL, FIFO/ });
+  }
+});
+
+test('wrong usage exits 2 with an error, the next step and the code on stderr', async (t) => {
   const run = await flotilla(['errors', 'explian']);
   t.is(run.code, 2);
   t.is(run.stdout, '');
   t.is(
     run.stderr,
     [
-      "error: unknown command 'explian'",
-      '  why   did you mean explain?',
+      "error: unknown command 'explian', did you mean explain?",
       '  next  see `flotilla errors --help`',
       '  code  USAGE  (flotilla errors explain USAGE)',
       '',
@@ -183,4 +192,15 @@ test('mutually exclusive options are refused before the cluster is contacted', a
     t.is(code, 2, args.join(' '));
     t.regex(stderr, /code {2}USAGE/);
   }
+});
+
+test('a count of one is singular', async (t) => {
+  await using gateway = await startGateway();
+  const run = (...args: string[]) => flotilla(args, { FLOTILLA_NAMESRV: gateway.address });
+  t.regex((await run('topic', 'create', 'orders', '--queues', '1')).stderr, /NORMAL, 1 queue\b/);
+  const config = { name: 'orders', type: 'NORMAL', queues: 1, permission: 'READ_WRITE' } as const;
+  const queues = [{ queueId: 0, minOffset: 0, maxOffset: 1 }];
+  gateway.backend.describeTopic = () => Promise.resolve(done({ config, queues, pending: 0, expired: 0 }));
+  t.regex((await run('topic', 'delete', 'orders', '--dry-run')).stderr, /with 1 message in 1 queue\n/);
+  t.regex((await run('topic', 'describe', 'orders')).stdout, / 1 message\n/);
 });

@@ -1,6 +1,7 @@
 import { formatDuration } from '../../config/units.ts';
 import { count, span } from '../../model/figures.ts';
 import type { GroupSettings, Subscription } from '../../model/groups.ts';
+import { groupOfDeadLetters } from '../../model/resource-key.ts';
 import type { ConsumerGroupDetails, EarlierGroup, GroupQueuePicture } from '../model.ts';
 import { sparkline } from './chart.ts';
 import type { Page } from './layout.ts';
@@ -25,7 +26,7 @@ const offsetColumns: readonly Column<Queue>[] = [
 ];
 const lagTime: Column<GroupQueuePicture> = {
   header: 'Lag time',
-  value: ({ lag, waitsSinceMs }) => (lag === 0 ? 'no backlog' : waitsSinceMs),
+  value: ({ lag, waitsSinceMs }) => (lag === 0 ? 'no lag' : waitsSinceMs),
   cell: ({ lag, waitsSinceMs = 0 }) => (lag === 0 ? '–' : span(Math.max(0, Date.now() - waitsSinceMs))),
 };
 const idOf = ({ topic, queueId }: Queue): string => `${topic}/${queueId}`;
@@ -33,7 +34,8 @@ const idOf = ({ topic, queueId }: Queue): string => `${topic}/${queueId}`;
 /** Shows a consumer group's current state, followed by the last known state of any unavailable queues. */
 export function groupPage(details: ConsumerGroupDetails, mayChange: boolean): Page {
   const { group, status, queues, earlier } = details;
-  const topic = queues[0]?.topic ?? 'TOPIC';
+  const topics = topicsOf(queues);
+  const topic = topics[0] ?? 'TOPIC';
   return {
     title: group,
     commands: [
@@ -45,14 +47,20 @@ export function groupPage(details: ConsumerGroupDetails, mayChange: boolean): Pa
     main: markup`<p class="path"><a href="/groups">Consumer groups</a></p><h1>${group}</h1>
 ${status === undefined ? silence(details) : statusOf(details, status, mayChange)}
 ${earlier && earlierSection(earlier)}
-${mayChange && queues.length > 0 && resetSection(group, [...new Set(queues.map((queue) => queue.topic))])}`,
+${mayChange && queues.length > 0 && resetSection(group, topics)}`,
   };
+}
+
+/** Lists the topics with dead-letter topics last, because the first topic is the default for a reset. */
+function topicsOf(queues: readonly Queue[]): readonly string[] {
+  const rank = (topic: string): number => Number(groupOfDeadLetters(topic) !== undefined);
+  return [...new Set(queues.map(({ topic }) => topic))].toSorted((a, b) => rank(a) - rank(b));
 }
 
 /** Renders a warning and "unknown" values in place of the consumer group's state. Used when no leader has responded. */
 function silence({ silent, earlier }: ConsumerGroupDetails): Markup {
   const question = earlier === undefined ? 'the existence of this consumer group' : 'its current progress';
-  const terms = ['Backlog', 'Dead letters', 'Connected clients'];
+  const terms = ['Lag', 'Dead letters', 'Connected clients'];
   return markup`${missing(silent, `${question} cannot be determined`)}
 ${factList(terms.map((term) => [term, known(undefined, String)]))}`;
 }
@@ -75,7 +83,7 @@ function figureOf({ silent, queues, lag }: ConsumerGroupDetails): Markup {
   const isLeast = silent.length > 0;
   const total = queues.reduce((sum, queue) => sum + queue.lag, 0);
   const leased = queues.reduce((sum, queue) => sum + queue.leased, 0);
-  return markup`<p class="figure"><strong>${atLeast(count(total), isLeast)}</strong> ${total === 1 ? 'message in the backlog' : 'messages in the backlog'}, ${atLeast(count(leased), isLeast)} of them in flight ${sparkline(lag, 'recent lag', 100)}</p>`;
+  return markup`<p class="figure">Lag: <strong>${atLeast(count(total), isLeast)}</strong> ${total === 1 ? 'message' : 'messages'}, ${atLeast(count(leased), isLeast)} of them in flight ${sparkline(lag, 'recent lag', 100)}</p>`;
 }
 
 function clientsOf(subscriptions: readonly Subscription[], silent: readonly string[]): Content {
@@ -107,7 +115,7 @@ function progressOf(queues: readonly GroupQueuePicture[], silent: readonly strin
  */
 function earlierSection({ ageMs, lag, settings, queues }: EarlierGroup): Markup {
   return markup`<section><h2>Last known state, ${span(ageMs)} ago</h2>
-<p class="figure"><strong>${count(lag)}</strong> ${lag === 1 ? 'message was' : 'messages were'} in the backlog</p>
+<p class="figure">The lag was <strong>${count(lag)}</strong> ${lag === 1 ? 'message' : 'messages'}</p>
 ${settings && settingsOf(settings)}
 ${queues.length > 0 && table(queues, { id: (queue) => `earlier ${idOf(queue)}`, columns: [...placeColumns, ...offsetColumns] })}</section>`;
 }
