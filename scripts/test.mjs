@@ -7,11 +7,13 @@ import { constants, cpus, setPriority, tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { findTestFiles, stagesOf } from '../dist/test/support/test-files.js';
+import { bundleProgram } from './bundle-program.mjs';
 import { FailedTests, textOf } from './failed-tests.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const ava = join(root, 'node_modules/ava/entrypoints/cli.mjs');
 const progressEveryMs = 30_000;
+const slowFileMs = 20_000;
 const folder = mkdtempSync(join(tmpdir(), 'flotilla-tests-'));
 process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
 const notes = join(folder, 'times');
@@ -29,8 +31,15 @@ function count(line) {
   return match === null ? 0 : Number(match[1]);
 }
 
+const env = {
+  ...process.env,
+  FLOTILLA_TEST_TIMES: notes,
+  NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --require ${JSON.stringify(join(root, 'scripts/fast-start.cjs'))}`,
+  // Tests connect only to servers that they start, and loading a system's certificates triples the startup time of Node.js.
+  NODE_EXTRA_CA_CERTS: undefined,
+};
+
 async function run(args, priority) {
-  const env = { ...process.env, FLOTILLA_TEST_TIMES: notes };
   const child = spawn(process.execPath, [ava, ...args], { env, stdio: ['inherit', 'pipe', 'inherit'] });
   if (priority !== undefined) setPriority(child.pid, priority);
   let failedHere = 0;
@@ -77,11 +86,9 @@ async function runStage({ name, files, concurrency }) {
   // A background test may get almost no CPU time for many minutes.
   if (name === 'background') await run(['--timeout', '90m', ...args], constants.priority.PRIORITY_LOW);
   else await run(args);
-  const cpu =
-    name === 'background'
-      ? ''
-      : `, ${inMinutes(busyMs() - busyBeforeMs).trim()} min of the machine's CPU time`;
-  stageTimes.push(`${inMinutes(performance.now() - startedMs)} min  ${name}: ${files.length} files${cpu}`);
+  const tookMs = performance.now() - startedMs;
+  const percent = Math.round((100 * (busyMs() - busyBeforeMs)) / (tookMs * cpus().length));
+  stageTimes.push(`${inMinutes(tookMs)} min  ${name}: ${files.length} files, machine ${percent}% busy`);
 }
 
 async function runStages(stages) {
@@ -91,9 +98,11 @@ async function runStages(stages) {
       `  [${ended().length} of ${total} test files done after ${inMinutes(performance.now()).trim()} minutes]`,
     );
   }, progressEveryMs);
-  const background = stages.filter(({ name }) => name === 'background').map(runStage);
-  for (const stage of stages) if (stage.name !== 'background') await runStage(stage);
-  await Promise.all(background);
+  const named = (...names) => Promise.all(stages.filter(({ name }) => names.includes(name)).map(runStage));
+  const background = named('background');
+  await named('exclusive');
+  await named('shared', 'serial');
+  await background;
   clearInterval(progress);
   console.log(['Stages:', ...stageTimes].join('\n'));
 }
@@ -101,12 +110,17 @@ async function runStages(stages) {
 const args = process.argv.slice(2);
 const isLong = args[0] === '--long';
 const forAva = isLong ? args.slice(1) : args;
+if (isLong) {
+  const outdir = join(root, '.build/test-bundle');
+  rmSync(outdir, { recursive: true, force: true });
+  env.FLOTILLA_TEST_BUNDLE = await bundleProgram(join(root, 'dist/src/cli/main.js'), outdir);
+}
 if (forAva.length > 0) await run(forAva);
 else await runStages(stagesOf(isLong ? 'long' : 'quick', findTestFiles(root)));
 
 const slowest = ended()
   .sort((one, other) => other.ms - one.ms)
-  .slice(0, 10);
+  .filter(({ ms }, rank) => rank < 10 || ms >= slowFileMs);
 if (slowest.length > 0) console.log('Slowest test files:');
 for (const { file, ms } of slowest) {
   const path = relative(process.cwd(), fileURLToPath(file));

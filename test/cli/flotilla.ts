@@ -10,6 +10,10 @@ import { nodeFlags } from '../../src/local-cluster/process.ts';
 const configHome = mkdtempSync(join(tmpdir(), 'flotilla-config-'));
 process.once('exit', () => rmSync(configHome, { recursive: true, force: true }));
 
+/** The only variables that commands inherit. The test runner sets the last two (scripts/fast-start.cjs). */
+const { PATH, NODE_OPTIONS, FLOTILLA_TEST_BUNDLE } = process.env;
+const cleanEnv = { PATH, NODE_OPTIONS, FLOTILLA_TEST_BUNDLE, XDG_CONFIG_HOME: configHome };
+
 const MAIN = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url));
 
 export interface Run {
@@ -24,7 +28,7 @@ export function startFlotilla(
   env: Readonly<Record<string, string>> = {},
 ): ChildProcessWithoutNullStreams {
   return spawn(process.execPath, [...nodeFlags, MAIN, ...args], {
-    env: { PATH: process.env['PATH'], XDG_CONFIG_HOME: configHome, ...env },
+    env: { ...cleanEnv, ...env },
     timeout: 300_000,
   });
 }
@@ -41,8 +45,7 @@ export async function flotilla(
 /** Runs `flotilla` in a shell, for redirections and arguments that are not UTF-8. */
 export function flotillaInShell(args: string, env: Readonly<Record<string, string>> = {}): Promise<Run> {
   const words = ['-c', `"$0" "$1" ${args}`, process.execPath, MAIN];
-  const shell = { PATH: process.env['PATH'], XDG_CONFIG_HOME: configHome, ...env };
-  return ended(spawn('sh', words, { env: shell, timeout: 300_000 }), '');
+  return ended(spawn('sh', words, { env: { ...cleanEnv, ...env }, timeout: 300_000 }), '');
 }
 
 async function ended(child: ChildProcessWithoutNullStreams, input: string | Buffer): Promise<Run> {

@@ -1,11 +1,10 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { ExecutionContext } from 'ava';
-import { tempDir } from '../support/temp-dir.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
+const releases = join(root, '.build', 'releases');
 /** Its clients, brokers and data directories work with every later release. */
 const firstRelease = 'a9ee975';
 const buildOptions = {
@@ -23,19 +22,33 @@ export function hasFirstRelease(): boolean {
   return hasRelease(firstRelease);
 }
 
-export function buildFirstRelease(t: Pick<ExecutionContext, 'teardown'>): string {
-  return buildRelease(t, firstRelease);
+export function buildFirstRelease(): string {
+  return buildRelease(firstRelease);
 }
 
-/** Builds a release from the history of the repository, with today's packages. Returns its main file. */
-export function buildRelease(t: Pick<ExecutionContext, 'teardown'>, commit: string): string {
-  const dir = tempDir(t);
+/** Builds a release from the history of the repository, with today's packages, unless it is already built. Returns its main file. */
+export function buildRelease(commit: string): string {
+  const built = join(releases, commit);
+  const program = join(built, 'dist', 'src', 'cli', 'main.js');
+  if (existsSync(program)) return program;
+  mkdirSync(releases, { recursive: true });
+  const dir = mkdtempSync(`${built}-`);
+  try {
+    compile(commit, dir);
+    renameSync(dir, built);
+  } catch (error) {
+    rmSync(dir, { recursive: true });
+    // Another test file may have finished the same build first.
+    if (!existsSync(program)) throw error;
+  }
+  return program;
+}
+
+function compile(commit: string, dir: string): void {
   const sources = ['src', 'proto', 'package.json', 'tsconfig.json'];
   const archive = join(dir, 'sources.tar');
   execFileSync('git', ['archive', '-o', archive, commit, ...sources], { cwd: root });
   execFileSync('tar', ['-xf', archive], { cwd: dir });
-  symlinkSync(join(root, 'node_modules'), join(dir, 'node_modules'));
   writeFileSync(join(dir, 'build.json'), JSON.stringify(buildOptions));
   execFileSync(join(root, 'node_modules', '.bin', 'tsc'), ['-p', 'build.json'], { cwd: dir });
-  return join(dir, 'dist', 'src', 'cli', 'main.js');
 }

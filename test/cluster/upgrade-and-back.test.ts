@@ -20,7 +20,7 @@ const run: Omit<ClientRun, 'sendTo' | 'receiveFrom'> = {
   'the unmodified client sees no error and loses nothing while a cluster changes from the first release to this one, back, and again',
   async (t) => {
     t.timeout(420_000);
-    const firstRelease = buildFirstRelease(t);
+    const firstRelease = buildFirstRelease();
     const cluster = await LocalCluster.start({
       brokers: 3,
       segmentBytes: 16 << 20,

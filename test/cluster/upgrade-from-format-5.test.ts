@@ -20,7 +20,7 @@ const termMs = 5000;
   'a cluster of data format 5 is upgraded under load during a cooldown, which then ends although leaders keep changing',
   async (t) => {
     t.timeout(600_000);
-    const program = buildRelease(t, release);
+    const program = buildRelease(release);
     const cluster = await LocalCluster.start({ brokers: 3, segmentBytes: 4 << 20, program });
     t.teardown(async () => cluster.stop());
     await cluster.createTopic({ name: topic, queues: 2 });

@@ -20,7 +20,7 @@ const pauseMs = 2_000;
   'a cluster of the first release is upgraded, shares a topic with a second broker group, and takes it back',
   async (t) => {
     t.timeout(480_000);
-    const program = buildFirstRelease(t);
+    const program = buildFirstRelease();
     const cluster = await LocalCluster.start({ brokers: 3, segmentBytes: 4 << 20, program });
     t.teardown(async () => cluster.stop());
     await cluster.createTopic({ name: topic, queues: 2 });

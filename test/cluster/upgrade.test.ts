@@ -51,7 +51,7 @@ function contentsOf(dataDir: string): ReadonlyMap<string, string> {
   'a cluster of the first release is upgraded under load, accepts packs throughout, and stores them once it is finalized',
   async (t) => {
     t.timeout(300_000);
-    const firstRelease = buildFirstRelease(t);
+    const firstRelease = buildFirstRelease();
     const cluster = await LocalCluster.start({
       brokers: 3,
       dataDir: tempDir(t),

@@ -4,9 +4,9 @@ import { join, relative } from 'node:path';
 /** `npm test` runs the quick files, and `npm run test:all` runs the long ones. */
 type Suite = 'quick' | 'long';
 
-/** Test files that one ava process runs. Stages run in sequence, except that a background stage runs beside all others. */
+/** Test files that one ava process runs. The exclusive stage runs first, then the shared and serial stages run together. The background stage runs beside all others. */
 interface Stage {
-  readonly name: 'shared' | 'exclusive' | 'background';
+  readonly name: 'exclusive' | 'shared' | 'serial' | 'background';
   readonly files: readonly string[];
   /** The number of files that run at the same time. */
   readonly concurrency: number;
@@ -18,11 +18,16 @@ const longFolders = ['chaos', 'cli', 'cluster', 'conformance'];
 /** Simulations depend on no real clock, so they run at the lowest priority and use the CPU time that other tests leave idle. */
 const background = /^test\/chaos\/sim\//;
 
-const exclusive = [
-  // These change the host, or inspect its ports and processes.
+/** These tests judge outage times, or need both cores to keep a loaded cluster responsive. */
+const exclusive =
+  /^test\/(chaos\/runs\/|cluster\/(backup|operations-matrix|stalled-follower|upgrade-and-back))/;
+
+/** These tests use little CPU time, so one of them runs beside the shared stage. */
+const serial = [
+  // These change the host or use default ports, so they must not overlap each other.
   /^test\/(chaos\/host\/|cli\/(doctor|installed|local\/|service\/)|cluster\/(deploy|process-warnings))/,
-  // These judge outage times, or need both cores to keep a loaded cluster responsive.
-  /^test\/(chaos\/runs\/|cluster\/(backup|operations-matrix|stalled-follower|upgrade-and-back))/,
+  // These wait a minute or more for a cooldown or a lease.
+  /^test\/(cluster\/(decommission|drain-group|upgrade-to-groups)|client\/consumer\/leases\.long)/,
 ];
 
 /** Returns all test files as sorted paths relative to `root`. */
@@ -41,7 +46,8 @@ export function suiteOf(file: string): Suite {
 
 function stageOf(file: string): Stage['name'] {
   if (background.test(file)) return 'background';
-  return exclusive.some((pattern) => pattern.test(file)) ? 'exclusive' : 'shared';
+  if (exclusive.test(file)) return 'exclusive';
+  return serial.some((pattern) => pattern.test(file)) ? 'serial' : 'shared';
 }
 
 /** Assigns each file of a suite to exactly one stage. */
@@ -51,7 +57,7 @@ export function stagesOf(suite: Suite, files: readonly string[]): readonly Stage
     concurrency,
     files: files.filter((file) => suiteOf(file) === suite && stageOf(file) === name),
   });
-  return [stage('shared', 2), stage('exclusive', 1), stage('background', 1)].filter(
+  return [stage('exclusive', 1), stage('shared', 2), stage('serial', 1), stage('background', 1)].filter(
     (one) => one.files.length > 0,
   );
 }

@@ -10,7 +10,7 @@ withHistory(
   'a consumer works with brokers that have no consume stream, also when their leader dies',
   async (t) => {
     t.timeout(300_000);
-    const program = buildFirstRelease(t);
+    const program = buildFirstRelease();
     await using cluster = await LocalCluster.start({ brokers: 3, segmentBytes: 16 << 20, program });
     await cluster.createTopic({ name: 'accounts', queues: 1, type: 'FIFO' });
     const addresses = cluster.brokers.map(({ clientAddress }) => clientAddress);

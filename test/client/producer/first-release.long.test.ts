@@ -7,7 +7,7 @@ const withHistory = hasFirstRelease() ? test : test.skip;
 
 withHistory('brokers that take no packs store each message once, also when their leader dies', async (t) => {
   t.timeout(300_000);
-  const program = buildFirstRelease(t);
+  const program = buildFirstRelease();
   await using cluster = await LocalCluster.start({ brokers: 3, segmentBytes: 16 << 20, program });
   await cluster.createTopic({ name: 'orders', queues: 1 });
   await cluster.createTopic({ name: 'later', queues: 1, type: 'DELAY' });

@@ -9,7 +9,7 @@ withHistory(
   'a reader works with brokers that can not wait for messages, also when their leader dies',
   async (t) => {
     t.timeout(300_000);
-    const program = buildFirstRelease(t);
+    const program = buildFirstRelease();
     await using cluster = await LocalCluster.start({ brokers: 3, segmentBytes: 16 << 20, program });
     await cluster.createTopic({ name: 'numbers', queues: 2 });
     await using flotilla = await connect({
