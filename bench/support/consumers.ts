@@ -67,7 +67,7 @@ async function consumeQueue(loop: QueueLoop, state: { received: number }): Promi
   });
   while (!loop.signal.aborted) {
     const end = await loop.client.receive(request, callMs);
-    const messages = 'answer' in end && end.answer.status.code === okCode ? end.answer.messages : [];
+    const messages = 'response' in end && end.response.status.code === okCode ? end.response.messages : [];
     if ('error' in end) await sleep(20);
     if (messages.length === 0) continue;
     state.received += messages.length;

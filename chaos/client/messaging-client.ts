@@ -16,9 +16,9 @@ import {
 const service = '/apache.rocketmq.v2.MessagingService';
 
 /** The outcome of a call: the service's response or a transport error. */
-export type CallEnd<T> = { readonly answer: T } | { readonly error: ServiceError };
+export type CallEnd<T> = { readonly response: T } | { readonly error: ServiceError };
 
-export interface ReceiveAnswer {
+export interface ReceiveResponse {
   readonly status: ReceivedStatus;
   readonly messages: readonly ReceivedMessage[];
 }
@@ -77,7 +77,7 @@ export class MessagingClient implements Disposable {
     return this.#unary('NotifyClientTermination', { request, timeoutMs: 1_000, decode: decodeStatusOnly });
   }
 
-  receive(request: Buffer, timeoutMs: number): Promise<CallEnd<ReceiveAnswer>> {
+  receive(request: Buffer, timeoutMs: number): Promise<CallEnd<ReceiveResponse>> {
     return new Promise((resolve) => {
       const deadline = Date.now() + timeoutMs;
       const call = this.#client.makeServerStreamRequest(
@@ -98,7 +98,7 @@ export class MessagingClient implements Disposable {
         resolve({ error });
       });
       call.on('end', () => {
-        resolve({ answer: { status, messages } });
+        resolve({ response: { status, messages } });
       });
     });
   }
@@ -128,10 +128,11 @@ export class MessagingClient implements Disposable {
         call.request,
         this.#metadata(),
         { deadline: Date.now() + call.timeoutMs },
-        (error, answer) => {
+        (error, response) => {
           if (error !== null) resolve({ error });
-          else if (answer === undefined) throw new Error('a call ended with neither an error nor a response');
-          else resolve({ answer });
+          else if (response === undefined)
+            throw new Error('a call ended with neither an error nor a response');
+          else resolve({ response });
         },
       );
     });

@@ -35,7 +35,7 @@ export async function sendUnary(
 ): Promise<SendEnd> {
   const end = await client.send(request, timeoutMs);
   if ('error' in end) return { kind: 'unknown', reason: `gRPC ${end.error.code} ${end.error.details}` };
-  return judge(end.answer, ids);
+  return judge(end.response, ids);
 }
 
 function judge({ status, entries }: SendResponse, ids: readonly string[]): SendEnd {

@@ -1,5 +1,5 @@
 /** One incarnation of a process, which owns events. Its events never run after it dies, and are deferred while it is paused. */
-export class Life {
+export class Incarnation {
   alive = true;
   /** The end of the current pause, in simulated µs. */
   pausedUntil = 0;
@@ -8,7 +8,7 @@ export class Life {
 export interface SimEvent {
   at: number;
   order: number;
-  readonly owner: Life | undefined;
+  readonly owner: Incarnation | undefined;
   /** Whether the event became due while its owner was paused. */
   deferred: boolean;
   /** Undefined if the event was cancelled or has already run. */
@@ -31,7 +31,7 @@ export class EventLoop {
   #touched = false;
   #settles = 0;
 
-  schedule(inUs: number, owner: Life | undefined, run: () => void): SimEvent {
+  schedule(inUs: number, owner: Incarnation | undefined, run: () => void): SimEvent {
     const event: SimEvent = {
       at: this.now + Math.max(0, Math.floor(inUs)),
       order: this.#order++,
@@ -49,7 +49,7 @@ export class EventLoop {
   }
 
   /** Ends the owner's pause. Its deferred events become due now, in their original order. */
-  wake(owner: Life): void {
+  wake(owner: Incarnation): void {
     if (owner.pausedUntil <= this.now) return;
     owner.pausedUntil = this.now;
     for (const event of this.#heap) if (event.owner === owner && event.deferred) event.at = this.now;

@@ -3,7 +3,7 @@ import { drawGroupFaults, groupFaultKinds } from './group-faults.ts';
 import { drawTimedFault, timedFaultKinds } from './timed-faults.ts';
 import type { RaftSettings, RetentionSettings } from '../../src/config/types.ts';
 import { rareChoices, type RareChoice } from '../../src/marks/buggify.ts';
-import type { NetworkWeather } from './platform/sim-network.ts';
+import type { NetworkConditions } from './platform/sim-network.ts';
 
 /** Operator actions, which run one at a time. */
 const churnKinds = [
@@ -117,7 +117,7 @@ export interface SimOptions {
   readonly heartbeatIntervalMs: number;
   readonly readMode: RaftSettings['readMode'];
   readonly syncUs: number;
-  readonly network: NetworkWeather;
+  readonly network: NetworkConditions;
   /** For each node, the fraction by which its clock runs fast. */
   readonly drift: readonly number[];
   readonly loadMs: number;
@@ -283,7 +283,7 @@ function drawRetention(random: Stream): RetentionSettings {
   };
 }
 
-function drawNetwork(random: Stream): NetworkWeather {
+function drawNetwork(random: Stream): NetworkConditions {
   const some = (p: number, most: number): number =>
     random.chance(p) ? (most * random.below(1000)) / 1000 : 0;
   return {

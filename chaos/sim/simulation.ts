@@ -140,7 +140,7 @@ export class Simulation {
   async #load(): Promise<void> {
     const { options } = this.#plan;
     const groups = this.#groups;
-    this.#first.cluster.network.weather = options.network;
+    this.#first.cluster.network.conditions = options.network;
     this.#stops.push(...groups.map((group) => group.begin()));
     if (this.#shared !== undefined) this.#stops.push(this.#shared.begin());
     const histories = this.#topics.map(({ history }) => history);

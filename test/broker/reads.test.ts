@@ -33,7 +33,7 @@ class Group {
       { ...plan, options },
       { trace: new Trace(0), sabotage: [], onFailure: (error) => t.fail(String(error)) },
     );
-    this.cluster.network.weather = calmNetwork;
+    this.cluster.network.conditions = calmNetwork;
     for (const node of this.cluster.nodes) node.start();
   }
 

@@ -36,7 +36,7 @@ function peakMiB(pid: number | undefined): number {
 
 /** Returns the response code, or 0 if the transport failed. */
 function codeOf(end: CallEnd<SendResponse>): number {
-  return 'answer' in end ? end.answer.status.code : 0;
+  return 'response' in end ? end.response.status.code : 0;
 }
 
 function brokerNamed(cluster: LocalCluster, name: string): LocalCluster['brokers'][number] {
@@ -119,14 +119,14 @@ linuxTest(
         callMs,
       );
       if ('error' in end) throw end.error;
-      const { code } = end.answer.status;
+      const { code } = end.response.status;
       const expected: readonly number[] = [
         statusCode.OK,
         statusCode.MESSAGE_NOT_FOUND,
         statusCode.TOO_MANY_REQUESTS,
       ];
       if (!expected.includes(code)) throw new Error(`a receive was answered with ${code}`);
-      return { code, count: end.answer.messages.length };
+      return { code, count: end.response.messages.length };
     };
     let leased = 0;
     for (let full = false; !full;) {

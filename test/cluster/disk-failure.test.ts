@@ -39,7 +39,8 @@ test('a leader whose fsync fails exits at once, acknowledges nothing more, and r
     for (let n = 0; !load.signal.aborted; n++) {
       const id = messageIdOf(`w${worker}`, n);
       const end = await clients[worker % clients.length]?.send(stamp.request([id]), 5000);
-      if (end !== undefined && 'answer' in end && end.answer.status.code === statusCode.OK) acked.push(id);
+      if (end !== undefined && 'response' in end && end.response.status.code === statusCode.OK)
+        acked.push(id);
     }
   });
   await within(60_000, () => acked.length > 200, '200 acknowledged');

@@ -27,9 +27,9 @@ test.serial(
       60_000,
       async () => {
         const end = await client.send(stamp.request([messageIdOf('m', 1)]), 5000);
-        if (!('answer' in end)) return false;
-        t.not(end.answer.status.code, 20_000);
-        return /DISK_FULL/.test(end.answer.status.message);
+        if (!('response' in end)) return false;
+        t.not(end.response.status.code, 20_000);
+        return /DISK_FULL/.test(end.response.status.message);
       },
       'the send is refused for the disk',
     );

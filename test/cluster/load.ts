@@ -107,13 +107,13 @@ export class Load {
     for (let attempt = 0; performance.now() - startedAt < this.#sendMs; attempt++) {
       const address = this.#brokers[(number + attempt) % this.#brokers.length] ?? '';
       const end = await this.#client(address).send(this.#stamp.request([id]), attemptMs);
-      if ('answer' in end && end.answer.status.code === statusCode.OK) {
+      if ('response' in end && end.response.status.code === statusCode.OK) {
         this.acked.add(id);
         this.retriesMax = Math.max(this.retriesMax, attempt);
         this.longestMs = Math.max(this.longestMs, performance.now() - startedAt);
         return;
       }
-      this.reasons.add('answer' in end ? end.answer.status.message : end.error.details);
+      this.reasons.add('response' in end ? end.response.status.message : end.error.details);
       await sleep(20);
     }
     this.failed.push(id);

@@ -66,7 +66,7 @@ test.serial('connections never use up the open files that the log needs', async 
   const stamp = new MessageStamp('orders', 200_000);
   const send = async (number: number): Promise<void> => {
     const end = await client.send(stamp.request([messageIdOf('m', number)]), 20_000);
-    t.is('answer' in end ? end.answer.status.code : 0, 20_000, JSON.stringify(end));
+    t.is('response' in end ? end.response.status.code : 0, 20_000, JSON.stringify(end));
   };
   await send(0);
   const sockets = await floodAll(limited);
@@ -75,7 +75,7 @@ test.serial('connections never use up the open files that the log needs', async 
   for (const socket of sockets) socket.destroy();
   using late = new MessagingClient(broker.clientAddress, 'late');
   const isBack = async (): Promise<boolean> =>
-    'answer' in (await late.send(stamp.request([messageIdOf('m', 99)]), 5000));
+    'response' in (await late.send(stamp.request([messageIdOf('m', 99)]), 5000));
   await within(60_000, isBack, 'new clients get in when the connections are gone');
   t.true(cluster.brokers[0]?.running);
 });

@@ -42,7 +42,7 @@ async function send(cluster: LocalCluster, count: number, first = 0): Promise<Se
     for (let number = first; acked.size < count; number++) {
       const id = messageIdOf('m', number);
       const end = await clients[number % clients.length]?.send(stamp.request([id]), 5000);
-      if (end !== undefined && 'answer' in end && end.answer.status.code === 20_000) acked.add(id);
+      if (end !== undefined && 'response' in end && end.response.status.code === 20_000) acked.add(id);
     }
   } finally {
     for (const client of clients) client[Symbol.dispose]();

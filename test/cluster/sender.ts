@@ -22,7 +22,7 @@ export class OrderSender {
     const number = this.#next++;
     const id = messageIdOf('m', number);
     const end = await this.#clients[number % this.#clients.length]?.send(this.#stamp.request([id]), 3000);
-    const acked = end !== undefined && 'answer' in end && end.answer.status.code === 20_000;
+    const acked = end !== undefined && 'response' in end && end.response.status.code === 20_000;
     if (acked) this.acked.add(id);
     return acked;
   }

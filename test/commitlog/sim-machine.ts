@@ -1,5 +1,5 @@
 import { Choices } from '../../chaos/sim/choices.ts';
-import { EventLoop, Life } from '../../chaos/sim/event-loop.ts';
+import { EventLoop, Incarnation } from '../../chaos/sim/event-loop.ts';
 import { Platter, type DiskFault } from '../../chaos/sim/platform/platter.ts';
 import { Hardware, SimClock } from '../../chaos/sim/platform/sim-clock.ts';
 import { SimDisk } from '../../chaos/sim/platform/sim-disk.ts';
@@ -32,31 +32,31 @@ export class SimMachine {
   readonly dir = dir;
   readonly #loop = new EventLoop();
   readonly #hardware = new Hardware();
-  #life = new Life();
+  #incarnation = new Incarnation();
 
   constructor(seed: number) {
     this.platter = new FailingPlatter(new Choices(seed).stream('disk'));
     this.platter.onCrash = () => {
-      this.#life.alive = false;
+      this.#incarnation.alive = false;
     };
   }
 
   get alive(): boolean {
-    return this.#life.alive;
+    return this.#incarnation.alive;
   }
 
   /** The disk as the current process sees it. */
   get disk(): SimDisk {
-    return new SimDisk(this.platter, this.#life, this.#loop);
+    return new SimDisk(this.platter, this.#incarnation, this.#loop);
   }
 
   /** Starts a process on the data that the previous one left. */
   async open(more: Partial<CommitLogOptions> = {}): Promise<LogDriver> {
-    this.#life.alive = false;
-    this.#life = new Life();
+    this.#incarnation.alive = false;
+    this.#incarnation = new Incarnation();
     this.platter.heal();
     const { disk } = this;
-    const clock = new SimClock(this.#loop, this.#life, this.#hardware);
+    const clock = new SimClock(this.#loop, this.#incarnation, this.#hardware);
     const writer = inlineWriter({ disk, clock, syncMs: () => 1 });
     const lock = async (): Promise<AsyncDisposable> => ({ [Symbol.asyncDispose]: async () => undefined });
     const driver = await this.settled(
@@ -67,7 +67,7 @@ export class SimMachine {
   }
 
   losePower(): void {
-    this.#life.alive = false;
+    this.#incarnation.alive = false;
     this.platter.losePower();
   }
 

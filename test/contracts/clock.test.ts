@@ -1,5 +1,5 @@
 import test from 'ava';
-import { EventLoop, Life } from '../../chaos/sim/event-loop.ts';
+import { EventLoop, Incarnation } from '../../chaos/sim/event-loop.ts';
 import { Hardware, SimClock } from '../../chaos/sim/platform/sim-clock.ts';
 import { systemClock } from '../../src/runtime/clock.ts';
 import { clockContract } from './clock.ts';
@@ -14,20 +14,20 @@ clockContract('machine', () => ({
   },
 }));
 
-function simulated(): { loop: EventLoop; life: Life; hardware: Hardware; clock: SimClock } {
+function simulated(): { loop: EventLoop; incarnation: Incarnation; hardware: Hardware; clock: SimClock } {
   const loop = new EventLoop();
-  const life = new Life();
+  const incarnation = new Incarnation();
   const hardware = new Hardware();
-  return { loop, life, hardware, clock: new SimClock(loop, life, hardware) };
+  return { loop, incarnation, hardware, clock: new SimClock(loop, incarnation, hardware) };
 }
 
 clockContract('simulated', () => {
-  const { loop, life, clock } = simulated();
+  const { loop, incarnation, clock } = simulated();
   return {
     clock,
     until: async (condition, what) => passUntil(loop, condition, what),
     block(ms) {
-      life.pausedUntil = loop.now + ms * 1000;
+      incarnation.pausedUntil = loop.now + ms * 1000;
     },
   };
 });
@@ -60,19 +60,19 @@ test('simulated: a change of drift moves no clock', async (t) => {
 });
 
 test('simulated: nothing runs during a pause, and what fell due runs after it, in order', async (t) => {
-  const { loop, life, clock } = simulated();
+  const { loop, incarnation, clock } = simulated();
   const ran: string[] = [];
   const note = (what: string) => (): void => void ran.push(`${what} ${clock.monotonicMs()}`);
   clock.after(20, note('later'));
   clock.after(10, note('sooner'));
   clock.after(1500, note('after the pause'));
-  life.pausedUntil = 1_000_000;
+  incarnation.pausedUntil = 1_000_000;
   await loop.runUntil(2_000_000, always);
   t.deepEqual(ran, ['sooner 1000', 'later 1000', 'after the pause 1500']);
 });
 
 test('simulated: a suspension stops the monotonic clock and the timers, not the boot clock', async (t) => {
-  const { loop, life, hardware, clock } = simulated();
+  const { loop, incarnation, hardware, clock } = simulated();
   const ran: [number, number][] = [];
   const note = (): void => void ran.push([clock.monotonicMs(), clock.bootMs()]);
   clock.after(1300, note);
@@ -80,7 +80,7 @@ test('simulated: a suspension stops the monotonic clock and the timers, not the 
   const repeated = clock.every(900, note);
   const before = clock.wallMs();
   await loop.runUntil(1_000_000, always);
-  life.pausedUntil = 1_500_000;
+  incarnation.pausedUntil = 1_500_000;
   loop.schedule(500_000, undefined, () => {
     hardware.suspendedUs += 500_000;
   });
@@ -117,11 +117,11 @@ test('simulated: only the wall clock jumps', async (t) => {
 });
 
 test('simulated: a dead process has no timers', async (t) => {
-  const { loop, life, clock } = simulated();
+  const { loop, incarnation, clock } = simulated();
   clock.soon(() => t.fail('soon'));
   clock.after(1, () => t.fail('after'));
   clock.every(1, () => t.fail('every'));
-  life.alive = false;
+  incarnation.alive = false;
   await loop.runUntil(1_000_000, always);
   t.is(loop.executed, 0);
 });

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Choices } from '../../chaos/sim/choices.ts';
-import { EventLoop, Life } from '../../chaos/sim/event-loop.ts';
+import { EventLoop, Incarnation } from '../../chaos/sim/event-loop.ts';
 import { Platter } from '../../chaos/sim/platform/platter.ts';
 import { SimDisk } from '../../chaos/sim/platform/sim-disk.ts';
 import { systemDisk } from '../../src/runtime/disk.ts';
@@ -21,7 +21,7 @@ diskContract('machine', async () => {
 
 diskContract('simulated', async () => {
   const loop = new EventLoop();
-  const disk = new SimDisk(new Platter(new Choices(1).stream('disk')), new Life(), loop);
+  const disk = new SimDisk(new Platter(new Choices(1).stream('disk')), new Incarnation(), loop);
   disk.makeDirectory('/some/root');
   return {
     disk,

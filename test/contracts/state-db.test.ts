@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
 import { Choices } from '../../chaos/sim/choices.ts';
-import { EventLoop, Life } from '../../chaos/sim/event-loop.ts';
+import { EventLoop, Incarnation } from '../../chaos/sim/event-loop.ts';
 import { Platter } from '../../chaos/sim/platform/platter.ts';
 import { SimStateDb } from '../../chaos/sim/platform/sim-state-db.ts';
 import { openLevelDb } from '../../src/store/state-db.ts';
@@ -19,16 +19,20 @@ stateDbContract('machine', async () => {
   };
 });
 
-function simulated(seed: number): { loop: EventLoop; platter: Platter; open: (life: Life) => SimStateDb } {
+function simulated(seed: number): {
+  loop: EventLoop;
+  platter: Platter;
+  open: (incarnation: Incarnation) => SimStateDb;
+} {
   const loop = new EventLoop();
   const platter = new Platter(new Choices(seed).stream('disk'));
-  return { loop, platter, open: (life) => new SimStateDb(platter, '/state', { life, loop }) };
+  return { loop, platter, open: (incarnation) => new SimStateDb(platter, '/state', { incarnation, loop }) };
 }
 
 stateDbContract('simulated', async () => {
   const { loop, open } = simulated(1);
   return {
-    open: async () => open(new Life()),
+    open: async () => open(new Incarnation()),
     settle: async (promise) => drive(loop, promise),
     [Symbol.asyncDispose]: async () => undefined,
   };
@@ -38,11 +42,11 @@ test('simulated: a process that dies during a write leaves the whole batch or no
   const outcomes = new Map<string, number>();
   for (let seed = 1; seed <= 60; seed++) {
     const { loop, platter, open } = simulated(seed);
-    const life = new Life();
-    const db = open(life);
+    const incarnation = new Incarnation();
+    const db = open(incarnation);
     await drive(loop, db.write([{ type: 'put', key: 'a', value: Buffer.from('old') }]));
     platter.onCrash = () => {
-      life.alive = false;
+      incarnation.alive = false;
     };
     platter.crashIn = 1;
     let settled = false;
@@ -54,11 +58,11 @@ test('simulated: a process that dies during a write leaves the whole batch or no
       { type: 'put', key: 'b', value: Buffer.from('new') },
     ]).then(note, note);
     await loop.runUntil(loop.now + 1_000_000, () => true);
-    t.false(life.alive);
+    t.false(incarnation.alive);
     t.false(settled, `seed ${seed}: nobody is left who could hear of it`);
     platter.losePower();
     const left: string[] = [];
-    for await (const [key, value] of open(new Life()).entries({ gte: 'a', lt: 'z' }))
+    for await (const [key, value] of open(new Incarnation()).entries({ gte: 'a', lt: 'z' }))
       left.push(`${key}=${value.toString()}`);
     const outcome = left.join(' ');
     t.true(['a=old', 'a=new b=new'].includes(outcome), `seed ${seed}: ${outcome}`);

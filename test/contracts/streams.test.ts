@@ -1,6 +1,6 @@
 import { credentials, type ServerDuplexStream } from '@grpc/grpc-js';
 import { Choices } from '../../chaos/sim/choices.ts';
-import { EventLoop, Life } from '../../chaos/sim/event-loop.ts';
+import { EventLoop, Incarnation } from '../../chaos/sim/event-loop.ts';
 import { SimNetwork } from '../../chaos/sim/platform/sim-network.ts';
 import { SimStreams } from '../../chaos/sim/platform/sim-streams.ts';
 import { acceptGrpc, forwardMethod, systemPlatform } from '../../src/gateway/forward/grpc-streams.ts';
@@ -50,16 +50,16 @@ streamsContract('simulated', async () => {
   const loop = new EventLoop();
   const choices = new Choices(seed++);
   const streams = new SimStreams(loop, new SimNetwork(loop, choices), choices);
-  const lives = { a: new Life(), b: new Life() };
-  streams.listen('b', lives.b, (stream: AcceptedStream) => under.accept(stream));
+  const incarnations = { a: new Incarnation(), b: new Incarnation() };
+  streams.listen('b', incarnations.b, (stream: AcceptedStream) => under.accept(stream));
   const under: StreamsUnderTest = {
-    dial: streams.dialFrom('a', lives.a),
+    dial: streams.dialFrom('a', incarnations.a),
     address: 'b:1',
     nobody: 'c:1',
     accept: nobodyAccepts,
     kill() {
-      lives.b.alive = false;
-      streams.died(lives.b, 'b');
+      incarnations.b.alive = false;
+      streams.died(incarnations.b, 'b');
     },
     until: async (condition, what) => passUntil(loop, condition, what),
     [Symbol.asyncDispose]: async () => undefined,

@@ -44,7 +44,7 @@ export async function holdMessages(
           }),
           receiveMs,
         );
-        const code = 'answer' in end ? end.answer.status.code : 0;
+        const code = 'response' in end ? end.response.status.code : 0;
         return code === okCode || code === notFoundCode;
       },
       { timeoutMs: holdMs },

@@ -1,5 +1,5 @@
 import type { Clock, Scheduled } from '../../../src/runtime/clock.ts';
-import type { EventLoop, Life, SimEvent } from '../event-loop.ts';
+import type { EventLoop, Incarnation, SimEvent } from '../event-loop.ts';
 
 /** The deviation of a machine's clocks from true time. It outlives the processes on the machine. */
 export class Hardware {
@@ -49,12 +49,12 @@ const soonUs = 3;
 /** The clock of one process incarnation. */
 export class SimClock implements Clock {
   readonly #loop: EventLoop;
-  readonly #life: Life;
+  readonly #incarnation: Incarnation;
   readonly #hardware: Hardware;
 
-  constructor(loop: EventLoop, life: Life, hardware: Hardware) {
+  constructor(loop: EventLoop, incarnation: Incarnation, hardware: Hardware) {
     this.#loop = loop;
-    this.#life = life;
+    this.#incarnation = incarnation;
     this.#hardware = hardware;
   }
 
@@ -71,7 +71,7 @@ export class SimClock implements Clock {
   }
 
   soon(run: () => void): void {
-    this.#loop.schedule(soonUs, this.#life, run);
+    this.#loop.schedule(soonUs, this.#incarnation, run);
   }
 
   after(ms: number, run: () => void): Scheduled {
@@ -94,13 +94,13 @@ export class SimClock implements Clock {
   }
 
   #timer(run: () => void): SimTimer {
-    return new SimTimer({ loop: this.#loop, life: this.#life, hardware: this.#hardware }, run);
+    return new SimTimer({ loop: this.#loop, incarnation: this.#incarnation, hardware: this.#hardware }, run);
   }
 }
 
 interface Place {
   readonly loop: EventLoop;
-  readonly life: Life;
+  readonly incarnation: Incarnation;
   readonly hardware: Hardware;
 }
 
@@ -124,10 +124,10 @@ class SimTimer implements Scheduled {
   }
 
   #wait(us: number): void {
-    const { loop, life, hardware } = this.#place;
+    const { loop, incarnation, hardware } = this.#place;
     const dueUs = loop.now + us;
     const { suspendedUs } = hardware;
-    this.#event = loop.schedule(us, life, () => {
+    this.#event = loop.schedule(us, incarnation, () => {
       const leftUs = dueUs + hardware.suspendedUs - suspendedUs - loop.now;
       // Event times are whole µs, so ignore a smaller remainder.
       if (leftUs < 1) this.#run();

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import type { AsyncDiskFile, Disk, DiskFile, OpenMode } from '../../../src/runtime/disk.ts';
-import type { EventLoop, Life } from '../event-loop.ts';
+import type { EventLoop, Incarnation } from '../event-loop.ts';
 import { CrashedError, DiskError, type Platter } from './platter.ts';
 import { SimFile } from './sim-file.ts';
 import { SimHandle } from './sim-handle.ts';
@@ -10,14 +10,14 @@ import type { SimNames } from './sim-names.ts';
 export class SimDisk implements Disk {
   readonly openFilesMax = 512;
   readonly #platter: Platter;
-  readonly #life: Life;
+  readonly #incarnation: Incarnation;
   readonly #loop: EventLoop;
   /** Returns the latency of an asynchronous operation, in µs. */
   latencyUs: () => number = () => 50;
 
-  constructor(platter: Platter, life: Life, loop: EventLoop) {
+  constructor(platter: Platter, incarnation: Incarnation, loop: EventLoop) {
     this.#platter = platter;
-    this.#life = life;
+    this.#incarnation = incarnation;
     this.#loop = loop;
   }
 
@@ -143,8 +143,8 @@ export class SimDisk implements Disk {
     const file = known ?? new SimFile();
     if (known === undefined) this.#change(() => this.#names.link(path, file));
     else if (mode === 'create') this.#change(() => file.truncate(0));
-    const [platter, life] = [this.#platter, this.#life];
-    return new SimHandle(file, { path, platter, life, writable: mode !== 'read' });
+    const [platter, incarnation] = [this.#platter, this.#incarnation];
+    return new SimHandle(file, { path, platter, incarnation, writable: mode !== 'read' });
   }
 
   #change(run: () => void): void {
@@ -159,7 +159,7 @@ export class SimDisk implements Disk {
   }
 
   #alive(): void {
-    if (!this.#life.alive) throw new CrashedError('the process is dead');
+    if (!this.#incarnation.alive) throw new CrashedError('the process is dead');
   }
 
   #existing(path: string): SimFile {
@@ -173,7 +173,7 @@ export class SimDisk implements Disk {
   #later<T>(run: () => T): Promise<T> {
     this.#loop.touch();
     return new Promise<T>((resolve, reject) => {
-      this.#loop.schedule(this.latencyUs(), this.#life, () => {
+      this.#loop.schedule(this.latencyUs(), this.#incarnation, () => {
         this.#loop.touch();
         try {
           resolve(run());

@@ -1,13 +1,13 @@
 import type { DiskFile } from '../../../src/runtime/disk.ts';
 import type { Stream } from '../choices.ts';
-import type { Life } from '../event-loop.ts';
+import type { Incarnation } from '../event-loop.ts';
 import { CrashedError, DiskError, type Platter } from './platter.ts';
 import { pageBytes, type SimFile } from './sim-file.ts';
 
 interface HandleOptions {
   readonly path: string;
   readonly platter: Platter;
-  readonly life: Life;
+  readonly incarnation: Incarnation;
   readonly writable: boolean;
 }
 
@@ -85,7 +85,7 @@ export class SimHandle implements DiskFile {
   }
 
   #usable(): void {
-    if (!this.#options.life.alive) throw new CrashedError('the process is dead');
+    if (!this.#options.incarnation.alive) throw new CrashedError('the process is dead');
     if (this.#closed) throw new DiskError('EBADF', `${this.#options.path} is closed`);
   }
 }

@@ -2,7 +2,7 @@ import type { Choices, Stream } from '../choices.ts';
 import type { EventLoop } from '../event-loop.ts';
 
 /** The network conditions. Probabilities are per message. */
-export interface NetworkWeather {
+export interface NetworkConditions {
   readonly delayUs: number;
   /** The maximum random addition to the delay, as a number of doublings of `delayUs`. */
   readonly jitterDoublings: number;
@@ -15,7 +15,7 @@ export interface NetworkWeather {
   readonly fifo: boolean;
 }
 
-export const calmNetwork: NetworkWeather = {
+export const calmNetwork: NetworkConditions = {
   delayUs: 200,
   jitterDoublings: 1,
   loss: 0,
@@ -46,7 +46,7 @@ const ignore = (): void => undefined;
 
 /** Directed links between named endpoints. All message faults are applied here. */
 export class SimNetwork {
-  weather: NetworkWeather = calmNetwork;
+  conditions: NetworkConditions = calmNetwork;
   onEffect: (effect: string) => void = () => undefined;
   /** Messages held by a clogged link arrive by this time, even if the link was healed earlier. */
   clogsEndUs = 0;
@@ -71,7 +71,7 @@ export class SimNetwork {
   carry(from: string, to: string, arrive: () => void, lost: () => void = ignore): void {
     const link = this.#link(from, to);
     const { cut } = link;
-    if (cut || (this.weather.loss > 0 && link.random.chance(this.weather.loss))) {
+    if (cut || (this.conditions.loss > 0 && link.random.chance(this.conditions.loss))) {
       this.onEffect(cut ? 'message lost in a partition' : 'message lost');
       return lost();
     }
@@ -82,7 +82,7 @@ export class SimNetwork {
   send(from: string, to: string, bytes: Buffer, arrive: (bytes: Buffer) => void): void {
     const link = this.#link(from, to);
     const { random } = link;
-    const { loss, duplicate, zombieMs, corrupt } = this.weather;
+    const { loss, duplicate, zombieMs, corrupt } = this.conditions;
     if (link.cut) return this.onEffect('message lost in a partition');
     if (loss > 0 && random.chance(loss)) return this.onEffect('message lost');
     let content = bytes;
@@ -157,7 +157,7 @@ export class SimNetwork {
   }
 
   #delayUs(link: Link): number {
-    const { delayUs, jitterDoublings, fifo } = this.weather;
+    const { delayUs, jitterDoublings, fifo } = this.conditions;
     const doublings = link.random.geometric(0.5, jitterDoublings);
     const delay = delayUs + link.random.below(delayUs << doublings);
     if (!fifo) return delay;

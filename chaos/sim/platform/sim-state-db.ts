@@ -1,19 +1,19 @@
 import type { StateDb, StateWrite } from '../../../src/store/state-db.ts';
-import type { EventLoop, Life } from '../event-loop.ts';
+import type { EventLoop, Incarnation } from '../event-loop.ts';
 import type { Platter } from './platter.ts';
 
 /** The state database of one process incarnation. Each batch becomes durable atomically, shortly after it is written. */
 export class SimStateDb implements StateDb {
   readonly #platter: Platter;
   readonly #dir: string;
-  readonly #life: Life;
+  readonly #incarnation: Incarnation;
   readonly #loop: EventLoop;
   #closed = false;
 
-  constructor(platter: Platter, dir: string, process: { life: Life; loop: EventLoop }) {
+  constructor(platter: Platter, dir: string, process: { incarnation: Incarnation; loop: EventLoop }) {
     this.#platter = platter;
     this.#dir = dir;
-    this.#life = process.life;
+    this.#incarnation = process.incarnation;
     this.#loop = process.loop;
   }
 
@@ -47,13 +47,13 @@ export class SimStateDb implements StateDb {
     );
     this.#loop.touch();
     await new Promise<void>((resolve, reject) => {
-      this.#loop.schedule(1000, this.#life, () => {
+      this.#loop.schedule(1000, this.#incarnation, () => {
         this.#loop.touch();
         try {
           this.#platter.change(() => this.#apply(writes));
           resolve();
         } catch (error) {
-          if (this.#life.alive) reject(error instanceof Error ? error : new Error(String(error)));
+          if (this.#incarnation.alive) reject(error instanceof Error ? error : new Error(String(error)));
         }
       });
     });

@@ -7,7 +7,7 @@ import type {
 } from '../../../src/gateway/forward/streams.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';
 import type { Choices } from '../choices.ts';
-import type { EventLoop, Life } from '../event-loop.ts';
+import type { EventLoop, Incarnation } from '../event-loop.ts';
 import type { SimNetwork } from './sim-network.ts';
 import { Pipe } from './sim-pipe.ts';
 import { StreamEnd } from './stream-end.ts';
@@ -16,7 +16,7 @@ import { StreamEnd } from './stream-end.ts';
 type Accept = (stream: AcceptedStream) => StreamEvents;
 
 interface Listener {
-  readonly life: Life;
+  readonly incarnation: Incarnation;
   readonly accept: Accept;
 }
 
@@ -46,17 +46,17 @@ export class SimStreams {
     this.#choices = choices;
   }
 
-  listen(host: string, life: Life, accept: Accept): void {
-    this.#listeners.set(host, { life, accept });
+  listen(host: string, incarnation: Incarnation, accept: Accept): void {
+    this.#listeners.set(host, { incarnation, accept });
   }
 
   /** Returns the function with which a process dials `host:port`. */
-  dialFrom(host: string, life: Life): Dial {
+  dialFrom(host: string, incarnation: Incarnation): Dial {
     return (address) => {
       const opened = new Set<OpenedStream>();
       return {
         open: (events) => {
-          const stream = this.#open({ host, life, to: address.replace(/:\d+$/, '') }, events);
+          const stream = this.#open({ host, incarnation, to: address.replace(/:\d+$/, '') }, events);
           opened.add(stream);
           return stream;
         },
@@ -68,10 +68,10 @@ export class SimStreams {
   }
 
   /** Ends a dead process's streams. Each peer is notified or not, at random. */
-  died(life: Life, host: string): void {
+  died(incarnation: Incarnation, host: string): void {
     const random = this.#choices.stream(`streams of ${host}`);
     for (const end of this.#ends) {
-      if (end.place.life !== life) continue;
+      if (end.place.incarnation !== incarnation) continue;
       if (random.chance(silentShare)) end.vanish();
       else end.end('the process ended');
       this.#ends.delete(end);
@@ -84,9 +84,9 @@ export class SimStreams {
     this.#forgetOver();
   }
 
-  #open(from: { host: string; life: Life; to: string }, events: OpenedEvents): OpenedStream {
-    const { host, life, to } = from;
-    const near = this.#end(host, life, to);
+  #open(from: { host: string; incarnation: Incarnation; to: string }, events: OpenedEvents): OpenedStream {
+    const { host, incarnation, to } = from;
+    const near = this.#end(host, incarnation, to);
     near.events = events;
     const endsAt = this.#loop.now + connectMs * 1000;
     const knock = (): void => {
@@ -95,7 +95,7 @@ export class SimStreams {
       this.#network.carry(host, to, arrive, again);
     };
     const again = (): void => {
-      this.#loop.schedule(knockAgainMs * 1000, life, () => {
+      this.#loop.schedule(knockAgainMs * 1000, incarnation, () => {
         this.#loop.touch();
         knock();
       });
@@ -103,7 +103,7 @@ export class SimStreams {
     const arrive = (): void => {
       if (near.over) return;
       const listener = this.#listeners.get(to);
-      if (listener?.life.alive !== true) {
+      if (listener?.incarnation.alive !== true) {
         const refuse = (): void => near.takes(() => near.break('connection refused'));
         return this.#network.carry(to, host, refuse, again);
       }
@@ -114,8 +114,8 @@ export class SimStreams {
     return { write: (frame) => near.write(frame), cancel: () => near.end('cancelled') };
   }
 
-  #accept(near: StreamEnd, host: string, { life, accept }: Listener): void {
-    const far = this.#end(host, life, near.place.host);
+  #accept(near: StreamEnd, host: string, { incarnation, accept }: Listener): void {
+    const far = this.#end(host, incarnation, near.place.host);
     far.peer = near;
     near.peer = far;
     far.takes(() => {
@@ -137,7 +137,7 @@ export class SimStreams {
         this.#loop.touch();
         return near.reset('keepalive timeout');
       }
-      this.#loop.schedule((keepaliveMs - pongMs) * 1000, near.place.life, ping);
+      this.#loop.schedule((keepaliveMs - pongMs) * 1000, near.place.incarnation, ping);
     };
     const ping = (): void => {
       answered = false;
@@ -146,15 +146,15 @@ export class SimStreams {
           answered = true;
         }),
       );
-      this.#loop.schedule(pongMs * 1000, near.place.life, look);
+      this.#loop.schedule(pongMs * 1000, near.place.incarnation, look);
     };
     look();
   }
 
-  #end(host: string, life: Life, to: string): StreamEnd {
+  #end(host: string, incarnation: Incarnation, to: string): StreamEnd {
     this.#forgetOver();
     const end = new StreamEnd(
-      { host, life, loop: this.#loop, network: this.#network },
+      { host, incarnation, loop: this.#loop, network: this.#network },
       new Pipe(this.#loop, this.#network, { from: host, to }),
       this.#choices.stream(`streams of ${host}`).pick(windows),
     );

@@ -1,11 +1,11 @@
 import type { OpenedEvents, StreamEvents } from '../../../src/gateway/forward/streams.ts';
-import type { EventLoop, Life } from '../event-loop.ts';
+import type { EventLoop, Incarnation } from '../event-loop.ts';
 import type { SimNetwork } from './sim-network.ts';
 import type { Pipe } from './sim-pipe.ts';
 
 interface Place {
   readonly host: string;
-  readonly life: Life;
+  readonly incarnation: Incarnation;
   readonly loop: EventLoop;
   readonly network: SimNetwork;
 }
@@ -97,17 +97,17 @@ export class StreamEnd {
     this.#pipe.write(() => {
       const { peer } = this;
       if (peer === undefined) return;
-      if (peer.over || !peer.place.life.alive) peer.#refuse(this);
+      if (peer.over || !peer.place.incarnation.alive) peer.#refuse(this);
       else peer.takes(() => what(peer));
     });
   }
 
   /** Queues a received event. The process handles events in order, whenever it is not paused. */
   takes(what: () => void): void {
-    const { life, loop } = this.place;
+    const { incarnation, loop } = this.place;
     this.#received.push(what);
-    if (life.pausedUntil > loop.now) loop.schedule(0, life, () => this.#takeAll());
-    else if (life.alive) this.#takeAll();
+    if (incarnation.pausedUntil > loop.now) loop.schedule(0, incarnation, () => this.#takeAll());
+    else if (incarnation.alive) this.#takeAll();
   }
 
   #takeAll(): void {

@@ -16,7 +16,7 @@ import type { Outcome } from '../../../src/errors/outcome.ts';
 import type { Operation } from '../../../src/gateway/operations/operation.ts';
 import type { Reply } from '../../../src/store/api.ts';
 import type { BrokerGroupLeader, LeaderSession } from '../../../src/store/leader/session.ts';
-import type { EventLoop, Life } from '../event-loop.ts';
+import type { EventLoop, Incarnation } from '../event-loop.ts';
 import type { SimClock } from '../platform/sim-clock.ts';
 import type { SimNameServer } from '../platform/sim-name-server.ts';
 import type { SimStreams } from '../platform/sim-streams.ts';
@@ -31,7 +31,7 @@ interface GatewayNames {
 
 interface GatewayProcess {
   readonly replica: Replica<SimTransport>;
-  readonly life: Life;
+  readonly incarnation: Incarnation;
   readonly clock: SimClock;
   readonly loop: EventLoop;
   readonly streams: SimStreams;
@@ -49,7 +49,7 @@ const reportMs = 200;
 /** Registers a broker with the NameServer and emits the cluster views that it returns. */
 function watchOthers(
   { id, group }: Omit<GatewayNames, 'members'>,
-  { replica, life, clock, loop, nameServer }: GatewayProcess,
+  { replica, incarnation, clock, loop, nameServer }: GatewayProcess,
 ): Observable<WatchState> {
   const isConnecting = nameServer !== undefined;
   const state$ = new BehaviorSubject<WatchState>({ view: emptyView('sim'), reachable: false, isConnecting });
@@ -75,7 +75,7 @@ function watchOthers(
       mode: store.state.brokerGroups.modeOf(group),
     } as const;
     nameServer.exchange(identity, report, (view) => {
-      loop.schedule(0, life, () => state$.next({ view, reachable: true }));
+      loop.schedule(0, incarnation, () => state$.next({ view, reachable: true }));
     });
   });
   return state$;
@@ -90,7 +90,7 @@ export class SimGateway {
   readonly #settling = new WeakMap<BrokerGroupLeader, BrokerGroupLeader>();
 
   constructor({ id, group, members }: GatewayNames, process: GatewayProcess) {
-    const { replica, life, clock, loop, streams } = process;
+    const { replica, incarnation, clock, loop, streams } = process;
     this.#process = process;
     const directory = new ClusterDirectory({ clusterName: 'sim', selfName: id });
     const addressed = members.map((name) => ({ name, peerAddress: `${name}:1`, clientAddress: `${name}:2` }));
@@ -98,7 +98,7 @@ export class SimGateway {
     followOwnGroup({ config: local, clock, replica, directory });
     directory.follow(watchOthers({ id, group }, process));
     this.#router = new Router({
-      platform: { clock, dial: streams.dialFrom(id, life) },
+      platform: { clock, dial: streams.dialFrom(id, incarnation) },
       view: () => directory.view,
       onViewChange: (listener) =>
         directory.onChange(() => {
@@ -133,7 +133,7 @@ export class SimGateway {
       limits: defaultForwardLimits,
       stats,
     };
-    streams.listen(id, life, (stream) => new ForwardSession(stream, session));
+    streams.listen(id, incarnation, (stream) => new ForwardSession(stream, session));
   }
 
   /** Called with the session when the broker becomes leader, and with undefined when it steps down. */

@@ -6,7 +6,7 @@ import { inlineWriter } from '../platform/inline-writer.ts';
 import type { RaftSettings, RetentionSettings, Sabotage } from '../../../src/config/types.ts';
 import type { BrokerGroupLeader } from '../../../src/store/leader/session.ts';
 import type { Choices, Stream } from '../choices.ts';
-import { Life, type EventLoop } from '../event-loop.ts';
+import { Incarnation, type EventLoop } from '../event-loop.ts';
 import { Hardware, SimClock } from '../platform/sim-clock.ts';
 import { CrashedError, Platter, type DiskContent } from '../platform/platter.ts';
 import { SimDisk } from '../platform/sim-disk.ts';
@@ -104,7 +104,7 @@ export class SimNode implements SimServer {
   readonly #retention: { -readonly [K in keyof RetentionSettings]: RetentionSettings[K] };
   readonly #deps: NodeDeps;
   readonly #random: Stream;
-  #life: Life | undefined;
+  #incarnation: Incarnation | undefined;
   #transport: SimTransport | undefined;
   #gateway: SimGateway | undefined;
 
@@ -127,7 +127,7 @@ export class SimNode implements SimServer {
 
   /** Whether a process exists on this machine, even a paused one. */
   get up(): boolean {
-    return this.#life !== undefined;
+    return this.#incarnation !== undefined;
   }
   /** The log state of the running process or else of the last one. Undefined if no process has used this disk. */
   get known(): KnownLog | undefined {
@@ -162,27 +162,27 @@ export class SimNode implements SimServer {
 
   /** Runs a task in the process. The task is deferred while the process is paused, and dropped if it is dead. */
   run(task: () => void): void {
-    const life = this.#life;
-    if (life === undefined) return;
-    if (life.pausedUntil > this.#deps.loop.now) this.#deps.loop.schedule(0, life, task);
+    const incarnation = this.#incarnation;
+    if (incarnation === undefined) return;
+    if (incarnation.pausedUntil > this.#deps.loop.now) this.#deps.loop.schedule(0, incarnation, task);
     else task();
   }
 
   start(): void {
     if (this.up || this.absent) return;
-    const life = new Life();
-    this.#life = life;
+    const incarnation = new Incarnation();
+    this.#incarnation = incarnation;
     this.#deps.loop.touch();
-    this.#boot(life).catch((error: unknown) => {
-      if (error instanceof CrashedError || !life.alive) return;
-      this.#exit(life, error instanceof Error ? error : new Error(String(error)));
+    this.#boot(incarnation).catch((error: unknown) => {
+      if (error instanceof CrashedError || !incarnation.alive) return;
+      this.#exit(incarnation, error instanceof Error ? error : new Error(String(error)));
     });
   }
 
   /** Simulates SIGKILL. The page cache survives. */
   crash(): void {
-    if (this.#life === undefined) return;
-    this.#kill(this.#life);
+    if (this.#incarnation === undefined) return;
+    this.#kill(this.#incarnation);
     this.#deps.events.ended(this, undefined);
   }
 
@@ -225,8 +225,9 @@ export class SimNode implements SimServer {
 
   /** Simulates SIGSTOP, a long garbage collection or a busy host. */
   pause(ms: number): void {
-    const life = this.#life;
-    if (life !== undefined) life.pausedUntil = Math.max(life.pausedUntil, this.#deps.loop.now + ms * 1000);
+    const incarnation = this.#incarnation;
+    if (incarnation !== undefined)
+      incarnation.pausedUntil = Math.max(incarnation.pausedUntil, this.#deps.loop.now + ms * 1000);
   }
 
   /** Disables retention, so that no new floor is chosen. */
@@ -241,14 +242,14 @@ export class SimNode implements SimServer {
     this.stallMs = 0;
     this.hardware.setDrift(0, this.#deps.loop.now);
     this.platter.heal();
-    if (this.#life !== undefined) this.#deps.loop.wake(this.#life);
+    if (this.#incarnation !== undefined) this.#deps.loop.wake(this.#incarnation);
     this.start();
   }
 
-  async #boot(life: Life): Promise<void> {
+  async #boot(incarnation: Incarnation): Promise<void> {
     const { loop, wiring, events } = this.#deps;
-    const clock = new SimClock(loop, life, this.hardware);
-    const disk = new SimDisk(this.platter, life, loop);
+    const clock = new SimClock(loop, incarnation, this.hardware);
+    const disk = new SimDisk(this.platter, incarnation, loop);
     const replica = await Replica.open<SimTransport>(this.#config(), {
       platform: {
         disk,
@@ -257,7 +258,7 @@ export class SimNode implements SimServer {
         lock: async () => ({ [Symbol.asyncDispose]: async () => undefined }),
         openDb: async (dir) => {
           disk.makeDirectory(dir);
-          return new SimStateDb(this.platter, dir, { life, loop });
+          return new SimStateDb(this.platter, dir, { incarnation, loop });
         },
         openTransport: ({ nodeId: id, diskId, format }) =>
           new SimTransport({ id, diskId, format, address: this.address }, wiring, this.options.addresses()),
@@ -267,12 +268,12 @@ export class SimNode implements SimServer {
         ...silentSink,
         error: (_, message) => events.effect(`says: ${message.split(/[,;:]/)[0] ?? ''}`),
       },
-      onFatal: (error) => this.#exit(life, error),
+      onFatal: (error) => this.#exit(incarnation, error),
       onLeading: (session) => {
-        if (life.alive) this.#gateway?.lead(session);
+        if (incarnation.alive) this.#gateway?.lead(session);
       },
     });
-    if (!life.alive) return;
+    if (!incarnation.alive) return;
     this.replica = replica;
     this.#transport = replica.transport;
     this.diskId = replica.self.diskId;
@@ -281,12 +282,16 @@ export class SimNode implements SimServer {
       { group: this.options.group },
       { node, transport, log, self, clock, formatGap: () => undefined },
     );
-    if (this.options.forwarding) this.#gateway = this.#openGateway({ replica, life, clock });
+    if (this.options.forwarding) this.#gateway = this.#openGateway({ replica, incarnation, clock });
     replica.start();
     events.started(this);
   }
 
-  #openGateway(process: { replica: Replica<SimTransport>; life: Life; clock: SimClock }): SimGateway {
+  #openGateway(process: {
+    replica: Replica<SimTransport>;
+    incarnation: Incarnation;
+    clock: SimClock;
+  }): SimGateway {
     const { loop, streams, nameServer } = this.#deps;
     const { id, group } = this.options;
     const members = Array.from({ length: registeredMax }, (_, i) => `${id.charAt(0)}${i}`);
@@ -326,17 +331,17 @@ export class SimNode implements SimServer {
   }
 
   /** Handles a process that exits on its own after a storage failure (S15), a violated invariant or a rejected disk. */
-  #exit(life: Life, error: Error): void {
-    if (!life.alive) return;
-    this.#kill(life);
+  #exit(incarnation: Incarnation, error: Error): void {
+    if (!incarnation.alive) return;
+    this.#kill(incarnation);
     this.#deps.events.ended(this, error);
   }
 
-  #kill(life: Life): void {
-    life.alive = false;
+  #kill(incarnation: Incarnation): void {
+    incarnation.alive = false;
     this.#ended = this.known;
-    this.#deps.streams.died(life, this.id);
-    this.#life = undefined;
+    this.#deps.streams.died(incarnation, this.id);
+    this.#incarnation = undefined;
     this.replica = undefined;
     this.admin = undefined;
     this.#transport = undefined;

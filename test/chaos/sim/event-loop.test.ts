@@ -1,6 +1,6 @@
 import test from 'ava';
 import { Choices } from '../../../chaos/sim/choices.ts';
-import { EventLoop, Life } from '../../../chaos/sim/event-loop.ts';
+import { EventLoop, Incarnation } from '../../../chaos/sim/event-loop.ts';
 import { Trace } from '../../../chaos/sim/trace.ts';
 
 const always = (): boolean => true;
@@ -51,7 +51,7 @@ test('a run stops after the event that ends it', async (t) => {
 
 test('events of a dead owner never run', async (t) => {
   const loop = new EventLoop();
-  const [dead, alive] = [new Life(), new Life()];
+  const [dead, alive] = [new Incarnation(), new Incarnation()];
   const ran: string[] = [];
   loop.schedule(5, dead, () => ran.push('before'));
   loop.schedule(20, dead, () => ran.push('dead'));
@@ -65,7 +65,7 @@ test('events of a dead owner never run', async (t) => {
 
 test('only events of a paused owner wait, in order, and until the end of a longer pause', async (t) => {
   const loop = new EventLoop();
-  const [paused, other] = [new Life(), new Life()];
+  const [paused, other] = [new Incarnation(), new Incarnation()];
   const ran: string[] = [];
   const note = (what: string) => (): void => void ran.push(`${what} ${loop.now}`);
   loop.schedule(30, paused, note('second'));
@@ -87,9 +87,9 @@ test('only events of a paused owner wait, in order, and until the end of a longe
 
 test('an owner that is woken runs its overdue events at once, in order', async (t) => {
   const loop = new EventLoop();
-  const [paused, other] = [new Life(), new Life()];
+  const [paused, other] = [new Incarnation(), new Incarnation()];
   const ran: string[] = [];
-  const add = (name: string, inUs: number, owner: Life): void =>
+  const add = (name: string, inUs: number, owner: Incarnation): void =>
     void loop.schedule(inUs, owner, () => ran.push(`${name} ${loop.now}`));
   paused.pausedUntil = 500;
   other.pausedUntil = 400;
@@ -106,12 +106,12 @@ test('an owner that is woken runs its overdue events at once, in order', async (
 
 test('an event can be cancelled, even while it waits for the end of a pause', async (t) => {
   const loop = new EventLoop();
-  const life = new Life();
-  const plain = loop.schedule(10, life, () => t.fail('ran'));
-  const waiting = loop.schedule(15, life, () => t.fail('ran in spite of the pause'));
+  const incarnation = new Incarnation();
+  const plain = loop.schedule(10, incarnation, () => t.fail('ran'));
+  const waiting = loop.schedule(15, incarnation, () => t.fail('ran in spite of the pause'));
   plain.run = undefined;
   loop.schedule(12, undefined, () => {
-    life.pausedUntil = 50;
+    incarnation.pausedUntil = 50;
   });
   await loop.runUntil(20, always);
   waiting.run = undefined;
@@ -164,12 +164,16 @@ test('a random run has the same digest on every machine', async (t) => {
   const choices = new Choices(42);
   const loop = new EventLoop();
   const trace = new Trace(0);
-  const lives = ['a', 'b', 'c'].map((name) => ({ name, life: new Life(), random: choices.stream(name) }));
-  for (const { name, life, random } of lives) {
+  const incarnations = ['a', 'b', 'c'].map((name) => ({
+    name,
+    incarnation: new Incarnation(),
+    random: choices.stream(name),
+  }));
+  for (const { name, incarnation, random } of incarnations) {
     const tick = (): void => {
       trace.note(name, loop.now, random.nextU32());
-      if (random.chance(0.1)) life.pausedUntil = loop.now + random.between(100, 900);
-      loop.schedule(random.below(50), life, tick);
+      if (random.chance(0.1)) incarnation.pausedUntil = loop.now + random.between(100, 900);
+      loop.schedule(random.below(50), incarnation, tick);
     };
     tick();
   }

@@ -1,5 +1,5 @@
 import { Choices } from '../../../chaos/sim/choices.ts';
-import { EventLoop, Life } from '../../../chaos/sim/event-loop.ts';
+import { EventLoop, Incarnation } from '../../../chaos/sim/event-loop.ts';
 import { Platter } from '../../../chaos/sim/platform/platter.ts';
 import { SimDisk } from '../../../chaos/sim/platform/sim-disk.ts';
 
@@ -9,24 +9,24 @@ export class Machine {
   readonly choices: Choices;
   readonly platter: Platter;
   disk: SimDisk;
-  #life = new Life();
+  #incarnation = new Incarnation();
 
   constructor(seed: number) {
     this.choices = new Choices(seed);
     this.platter = new Platter(this.choices.stream('disk'));
     this.platter.onCrash = () => {
-      this.#life.alive = false;
+      this.#incarnation.alive = false;
     };
-    this.disk = new SimDisk(this.platter, this.#life, this.loop);
+    this.disk = new SimDisk(this.platter, this.#incarnation, this.loop);
     this.disk.makeDirectory('/d');
   }
 
   /** Ends the process if it is still running, and starts a new one. */
   restart(): SimDisk {
-    this.#life.alive = false;
-    this.#life = new Life();
+    this.#incarnation.alive = false;
+    this.#incarnation = new Incarnation();
     this.platter.crashIn = Infinity;
-    this.disk = new SimDisk(this.platter, this.#life, this.loop);
+    this.disk = new SimDisk(this.platter, this.#incarnation, this.loop);
     return this.disk;
   }
 

@@ -91,12 +91,12 @@ test('a power loss leaves synced bytes, and one of the later versions of each ot
     made.sync();
     made.close();
     machine.disk.syncDirectory('/d');
-    for (let life = 1; life <= 4; life++) {
+    for (let incarnation = 1; incarnation <= 4; incarnation++) {
       const file = machine.disk.open('/d/file', 'write');
       for (let i = random.below(12); i > 0; i--) operate(file, expected, random);
       t.is(file.size, expected.size);
       machine.losePower();
-      expected.check(t, readWhole(machine.disk, '/d/file'), `seed ${seed}, life ${life}`);
+      expected.check(t, readWhole(machine.disk, '/d/file'), `seed ${seed}, life ${incarnation}`);
     }
   }
 });

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { MessagingClient, ReceiveAnswer } from '../../../client/messaging-client.ts';
+import type { MessagingClient, ReceiveResponse } from '../../../client/messaging-client.ts';
 import { ackRequest, receiveRequest, returnRequest, type ReceiveFilter } from '../../../client/requests.ts';
 import { deadHandleCode, notFoundCode, okCode, type ReceivedMessage } from '../../../client/responses.ts';
 import type { HistoryProcess, HistoryRecorder } from '../../../history/recorder.ts';
@@ -75,13 +75,13 @@ function targetAt({ clients }: ConsumerPlan, turn: number): Target {
 function record(
   process: HistoryProcess,
   firstQueue: number,
-  end: { answer: ReceiveAnswer } | { error: { code: number; details: string } },
+  end: { response: ReceiveResponse } | { error: { code: number; details: string } },
 ): readonly ReceivedMessage[] | undefined {
   if ('error' in end) {
     process.info(`gRPC ${end.error.code} ${end.error.details}`);
     return undefined;
   }
-  const { status, messages } = end.answer;
+  const { status, messages } = end.response;
   if (status.code !== okCode && status.code !== notFoundCode) {
     process.info(`${status.code} ${status.message}`);
     return undefined;
@@ -135,7 +135,8 @@ async function acknowledge(scene: Scene, messages: readonly ReceivedMessage[]): 
   // A consumer that is stopping still makes one attempt.
   for (let attempt = 0; attempt < answerAttempts && (attempt === 0 || !plan.signal.aborted); attempt++) {
     const end = await targetAt(plan, turn + attempt).client.ack(request, responseMs);
-    const codes = 'answer' in end && end.answer.codes.length === messages.length ? end.answer.codes : [];
+    const codes =
+      'response' in end && end.response.codes.length === messages.length ? end.response.codes : [];
     if (codes.length > 0 && codes.every((code) => code === okCode || code === deadHandleCode)) {
       const v = messages.filter((_, at) => codes[at] === okCode).map(receivedValue);
       if (lost && v.length < messages.length) process.info('some may have counted before', { v });
@@ -154,7 +155,7 @@ async function giveBack({ process, plan, turn }: Scene, message: ReceivedMessage
   process.begin('return', { g: plan.group, v: [value] });
   const request = returnRequest(plan.group, plan.topic.name, message.handle);
   const end = await targetAt(plan, turn).client.giveBack(request, responseMs);
-  if ('answer' in end && end.answer.code === okCode) process.ok({ v: [value] });
-  else if ('answer' in end && end.answer.code === deadHandleCode) process.ok({ v: [] });
+  if ('response' in end && end.response.code === okCode) process.ok({ v: [value] });
+  else if ('response' in end && end.response.code === deadHandleCode) process.ok({ v: [] });
   else process.info('no answer');
 }

@@ -89,6 +89,6 @@ export function askInTurn(
     const target = clients[attempt % clients.length];
     if (target === undefined) throw new Error('a decision needs a client');
     const end = await call(target.client, callMs);
-    return 'answer' in end ? end.answer.code : 0;
+    return 'response' in end ? end.response.code : 0;
   };
 }
