@@ -57,8 +57,8 @@ function* reachabilityWarnings({
   for (const { key, at, advertised, callers } of ports) {
     if (advertised === undefined || isLoopback(advertised) === isLoopback(at)) continue;
     yield isLoopback(at)
-      ? `${key}: ${at} accepts connections from this machine only, but members tells ${callers} to connect to ${advertised}; to accept them, listen on 0.0.0.0:${splitAddress(at).port}`
-      : `${key}: ${at} accepts connections from other machines, but members tells ${callers} to connect to ${advertised}, which is a loopback address`;
+      ? `${key}: ${at} accepts connections from this machine only, but the address advertised to ${callers} in members is ${advertised}; to accept remote connections, listen on 0.0.0.0:${splitAddress(at).port}`
+      : `${key}: ${at} accepts connections from other machines, but the address advertised to ${callers} in members is ${advertised}, which is a loopback address`;
   }
   const local = addresses.find(isLoopback);
   if (local !== undefined && !addresses.every(isLoopback))

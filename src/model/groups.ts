@@ -121,7 +121,7 @@ export const groupLimits = {
 /** Returns why the settings are invalid, or undefined if they are valid. */
 export function settingsFault({ maxAttempts, retry, consumeFrom }: GroupSettings): string | undefined {
   if (!isWhole(maxAttempts, 1, groupLimits.attempts))
-    return `the attempts must be a whole number from 1 to ${groupLimits.attempts}`;
+    return `max-attempts must be a whole number from 1 to ${groupLimits.attempts}`;
   if (!consumeStarts.includes(consumeFrom)) return 'consume-from must be earliest or latest';
   const delays = retry.kind === 'list' ? retry.delaysMs : [retry.initialMs, retry.maxMs];
   if (delays.length === 0 || delays.length > groupLimits.retryDelays)

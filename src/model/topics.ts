@@ -132,7 +132,7 @@ export function growthProblem(
   if (wanted % queues === 0) return undefined;
   const next = Math.ceil(wanted / queues) * queues;
   const hint = next <= topicQueuesMax ? `such as ${next}` : `up to ${topicQueuesMax}`;
-  return `topic ${name} is FIFO and shared by broker groups: its queue count can only grow to a multiple of ${queues}, ${hint}`;
+  return `topic ${name} is a FIFO topic that spans broker groups, so its queue count can only grow to a multiple of ${queues}, ${hint}`;
 }
 
 function indexOf(index: TopicIndex | undefined): Pick<TopicConfig, 'index'> {

@@ -166,7 +166,7 @@ export class Registry {
     if (cluster !== this.#clusterName)
       throw new FlotillaError(
         'INVALID_ARGUMENT',
-        `this NameServer serves cluster ${this.#clusterName}, the broker belongs to ${cluster}`,
+        `this NameServer serves cluster ${this.#clusterName}, but the broker belongs to cluster ${cluster}`,
       );
     if ([group, broker, clientAddress, peerAddress].includes(''))
       throw new FlotillaError(

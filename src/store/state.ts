@@ -58,7 +58,7 @@ export class ReplicatedState {
   lastTimestampMs = 0;
   /** The newest lease generation. Every command that grants or changes leases increments this counter. */
   generation = 0;
-  /** The most recently logged floor. The local log may still contain segments below this floor. */
+  /** The most recently committed floor. The local log may still contain segments below this floor. */
   floor: { readonly index: Index; readonly position: number } = { index: toIndex(0), position: 0 };
   /** The parts of the state that have changed since the last checkpoint. */
   readonly dirtyTopics = new Set<TopicState>();

@@ -86,7 +86,7 @@ async function resetsOfProgress(
   t.is(await left(), 0);
   const prepare = ['group', 'reset', 'tgas', '--topic', 'goods', '--to', 'latest', '--yes'];
   const unknown = await run(...prepare);
-  t.regex(unknown.stderr, /^error: no consumer group tgas .*create.*, did you mean "tags"\?\n/);
+  t.regex(unknown.stderr, /^error: consumer group tgas does not exist .*create.*, did you mean "tags"\?\n/);
   t.like(await run(...prepare, '--create', '-o', 'csv'), { code: 0, stdout: 'queue,before,after\n0,0,2\n' });
   t.regex((await run('group', 'ls', '-o', 'name')).stdout, /^tgas$/m);
   t.regex((await reset('--to', '1', '--yes')).stderr, /specify its queue with --queue/);

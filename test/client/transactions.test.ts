@@ -75,7 +75,7 @@ test.serial(
     // A closed client must not use up this time.
     const patient = { timeoutMs: 600_000 };
     const cutOff = transactions.run({ amount: 2 }, () => flotilla.close({ drainMs: 0 }), patient);
-    await t.throwsAsync(cutOff, { code: 'OUTCOME_UNKNOWN', message: /the work is done/ });
+    await t.throwsAsync(cutOff, { code: 'OUTCOME_UNKNOWN', message: /the local transaction succeeded/ });
     await t.throwsAsync(
       transactions.run({ amount: 3 }, () => Promise.resolve(), patient),
       { code: 'CLOSED' },

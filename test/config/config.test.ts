@@ -331,15 +331,15 @@ test('an address that other hosts cannot reach causes a warning', (t) => {
   t.deepEqual(warnings(), []);
   t.regex(
     warnings('listen=0.0.0.0:10911').join(),
-    /^listen: .* to connect to 127\.0\.0\.1:10911, which is a loopback address$/,
+    /^listen: .* advertised to clients in members is 127\.0\.0\.1:10911, which is a loopback address$/,
   );
   const elsewhere = 'members=broker-0=10.0.0.5:10912,10.0.0.5:10911';
   const [clients = '', brokers = '', ...rest] = warnings(elsewhere);
   t.regex(
     clients,
-    /^listen: 127\.0\.0\.1:10911 .* clients to connect to 10\.0\.0\.5:10911; .* 0\.0\.0\.0:10911$/,
+    /^listen: 127\.0\.0\.1:10911 .* advertised to clients in members is 10\.0\.0\.5:10911; .* 0\.0\.0\.0:10911$/,
   );
-  t.regex(brokers, /^peerListen: .* brokers to connect to 10\.0\.0\.5:10912/);
+  t.regex(brokers, /^peerListen: .* advertised to brokers in members is 10\.0\.0\.5:10912/);
   t.deepEqual(rest, []);
   t.deepEqual(warnings(elsewhere, 'listen=0.0.0.0:10911', 'peerListen=10.0.0.5:10912'), []);
   t.regex(

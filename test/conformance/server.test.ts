@@ -112,7 +112,7 @@ test('server/delay: a delivery time more than 24 h ahead is a bad request', asyn
   const ahead = (ms: number): Date => new Date(Date.now() + 24 * 3_600_000 + ms);
   const body = Buffer.from('far');
   await t.throwsAsync(official().send(producer, { topic, body, deliveryTimestamp: ahead(5000) }), {
-    message: /BadRequestException.*the delivery time is more than 1d ahead/,
+    message: /BadRequestException.*the delivery time is more than 1d in the future/,
   });
   await official().send(producer, { topic, body, deliveryTimestamp: ahead(-5000) });
   const client = await raw().client(t, 'leader');

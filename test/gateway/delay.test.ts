@@ -82,13 +82,16 @@ test('if the delivery time occurs twice, the limit check and the leader use the 
     nowMs: 0,
     delayMsMax: 7002,
   });
-  t.like(late, { ok: false, rejected: { message: 'the delivery time is more than 7002ms ahead' } });
+  t.like(late, { ok: false, rejected: { message: 'the delivery time is more than 7002ms in the future' } });
 });
 
 test('a delivery time beyond the limit is refused; the limit can be set', async (t) => {
   await using gateway = await delayGateway();
   t.is((await call(gateway, 'SendMessage', { messages: [delayed(40 * day - 10)] })).status?.code, 'OK');
-  const refusal = { code: 'ILLEGAL_DELIVERY_TIME', message: 'the delivery time is more than 40d ahead' };
+  const refusal = {
+    code: 'ILLEGAL_DELIVERY_TIME',
+    message: 'the delivery time is more than 40d in the future',
+  };
   const answer = await call(gateway, 'SendMessage', { messages: [delayed(40 * day + 10)] });
   t.deepEqual(answer.status as unknown, refusal);
   t.deepEqual(answer.entries[0]?.status as unknown, refusal);
@@ -98,7 +101,7 @@ test('a delivery time beyond the limit is refused; the limit can be set', async 
   t.is((await call(strict, 'SendMessage', { messages: [delayed(80)] })).status?.code, 'OK');
   t.deepEqual((await call(strict, 'SendMessage', { messages: [delayed(100)] })).status as unknown, {
     code: 'ILLEGAL_DELIVERY_TIME',
-    message: 'the delivery time is more than 90s ahead',
+    message: 'the delivery time is more than 90s in the future',
   });
   t.is(strict.backend.storedIn('later').length, 1);
 });

@@ -97,7 +97,8 @@ test('each client has its own limit on parked polls', async (t) => {
   const [status] = await receive(gateway, receiveOf('workers'));
   t.like(status?.status, {
     code: 'TOO_MANY_REQUESTS',
-    message: 'too many parked polls: client client-1 has 1, which is the limit per client',
+    message:
+      'too many concurrent long polls: client client-1 has reached the per-client limit of 1; retry later',
   });
   await parked;
 });

@@ -88,7 +88,7 @@ const rules: readonly Rule[] = [
   {
     rule: 'a topic has a writable queue',
     code: 'FORBIDDEN',
-    text: 'no writable queue',
+    text: 'no writable queue: clients are not allowed to write to this topic',
     taken: [message('writeonly')],
     refused: [message('readonly'), message('closed')],
   },
@@ -264,7 +264,7 @@ test('SendMessage: a delivery time lies at most 40 days ahead, to the millisecon
   for (const aheadMs of [-nowMs, -20_000, 0, limitMs]) t.true(delivered(aheadMs).ok, `${aheadMs} ms`);
   t.like(delivered(limitMs + 1), {
     ok: false,
-    rejected: { reason: 'deliveryTime', message: 'the delivery time is more than 40d ahead' },
+    rejected: { reason: 'deliveryTime', message: 'the delivery time is more than 40d in the future' },
   });
 });
 

@@ -94,7 +94,10 @@ for (const [rpc, code, bad] of [
   test(`${rpc}: ${code} for the topic ${bad}`, async (t) => {
     await using gateway = await startGateway();
     gateway.backend.addTopic('writeonly', { permission: 'WRITE' });
-    const text = code === 'FORBIDDEN' ? 'no readable queue' : `topic ${bad} does not exist`;
+    const text =
+      code === 'FORBIDDEN'
+        ? "no readable queue: the topic's permission does not allow reading"
+        : `topic ${bad} does not exist`;
     t.deepEqual(await asks[rpc]?.(gateway, group, { name: bad }), { code, text });
   });
 
@@ -227,7 +230,7 @@ test('ReceiveMessage: more parked polls than a client may have are refused', asy
   while (gateway.backend.parked < 1) await new Promise((resolve) => setImmediate(resolve));
   t.deepEqual(await received(gateway, receiveOf(group, topic)), {
     code: 'TOO_MANY_REQUESTS',
-    text: 'too many parked polls: client client-1 has 1, which is the limit per client',
+    text: 'too many concurrent long polls: client client-1 has reached the per-client limit of 1; retry later',
   });
   await call(gateway, 'NotifyClientTermination', { group });
   t.is((await parked)[0]?.status?.code, 'MESSAGE_NOT_FOUND');

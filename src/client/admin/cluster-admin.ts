@@ -335,7 +335,7 @@ export class ClusterAdmin implements Admin, Disposable {
     } catch (error) {
       if (!FlotillaError.is(error, 'GROUP_NOT_FOUND')) throw error;
       const groups = (await this.groups(options)).map(({ group }) => group);
-      const text = `no consumer group ${name} (set the option \`create\` to create it)`;
+      const text = `consumer group ${name} does not exist (set the option \`create\` to create it)`;
       throw new FlotillaError('GROUP_NOT_FOUND', `${text}${didYouMean(this.key(name), groups)}`);
     }
   }
@@ -376,7 +376,10 @@ export class ClusterAdmin implements Admin, Disposable {
     const [first, ...others] = names;
     if (first === undefined) throw new FlotillaError('NO_LEADER', 'no broker group is known');
     if (others.length === 0) return first;
-    throw new FlotillaError('INVALID_ARGUMENT', `set the option brokerGroup to one of: ${names.join(', ')}`);
+    throw new FlotillaError(
+      'INVALID_ARGUMENT',
+      `the cluster has several broker groups; set the option brokerGroup to one of: ${names.join(', ')}`,
+    );
   }
 }
 

@@ -183,7 +183,7 @@ function troubleOf(member: GroupMember, cause: string | undefined): [string, str
   if (stalledMs > 0)
     return [
       `"${name}" responds to heartbeats but has confirmed no entries for ${count(Math.round(stalledMs / 1000))} s`,
-      'the leader resets its connections to it; if that does not help, check whether the network drops or damages large packets, then restart the follower',
+      'wait for the leader to reconnect to this follower automatically; if that does not help, check whether the network drops or damages large packets, then restart the follower',
     ];
   if (!member.caughtUp)
     return [

@@ -55,7 +55,7 @@ export function processProblems(diagnostics: Diagnostics, nowMs: number): readon
   if (lockedOutUsers > 0)
     problems.push([
       `auth.secretsKeyFile cannot decrypt the secret keys of ${lockedOutUsers} of the users, so they cannot authenticate`,
-      'add the original key to that file and restart, or run `flotilla user set NAME --new-secret` for each user that the log names',
+      'add the original key to that file and restart, or run `flotilla user set NAME --new-secret` for each user listed in the log of that process',
     ]);
   for (const { what, cause } of failedConnections)
     problems.push([

@@ -29,7 +29,7 @@ export function tagFilterFault(value: string, asSql: SqlSyntax): string | undefi
 
 function adviceFor(filter: string, asSql: SqlSyntax): string | undefined {
   const tags = filter.split('||').map((part) => part.trim());
-  const literally = `a tag that really has these characters is matched by ${asSql("TAGS = '...'")}`;
+  const literally = `to match a tag that contains these characters, use ${asSql("TAGS = '...'")}`;
   if (condition.test(filter)) return `write a condition as ${asSql(filter)}`;
   if (tags.every((tag) => tag === '') || tags.some((tag) => tag === '*' || tag.includes('&&')))
     return `conditions are written as ${asSql("TAGS = 'a' AND price > 20")}`;

@@ -18,7 +18,7 @@ export class ReadMode {
     if (this.#count > 0 && (mode !== 'receive' || this.#mode !== 'receive'))
       throw new FlotillaError(
         'INVALID_ARGUMENT',
-        `${mode}: the consumer is already being read with ${this.#mode}; create another consumer in the same group, or increase its concurrency`,
+        `cannot start \`${mode}\` while \`${this.#mode}\` is active on this consumer; to process more messages in parallel, raise the \`concurrency\` option or create a second consumer in the same group`,
       );
     this.#mode = mode;
     this.#count += 1;

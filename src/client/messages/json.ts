@@ -30,7 +30,7 @@ export function json(schema?: StandardSchema<unknown, unknown>): Codec<unknown> 
       return validated(schema, value, (original) => {
         throw invalid(
           original.issues ??
-            `${result.issues} after conversion to JSON; use a type that JSON keeps, or one that coerces`,
+            `${result.issues} after conversion to JSON; use a type that survives a JSON round trip, or a schema that coerces the value`,
         );
       });
     });

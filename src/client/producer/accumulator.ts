@@ -177,7 +177,7 @@ export class Accumulator implements Disposable {
     const reason = this.#connection.isOpen
       ? new FlotillaError(
           'OVERLOADED',
-          'timed out behind earlier sends to the topic that are still in flight',
+          'timed out waiting for earlier sends to the topic to complete; send more slowly or raise the timeout',
         )
       : (this.#fault ?? new FlotillaError('UNREACHABLE', 'timed out waiting for a connection'));
     for (const batchQueue of this.#batchQueues.values()) batchQueue.expire(nowMs, reason);

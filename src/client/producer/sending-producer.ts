@@ -225,5 +225,8 @@ export class SendingProducer implements Producer {
 
 function batchTooLarge(): FlotillaError {
   const { messages, bytes } = batchMax;
-  return new FlotillaError('LIMIT_EXCEEDED', `a batch has at most ${messages} messages and ${bytes} bytes`);
+  return new FlotillaError(
+    'LIMIT_EXCEEDED',
+    `the batch exceeds the limit of ${messages} messages or ${bytes} bytes; split it into smaller batches`,
+  );
 }

@@ -39,7 +39,7 @@ export class Histories {
       if (known !== history)
         throw new FlotillaError(
           'POSITION_INVALID',
-          `queue ${queueId} of ${this.#topic} was restored or recovered since the reader's position was taken, so its offsets may name other messages`,
+          `queue ${queueId} of ${this.#topic} was restored or recovered after the reader's position was saved, so that offset may now refer to a different message`,
         );
       this.#known.set(partOfQueue(queueId), history);
     }

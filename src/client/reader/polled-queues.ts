@@ -117,7 +117,10 @@ export class PolledQueues implements Disposable {
       );
     const [group = groups.length === 1 ? groups[0] : undefined] = known;
     if (group === undefined)
-      throw new FlotillaError('NO_LEADER', `no broker with the topic ${topic} is known yet`);
+      throw new FlotillaError(
+        'NO_LEADER',
+        `no broker that hosts topic ${topic} has been discovered yet; retry later`,
+      );
     return this.#admin.open(ranked(group));
   }
 }

@@ -108,7 +108,7 @@ const noCredentials = refused(
 );
 const clockSkewed = refused(
   'UNAUTHORIZED',
-  "the time of the signature is outside auth.clockSkew; check the client's clock",
+  "the request's timestamp differs from the server's clock by more than auth.clockSkew; check the client's clock",
 );
 const usersNotLoaded = refused(
   'NO_LEADER',

@@ -33,10 +33,10 @@ export class PollLimits {
   admit({ clientId, connection }: Poller, callSignal: AbortSignal): AdmittedPoll | string {
     const polls = this.#byClient.get(clientId) ?? new Set();
     if (polls.size >= this.#maxPerClient)
-      return `too many parked polls: client ${clientId} has ${this.#maxPerClient}, which is the limit per client`;
+      return `too many concurrent long polls: client ${clientId} has reached the per-client limit of ${this.#maxPerClient}; retry later`;
     const share = this.#byConnection.get(connection) ?? { held: 0 };
     if (!maySpend(share, 1, this.#max - this.#count))
-      return `too many parked polls: the connection has ${share.held} of ${this.#count} at this gateway`;
+      return `too many concurrent long polls: this connection holds ${share.held} of the ${this.#count} open on this server; retry later`;
     const poll = new AdmittedPoll(connection, callSignal, () => {
       this.#count -= 1;
       share.held -= 1;

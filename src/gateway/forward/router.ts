@@ -214,7 +214,7 @@ export class Router implements ClusterBackend, AsyncDisposable {
   ): Promise<Outcome<Res>> {
     const found = await this.#places.find(what.topic, limits);
     if (found.kind !== 'done') return found;
-    if (found.value === undefined) return refused('TOPIC_NOT_FOUND', `no topic ${what.topic}`);
+    if (found.value === undefined) return refused('TOPIC_NOT_FOUND', `topic ${what.topic} does not exist`);
     const { group, config } = found.value;
     const outcome = await (config.placement === undefined || shared === undefined
       ? this.#onTopic(what, group, limits)
@@ -233,7 +233,7 @@ export class Router implements ClusterBackend, AsyncDisposable {
     const place = found.value && (await this.#places.agreed(found.value));
     const groups = this.#groupsToChange(what.request, route, place);
     const [group] = groups;
-    if (group === undefined) return refused('TOPIC_NOT_FOUND', `no topic ${what.topic}`);
+    if (group === undefined) return refused('TOPIC_NOT_FOUND', `topic ${what.topic} does not exist`);
     const outcome = await this.#shared.change(what, { groups, route }, limits);
     const config = outcome.kind === 'done' ? route.changed(outcome.value) : undefined;
     if (config === undefined) this.#places.forget(what.topic);

@@ -132,7 +132,7 @@ export class SharedTopics {
     });
     const [only] = calls;
     if (only === undefined)
-      return refused('INVALID_ARGUMENT', `no broker group has these queues of topic ${what.topic}`);
+      return refused('INVALID_ARGUMENT', `no broker group hosts the requested queues of topic ${what.topic}`);
     if (calls.length === 1) return this.#calls.call(only, limits);
     const now = calls.map((call) => ({
       ...call,
@@ -140,7 +140,8 @@ export class SharedTopics {
     }));
     const responses = await Promise.all(now.map((call) => this.#calls.call(call, limits)));
     const outcomes = responses.filter((response) => !isYetToCome(placement, response));
-    if (outcomes.length === 0) return responses[0] ?? refused('TOPIC_NOT_FOUND', `no topic ${what.topic}`);
+    if (outcomes.length === 0)
+      return responses[0] ?? refused('TOPIC_NOT_FOUND', `topic ${what.topic} does not exist`);
     const joined = joinedParts(outcomes, route, request);
     if (joined.kind !== 'done' || route.isReady?.(joined.value, request) !== false) return joined;
     const isThere = (_call: unknown, at: number): boolean => {
@@ -216,5 +217,5 @@ function isRefused({ kind }: Outcome<unknown>): boolean {
 
 function incomplete(outcomes: readonly Outcome<unknown>[]): Outcome<never> {
   const reason = outcomes.find(isNotDone)?.message ?? '';
-  return unknown(`the change may not have reached all broker groups of the topic; retry it: ${reason}`);
+  return unknown(`the change may not have reached all broker groups of the topic (${reason}); retry it`);
 }

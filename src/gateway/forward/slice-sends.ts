@@ -123,7 +123,7 @@ export class SliceSends {
     const isOver = (): boolean => limits.signal.aborted || clock.monotonicMs() >= limits.deadlineMs;
     while (!isOver()) {
       const found = await places.newest(what.topic, known);
-      if (isMissing(found)) return refused('TOPIC_NOT_FOUND', `no topic ${what.topic}`);
+      if (isMissing(found)) return refused('TOPIC_NOT_FOUND', `topic ${what.topic} does not exist`);
       const newest = found.kind === 'done' ? versionOf(found.value.config) : version;
       // The broker group that refused may be the one with the stale placement, so give it time to catch up.
       if (newest <= version) await this.#pause();

@@ -161,7 +161,7 @@ export class TopicPlaces {
     if (newest === undefined) {
       const isDeleted = responses.every(({ outcome }) => isMissing(outcome)) && led.length === groups.length;
       return isDeleted
-        ? refused('TOPIC_NOT_FOUND', `no topic ${topic}`)
+        ? refused('TOPIC_NOT_FOUND', `topic ${topic} does not exist`)
         : refused('NO_LEADER', `no leader responded for topic ${topic}`);
     }
     this.learn(newest.group, newest.config);
@@ -205,7 +205,7 @@ export class TopicPlaces {
         : `start its brokers, or run flotilla cluster forget ${group} if they are permanently lost`;
     return refused(
       'NO_LEADER',
-      `broker group "${group}" has no leader, and may have topic ${topic}: ${next}`,
+      `cannot determine whether topic ${topic} exists, because broker group "${group}" has no leader; ${next}`,
     );
   }
 

@@ -76,7 +76,7 @@ export const describeGroup: Operation<string, GroupStatus> = {
     to: 'all',
     join(parts, group) {
       const [first] = parts;
-      if (first === undefined) return refused('GROUP_NOT_FOUND', `no consumer group ${group}`);
+      if (first === undefined) return refused('GROUP_NOT_FOUND', `consumer group ${group} does not exist`);
       return done({
         group,
         settings: first.settings,

@@ -43,7 +43,7 @@ export interface Polled {
  */
 const leaderlessPauseMs = 1000;
 const unreadText =
-  'the connection is not reading the messages that it has received; read them before receiving more';
+  'the client has not read earlier responses on this connection; read them before receiving more messages';
 const nothing = done<Polled>({ deliveries: [], release: () => undefined, giveBack: () => undefined });
 
 /**

@@ -91,7 +91,11 @@ export class Subscription {
     if (request.kind !== 'done') return request;
     const topic = await this.lookUpTopic(operationLimits(call));
     if (topic.kind !== 'done') return topic;
-    if (!isReadable(topic.value)) return new Rejected('topicNotReadable', 'no readable queue');
+    if (!isReadable(topic.value))
+      return new Rejected(
+        'topicNotReadable',
+        "no readable queue: the topic's permission does not allow reading",
+      );
     return longPoll(
       this.#state,
       topic.value.type === 'FIFO' ? withAttemptId(request.value) : request.value,

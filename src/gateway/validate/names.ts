@@ -96,7 +96,7 @@ export function groupKey(resource: ResourceName | null | undefined, namespace: s
     check(name, groupCharsMax) ??
     namespaceFault(effective) ??
     (topicFolder(deadLetterKey(group)).length > fileNameBytesMax
-      ? 'is too long for the name of a dead-letter topic in its namespace; % and | count three times'
+      ? 'is too long to form its dead-letter topic name, which includes the namespace (each % or | counts as three characters)'
       : undefined) ??
     (systemGroups.has(name) || name.startsWith('CID_RMQ_SYS_') || name.startsWith('CID_ONSAPI_')
       ? 'is reserved for the system'

@@ -364,7 +364,10 @@ export class MessageScan {
 
   #checkTimes(nowMs: number): void {
     if (this.deliveryMs !== undefined && this.deliveryMs > nowMs + this.delayMsMax)
-      reject('deliveryTime', `the delivery time is more than ${formatDuration(this.delayMsMax)} ahead`);
+      reject(
+        'deliveryTime',
+        `the delivery time is more than ${formatDuration(this.delayMsMax)} in the future`,
+      );
     if (this.#recoveryMs > limits.recoveryMs)
       reject('badRequest', `orphaned_transaction_recovery_duration is above ${limits.recoveryMs / 1000} s`);
   }

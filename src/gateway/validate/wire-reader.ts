@@ -58,7 +58,7 @@ export class WireReader {
     const start = this.at;
     const value = this.varint(end);
     const bytes = this.at - start;
-    if (bytes > 5 && bytes < 10) throw malformed('a number is padded');
+    if (bytes > 5 && bytes < 10) throw malformed('a 32-bit varint is encoded with too many bytes');
     return value;
   }
 
@@ -66,7 +66,7 @@ export class WireReader {
   #short(end: number): number {
     const start = this.at;
     const value = this.varint(end);
-    if (this.at - start > 5) throw malformed('a number is padded');
+    if (this.at - start > 5) throw malformed('a 32-bit varint is encoded with too many bytes');
     return value;
   }
 

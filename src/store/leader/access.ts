@@ -50,7 +50,7 @@ export class AccessProcessor {
       bytes: changeBytes,
       encode: (nowMs) => encodeCommand({ kind: 'changeAccess', change: { ...change, ...stamp(nowMs) } }),
       applied: () => {
-        // If a deletion of the user was logged first, this change had no effect.
+        // If a deletion of the user was committed first, this change had no effect.
         if (!users.has(change.user) && change.kind !== 'deleteUser') return reply(withoutUser(change));
         const record = records.get(change.user);
         return reply(done(record === undefined || settingsSync.isOff ? null : adoptionOf(record)));

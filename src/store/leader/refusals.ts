@@ -79,5 +79,8 @@ export function cooldownRefusal({ name, placement }: TopicConfig, nowMs: number)
     leftMs > 0
       ? `less than a minute ago; try again in ${Math.ceil(leftMs / 1000)} s`
       : 'and stays in cooldown until all its broker groups have had a leader for 60 s; see flotilla cluster health';
-  return refused('CHANGE_PENDING', `topic ${name} was moved or given more queues ${why}`);
+  return refused(
+    'CHANGE_PENDING',
+    `topic ${name} cannot be changed yet: it was moved or its queue count was increased ${why}`,
+  );
 }

@@ -257,7 +257,7 @@ export class LeaderSession implements BrokerGroupLeader {
     return this.checks.overdue;
   }
 
-  /** While this flag is set, new messages are refused. Commands that let retention free space are still logged (S16). */
+  /** While this flag is set, new messages are refused. Commands that let retention free space are still accepted (S16). */
   set diskFull(on: boolean) {
     this.#context.diskFull = on;
   }
@@ -349,7 +349,7 @@ export class LeaderSession implements BrokerGroupLeader {
       else reply(false);
     });
   }
-  /** Logs a new floor, which lets every replica delete the segments below it. Only retention calls this method. */
+  /** Commits a new floor, which lets every replica delete the segments below it. Only retention calls this method. */
   advanceFloor(floor: { readonly index: number; readonly position: number }, reply: Reply<null>): void {
     const work = commandWork({
       bytes: 64,

@@ -112,7 +112,7 @@ export class SettingsSync {
   }
 
   /**
-   * Returns `{ stamp }` with the version for a change that is about to be logged, or an empty object while settings sync is off.
+   * Returns `{ stamp }` with the version for a change that is about to be proposed, or an empty object while settings sync is off.
    * @param knownMs the highest timestamp among the versions in the record that is being changed
    */
   stamp(nowMs: number, knownMs: number): { readonly stamp?: RecordVersion } {

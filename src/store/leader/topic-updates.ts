@@ -52,7 +52,7 @@ function typeProblem({ config }: TopicState, { name, type }: TopicUpdate): Outco
 }
 
 /**
- * Logs one topic update. Messages logged before the update use the old number of queues, and later messages use the new number.
+ * Appends one topic update to the Raft log. Earlier messages use the old number of queues, and later messages use the new number.
  * The mapping of message groups to queues therefore changes exactly at the update's position in the log.
  */
 class UpdateWork implements Work {
@@ -122,6 +122,6 @@ function queuesProblem(topic: TopicState, tail: Tail, wanted: number): Outcome<n
   if (tail.placement !== versionOf(topic.config))
     return refused('CHANGE_PENDING', `topic ${name} is moving to other broker groups; retry later`);
   if (topic.growths.length < growthsMax) return undefined;
-  const text = `topic ${name} has already been given more queues ${growthsMax} times; wait until retention deletes the older messages`;
+  const text = `the queue count of FIFO topic ${name} has already been increased ${growthsMax} times, which is the limit; retry after retention has deleted the messages from before the first increase`;
   return refused('LIMIT_EXCEEDED', text);
 }

@@ -213,7 +213,7 @@ function nameProblem({ name, type }: TopicConfig): Outcome<never> | undefined {
   if (type !== 'NORMAL' && (isExpiredTopic(name) || groupOfDeadLetters(name) !== undefined))
     return refused(
       'INVALID_ARGUMENT',
-      `topic ${name} stores messages of every type, so its type must be NORMAL`,
+      `topic ${name} holds dead letters or expired transactions, so its type must be NORMAL`,
     );
   return undefined;
 }
@@ -228,7 +228,7 @@ function holdersOf({ config: { placement } }: TopicState, groupName: string): re
 
 /** Returns the refusal for a topic that already exists, but not in the requested broker groups. */
 function existsElsewhere(topic: string, holders: readonly string[]): Outcome<never> {
-  return refused('TOPIC_EXISTS', `topic ${topic} exists in broker group ${holders.join(', ')}`);
+  return refused('TOPIC_EXISTS', `topic ${topic} already exists in broker group ${holders.join(', ')}`);
 }
 
 /**

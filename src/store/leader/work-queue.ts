@@ -28,7 +28,7 @@ export interface Work {
   readonly share?: Share;
   /**
    * Adds the request's records to the log entry that is being built. Returns false if the reply has already been sent and
-   * nothing needs to be logged. To wait for all earlier log entries without logging anything, add no records and return true.
+   * nothing needs to be appended. To wait for all earlier log entries without writing anything, add no records and return true.
    */
   emit(draft: DraftBuilder): boolean;
   /** Reverts the effects of `emit` if the log entry could not be proposed. The requests in one entry are undone newest first. */
@@ -109,7 +109,7 @@ export class WorkQueue {
 
   /**
    * Builds the next log entry to propose, with at most about `bytesMax` bytes but at least one request. Returns undefined if
-   * there is nothing to log, or if the previous result has not been passed to `proposed` or `refused` yet.
+   * there is nothing to propose, or if the previous result has not been passed to `proposed` or `refused` yet.
    */
   gather(bytesMax: number): BatchDraft | undefined {
     if (this.#gathered !== undefined) return undefined;

@@ -127,7 +127,7 @@ test.serial('a quota holds at every broker and does not affect other topics', as
   for (const refusal of refusals)
     t.deepEqual(refusal, {
       code: 'TOO_MANY_REQUESTS',
-      message: 'QUOTA_EXCEEDED: topic limited has a max-send-rate of 1 messages per second',
+      message: 'QUOTA_EXCEEDED: topic limited has a max-send-rate of 1 message per second',
     });
   let counted = 0;
   for (const { adminAddress } of raw().cluster.brokers) {

@@ -156,7 +156,10 @@ test('no topic is created while the topics of an unavailable broker group are un
   clock.advance(60_000);
   const outcome = await ask(createTopic, topic('new'), { passMs: 300 });
   t.like(outcome, { kind: 'refused', code: 'NO_LEADER' });
-  t.regex(outcome.kind === 'refused' ? outcome.message : '', /"g1" .* may have topic new.*forget g1/);
+  t.regex(
+    outcome.kind === 'refused' ? outcome.message : '',
+    /whether topic new exists.*"g1" has no leader.*forget g1/,
+  );
   t.false(leaders.get('g0')?.topics.has('new'));
   view.set(info('g0'));
   t.like(await ask(createTopic, topic('new')), { kind: 'done' }, 'the group is forgotten');

@@ -176,7 +176,7 @@ test('creating an existing topic in other broker groups reports where it is', as
     t.deepEqual(await groups.ask(groups.gateway(), createTopic, wanted), {
       kind: 'refused',
       code: 'TOPIC_EXISTS',
-      message: 'topic orders exists in broker group g0, g1',
+      message: 'topic orders already exists in broker group g0, g1',
     });
   }
 });

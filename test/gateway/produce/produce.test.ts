@@ -112,7 +112,7 @@ test('the stream is not read while too many frames wait', async (t) => {
 test('an exhausted quota refuses the frame, and the stream continues', async (t) => {
   const { leader, address } = await serve(t);
   const stream = await connect(t, address);
-  const exceeded = refused('QUOTA_EXCEEDED', 'topic t has a max-send-rate of 1 messages per second');
+  const exceeded = refused('QUOTA_EXCEEDED', 'topic t has a max-send-rate of 1 message per second');
   leader.answerSend = () => exceeded;
   t.deepEqual(await send(stream, message('t', 'id-1')), exceeded);
   leader.answerSend = undefined;

@@ -10,7 +10,7 @@ const pendingMax = 1024;
  * @throws FlotillaError INVALID_ARGUMENT, or any error that the codec throws
  */
 export function bodyOf<In>(to: To<In>, value: In): Plain | Promise<Plain> {
-  if (typeof to === 'string') return checked(value, 'a topic without a codec takes');
+  if (typeof to === 'string') return checked(value, 'the topic has no codec, so the value must be');
   const body = to.codec.encodeAsync === undefined ? to.codec.encode(value) : to.codec.encodeAsync(value);
   const subject = 'the codec must return';
   if (body instanceof Promise && to.codec.encodeAsync !== undefined)

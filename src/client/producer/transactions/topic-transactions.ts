@@ -192,6 +192,6 @@ export class TopicTransactions<In, Out> implements Transactions<In> {
 function afterWork(error: unknown, messageId: string): unknown {
   if (FlotillaError.is(error, ...isOver)) return error;
   const { message } = asFlotillaError(error);
-  const text = `the work is done, and the cluster will call \`check\` to resolve the transaction, because the commit failed: ${message}`;
+  const text = `the local transaction succeeded, but committing its message failed (${message}); the cluster will call \`check\` to resolve the transaction`;
   return new FlotillaError('OUTCOME_UNKNOWN', text, { cause: error, messageId });
 }

@@ -19,7 +19,7 @@ import { unaryMethod } from '../unary-method.ts';
 const stopping = refused('CLOSED', 'the server is stopping');
 const notReading = refused(
   'OVERLOADED',
-  'the connection is not reading the messages that it was sent; read them first',
+  'the client has not read earlier responses on this connection; read them before requesting more messages',
 );
 
 /** Serves `flotilla.v1.Read`. */

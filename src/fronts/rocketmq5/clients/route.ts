@@ -55,7 +55,11 @@ export async function queryAssignment(
   throwIfRefused(caller.authorize('sub', 'topic', key));
   throwIfRefused(caller.authorize('sub', 'group', groupKey(request.group, namespace)));
   const topic = unwrap(await caller.topic(key, operationLimits(context)));
-  if (!isReadable(topic)) throw new Rejected('topicNotReadable', 'no readable queue');
+  if (!isReadable(topic))
+    throw new Rejected(
+      'topicNotReadable',
+      "no readable queue: the topic's permission does not allow reading",
+    );
   const assignments = pseudoBrokers(requireBrokers(caller.view, key), {
     hasTls,
     ...quirksOfCaller(context),

@@ -45,6 +45,7 @@ function sendFailure(outcome: Exclude<Outcome<never>, { kind: 'done' }>, topic: 
   const status = failureStatus(outcome, sendFailures);
   const code = outcome.kind === 'refused' ? outcome.code : undefined;
   if (code === 'TOPIC_NOT_FOUND') return { ...status, message: `topic ${topic} does not exist` };
-  if (code === 'TOPIC_FORBIDDEN') return { ...status, message: 'no writable queue' };
+  if (code === 'TOPIC_FORBIDDEN')
+    return { ...status, message: 'no writable queue: clients are not allowed to write to this topic' };
   return code === 'TOPIC_TYPE_MISMATCH' ? { ...status, message: outcome.message } : status;
 }

@@ -130,7 +130,7 @@ export function acceptLink(
   };
   for (const [key, value] of Object.entries(expected)) {
     if (only(metadata, key) !== value) {
-      return { ok: false, reason: `${key} is "${only(metadata, key)}", this broker is "${value}"` };
+      return { ok: false, reason: `${key} is "${only(metadata, key)}", but this broker expects "${value}"` };
     }
   }
   const { known } = advertisedFormats(metadata);

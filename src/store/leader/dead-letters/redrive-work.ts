@@ -41,7 +41,7 @@ interface Step {
  */
 export const deadLettersInUse = refused(
   'OVERLOADED',
-  'the consumer group is receiving its dead letters, so none were redriven; retry later',
+  'no dead letters were redriven, because a consumer in the group is receiving them; retry later',
 );
 
 /** Redrives a batch of dead letters. A single log entry stores the redriven messages and acknowledges the dead letters. */

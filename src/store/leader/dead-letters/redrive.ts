@@ -73,8 +73,8 @@ export class RedriveProcessor {
 
   /**
    * Redrives one batch of dead letters. Normally, a single log entry stores a redriven message and acknowledges its dead letter.
-   * If the target is a FIFO queue in another broker group, the leader first sends the message there and then logs the ack. The
-   * message may then be sent more than once, but the other broker group deduplicates it by id.
+   * If the target is a FIFO queue in another broker group, the leader first sends the message there and then commits the ack.
+   * The message may then be sent more than once, but the other broker group deduplicates it by id.
    */
   redrive(request: RedriveRequest, reply: Reply<RedriveResult>): void {
     const refusal = this.#context.closed ? notLeader : this.#sends.refusal();

@@ -34,9 +34,10 @@ export interface Parcel {
 
 /**
  * Migrates delayed messages and open transactions to other broker groups. Three steps move each message exactly once:
- * 1. The source logs the message's destination. From then on, the source no longer delivers, commits or cancels the message.
+ * 1. The source records the message's destination in its Raft log. From then on, it no longer delivers, commits or cancels the
+ *    message.
  * 2. The destination stores the message. The message may arrive more than once, so the destination deduplicates it by id.
- * 3. The source logs that the message has arrived.
+ * 3. The source records in its Raft log that the message has arrived.
  *
  * The migrations in flight are part of the replicated state, so a new leader resumes where the previous leader stopped.
  */
@@ -109,7 +110,7 @@ export class MigrationProcessor {
     return parcels;
   }
 
-  /** Records in the log that the destination broker group has stored the messages. If logging fails, they are sent again later. */
+  /** Records in the log that the destination broker group has stored the messages. If the write fails, they are resent later. */
   end({ messages }: Parcel): Promise<void> {
     return this.#log('carried', messages);
   }

@@ -46,7 +46,10 @@ export class RecallProcessor {
     if (topic === undefined) return noTopic(name);
     const waiting = delays.find(idHash, 0);
     if (delays.migrating.has(waiting)) return beingMigrated;
-    if (waiting >= 0) return unknown('the message is being delivered to its queue');
+    if (waiting >= 0)
+      return unknown(
+        'the recall may be too late, because the message is being delivered; retry to get the result',
+      );
     const slot = findInIncarnation(ids, topic, { data: idHash, at: 0 });
     if (slot < 0) return refused('RECALL_INVALID', 'no delayed message with this id is pending');
     if (ids.queueIdAt(slot) === notInQueue) return done(null);

@@ -87,7 +87,10 @@ export class TransactionProcessor {
     const { messages } = this.pending;
     const open = messages.find(idHash, 0);
     if (messages.migrating.has(open)) return beingMigrated;
-    if (open >= 0) return unknown('the transaction is about to end');
+    if (open >= 0)
+      return unknown(
+        'the transaction is already being committed, rolled back or expired; retry to get the result',
+      );
     const slot = findInIncarnation(ids, topic, { data: idHash, at: 0 });
     if (slot < 0)
       return refused(

@@ -204,7 +204,11 @@ function close(ack: OpenAck, failure: Outcome<never> | undefined): void {
   ack.open -= 1;
   if (ack.open > 0) return;
   const partial = ack.failure?.kind === 'refused' && ack.effective;
-  ack.reply(partial ? unknown('some of the entries were acknowledged') : (ack.failure ?? done(ack.results)));
+  ack.reply(
+    partial
+      ? unknown('only some of the messages were acknowledged; retry the request')
+      : (ack.failure ?? done(ack.results)),
+  );
 }
 
 /** Collects the acks of one consumer group on one queue, and writes them to the log as a single command. */

@@ -13,7 +13,7 @@ import { isAsSeen } from './seen-progress.ts';
 
 /*
  * Leases. A lease hides a delivered message from the rest of its consumer group until the message is acknowledged or the lease
- * expires. The leader picks the messages (`../waiting-receives`), this folder logs the commands that grant, change and end
+ * expires. The leader picks the messages (`../waiting-receives`), this folder proposes the commands that grant, change and end
  * leases, and `QueueProgress` (`src/store/progress.ts`) applies those commands on every replica.
  *
  * The leader maintains these invariants. The rule ids refer to docs/rules.md.
@@ -23,10 +23,11 @@ import { isAsSeen } from './seen-progress.ts';
  *   lease generations that it expects, and the leader delivers only the messages whose lease was actually granted (`isGranted`).
  * - No lease command follows the deletion of its topic or consumer group in the log, because the command would recreate the
  *   deleted progress at a stale offset (`isAsSeen`).
- * - Expiry is not logged. The leader decides it with a clock that never goes back (R46), and an expired lease stays in the state
- *   until it is replaced or acknowledged.
- * - Renewal is not logged either. An auto-renewed lease lasts while its client is connected, up to `autoRenewMaxMs`. If the
- *   client may have missed the receive response, the leader logs the lease as doubtful and stops renewing it.
+ * - Expiry is not written to the Raft log. The leader decides it with a clock that never goes back (R46), and an expired lease
+ *   stays in the state until it is replaced or acknowledged.
+ * - Renewal is not written to the Raft log either. An auto-renewed lease lasts while its client is connected, up to
+ *   `autoRenewMaxMs`. If the client may have missed the receive response, the leader commits a command that marks the lease as
+ *   doubtful, and stops renewing it.
  * - In a FIFO topic, a message is delivered only together with, or after the ack of, every earlier message of its message group.
  * - A message that has used all its attempts is not redelivered. Its dead letter and its ack share one log entry, so it is
  *   neither lost nor left in both places.
@@ -50,8 +51,8 @@ export interface LeaseEnd {
   applied(): void;
   failed(outcome: Outcome<never>): void;
   /**
-   * Called if no lease command was logged. That happens if the topic or consumer group is being deleted or was recreated, or if
-   * an earlier lease command for the same queue was dropped.
+   * Called if no lease command was appended to the Raft log. That happens if the topic or consumer group is being deleted or was
+   * recreated, or if an earlier lease command for the same queue was dropped.
    */
   stale(): void;
 }

@@ -104,7 +104,7 @@ export class ResetProcessor {
   }
 
   /**
-   * Starts a reset by blocking lease changes and logging a no-op command. Once the no-op is applied, every lease change that was
+   * Starts a reset by blocking lease changes and proposing a no-op command. Once the no-op is applied, every lease change that was
    * in flight has been applied too.
    */
   #begin(reset: Reset): void {
@@ -159,8 +159,8 @@ export class ResetProcessor {
   }
 
   /**
-   * If the consumer group is new and is configured to start at the end of the topic, logs its start offsets for the queues that
-   * the reset does not name. After the reset, the consumer group no longer counts as new, so it would otherwise consume those
+   * If the consumer group is new and is configured to start at the end of the topic, commits its start offsets for the queues
+   * that the reset does not name. After the reset, the consumer group no longer counts as new, so it would otherwise consume those
    * queues from their first message.
    */
   #beginOthers(draft: DraftBuilder, { topic, group, targets }: Reset): void {

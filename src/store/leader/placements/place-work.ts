@@ -11,7 +11,7 @@ import type { DraftBuilder, Work } from '../work-queue.ts';
 const workBytes = 1024;
 
 /**
- * Logs a new placement for an existing topic. Slices change owners at the command's position in the log. From that position on,
+ * Commits a new placement for an existing topic. Slices change owners at the command's position in the log. From that position on,
  * new messages that were routed by an older placement are refused.
  */
 export class PlaceWork implements Work {
@@ -48,7 +48,7 @@ export class PlaceWork implements Work {
     const isOutgrown = type === 'FIFO' && this.#config.queues < tail.queues;
     const isOvertaken = this.#replaces !== tail.placement || isOutgrown;
     if (this.#replaces !== undefined && isOvertaken) {
-      this.#reply(refused('CHANGE_PENDING', `another change of topic ${name} is in progress`));
+      this.#reply(refused('CHANGE_PENDING', `another change to topic ${name} is in progress; retry later`));
       return false;
     }
     // This placement or a newer one may be in flight, so reply only after the entries in flight are applied.

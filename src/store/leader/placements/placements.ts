@@ -247,7 +247,7 @@ export class PlacementProcessor {
     return deletedConfig !== undefined && versionOf(deletedConfig) === placement?.version;
   }
 
-  /** Logs a start at the topic's first message for each of the given consumer groups that has no progress on the topic yet. */
+  /** Commits start offsets at the topic's first message for each given consumer group that has no progress on the topic yet. */
   #begin(name: string, consumers: readonly string[], reply: Reply<null>): void {
     const topic = this.#sends.topic(name);
     const beginners = topic === undefined ? [] : consumers.filter((group) => !topic.groups.has(group));

@@ -7,7 +7,10 @@ import type { SendProcessor } from './sends.ts';
 
 const nothing: SendResult = { queueIds: [], queueOffsets: [] };
 /** The refusal to use while an earlier attempt at the same send may still be stored. Gateways retry NO_LEADER until their deadline. */
-const undecided = refused('NO_LEADER', 'an earlier attempt to send the message is still waiting for the log');
+const undecided = refused(
+  'NO_LEADER',
+  'an earlier attempt to send this message is not committed yet and may still succeed; retry with the same message id',
+);
 
 /**
  * Checks whether this broker group has already stored the messages of a send, and stores nothing. The reply is one of these:

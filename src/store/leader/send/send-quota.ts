@@ -68,7 +68,8 @@ export class SendQuota {
     const quota = this.usedUp(nowMs) ?? (this.#messages === undefined ? 'send-bytes' : 'send-rate');
     this.#refusals.count(quota);
     const { maxSendRate = 0, maxSendBytes = 0, name } = this.config;
-    const limit = quota === 'send-rate' ? `${maxSendRate} messages` : `${maxSendBytes} bytes`;
+    const [most, unit] = quota === 'send-rate' ? [maxSendRate, 'message'] : [maxSendBytes, 'byte'];
+    const limit = `${most} ${unit}${most === 1 ? '' : 's'}`;
     return refused('QUOTA_EXCEEDED', `topic ${name} has a max-${quota} of ${limit} per second`);
   }
 

@@ -278,7 +278,13 @@ export class SendWork implements Work {
 
   failed(outcome: Outcome<never>): void {
     const sure = outcome.kind !== 'refused' || !this.#duplicatesInFlight;
-    this.#respond(sure ? outcome : unknown('an earlier attempt to send the message is still in flight'));
+    this.#respond(
+      sure
+        ? outcome
+        : unknown(
+            'an earlier attempt to send the message is still in flight and may succeed; retry with the same message id',
+          ),
+    );
   }
 
   #result(): Outcome<SendResult> {

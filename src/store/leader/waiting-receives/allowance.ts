@@ -7,12 +7,13 @@ const maxRunBatch = 8192;
 const maxResponseBytes = 16 * 1024 * 1024;
 /**
  * The maximum number of ConsumeQueue entries that one receive scans for messages that match its filter. At this limit, the leader
- * logs the consumer group's progress before it scans further.
+ * writes the consumer group's progress to the Raft log before it scans further.
  */
 const maxScan = 8192;
 /**
  * The maximum number and total size of the records that one receive reads to evaluate its filter. At either limit, the leader
- * logs the consumer group's progress before it reads further. The limits keep a filter from blocking other requests for long.
+ * writes the consumer group's progress to the Raft log before it reads further. The limits keep a filter from blocking other
+ * requests for long.
  */
 const maxReads = 1024;
 const maxReadBytes = 16 * 1024 * 1024;

@@ -59,8 +59,8 @@ export class LeasesAhead {
   }
 
   /**
-   * Removes a lease command that will not be logged. The queue's later commands are removed too, because their offsets depend on
-   * it.
+   * Removes a lease command that will not be appended to the Raft log. The queue's later commands are removed too, because their
+   * offsets depend on it.
    */
   dropped(picked: Picked): void {
     if (this.#remove(picked, Number.POSITIVE_INFINITY) > 1) mark('leaseDroppedWithAnother');

@@ -45,8 +45,8 @@ const stillWantedMs = 1000;
 
 /**
  * Tracks which ordering barriers each consumer group has passed. A consumer group passes the barrier of a moved FIFO queue when
- * it has consumed all of the queue's messages at the former owner. This state is not logged, because the former owners store the
- * acks durably and a new leader can query them again.
+ * it has consumed all of the queue's messages at the former owner. This state is not replicated, because the former owners store
+ * the acks durably and a new leader can query them again.
  */
 export class PassedBarriers {
   /**

@@ -70,7 +70,10 @@ export class ReceiveProcessor {
     };
   }
 
-  /** Replies as soon as a receive would get messages, without leasing any. A new consumer group's start offsets are logged first. */
+  /**
+   * Replies as soon as a receive would get messages, without leasing any. A new consumer group's start offsets are committed
+   * first.
+   */
   peek(request: PeekRequest, reply: Reply<PeekResult>): () => void {
     const admitted = this.#admit(request, reply);
     if (admitted === undefined) return () => undefined;
@@ -184,7 +187,7 @@ export class ReceiveProcessor {
   }
 
   /**
-   * Logs a new consumer group's start offsets before any reply. From then on, retention keeps the consumer group's messages, and
+   * Commits a new consumer group's start offsets before any reply. From then on, retention keeps the consumer group's messages, and
    * every later leader uses the same offsets.
    */
   #begin(queue: PollQueue): void {

@@ -127,7 +127,7 @@ export class PollQueue {
     return !this.busy.has(queueId) && this.ahead.of(queueId).leases === 0 && !this.beginning;
   }
 
-  /** Whether no receive or reset is in progress on any queue, and no start offsets are being logged. */
+  /** Whether no receive or reset is in progress on any queue, and no start offsets are being committed. */
   get isQuiescent(): boolean {
     return this.busy.size + this.reserved.size === 0 && this.ahead.isEmpty && !this.beginning;
   }
