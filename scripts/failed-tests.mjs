@@ -1,23 +1,23 @@
-/** Lines of what one run of ava tells of its failures; they share them. */
+/** Maximum number of report lines per ava run, shared by all its failures. */
 const linesMax = 80;
-/** Each failure gets so many, however many there are. */
+/** Minimum number of lines per failure, regardless of the number of failures. */
 const linesPerFailureMin = 12;
 const lastLines = 6;
 const failedTest = '✘ [fail]: ';
 const failure = /^([✘◌] |Uncaught exception in |Unhandled rejection in )/;
 
-/** A line of ava without colors and indentation. */
+/** Returns a line of ava's output without colors and indentation. */
 export function textOf(line) {
   // oxlint-disable-next-line no-control-regex
   return line.replaceAll(/\u001B\[[0-9;]*m/g, '').trim();
 }
 
-/** Gathers what one run of ava tells of its failures. */
+/** Collects the failures from the output of one ava run. */
 export class FailedTests {
   /** One line per failure. */
   names = [];
   /**
-   * The end of the output, where ava explains each failure; it begins with a ruler.
+   * The last section of the output, in which ava explains each failure. It begins with a horizontal rule.
    * @readonly
    */
   #parts = [];
@@ -30,7 +30,7 @@ export class FailedTests {
     this.#parts.at(-1)?.push(line);
   }
 
-  /** Why each test failed, shortened alike: a long explanation hides no other. */
+  /** The explanation of each failure. All have the same line limit, so that a long one cannot hide the others. */
   get report() {
     const room = Math.max(linesPerFailureMin, Math.floor(linesMax / Math.max(1, this.names.length)));
     return this.#parts.flatMap((lines) => shortened(lines, room));
@@ -41,7 +41,7 @@ export class FailedTests {
   }
 }
 
-/** The last lines tell where it happened. */
+/** Keeps the last lines, because they show where the failure happened. */
 function shortened(lines, room) {
   const hidden = lines.length - room;
   if (hidden <= 0) return lines;

@@ -1,15 +1,15 @@
-// ava loads this before each test file. It notes how long the file took, for `npm test` to list the slowest.
+// ava loads this before each test file. It records the file's duration, so that `npm test` can list the slowest files.
 import { appendFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 
 const notes = process.env.FLOTILLA_TEST_TIMES;
 if (notes) {
-  // Not the time of the thread: it counts from the start of the process.
-  // Bound now, because tests with a simulated clock replace it.
+  // Subtract a start time, because the clock counts from the start of the process, not of the thread.
+  // Bind the function now, because tests with a simulated clock replace it.
   const now = performance.now.bind(performance);
   const startedMs = now();
   process.on('exit', () => {
-    // Not sooner: ava tells by the first import whether a test file uses it.
+    // Load ava only now, because it uses the first import to detect whether a test file uses it.
     const { file } = createRequire(import.meta.url)('ava').meta;
     appendFileSync(notes, `${JSON.stringify({ file, ms: Math.round(now() - startedMs) })}\n`);
   });

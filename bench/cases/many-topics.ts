@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BenchCase } from '../support/case.ts';
-import { Crowd, type CrowdSize } from '../support/crowd.ts';
+import { FakeFleet, type FleetSize } from '../support/crowd.ts';
 import { processTraffic, processUse } from '../support/proc.ts';
 import type { CaseResult, Numbers } from '../support/result.ts';
 
-const sizes: readonly CrowdSize[] = [
+const sizes: readonly FleetSize[] = [
   { topics: 1_000, groups: 10 },
   { topics: 10_000, groups: 10 },
   { topics: 1_000, groups: 30 },
@@ -27,18 +27,18 @@ export const manyTopics: BenchCase = {
       const title = `${size.topics} topics, ${size.groups} broker groups`;
       log(`  ${title}`);
       const startedAt = performance.now();
-      await using crowd = await Crowd.gather(size, cluster.dataDir);
-      const gathered = {
+      await using fleet = await FakeFleet.start(size, cluster.dataDir);
+      const startup = {
         'gathered s': (performance.now() - startedAt) / 1000,
-        'gathered CPU s': processUse(crowd.pid).cpuMicros / 1e6,
-        'gathered in MiB': processTraffic(crowd.pid).readBytes / 2 ** 20,
-        'gathered out MiB': processTraffic(crowd.pid).writtenBytes / 2 ** 20,
-        'view MiB': (await crowd.watch()) / 2 ** 20,
+        'gathered CPU s': processUse(fleet.pid).cpuMicros / 1e6,
+        'gathered in MiB': processTraffic(fleet.pid).readBytes / 2 ** 20,
+        'gathered out MiB': processTraffic(fleet.pid).writtenBytes / 2 ** 20,
+        'view MiB': (await fleet.watch()) / 2 ** 20,
       };
       results.push({
         name,
         title,
-        numbers: { ...gathered, ...(await measure(crowd, measureMs)) },
+        numbers: { ...startup, ...(await measure(fleet, measureMs)) },
         targets: [],
       });
     }
@@ -46,33 +46,33 @@ export const manyTopics: BenchCase = {
   },
 };
 
-async function measure(crowd: Crowd, measureMs: number): Promise<Numbers> {
+async function measure(fleet: FakeFleet, measureMs: number): Promise<Numbers> {
   await sleep(settleMs);
-  const idle = await useOf(crowd, () => sleep(measureMs));
-  const changing = await useOf(crowd, async () => {
+  const idle = await useOf(fleet, () => sleep(measureMs));
+  const changing = await useOf(fleet, async () => {
     for (let change = 0; change < changes; change++) {
-      crowd.change(change);
+      fleet.change(change);
       await sleep(measureMs / changes);
     }
   });
   let routeBytes = 0;
-  const asking = await useOf(crowd, async () => {
-    let asked = 0;
-    const ask = async (): Promise<void> => {
-      while (asked < routes) routeBytes = await crowd.route(asked++);
+  const routing = await useOf(fleet, async () => {
+    let requested = 0;
+    const requestRoutes = async (): Promise<void> => {
+      while (requested < routes) routeBytes = await fleet.route(requested++);
     };
-    await Promise.all(Array.from({ length: routesInFlight }, ask));
+    await Promise.all(Array.from({ length: routesInFlight }, requestRoutes));
   });
   const more = (use: Use, key: keyof Use): number => use[key] - (idle[key] * use.ms) / idle.ms;
   return {
-    'RSS MiB': processUse(crowd.pid).rssBytes / 2 ** 20,
+    'RSS MiB': processUse(fleet.pid).rssBytes / 2 ** 20,
     'idle CPU %': idle.cpuMicros / idle.ms / 10,
     'idle in KiB/s': idle.readBytes / 1.024 / idle.ms,
     'idle out KiB/s': idle.writtenBytes / 1.024 / idle.ms,
     'change CPU ms': more(changing, 'cpuMicros') / 1000 / changes,
     'change in KiB': more(changing, 'readBytes') / 1024 / changes,
     'change out KiB': more(changing, 'writtenBytes') / 1024 / changes,
-    'route CPU us': more(asking, 'cpuMicros') / routes,
+    'route CPU us': more(routing, 'cpuMicros') / routes,
     'route KiB': routeBytes / 1024,
   };
 }
@@ -85,7 +85,7 @@ interface Use {
 }
 
 /** Returns the resources that the NameServer uses while `work` runs. */
-async function useOf({ pid }: Crowd, work: () => Promise<void>): Promise<Use> {
+async function useOf({ pid }: FakeFleet, work: () => Promise<void>): Promise<Use> {
   const [startedAt, cpu, traffic] = [performance.now(), processUse(pid).cpuMicros, processTraffic(pid)];
   await work();
   const after = processTraffic(pid);

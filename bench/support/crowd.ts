@@ -15,7 +15,7 @@ import { plainDialer } from '../../src/net/dialer.ts';
 import { watchMethod } from '../../src/proto/namesrv.ts';
 import { queueCount } from './rig.ts';
 
-export interface CrowdSize {
+export interface FleetSize {
   readonly topics: number;
   readonly groups: number;
 }
@@ -32,22 +32,22 @@ const lengthOf = (bytes: Buffer): number => bytes.length;
  * A NameServer in its own process, plus stub brokers in this process that only register and watch. Each broker group has three
  * brokers, and every topic is spread over all groups.
  */
-export class Crowd implements AsyncDisposable {
+export class FakeFleet implements AsyncDisposable {
   readonly pid: number;
   readonly #address: string;
   readonly #resources: ResourceStack;
-  readonly #asker: Client;
+  readonly #routeClient: Client;
   readonly #topics: Map<string, TopicConfig>;
   #topicsVersion = 1;
 
   private constructor(
-    { topics, groups }: CrowdSize,
+    { topics, groups }: FleetSize,
     nameServer: { readonly pid: number; readonly address: string; readonly resources: ResourceStack },
   ) {
     this.pid = nameServer.pid;
     this.#address = nameServer.address;
     this.#resources = nameServer.resources;
-    this.#asker = this.#connect();
+    this.#routeClient = this.#connect();
     const configs = Array.from({ length: topics }, (_, topic) =>
       sharedTopic(`topic-${topic}`, namesOf(groups)),
     );
@@ -55,7 +55,7 @@ export class Crowd implements AsyncDisposable {
   }
 
   /** @param folder the directory for the NameServer's log file */
-  static async gather(size: CrowdSize, folder: string): Promise<Crowd> {
+  static async start(size: FleetSize, folder: string): Promise<FakeFleet> {
     await using opening = new ResourceStack();
     const held = opening.use(new HeldPorts());
     const ports = [await held.hold(), await held.hold()];
@@ -76,15 +76,15 @@ export class Crowd implements AsyncDisposable {
     // The stub brokers advertise a reserved port, so that no unrelated process responds at their address.
     const nowhere = `127.0.0.1:${await held.hold()}`;
     const { pid = 0 } = nameServer;
-    const crowd = new Crowd(size, { pid, address, resources: opening.move() });
+    const fleet = new FakeFleet(size, { pid, address, resources: opening.move() });
     try {
-      for (let watcher = 0; watcher < brokersPerGroup * size.groups; watcher++) await crowd.watch();
-      await crowd.#register(size, nowhere);
+      for (let watcher = 0; watcher < brokersPerGroup * size.groups; watcher++) await fleet.watch();
+      await fleet.#register(size, nowhere);
     } catch (error) {
-      await crowd[Symbol.asyncDispose]();
+      await fleet[Symbol.asyncDispose]();
       throw error;
     }
-    return crowd;
+    return fleet;
   }
 
   /** Starts watching the cluster, as a broker does. @returns the size of the full view in bytes */
@@ -109,10 +109,17 @@ export class Crowd implements AsyncDisposable {
     const headers = plainDialer.metadata();
     headers.set('x-mq-client-id', 'crowd');
     return new Promise((resolve, reject) => {
-      this.#asker.makeUnaryRequest(routeMethod, asBytes, lengthOf, request, headers, (error, bytes = 0) => {
-        if (error === null) resolve(bytes);
-        else reject(error);
-      });
+      this.#routeClient.makeUnaryRequest(
+        routeMethod,
+        asBytes,
+        lengthOf,
+        request,
+        headers,
+        (error, bytes = 0) => {
+          if (error === null) resolve(bytes);
+          else reject(error);
+        },
+      );
     });
   }
 
@@ -132,7 +139,7 @@ export class Crowd implements AsyncDisposable {
     return this.#resources[Symbol.asyncDispose]();
   }
 
-  async #register({ groups }: CrowdSize, nowhere: string): Promise<void> {
+  async #register({ groups }: FleetSize, nowhere: string): Promise<void> {
     const brokerGroups = namesOf(groups);
     for (const group of brokerGroups) {
       const leader = `${group}-0`;

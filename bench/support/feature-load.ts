@@ -68,8 +68,8 @@ export async function callCost(rig: Rig, topic: string): Promise<number> {
 export async function transactionCost(rig: Rig, topic: string): Promise<number> {
   const stamp = stampWith(topic, { half: true });
   return eachCall(rig, async (sender) => {
-    const answer = await sender.call('SendMessage', stamp.request([rig.ids.next()]));
-    const [entry] = answer === undefined ? [] : decodeSendResponse(answer).entries;
+    const response = await sender.call('SendMessage', stamp.request([rig.ids.next()]));
+    const [entry] = response === undefined ? [] : decodeSendResponse(response).entries;
     if (entry?.code !== okCode) throw new Error('a half message was not stored');
     const commit = endTransactionRequest(topic, entry.transactionId, 'commit');
     const ended = await sender.call('EndTransaction', commit);

@@ -9,10 +9,10 @@ export const oneOffsetPerValue: HistoryCheck = {
   run(facts) {
     const list = new ViolationList();
     const places = new Map<string, { at: Position; event: number }>();
-    const told: { value: string; offset: number; event: number }[] = [];
+    const reported: { value: string; offset: number; event: number }[] = [];
     forEachClaim(facts, (at, { value, event }) => {
       if (at.queue < 0) {
-        if (at.offset >= 0) told.push({ value, offset: at.offset, event });
+        if (at.offset >= 0) reported.push({ value, offset: at.offset, event });
         return;
       }
       const first = places.get(value);
@@ -21,12 +21,12 @@ export const oneOffsetPerValue: HistoryCheck = {
         list.add(`${value} is at ${placeName(first.at)} and at ${placeName(at)}`, [first.event, event]);
       }
     });
-    for (const { value, offset, event } of told) {
+    for (const { value, offset, event } of reported) {
       const known = places.get(value);
       if (known !== undefined && known.at.offset !== offset) {
         list.add(`${value} was acknowledged at offset ${offset} and is at ${placeName(known.at)}`, [event]);
       }
     }
-    return list.result({ values: places.size, lateRepeats: facts.lateRepeats });
+    return list.result({ values: places.size, lateRepeats: facts.lateDuplicates });
   },
 };

@@ -17,7 +17,7 @@ export const noSkip: HistoryCheck = {
     for (const { group, value, at, event } of facts.receipts) {
       if (event !== receive.event) receive = { event, last: new Highest() };
       if (at.offset <= receive.last.of(at.queue))
-        list.add(`${group} got ${value} at ${placeName(at)} after a later one`, [event]);
+        list.add(`${group} received ${value} at ${placeName(at)} after a later one`, [event]);
       receive.last.raise(at);
       const known = getOrInsert(groups, group, () => ({ highest: new Highest(), seen: new Set() }));
       known.highest.raise(at);

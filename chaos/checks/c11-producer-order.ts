@@ -48,8 +48,9 @@ function judge(
 
 function placesByQueue(facts: Facts, op: SendOp): Map<number, number[]> {
   const queues = new Map<number, number[]>();
-  op.at.forEach((told, index) => {
-    const at: Position | undefined = told.queue >= 0 ? told : facts.positionOf(op.values[index] ?? '');
+  op.at.forEach((reported, index) => {
+    const at: Position | undefined =
+      reported.queue >= 0 ? reported : facts.positionOf(op.values[index] ?? '');
     if (at === undefined) return;
     getOrInsert(queues, at.queue, () => []).push(at.offset);
   });

@@ -9,16 +9,20 @@ export const tailReachable: HistoryCheck = {
   run(facts) {
     const list = new ViolationList();
     const groups = receivedByGroup(facts);
-    let repeats = facts.receipts.length;
+    let redeliveries = facts.receipts.length;
     for (const [group, received] of groups) {
-      repeats -= received.size;
+      redeliveries -= received.size;
       for (const op of facts.sends) {
         if (op.outcome !== 'ok' || !facts.isWanted(group, op)) continue;
         const unseen = op.values.filter((value) => !received.has(value) && facts.isKept(value));
         for (const value of unseen) list.add(`${group} never received ${value}`, op.events);
       }
     }
-    return list.result({ groups: groups.size, received: facts.receipts.length - repeats, repeats });
+    return list.result({
+      groups: groups.size,
+      received: facts.receipts.length - redeliveries,
+      repeats: redeliveries,
+    });
   },
 };
 

@@ -13,15 +13,15 @@ export const floor: HistoryCheck = {
       list.add(text, [before.event, after.event]);
     }
     const highest = new Map<number, { floor: number; event: number }>();
-    for (const { queue, floor: told, event } of facts.bounds)
-      if (told > (highest.get(queue)?.floor ?? -1)) highest.set(queue, { floor: told, event });
+    for (const { queue, floor: reported, event } of facts.bounds)
+      if (reported > (highest.get(queue)?.floor ?? -1)) highest.set(queue, { floor: reported, event });
     for (const replica of facts.replicas.values()) {
       for (const [queue, log] of replica.queues) {
-        const told = highest.get(queue);
-        if (told !== undefined && log.floor < told.floor)
+        const reported = highest.get(queue);
+        if (reported !== undefined && log.floor < reported.floor)
           list.add(
-            `q${queue} of ${replica.node} begins at ${log.floor}, but an earlier read returned floor ${told.floor}`,
-            [told.event, ...log.events],
+            `q${queue} of ${replica.node} begins at ${log.floor}, but an earlier read returned floor ${reported.floor}`,
+            [reported.event, ...log.events],
           );
         if (log.floor !== facts.floorOf(queue))
           list.add(

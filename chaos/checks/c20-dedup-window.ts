@@ -6,10 +6,10 @@ export const dedupWindow: HistoryCheck = {
   title: 'retried sends store their messages once',
   run(facts) {
     const list = new ViolationList();
-    let repeated = 0;
+    let retried = 0;
     for (const op of facts.sends) {
       if (op.attempts < 2) continue;
-      repeated++;
+      retried++;
       for (const replica of facts.replicas.values()) {
         const twice = op.values.filter((value) => replica.positionsOf(value).length > 1);
         for (const value of twice)
@@ -24,6 +24,6 @@ export const dedupWindow: HistoryCheck = {
           list.add(`${value}, sent ${op.attempts} times, is stored in ${groups.join(' and ')}`, op.events);
       }
     }
-    return list.result({ repeated });
+    return list.result({ repeated: retried });
   },
 };

@@ -1,5 +1,5 @@
 import { clockSlackNs, ViolationList, type HistoryCheck } from './check.ts';
-import { deliveryKey, type ConsumerAnswer, type Receipt } from './consumption.ts';
+import { deliveryKey, type Settlement, type Receipt } from './consumption.ts';
 import type { RecordedFault, Facts } from './facts.ts';
 
 /** The cause of a redelivery. All causes except `returned` and `untold` require an expired lease. */
@@ -18,7 +18,7 @@ type Cause =
  * A message is not redelivered to a consumer group after a successful acknowledgement, or while one of the group's consumers
  * holds its lease. Other redeliveries are allowed and are counted by cause.
  */
-export const explainedRepeats: HistoryCheck = {
+export const explainedRedeliveries: HistoryCheck = {
   id: 'C21',
   title: 'every redelivery has a cause',
   run(facts) {
@@ -31,7 +31,7 @@ export const explainedRepeats: HistoryCheck = {
       unacknowledged: 0,
       untold: 0,
     };
-    const answers = facts.consumption.answersByDelivery();
+    const settlements = facts.consumption.settlementsByDelivery();
     const last = new Map<string, Receipt>();
     for (const seen of facts.receipts) {
       const key = deliveryKey(seen);
@@ -39,7 +39,10 @@ export const explainedRepeats: HistoryCheck = {
       last.set(key, seen);
       if (before === undefined) continue;
       counts.repeats++;
-      const cause = judge({ before, seen, answers: answers.get(key) ?? [], faults: facts.faults }, list);
+      const cause = judge(
+        { before, seen, settlements: settlements.get(key) ?? [], faults: facts.faults },
+        list,
+      );
       if (cause !== undefined) counts[cause]++;
     }
     return list.result(counts);
@@ -47,17 +50,17 @@ export const explainedRepeats: HistoryCheck = {
 };
 
 function judge(
-  repeat: {
+  redelivery: {
     readonly before: Receipt;
     readonly seen: Receipt;
-    readonly answers: readonly ConsumerAnswer[];
+    readonly settlements: readonly Settlement[];
     readonly faults: Facts['faults'];
   },
   list: ViolationList,
 ): Cause | undefined {
-  const { before, seen, answers, faults } = repeat;
-  const settled = answers.find(({ kind, effect, endedAt }) => {
-    return kind === 'ack' && effect === 'sure' && endedAt < seen.askedAt;
+  const { before, seen, settlements, faults } = redelivery;
+  const settled = settlements.find(({ kind, effect, endedAt }) => {
+    return kind === 'ack' && effect === 'sure' && endedAt < seen.requestedAt;
   });
   if (settled !== undefined) {
     list.add(`${seen.group} received ${seen.value} again after it had acknowledged it`, [
@@ -66,10 +69,12 @@ function judge(
     ]);
     return undefined;
   }
-  const between = answers.filter(({ invokedAt }) => invokedAt >= before.askedAt && invokedAt < seen.time);
+  const between = settlements.filter(
+    ({ invokedAt }) => invokedAt >= before.requestedAt && invokedAt < seen.time,
+  );
   if (between.some(({ kind, effect }) => kind === 'return' && effect !== 'none')) return 'returned';
   if (before.hidden === undefined) return 'untold';
-  if (seen.time - before.askedAt < before.hidden - clockSlackNs) {
+  if (seen.time - before.requestedAt < before.hidden - clockSlackNs) {
     list.add(`${seen.group} received ${seen.value} again while one of its consumers held it`, [
       before.event,
       seen.event,
@@ -81,5 +86,5 @@ function judge(
 }
 
 function overlaps(fault: RecordedFault, before: Receipt, seen: Receipt): boolean {
-  return fault.startedAt < seen.time && fault.endedAt > before.askedAt;
+  return fault.startedAt < seen.time && fault.endedAt > before.requestedAt;
 }

@@ -108,7 +108,7 @@ class Reader {
 /** Returns the start time (ns) of the first acknowledgement that may have taken effect, by consumer group and value. */
 function firstAcks(facts: Facts): Map<string, Map<string, number>> {
   const found = new Map<string, Map<string, number>>();
-  for (const { kind, effect, group, value, invokedAt } of facts.consumption.answers) {
+  for (const { kind, effect, group, value, invokedAt } of facts.consumption.settlements) {
     if (kind !== 'ack' || effect === 'none') continue;
     const times = getOrInsert(found, group, () => new Map<string, number>());
     times.set(value, Math.min(times.get(value) ?? Infinity, invokedAt));

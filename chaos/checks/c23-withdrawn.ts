@@ -8,9 +8,9 @@ export const withdrawn: HistoryCheck = {
   run(facts) {
     const list = new ViolationList();
     const counts = { gone: 0, kept: 0, unknown: 0 };
-    for (const [value, { fate, event }] of facts.withdrawals) {
-      counts[fate]++;
-      if (fate !== 'gone') continue;
+    for (const [value, { outcome, event }] of facts.withdrawals) {
+      counts[outcome]++;
+      if (outcome !== 'gone') continue;
       for (const replica of facts.replicas.values()) {
         const [at] = replica.positionsOf(value);
         if (at !== undefined)
@@ -19,7 +19,7 @@ export const withdrawn: HistoryCheck = {
     }
     for (const { group, value, event } of facts.receipts) {
       const withdrawal = facts.withdrawals.get(value);
-      if (withdrawal?.fate === 'gone')
+      if (withdrawal?.outcome === 'gone')
         list.add(`${value} was recalled, yet ${group} received it`, [withdrawal.event, event]);
     }
     return list.result(counts);

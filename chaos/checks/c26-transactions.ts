@@ -33,15 +33,15 @@ function judge(
 ): 'committed' | 'rolledBack' | 'unknown' | 'open' {
   const endings = facts.endingsOf(value);
   const events = endings.map(({ event }) => event);
-  const sure = new Set(endings.filter(({ outcome }) => outcome === 'ok').map(({ kind }) => kind));
-  if (sure.size > 1) list.add(`${value} was committed and rolled back`, events);
-  const isForbidden = sure.has('rollback') || !endings.some(mayCommit);
+  const confirmed = new Set(endings.filter(({ outcome }) => outcome === 'ok').map(({ kind }) => kind));
+  if (confirmed.size > 1) list.add(`${value} was committed and rolled back`, events);
+  const isForbidden = confirmed.has('rollback') || !endings.some(mayCommit);
   for (const replica of facts.replicasFor(value)) {
     const times = facts.timesOn(replica, value);
-    if (times > 1 || (times === 0 && sure.has('commit')) || (times === 1 && isForbidden))
+    if (times > 1 || (times === 0 && confirmed.has('commit')) || (times === 1 && isForbidden))
       list.add(`${value} is stored ${times} times on ${replica.node}`, events);
   }
-  if (sure.has('commit')) return 'committed';
-  if (sure.has('rollback')) return 'rolledBack';
+  if (confirmed.has('commit')) return 'committed';
+  if (confirmed.has('rollback')) return 'rolledBack';
   return endings.some(({ outcome }) => outcome === 'info') ? 'unknown' : 'open';
 }

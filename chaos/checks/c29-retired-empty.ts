@@ -8,7 +8,7 @@ export const retiredEmpty: HistoryCheck = {
   run(facts) {
     const list = new ViolationList();
     const groups = new Set([...facts.consumption.wanted.keys(), ...facts.receipts.map(({ group }) => group)]);
-    const answers = facts.consumption.answersByDelivery();
+    const settlements = facts.consumption.settlementsByDelivery();
     let messages = 0;
     for (const { brokerGroup, at, event } of facts.retirements) {
       const replica = [...facts.replicas.values()].find((one) => one.brokerGroup === brokerGroup);
@@ -17,7 +17,7 @@ export const retiredEmpty: HistoryCheck = {
         const op = facts.sendOf.get(value);
         for (const group of groups) {
           if (op !== undefined && !facts.isWanted(group, op)) continue;
-          const isDone = answers
+          const isDone = settlements
             .get(deliveryKey({ group, value }))
             ?.some(({ kind, effect, invokedAt }) => kind === 'ack' && effect !== 'none' && invokedAt <= at);
           if (isDone !== true)

@@ -8,7 +8,7 @@ export interface Receipt {
   readonly value: string;
   readonly at: Position;
   /** Start time of the receive. The message cannot have been leased earlier. */
-  readonly askedAt: number;
+  readonly requestedAt: number;
   readonly time: number;
   /** The lease duration, or undefined if the history does not record it. */
   readonly hidden: number | undefined;
@@ -18,7 +18,7 @@ export interface Receipt {
 }
 
 /** A consumer's acknowledgement or give-back (nack) of one value. Times are in ns. */
-export interface ConsumerAnswer {
+export interface Settlement {
   readonly kind: 'ack' | 'return';
   readonly group: string;
   readonly value: string;
@@ -35,7 +35,7 @@ export class Consumption {
   /** The value kinds that each group's filter matches. A group without an entry receives all kinds. */
   readonly wanted = new Map<string, ReadonlySet<string>>();
   readonly receipts: Receipt[] = [];
-  readonly answers: ConsumerAnswer[] = [];
+  readonly settlements: Settlement[] = [];
 
   addGroup({ g = '', v = [] }: HistoryEvent): void {
     this.wanted.set(g, new Set(v));
@@ -52,7 +52,7 @@ export class Consumption {
         group,
         value,
         at: position,
-        askedAt: begin.t,
+        requestedAt: begin.t,
         time,
         hidden: begin.hidden,
         attempt: end.r?.attempts,
@@ -62,26 +62,26 @@ export class Consumption {
   }
 
   /** @param end undefined if the request was still in flight when the history ended */
-  addAnswer(begin: HistoryEvent, end: HistoryEvent | undefined): void {
+  addSettlement(begin: HistoryEvent, end: HistoryEvent | undefined): void {
     const confirmed = new Set(end?.r?.v);
     for (const value of begin.v ?? []) {
-      const isSure = confirmed.has(value);
+      const isConfirmed = confirmed.has(value);
       // List the fields explicitly, because objects built with spread syntax use several times the memory.
-      this.answers.push({
+      this.settlements.push({
         kind: begin.f === 'ack' ? 'ack' : 'return',
         group: begin.g ?? '',
         value,
         invokedAt: begin.t,
-        endedAt: isSure && end !== undefined ? end.t : Infinity,
-        effect: isSure ? 'sure' : isOpen(end) ? 'possible' : 'none',
+        endedAt: isConfirmed && end !== undefined ? end.t : Infinity,
+        effect: isConfirmed ? 'sure' : isOpen(end) ? 'possible' : 'none',
         event: (end ?? begin).i,
       });
     }
   }
 
   /** Returns the acknowledgements and give-backs by group and value, sorted by start time. */
-  answersByDelivery(): Map<string, ConsumerAnswer[]> {
-    const inOrder = this.answers.toSorted((a, b) => a.invokedAt - b.invokedAt);
+  settlementsByDelivery(): Map<string, Settlement[]> {
+    const inOrder = this.settlements.toSorted((a, b) => a.invokedAt - b.invokedAt);
     return groupBy(inOrder, deliveryKey);
   }
 }

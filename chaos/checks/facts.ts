@@ -3,7 +3,7 @@ import { getOrInsert } from '../history/get-or-insert.ts';
 import { familyNamed, type Family } from '../history/families.ts';
 import { HistoryError, type EventResult, type HistoryEvent } from '../history/events.ts';
 import { Consumption, type Receipt } from './consumption.ts';
-import { tellLateRepeatsApart } from './late-repeats.ts';
+import { separateLateDuplicates } from './late-repeats.ts';
 import { outagesOf, type Outage } from './outages.ts';
 import { ReplicaLog, type Position } from './replica-log.ts';
 import { sendOf, type SendOp } from './send-op.ts';
@@ -40,7 +40,7 @@ interface Acknowledged {
 
 /** The outcome of a recall. */
 interface Withdrawal {
-  readonly fate: 'gone' | 'kept' | 'unknown';
+  readonly outcome: 'gone' | 'kept' | 'unknown';
   readonly event: number;
 }
 
@@ -116,9 +116,9 @@ export class Facts {
   /** Start time of each run phase, in ns. */
   readonly phaseStart = new Map<string, number>();
   /** Total time for which the harness stalled and could not time the cluster. */
-  heldUpMs = 0;
+  stalledMs = 0;
   /** Number of values that were stored twice while sends fell back to another broker group. */
-  readonly lateRepeats: number;
+  readonly lateDuplicates: number;
   /** The periods in which a broker group had no leader for long enough that sends may have fallen back to other groups. */
   readonly outages: readonly Outage[];
 
@@ -130,8 +130,8 @@ export class Facts {
 
   /** @throws HistoryError if the history is malformed */
   constructor(recorded: readonly HistoryEvent[]) {
-    const { events, lateRepeats } = tellLateRepeatsApart(recorded);
-    this.lateRepeats = lateRepeats;
+    const { events, lateDuplicates } = separateLateDuplicates(recorded);
+    this.lateDuplicates = lateDuplicates;
     this.outages = outagesOf(recorded);
     for (const event of events) {
       if (event.ph === 'inv') this.#begin(event);
@@ -192,7 +192,7 @@ export class Facts {
     if (this.sendOf.get(value)?.half === true)
       return this.endingsOf(value).some(({ kind, outcome }) => kind === 'commit' && outcome === 'ok');
     const withdrawal = this.withdrawals.get(value);
-    return withdrawal === undefined || withdrawal.fate === 'kept';
+    return withdrawal === undefined || withdrawal.outcome === 'kept';
   }
 
   endingsOf(value: string): readonly Ending[] {
@@ -215,8 +215,8 @@ export class Facts {
       if (op.outcome !== 'ok') continue;
       for (const [index, value] of op.values.entries()) {
         if (!this.isKept(value)) continue;
-        const told = op.at[index];
-        const at = told === undefined || told.queue < 0 ? this.positionOf(value) : told;
+        const reported = op.at[index];
+        const at = reported === undefined || reported.queue < 0 ? this.positionOf(value) : reported;
         if (at !== undefined) yield { value, at, time: op.endedAt, event: op.events.at(-1) ?? -1, op };
       }
     }
@@ -247,9 +247,9 @@ export class Facts {
   }
 
   /** Records an event that is not part of an operation. Returns false for all other events. */
-  #takesNote({ i, f, t, r = {}, v = [], node, bg = '' }: HistoryEvent): boolean {
+  #recordStandalone({ i, f, t, r = {}, v = [], node, bg = '' }: HistoryEvent): boolean {
     if (f === 'phase') for (const name of v) this.phaseStart.set(name, t);
-    else if (f === 'held-up') this.heldUpMs += r.ms ?? 0;
+    else if (f === 'held-up') this.stalledMs += r.ms ?? 0;
     else if (f === 'grow') this.growths += 1;
     else if (f === 'retired') this.retirements.push({ brokerGroup: bg, at: t, event: i });
     else if (f === 'leader') this.elections.push({ at: t, term: r.term ?? 0, leader: node });
@@ -258,11 +258,11 @@ export class Facts {
   }
 
   #end(event: HistoryEvent): void {
-    if (this.#takesNote(event)) return;
+    if (this.#recordStandalone(event)) return;
     if (event.f === 'group') return this.consumption.addGroup(event);
     const begin = this.#open.get(event.p);
     if (begin?.f !== event.f)
-      throw new HistoryError(`line ${event.i}: ${event.p} ends a ${event.f} it never began`);
+      throw new HistoryError(`line ${event.i}: ${event.p} ends a ${event.f} operation that it never began`);
     this.#open.delete(event.p);
     if (event.ph === 'info') this.#retired.add(event.p);
     this.#record(begin, event);
@@ -274,7 +274,7 @@ export class Facts {
     if (f === 'send') this.#addSend(begin, end);
     else if (f === 'withdraw') this.#addWithdrawal(begin, end);
     else if (f === 'commit' || f === 'rollback') this.#addEnding(f, begin, end);
-    else if (f === 'ack' || f === 'return') this.consumption.addAnswer(begin, end);
+    else if (f === 'ack' || f === 'return') this.consumption.addSettlement(begin, end);
     else return false;
     return true;
   }
@@ -301,8 +301,8 @@ export class Facts {
   }
 
   #addWithdrawal(begin: HistoryEvent, end: HistoryEvent | undefined): void {
-    const fate = end?.ph === 'ok' ? 'gone' : end?.ph === 'fail' ? 'kept' : 'unknown';
-    for (const value of begin.v ?? []) this.withdrawals.set(value, { fate, event: end?.i ?? begin.i });
+    const outcome = end?.ph === 'ok' ? 'gone' : end?.ph === 'fail' ? 'kept' : 'unknown';
+    for (const value of begin.v ?? []) this.withdrawals.set(value, { outcome, event: end?.i ?? begin.i });
   }
 
   #addEnding(kind: Ending['kind'], begin: HistoryEvent, end: HistoryEvent | undefined): void {

@@ -3,7 +3,7 @@ import type { HistoryEvent } from '../history/events.ts';
 import { fallbackWindows, outagesOf, overlaps } from './outages.ts';
 
 /** Other broker groups accept the messages of a shared topic once its owner has had no leader for this long. */
-const awayNs = 10e9;
+const fallbackAfterNs = 10e9;
 
 /** The position of a stored value. -1 means unknown. */
 interface Copy {
@@ -17,9 +17,9 @@ interface Send {
 }
 
 /** A history in which late duplicates are separate sends, and the number of duplicated values. */
-interface ToldApart {
+interface SeparatedHistory {
   readonly events: readonly HistoryEvent[];
-  readonly lateRepeats: number;
+  readonly lateDuplicates: number;
 }
 
 /**
@@ -28,10 +28,10 @@ interface ToldApart {
  * copy and gives it its own send with an unknown outcome, so that all checks apply to both copies. Any other duplicate is left
  * unchanged and is reported as a violation.
  */
-export function tellLateRepeatsApart(events: readonly HistoryEvent[]): ToldApart {
-  const forgettings = events.filter(({ f }) => f === 'forgot').map(({ t }) => ({ from: t, to: t }));
-  const windows = [...fallbackWindows(outagesOf(events), awayNs), ...forgettings];
-  if (windows.length === 0) return { events, lateRepeats: 0 };
+export function separateLateDuplicates(events: readonly HistoryEvent[]): SeparatedHistory {
+  const dedupLosses = events.filter(({ f }) => f === 'forgot').map(({ t }) => ({ from: t, to: t }));
+  const windows = [...fallbackWindows(outagesOf(events), fallbackAfterNs), ...dedupLosses];
+  if (windows.length === 0) return { events, lateDuplicates: 0 };
   const sends = sendsOf(events);
   const late = new Map<string, Copy>();
   for (const [value, copies] of copiesInSeveralGroups(events, sends)) {
@@ -39,9 +39,9 @@ export function tellLateRepeatsApart(events: readonly HistoryEvent[]): ToldApart
     if (send === undefined) continue;
     const inFlight = { from: send.begin.t, to: send.end?.t ?? Infinity };
     if (windows.some((window) => overlaps(inFlight, window)))
-      late.set(value, secondOf(copies, toldOf(send, value)));
+      late.set(value, secondOf(copies, reportedCopyOf(send, value)));
   }
-  return { events: renamed(events, late), lateRepeats: late.size };
+  return { events: renamed(events, late), lateDuplicates: late.size };
 }
 
 function sendsOf(events: readonly HistoryEvent[]): ReadonlyMap<string, Send> {
@@ -68,7 +68,7 @@ function copiesInSeveralGroups(
   );
   const first = new Map<string, Copy>();
   const several = new Map<string, Copy[]>();
-  for (const [value, copy] of sightings(events, sends)) {
+  for (const [value, copy] of observedCopies(events, sends)) {
     const known = getOrInsert(first, value, () => copy);
     const isElsewhere = (other: Copy): boolean => groupOf.get(other.queue) !== groupOf.get(copy.queue);
     if (!isElsewhere(known)) continue;
@@ -79,13 +79,13 @@ function copiesInSeveralGroups(
 }
 
 /** Yields every position that a producer, a consumer or a replica reported. */
-function* sightings(
+function* observedCopies(
   events: readonly HistoryEvent[],
   sends: ReadonlyMap<string, Send>,
 ): Generator<readonly [value: string, Copy]> {
   for (const [value, send] of sends) {
-    const told = toldOf(send, value);
-    if (told.queue >= 0) yield [value, told];
+    const reported = reportedCopyOf(send, value);
+    if (reported.queue >= 0) yield [value, reported];
   }
   for (const event of events) {
     if (event.f !== 'drain' && event.f !== 'poll') continue;
@@ -101,18 +101,18 @@ function queueAt({ f, k = -1, r }: HistoryEvent, at: number): number {
 }
 
 /** Returns the position in the send's response, with -1 for unknown parts. */
-function toldOf({ begin, end }: Send, value: string): Copy {
+function reportedCopyOf({ begin, end }: Send, value: string): Copy {
   const at = begin.v?.indexOf(value) ?? 0;
   return { queue: end?.r?.k?.[at] ?? -1, offset: end?.r?.off?.[at] ?? -1 };
 }
 
 /** Returns the copy that the send's response does not refer to. */
-function secondOf(copies: readonly Copy[], told: Copy): Copy {
-  const isMeant = ({ queue, offset }: Copy): boolean =>
-    (told.queue < 0 || told.queue === queue) && (told.offset < 0 || told.offset === offset);
-  const meant = copies.find(isMeant) ?? copies[0];
-  const second = copies.find((copy) => copy !== meant);
-  if (second === undefined) throw new RangeError('a value with one copy has no second one');
+function secondOf(copies: readonly Copy[], reported: Copy): Copy {
+  const isReported = ({ queue, offset }: Copy): boolean =>
+    (reported.queue < 0 || reported.queue === queue) && (reported.offset < 0 || reported.offset === offset);
+  const original = copies.find(isReported) ?? copies[0];
+  const second = copies.find((copy) => copy !== original);
+  if (second === undefined) throw new RangeError('a duplicated value must have at least two copies');
   return second;
 }
 
@@ -121,25 +121,25 @@ const again = (value: string): string => `${value} again`;
 function renamed(events: readonly HistoryEvent[], late: ReadonlyMap<string, Copy>): readonly HistoryEvent[] {
   /** The duplicates in each consumer's last receive. Its next acknowledgements and give-backs refer to these. */
   const received = new Map<string, ReadonlySet<string>>();
-  const told: HistoryEvent[] = [];
+  const result: HistoryEvent[] = [];
   for (const event of events) {
     const { f, ph, p, v = [] } = event;
     if (f === 'drain' || f === 'poll') {
       const isLate = (value: string, at: number): boolean => late.get(value)?.queue === queueAt(event, at);
       received.set(p, new Set(event.r?.v?.filter(isLate)));
-      told.push(withNames(event, isLate));
+      result.push(withNames(event, isLate));
     } else if (f === 'ack' || f === 'return') {
       const mine = received.get(p);
-      told.push(withNames(event, (value) => mine?.has(value) === true));
+      result.push(withNames(event, (value) => mine?.has(value) === true));
     } else {
-      told.push(event);
+      result.push(event);
       const values = f === 'send' && ph === 'inv' ? v.filter((value) => late.has(value)) : [];
       // This send never ends, so its outcome is unknown. A duplicate half message was committed with the original.
-      const repeat = { ...event, half: undefined, p: `late repeat ${event.i}`, v: values.map(again) };
-      if (values.length > 0) told.push(repeat);
+      const duplicate = { ...event, half: undefined, p: `late duplicate ${event.i}`, v: values.map(again) };
+      if (values.length > 0) result.push(duplicate);
     }
   }
-  return told;
+  return result;
 }
 
 /** Returns a copy of the event in which the late duplicates are renamed. */

@@ -46,7 +46,7 @@ export class ReplicaLog {
   readonly queues = new Map<number, QueueLog>();
   /** The first position of each value. `#further` has the other positions of duplicated values. */
   readonly #first = new Map<string, Position>();
-  readonly #further = new Map<string, Position[]>();
+  readonly #laterPositions = new Map<string, Position[]>();
 
   constructor(node: string, brokerGroup = '') {
     this.node = node;
@@ -71,14 +71,15 @@ export class ReplicaLog {
       queue.byOffset.set(offset, value);
       queue.offsets.push(offset);
       const at = { queue: queueId, offset };
-      if (this.#first.has(value)) this.#further.set(value, [...(this.#further.get(value) ?? []), at]);
+      if (this.#first.has(value))
+        this.#laterPositions.set(value, [...(this.#laterPositions.get(value) ?? []), at]);
       else this.#first.set(value, at);
     });
   }
 
   positionsOf(value: string): readonly Position[] {
     const first = this.#first.get(value);
-    return first === undefined ? [] : [first, ...(this.#further.get(value) ?? [])];
+    return first === undefined ? [] : [first, ...(this.#laterPositions.get(value) ?? [])];
   }
 
   /** Returns whether the value is at this position. An unknown queue or offset matches anything. */

@@ -20,7 +20,7 @@ import { unknownResolution } from './c17-unknown-resolution.ts';
 import { availability } from './c18-availability.ts';
 import { replicaIdentity } from './c19-replica-identity.ts';
 import { dedupWindow } from './c20-dedup-window.ts';
-import { explainedRepeats } from './c21-explained-repeats.ts';
+import { explainedRedeliveries } from './c21-explained-repeats.ts';
 import { messageGroupOrder } from './c22-message-group-order.ts';
 import { withdrawn } from './c23-withdrawn.ts';
 import { dueOnce } from './c24-due-once.ts';
@@ -54,7 +54,7 @@ export const checks: readonly HistoryCheck[] = [
   availability,
   replicaIdentity,
   dedupWindow,
-  explainedRepeats,
+  explainedRedeliveries,
   messageGroupOrder,
   withdrawn,
   dueOnce,
@@ -97,10 +97,10 @@ interface Incidents {
  * These checks count messages that consumers had not received by the end of the run. They are inconclusive after a harness
  * failure, which may have left a fault in place or stopped the consumers early.
  */
-const toTheEnd: readonly HistoryCheck[] = [lostBelowReader, noSkip, tailReachable];
+const needCompleteRun: readonly HistoryCheck[] = [lostBelowReader, noSkip, tailReachable];
 const noIncidents: Incidents = { delays: [], defects: [] };
 /** If the harness stalls for longer than this in total, its timings say nothing about the cluster. */
-const heldUpMsMax = 5_000;
+const stalledMsMax = 5_000;
 
 /** Checks a history. A violation counts even if the run has too few faults or messages to be valid. */
 export function judgeHistory(events: readonly HistoryEvent[], limits: RunLimits): Judgement {
@@ -115,19 +115,19 @@ export function judgeFacts(
 ): Judgement {
   if (facts instanceof HistoryError) return { verdict: 'invalid run', reasons: [facts.message], results: [] };
   const results = checks.map((check) => ({ id: check.id, title: check.title, ...check.run(facts, limits) }));
-  const isWhole = defects.length === 0;
+  const isComplete = defects.length === 0;
   const found = results.filter((result) => result.found > 0).map(({ id }) => id);
-  const isLate = delays.length > 0 || (isWhole && found.includes(availability.id));
-  const isBusy = isLate && facts.heldUpMs > heldUpMsMax;
-  const busy = `the harness stalled for ${Math.round(facts.heldUpMs)} ms, so time limits are not checked`;
-  const reasons = [...delays, ...defects, ...(isBusy ? [busy] : []), ...poverty(facts, limits)];
-  const excused = isWhole ? [availability] : [availability, ...toTheEnd];
+  const isLate = delays.length > 0 || (isComplete && found.includes(availability.id));
+  const isBusy = isLate && facts.stalledMs > stalledMsMax;
+  const busy = `the harness stalled for ${Math.round(facts.stalledMs)} ms, so time limits are not checked`;
+  const reasons = [...delays, ...defects, ...(isBusy ? [busy] : []), ...coverageGaps(facts, limits)];
+  const excused = isComplete ? [availability] : [availability, ...needCompleteRun];
   const isBroken = found.some((id) => !excused.some((check) => check.id === id));
   if (isBroken || (isLate && !isBusy)) return { verdict: 'violated', reasons, results };
   return { verdict: reasons.length > 0 ? 'invalid run' : 'valid', reasons, results };
 }
 
-function poverty(facts: Facts, limits: RunLimits): string[] {
+function coverageGaps(facts: Facts, limits: RunLimits): string[] {
   const reasons: string[] = [];
   const effective = facts.faults.filter((fault) => fault.effective).length;
   if (effective < limits.minFaults) {

@@ -23,7 +23,7 @@ interface RunPlan {
 }
 
 /** Runs a profile and prints the result. */
-export async function conduct(
+export async function executeRun(
   { duration, seed, rate, minFaults }: RunFlags,
   plan: RunPlan,
   view: RunView,

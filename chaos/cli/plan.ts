@@ -30,7 +30,7 @@ export function profileOf(
 }
 
 function withOwn(profile: Profile, own: readonly string[]): Profile {
-  if (profile.takesWhatIsThere !== true) return profile;
+  if (profile.skipsUnsupported !== true) return profile;
   return { ...profile, rounds: [...profile.rounds, ...own.map((fault) => faultRound(fault))] };
 }
 
@@ -64,10 +64,10 @@ export function profileOn(
   ];
   const missing = new Set(profile.rounds.flatMap(lacks));
   const rounds = profile.rounds.filter((round) => lacks(round).length === 0);
-  if (rounds.length === 0 || (missing.size > 0 && profile.takesWhatIsThere !== true))
+  if (rounds.length === 0 || (missing.size > 0 && profile.skipsUnsupported !== true))
     throw new FlotillaError(
       'USAGE',
-      `${profile.name} needs more than the target offers: ${[...missing].join(', ')}`,
+      `${profile.name} needs features that the target lacks: ${[...missing].join(', ')}`,
     );
   return { ...profile, rounds };
 }
@@ -105,21 +105,21 @@ interface ClusterSize {
 
 /**
  * Returns the cluster size for a profile, and the profile with the rounds that fit that size. Rounds are dropped only if the
- * profile sets `takesWhatIsThere`.
- * @throws FlotillaError USAGE if the profile needs a larger cluster than `asked`
+ * profile sets `skipsUnsupported`.
+ * @throws FlotillaError USAGE if the profile needs a larger cluster than `requested`
  */
 export function sized(
   profile: Profile,
-  asked: Partial<ClusterSize>,
+  requested: Partial<ClusterSize>,
 ): ClusterSize & { readonly profile: Profile } {
-  const { name, rounds, takesWhatIsThere = false } = profile;
+  const { name, rounds, skipsUnsupported = false } = profile;
   const least = Math.max(...rounds.map(({ brokersMin = 1 }) => brokersMin));
   const leastGroups = Math.max(...rounds.map(({ groupsMin = 1 }) => groupsMin));
-  const brokers = asked.brokers ?? (least > 3 && !takesWhatIsThere ? 5 : 3);
-  const groups = asked.groups ?? (takesWhatIsThere ? 1 : leastGroups);
-  if (brokers < least && !takesWhatIsThere)
+  const brokers = requested.brokers ?? (least > 3 && !skipsUnsupported ? 5 : 3);
+  const groups = requested.groups ?? (skipsUnsupported ? 1 : leastGroups);
+  if (brokers < least && !skipsUnsupported)
     throw new FlotillaError('USAGE', `${name} needs ${least} brokers`);
-  if (groups < leastGroups && !takesWhatIsThere)
+  if (groups < leastGroups && !skipsUnsupported)
     throw new FlotillaError('USAGE', `${name} needs ${leastGroups} broker groups (--groups ${leastGroups})`);
   const fits = ({ brokersMin = 1, groupsMin = 1 }: Round): boolean =>
     brokersMin <= brokers && groupsMin <= groups;

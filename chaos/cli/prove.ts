@@ -39,7 +39,7 @@ export async function proveCommand(names: readonly string[], flags: ProveFlags):
     const run = { profile: name, sabotage, duration: flags.duration, ...other };
     const found = await firstViolation(run, flags.tries);
     if (found === undefined) missed++;
-    console.log(`${name.padEnd(28)}${sabotage.padEnd(24)}${found ?? `NOT NOTICED in ${flags.tries} runs`}`);
+    console.log(`${name.padEnd(28)}${sabotage.padEnd(24)}${found ?? `NOT DETECTED in ${flags.tries} runs`}`);
   }
   return missed === 0 ? 0 : 1;
 }

@@ -9,7 +9,7 @@ import type { Profile } from '../live/profile.ts';
 import { RunView } from '../live/view/run-view.ts';
 import type { WorkloadKind } from '../live/workloads/workload.ts';
 import { workloads } from '../live/workloads/workloads.ts';
-import { conduct, exitCodes } from './conduct.ts';
+import { executeRun, exitCodes } from './conduct.ts';
 import { onInterrupt } from './interrupt.ts';
 import { argumentsOf, type GroupSize, type RunFlags } from './options.ts';
 import { otherBuildFault, otherProgramOf } from './other-build.ts';
@@ -32,7 +32,7 @@ export async function runCommand(flags: RunFlags): Promise<number> {
   console.log(`seed ${flags.seed}, ${flags.duration} s, output in ${outDir}`);
   const lacking = await lackingFaults(faultsOf(profile));
   for (const [fault, why] of lacking) console.log(`this machine cannot inject ${fault}: ${why}`);
-  if (lacking.size > 0 && profile.takesWhatIsThere !== true) return exitCodes['invalid run'];
+  if (lacking.size > 0 && profile.skipsUnsupported !== true) return exitCodes['invalid run'];
   const without = [...flags.without, ...lacking.keys()];
   const { profile: possible } = sized(profileOf({ ...flags, without }, own), size);
   if (possible.rounds.length === 0) {
@@ -86,7 +86,7 @@ async function perform(flags: RunFlags, plan: Plan): Promise<number> {
   const host = onHost === undefined ? undefined : hostOf(onHost, brokers * groups);
   const prepared = preparationsOf(profile);
   const setUp = { brokers, groups, durability, sabotage, outDir, seed, host, prepared, otherProgram };
-  const conducted = {
+  const runPlan = {
     profile,
     workload,
     deploy: async () => LocalDeployment.start({ ...setUp, ...profile.cluster }),
@@ -100,7 +100,7 @@ async function perform(flags: RunFlags, plan: Plan): Promise<number> {
     outDir,
     signal: interrupt.signal,
   };
-  const { report } = await conduct(flags, conducted, view);
+  const { report } = await executeRun(flags, runPlan, view);
   if (report.verdict === 'violated') await host?.keepDisks(join(outDir, 'data'));
   return exitCodes[report.verdict];
 }

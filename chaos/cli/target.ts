@@ -8,7 +8,7 @@ import { survey, type Survey } from '../live/deployment/foreign/survey.ts';
 import { readTargetFile, type TargetFile } from '../live/deployment/foreign/target-file.ts';
 import type { Profile } from '../live/profile.ts';
 import { RunView } from '../live/view/run-view.ts';
-import { conduct, exitCodes } from './conduct.ts';
+import { executeRun, exitCodes } from './conduct.ts';
 import { onInterrupt } from './interrupt.ts';
 import type { RunFlags } from './options.ts';
 import { outDirOf } from './out-dir.ts';
@@ -38,7 +38,7 @@ export async function targetCommand(flags: RunFlags & { readonly target: string 
   log(`seed ${flags.seed}, ${flags.duration} s, output in ${outDir}`);
   const tidy = async (): Promise<void> => tidyUp(admin, run, log);
   const interrupt = new AbortController();
-  using _interrupts = leaveWhole(deployment, { interrupt, log, tidy });
+  using _interrupts = healOnInterrupt(deployment, { interrupt, log, tidy });
   let isKept = false;
   try {
     const plan = {
@@ -50,7 +50,7 @@ export async function targetCommand(flags: RunFlags & { readonly target: string 
       outDir,
       signal: interrupt.signal,
     };
-    const { report } = await conduct(flags, plan, view);
+    const { report } = await executeRun(flags, plan, view);
     isKept = report.verdict === 'violated';
     return exitCodes[report.verdict];
   } finally {
@@ -74,7 +74,7 @@ function explain(
 }
 
 /** Stops the faults on the first interrupt. On the second, or on an uncaught exception, heals the cluster and exits. */
-function leaveWhole(
+function healOnInterrupt(
   deployment: ForeignDeployment,
   {
     interrupt,

@@ -3,7 +3,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { splitAddress } from '../../src/net/address.ts';
 
 /** A TCP proxy that can be cut. Cutting it resets all its connections and refuses new ones. */
-export class Line implements AsyncDisposable {
+export class CuttableProxy implements AsyncDisposable {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
 
@@ -26,17 +26,17 @@ export class Line implements AsyncDisposable {
   }
 
   /** @param target `host:port` */
-  static async open(target: string): Promise<Line> {
-    const line = new Line(target);
-    line.#server.listen(0, '127.0.0.1');
-    await once(line.#server, 'listening');
-    return line;
+  static async open(target: string): Promise<CuttableProxy> {
+    const proxy = new CuttableProxy(target);
+    proxy.#server.listen(0, '127.0.0.1');
+    await once(proxy.#server, 'listening');
+    return proxy;
   }
 
   /** `host:port` to connect to. */
   get address(): string {
     const address = this.#server.address();
-    if (address === null || typeof address === 'string') throw new Error('the line is cut');
+    if (address === null || typeof address === 'string') throw new Error('the proxy is closed');
     return `127.0.0.1:${address.port}`;
   }
 

@@ -72,7 +72,7 @@ export class MessagingClient implements Disposable {
   }
 
   /** Sends `NotifyClientTermination`. */
-  async goodbye(): Promise<CallEnd<ReceivedStatus>> {
+  async notifyTermination(): Promise<CallEnd<ReceivedStatus>> {
     const request = Buffer.alloc(0);
     return this.#unary('NotifyClientTermination', { request, timeoutMs: 1_000, decode: decodeStatusOnly });
   }

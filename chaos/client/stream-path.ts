@@ -40,11 +40,11 @@ async function endOf(
   sent: Promise<Outcome<SendResult>>,
   { count, timeoutMs }: { readonly count: number; readonly timeoutMs: number },
 ): Promise<SendEnd> {
-  const answered = new AbortController();
+  const responded = new AbortController();
   // This timer fires only if the broker is paused or down.
-  const late = sleep(timeoutMs + graceMs, undefined, { signal: answered.signal }).catch(() => undefined);
+  const late = sleep(timeoutMs + graceMs, undefined, { signal: responded.signal }).catch(() => undefined);
   const outcome = await Promise.race([sent, late]);
-  answered.abort();
+  responded.abort();
   if (outcome === undefined) return { kind: 'unknown', reason: 'stream: the response timed out' };
   if (outcome.kind !== 'done') return { kind: outcome.kind, reason: `stream: ${outcome.message}` };
   const { queueIds: queues, queueOffsets: offsets } = outcome.value;

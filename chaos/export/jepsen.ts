@@ -33,11 +33,11 @@ function valueOf(
 ): string {
   if (event.f === 'nemesis') return JSON.stringify([...(begin.v ?? []), begin.node ?? ''].join(' '));
   if (event.f === 'poll') return `[[:poll {${event.ph === 'ok' ? polled(event, numbers) : ''}}]]`;
-  const told = event.ph === 'ok' ? positions(event, begin.v?.length ?? 0) : [];
+  const reported = event.ph === 'ok' ? positions(event, begin.v?.length ?? 0) : [];
   const sends = (begin.v ?? []).map((value, at) => {
-    const place = placeOf(facts, value, told[at]);
+    const place = placeOf(facts, value, reported[at]);
     const number = numbers.get(value) ?? -1;
-    const result = told[at] === undefined || place === undefined ? number : `[${place.offset} ${number}]`;
+    const result = reported[at] === undefined || place === undefined ? number : `[${place.offset} ${number}]`;
     return `[:send ${place?.queue ?? 'nil'} ${result}]`;
   });
   return `[${sends.join(' ')}]`;

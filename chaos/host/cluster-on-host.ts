@@ -47,12 +47,12 @@ export async function runOnHost(
   const [tool = '', ...args] = [...host.launch(clients), ...command];
   const child = spawn(tool, args, { stdio: 'inherit' });
   // Forward interrupts, so that the command shuts down cleanly before the host is removed.
-  const handOn = (signal: NodeJS.Signals): void => void child.kill(signal);
-  for (const name of interrupts) process.on(name, handOn);
+  const forwardSignal = (signal: NodeJS.Signals): void => void child.kill(signal);
+  for (const name of interrupts) process.on(name, forwardSignal);
   try {
     await once(child, 'exit');
     return child.exitCode ?? 1;
   } finally {
-    for (const name of interrupts) process.off(name, handOn);
+    for (const name of interrupts) process.off(name, forwardSignal);
   }
 }

@@ -37,19 +37,19 @@ export async function run(
     killSignal: 'SIGKILL',
   });
   const ended = once(child, 'close').catch((error: unknown) => {
-    throw new HostError(`${tool} did not start or end: ${String(error)}`);
+    throw new HostError(`${tool} failed to start or did not exit: ${String(error)}`);
   });
-  const [output, complaint] = await Promise.all([text(child.stdout), text(child.stderr), ended]);
+  const [output, errorOutput] = await Promise.all([text(child.stdout), text(child.stderr), ended]);
   if (child.exitCode === 0) return output;
   const end = child.exitCode ?? child.signalCode ?? 'nothing';
-  throw new HostError(`${[tool, ...args].join(' ')} ended with ${end}: ${complaint.trim()}`);
+  throw new HostError(`${[tool, ...args].join(' ')} ended with ${end}: ${errorOutput.trim()}`);
 }
 
 /**
  * Runs a tool that may fail.
  * @returns the error message, or undefined if the tool succeeded
  */
-export async function complaintOf(tool: string, args: readonly string[]): Promise<string | undefined> {
+export async function errorOutputOf(tool: string, args: readonly string[]): Promise<string | undefined> {
   try {
     await run(tool, args);
     return undefined;

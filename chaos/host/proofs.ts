@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Need } from './catalog.ts';
 import { dirtyPages, pageBytes, writePages } from './disk/pages.ts';
 import { Power } from './disk/power.ts';
-import { complaintOf, HostError } from './exec.ts';
+import { errorOutputOf, HostError } from './exec.ts';
 import type { Fault } from './fault.ts';
 import { clients } from './layout.ts';
 import { limitBandwidth } from './network/bandwidth.ts';
@@ -115,7 +115,8 @@ async function provePowerCut(trial: Trial): Promise<void> {
   await (await open(unsynced, 'w')).close();
   const { effective, evidence } = await power.restore(await power.cut());
   if (!effective) throw new HostError(`a power cut did not work: ${evidence}`);
-  if (existsSync(unsynced)) throw new HostError('a name that was never synced survived a power cut');
+  if (existsSync(unsynced))
+    throw new HostError('a directory entry that was never synced survived a power cut');
 }
 
 /** Verifies that only the chosen pages reach the disk when synced pages are overwritten. */
@@ -184,8 +185,8 @@ async function proveFailingCalls(): Promise<void> {
     };
     const settings = Object.entries(env).map(([key, value]) => `${key}=${value}`);
     const write = ['dd', 'if=/dev/zero', `of=${join(folder, 'synced')}`, 'bs=1', 'count=1', 'conv=fsync'];
-    const complaint = await complaintOf('env', [...settings, ...write]);
-    if (complaint?.includes('Input/output error') !== true)
+    const errorOutput = await errorOutputOf('env', [...settings, ...write]);
+    if (errorOutput?.includes('Input/output error') !== true)
       throw new HostError('libfiu did not make the sync fail');
   } finally {
     await rm(folder, { recursive: true });

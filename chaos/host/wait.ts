@@ -11,13 +11,13 @@ export class WaitError extends Error {
  */
 export async function waitFor<T>(
   what: string | (() => string),
-  ask: () => Promise<T | false | undefined>,
+  poll: () => Promise<T | false | undefined>,
   { timeoutMs, everyMs = 10 }: { timeoutMs: number; everyMs?: number },
 ): Promise<T> {
   const deadline = performance.now() + timeoutMs;
   for (;;) {
-    const answer = await ask();
-    if (answer !== undefined && answer !== false) return answer;
+    const result = await poll();
+    if (result !== undefined && result !== false) return result;
     if (performance.now() > deadline)
       throw new WaitError(`${typeof what === 'string' ? what : what()}: timed out after ${timeoutMs} ms`);
     await sleep(everyMs);

@@ -2,7 +2,7 @@ import type { Sabotage } from '../../src/config/types.ts';
 import type { Round } from './round.ts';
 
 /** A setting that stops slow broker groups from redirecting sends, which check C28 requires. */
-export const neverAround = 'sends.avoid=off';
+export const noRedirects = 'sends.avoid=off';
 
 /** A set of fault rounds that a run executes in random order under load. */
 export interface Profile {
@@ -26,5 +26,5 @@ export interface Profile {
     readonly segmentBytes?: number;
   };
   /** Whether to skip and report rounds that this host does not support, instead of failing. @default false */
-  readonly takesWhatIsThere?: boolean;
+  readonly skipsUnsupported?: boolean;
 }

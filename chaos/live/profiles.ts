@@ -1,5 +1,5 @@
 import { faultNeeds } from '../host/catalog.ts';
-import { neverAround, type Profile } from './profile.ts';
+import { noRedirects, type Profile } from './profile.ts';
 import type { Round } from './round.ts';
 import { drainAndKill, drainGroup } from './rounds/drain-group.ts';
 import { faultRound, overlapping, type FaultRoundOptions } from './rounds/fault-round.ts';
@@ -92,7 +92,7 @@ export const profiles: readonly Profile[] = [
       // Keep the rate low. Otherwise brokers restart slowly on a small machine, and few faults fit into a run.
       rate: 100,
       pauseMs: [500, 1_000],
-      takesWhatIsThere: true,
+      skipsUnsupported: true,
     },
   ),
   profile(
@@ -105,7 +105,7 @@ export const profiles: readonly Profile[] = [
       faultRound('kill', { hits: 'leader', lasts: [500, 500] }),
       transferLeader,
     ],
-    { maxUnavailableMs: repairMs, rate: 100, pauseMs: [500, 500], takesWhatIsThere: true },
+    { maxUnavailableMs: repairMs, rate: 100, pauseMs: [500, 500], skipsUnsupported: true },
   ),
 
   // These profiles have the same names as Jepsen's DLedger tests.
@@ -132,7 +132,7 @@ export const profiles: readonly Profile[] = [
     'scale-out',
     'topics move between broker groups and groups are drained while leaders are killed',
     [spreadTopic, spreadAndKill, drainGroup, drainAndKill, joinAndLeave, ...killLeader],
-    { maxUnavailableMs: electionMs, cluster: { sets: [neverAround] } },
+    { maxUnavailableMs: electionMs, cluster: { sets: [noRedirects] } },
   ),
   profile(
     'lose-group',

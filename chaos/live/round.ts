@@ -4,13 +4,13 @@ import type { Family } from '../history/families.ts';
 import type { Fault } from '../host/fault.ts';
 import type { RunRandom } from '../history/random.ts';
 import type { HistoryProcess, HistoryRecorder } from '../history/recorder.ts';
-import type { Cast, Deployment } from './deployment/deployment.ts';
+import type { FaultTargets, Deployment } from './deployment/deployment.ts';
 import type { FailoverMeter } from './watch/failover.ts';
 import type { Probe } from './watch/probe.ts';
 import type { Workload } from './workloads/workload.ts';
 
 /** The context in which a round runs. */
-export interface Scene {
+export interface RoundContext {
   readonly deployment: Deployment;
   readonly probe: Pick<Probe, 'names' | 'status' | 'transferLeader'>;
   readonly random: RunRandom;
@@ -38,16 +38,16 @@ export interface Round {
   readonly needsSharedTopics?: boolean;
   /** The round's frequency relative to other rounds. @default 1 */
   readonly weight?: number;
-  run(scene: Scene): Promise<void>;
+  run(context: RoundContext): Promise<void>;
 }
 
 /** Timeout for anything that a healthy majority must complete. */
 export const settleMs = 20_000;
 /** Timeout for a broker to recover its entries. */
-export const mendMs = 90_000;
+export const recoveryMs = 90_000;
 
 /** Creates an admin client for operator commands. */
-export function adminOf({ deployment: { brokers } }: Pick<Scene, 'deployment'>): AdminClient {
+export function adminOf({ deployment: { brokers } }: Pick<RoundContext, 'deployment'>): AdminClient {
   const [{ dialer = plainDialer } = {}] = brokers;
   const addresses = brokers.map(({ clientAddress }) => clientAddress);
   return new AdminClient({ addresses, dialer, timeoutMs: settleMs });
@@ -55,7 +55,7 @@ export function adminOf({ deployment: { brokers } }: Pick<Scene, 'deployment'>):
 
 /** Records the start of a fault. Use the returned process to record its end. */
 export function beginFault(
-  { recorder }: Pick<Scene, 'recorder'>,
+  { recorder }: Pick<RoundContext, 'recorder'>,
   {
     name,
     family,
@@ -68,13 +68,17 @@ export function beginFault(
 }
 
 /** @throws Error when the deployment does not offer the fault */
-export function faultFor({ deployment }: Pick<Scene, 'deployment'>, name: string, cast: Cast): Fault {
+export function faultFor(
+  { deployment }: Pick<RoundContext, 'deployment'>,
+  name: string,
+  targets: FaultTargets,
+): Fault {
   const builder = deployment.faults.get(name);
   if (builder === undefined) throw new Error(`this deployment does not support the fault ${name}`);
-  return builder(cast);
+  return builder(targets);
 }
 
 /** Creates a fault that affects one broker. */
-export function faultOn(scene: Scene, name: string, victim: string): Fault {
-  return faultFor(scene, name, { victim, others: [], leader: victim, random: scene.random });
+export function faultOn(context: RoundContext, name: string, victim: string): Fault {
+  return faultFor(context, name, { victim, others: [], leader: victim, random: context.random });
 }

@@ -10,7 +10,7 @@ import type { HistoryEvent, RunPhase } from '../history/events.ts';
 import { RunRandom } from '../history/random.ts';
 import { readHistory } from '../history/reader.ts';
 import { HistoryRecorder } from '../history/recorder.ts';
-import type { RunSettings, Story } from '../report/story.ts';
+import type { RunSettings, ReportContent } from '../report/story.ts';
 import { writeReports } from '../report/write.ts';
 import { waitForConvergence, waitForReplication } from './watch/convergence.ts';
 import { FaultLog, Schedule } from './rounds/schedule.ts';
@@ -20,8 +20,8 @@ import { GroupWatch } from './watch/group-watch.ts';
 import { findQueues } from './watch/held-queues.ts';
 import { waitForLeader } from './watch/leadership.ts';
 import { RunLedger } from './watch/ledger.ts';
-import { neverAround, type Profile } from './profile.ts';
-import { mendMs, settleMs, type Round, type Scene } from './round.ts';
+import { noRedirects, type Profile } from './profile.ts';
+import { recoveryMs, settleMs, type Round, type RoundContext } from './round.ts';
 import { StallWatch } from './watch/stall-watch.ts';
 import { waitFor, WaitError } from '../host/wait.ts';
 import type { Workload, WorkloadKind } from './workloads/workload.ts';
@@ -53,7 +53,7 @@ interface RunOptions {
 export interface RunResult {
   readonly report: Judgement;
   /** Content of the reports. */
-  readonly story: Story;
+  readonly content: ReportContent;
   readonly historyFile: string;
   /** The path of the JSON report. */
   readonly reportFile: string;
@@ -67,7 +67,7 @@ export interface RunResult {
 }
 
 /** How long to wait for the next delivery. This exceeds an unrenewed lease, so messages leased by a dead broker are redelivered. */
-const consumerPatienceMs = leaseLimits.clientAliveMs + 15_000;
+const consumerTimeoutMs = leaseLimits.clientAliveMs + 15_000;
 const convergeMs = 60_000;
 /** A run with fewer acknowledged sends is invalid. */
 const minAcknowledged = 100;
@@ -98,13 +98,13 @@ export async function runProfile(options: RunOptions): Promise<RunResult> {
   const facts = factsOf(events);
   const report = judgeFacts(facts, limits, stage);
   const settings = settingsOf(options);
-  const { story, pageFile } = await writeReports(options.outDir, { events, facts, report, settings });
+  const { content, pageFile } = await writeReports(options.outDir, { events, facts, report, settings });
   const reportFile = join(options.outDir, 'report.json');
   const { counts, reasons } = ledger;
   const missing = ledger.missing();
   const result = {
     report,
-    story,
+    content,
     historyFile,
     reportFile,
     pageFile,
@@ -130,7 +130,7 @@ function reportOf(run: RunSettings, result: RunResult): object {
     attemptsFailed: Object.fromEntries(reasons),
     failoversMs: failovers,
     readyMs: readyTimes,
-    faults: result.story.told?.impact.kinds ?? [],
+    faults: result.content.analysis?.impact.kinds ?? [],
     ...report,
   };
 }
@@ -176,7 +176,7 @@ async function underFaults(stage: Stage, recorder: HistoryRecorder): Promise<Run
   mark(recorder, 'heal');
   await attempt(stage, async () => {
     await deployment.restore();
-    await deployment.ready({ timeoutMs: mendMs });
+    await deployment.ready({ timeoutMs: recoveryMs });
   });
   await workload.stopProducers();
   options.log(
@@ -240,7 +240,7 @@ async function drain(
     log(`all replicas applied ${upTo} entries and were read`);
   }
   const replicas = deployment.brokers.length;
-  const goesAround = profile.cluster?.sets.includes(neverAround) !== true;
+  const mayRedirect = profile.cluster?.sets.includes(noRedirects) !== true;
   const disks = await deployment.stopForDisks();
   if (disks === undefined) return replicas;
   for (const each of read) {
@@ -248,7 +248,7 @@ async function drain(
     await drainDisks(
       recorder,
       disks.filter(({ name }) => names.includes(name)),
-      { ...each, goesAround },
+      { ...each, mayRedirect },
     );
   }
   return 2 * replicas;
@@ -262,7 +262,7 @@ async function faults(
   const topics = options.workload.topics(options.run);
   const random = new RunRandom(options.seed);
   const startedAt = performance.now();
-  const scene: Omit<Scene, 'probe' | 'meter'> = {
+  const context: Omit<RoundContext, 'probe' | 'meter'> = {
     deployment,
     random,
     load: workload,
@@ -281,7 +281,7 @@ async function faults(
         // The owner of an existing cluster has agreed to faults for the duration only.
         const reason = deployment.isShared ? undefined : schedule.overtimeReason;
         if (reason === undefined) return;
-        scene.log(`overtime: ${reason}`);
+        context.log(`overtime: ${reason}`);
       }
       const isInterrupted = await sleep(least + random.below(more), false, { signal }).catch(() => true);
       if (isInterrupted) return;
@@ -290,7 +290,7 @@ async function faults(
       await findQueues(groups, topics, { timeoutMs: settleMs });
       // Each round targets one broker group. The other groups must be unaffected.
       const { probe, meter } = random.pick(groups);
-      await schedule.runNext(isOvertime, async (round) => round.run({ ...scene, probe, meter }));
+      await schedule.runNext(isOvertime, async (round) => round.run({ ...context, probe, meter }));
     }
   } finally {
     for (const { meter } of groups) failovers.push(...meter.samples);
@@ -322,9 +322,9 @@ function roundsOf({ profile, workload, run, log }: RunOptions, deployment: Deplo
 async function received(ledger: RunLedger): Promise<void> {
   for (let missing = ledger.missing(); missing > 0;) {
     missing = await waitFor(
-      `one more of ${missing} messages that groups have not received`,
+      `progress on the ${missing} messages that consumer groups have not received`,
       async () => (ledger.missing() < missing ? ledger.missing() : undefined),
-      { timeoutMs: consumerPatienceMs, everyMs: 500 },
+      { timeoutMs: consumerTimeoutMs, everyMs: 500 },
     );
   }
 }

@@ -4,7 +4,7 @@ import type { Mutant } from './mutant.ts';
 export const consumptionMutants: readonly Mutant[] = [
   {
     bug: '-',
-    name: 'message is delivered once too often',
+    name: 'message is delivered once more than the attempt limit allows',
     rule: 'consumer-groups.md',
     file: 'src/store/leader/leases/expired-leases.ts',
     old: 'end <= nowMs && lease.attempt >= maxAttempts;',
@@ -20,7 +20,7 @@ export const consumptionMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
-    name: 'second dead letter of a message counts as a repeat',
+    name: 'second dead letter of a message counts as a duplicate',
     rule: 'consumer-groups.md',
     file: 'src/store/dead-letter.ts',
     old: '${messageView.messageId(record, 0)}\\0${place}`',
@@ -28,7 +28,7 @@ export const consumptionMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
-    name: 'redrive sends back what a consumer is handling',
+    name: 'redrive resends a message that a consumer is handling',
     rule: 'consumer-groups.md',
     file: 'src/store/leader/dead-letters/redrive.ts',
     old: 'if (lease !== undefined && clients.leaseEnd(lease) > clock())',
@@ -36,7 +36,7 @@ export const consumptionMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
-    name: 'redrive goes on beside a receive',
+    name: 'redrive continues concurrently with a receive',
     rule: 'consumer-groups.md',
     file: 'src/store/leader/waiting-receives/receive-processor.ts',
     old: 'if (queue.reserved.has(queueId) || !queue.isFree(queueId)) return undefined;',
@@ -44,7 +44,7 @@ export const consumptionMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
-    name: 'a reset begins beside a receive',
+    name: 'offset reset starts concurrently with a receive',
     rule: 'consumer-groups.md',
     file: 'src/store/leader/waiting-receives/receive-processor.ts',
     old: 'isFree: () => queueIds.every((queueId) => queue.isFree(queueId)),',
@@ -60,7 +60,7 @@ export const consumptionMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
-    name: 'consumer group begins at the end again at each leader',
+    name: 'consumer group restarts at the end after each leader change',
     rule: 'consumer-groups.md',
     file: 'src/store/leader/waiting-receives/begin-work.ts',
     old: 'of topic.queueIds)',
@@ -76,7 +76,7 @@ export const consumptionMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
-    name: 'dead letter that is sent back to a TRANSACTION topic is a half message',
+    name: 'dead letter redriven to a TRANSACTION topic becomes a half message',
     rule: 'consumer-groups.md',
     file: 'src/store/leader/send/send-work.ts',
     old: "const mayWait = this.#kind !== 'copy' && (",
@@ -84,7 +84,7 @@ export const consumptionMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
-    name: 'dead letters that are sent back fill an entry',
+    name: 'redriven dead letters fill an entry',
     rule: 'consumer-groups.md',
     file: 'src/store/leader/dead-letters/redrive.ts',
     old: 'maxEntryBytes - copyRoomBytes / 2',
@@ -116,7 +116,7 @@ export const consumptionMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
-    name: 'leases of a message group are under way beside each other',
+    name: 'leases of a message group are in flight concurrently',
     rule: 'consumer-groups.md',
     file: 'src/store/leader/waiting-receives/receive-jobs.ts',
     old: ' && !inOrder(queue);',

@@ -44,7 +44,7 @@ export const durabilityMutants: readonly Mutant[] = [
   },
   {
     bug: 'B42',
-    name: 'data is synced now and then',
+    name: 'data is synced only occasionally',
     rule: 'S5',
     file: 'src/commitlog/write/log-executor.ts',
     old: 'if (this.#start.syncData) this.#segments.sync();',
@@ -60,7 +60,7 @@ export const durabilityMutants: readonly Mutant[] = [
   },
   {
     bug: 'B50',
-    name: 'failed sync is repeated',
+    name: 'failed sync is retried',
     rule: 'S15',
     file: 'src/commitlog/write/segment-writer.ts',
     old: '    if (this.#options.sync) this.#file?.sync();\n',
@@ -108,7 +108,7 @@ export const durabilityMutants: readonly Mutant[] = [
   },
   {
     bug: 'B76',
-    name: 'appends under way keep their end across a truncation',
+    name: 'in-flight appends keep their end across a truncation',
     rule: 'S20',
     file: 'src/commitlog/commit-log.ts',
     old: '    for (const append of this.#unwritten) append.end = Math.min(append.end, last.end);\n',
@@ -196,7 +196,7 @@ export const durabilityMutants: readonly Mutant[] = [
   },
   {
     bug: 'B56',
-    name: 'follower cuts its log at its commit index',
+    name: 'follower truncates its log at its commit index',
     rule: 'R32',
     file: 'src/raft/core/follower/append.ts',
     old: "  if (s.role !== 'follower' || s.leader !== from) becomeFollower(s, from);\n",

@@ -36,7 +36,7 @@ export const electionMutants: readonly Mutant[] = [
   },
   {
     bug: 'B66',
-    name: 'vote leaves before it is durable',
+    name: 'vote is sent before it is durable',
     rule: 'R4',
     file: 'src/raft/core/election/election.ts',
     old: 'if (preVote || s.hardStateDurable) s.effects.send(response);',
@@ -44,7 +44,7 @@ export const electionMutants: readonly Mutant[] = [
   },
   {
     bug: 'B66',
-    name: 'requests for votes leave before the own vote is durable',
+    name: 'candidate requests votes before its own vote is durable',
     rule: 'R4',
     file: 'src/raft/core/election/election.ts',
     old: "if (kind === 'preVoteReq') s.effects.send(request);",
@@ -52,7 +52,7 @@ export const electionMutants: readonly Mutant[] = [
   },
   {
     bug: 'B66',
-    name: 'node takes part after a failed write',
+    name: 'node keeps participating after a failed write',
     rule: 'S15',
     file: 'src/raft/core/core.ts',
     old: '    s.poisoned = true;\n',
@@ -92,7 +92,7 @@ export const electionMutants: readonly Mutant[] = [
   },
   {
     bug: 'B35',
-    name: 'leader without a quorum leads on',
+    name: 'leader without a quorum does not step down',
     rule: 'R15',
     file: 'src/raft/core/leader/health.ts',
     old: 's.now - quorumContactAt <= s.options.electionTimeoutMs',
@@ -100,7 +100,7 @@ export const electionMutants: readonly Mutant[] = [
   },
   {
     bug: 'B48',
-    name: 'append of an older term gets no answer',
+    name: 'append of an older term gets no response',
     rule: 'R1',
     file: 'src/raft/core/core.ts',
     old: "    if (m.kind === 'append') follower.rejectStaleAppend(s, m);\n    else if",
@@ -108,7 +108,7 @@ export const electionMutants: readonly Mutant[] = [
   },
   {
     bug: 'B48',
-    name: 'append that does not fit is no contact',
+    name: 'mismatching append does not count as leader contact',
     rule: 'R13',
     file: 'src/raft/core/follower/append.ts',
     old: 'export function onAppend(s: CoreState, m: Append): void {\n  onLeaderContact(s, m.from);\n',
@@ -140,7 +140,7 @@ export const electionMutants: readonly Mutant[] = [
   },
   {
     bug: 'B36',
-    name: 'leader with a dead disk leads on',
+    name: 'leader with a failed disk does not step down',
     rule: 'R16',
     file: 'src/raft/core/leader/health.ts',
     old: "if (!s.stalled && s.diskFull !== 'hard') {",
@@ -148,7 +148,7 @@ export const electionMutants: readonly Mutant[] = [
   },
   {
     bug: 'B49',
-    name: 'hand-over never ends',
+    name: 'leadership transfer never ends',
     rule: 'R48',
     file: 'src/raft/core/leader/transfer.ts',
     old: 's.now < lead.transfer.deadline',

@@ -57,7 +57,7 @@ export const flowMutants: readonly Mutant[] = [
   },
   {
     bug,
-    name: 'one topic may fill the queue of the log',
+    name: 'one topic may fill the write queue',
     rule: 'flow-control.md',
     file: 'src/store/share.ts',
     old: '(held === 0 || held + more <= left)',
@@ -65,7 +65,7 @@ export const flowMutants: readonly Mutant[] = [
   },
   {
     bug,
-    name: 'messages may take the room of acknowledgements',
+    name: 'messages may use the capacity reserved for acknowledgements',
     rule: 'flow-control.md',
     file: 'src/store/leader/work-queue.ts',
     old: 'const reservedPart = 1 / 8;',

@@ -12,7 +12,7 @@ export const forwardingMutants: readonly Mutant[] = [
   },
   {
     bug: 'B13',
-    name: 'refusal of a repeat hides that the first attempt is unknown',
+    name: 'refusal of a retry hides the unknown outcome of the first attempt',
     rule: 'R21',
     file: 'src/gateway/forward/call.ts',
     old: '      this.#maybeDone = true;\n      this.#wait(hint);',
@@ -28,7 +28,7 @@ export const forwardingMutants: readonly Mutant[] = [
   },
   {
     bug: 'B13',
-    name: 'repeated send keeps the offsets of the old leader',
+    name: 'retried send keeps the offsets of the old leader',
     rule: 'C6',
     file: 'src/gateway/operations/send.ts',
     old: 'records: unassigned(request.records) })',
@@ -36,7 +36,7 @@ export const forwardingMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
-    name: 'message wakes every receiver that looks for one',
+    name: 'message wakes every waiting receiver',
     rule: 'consumer-groups.md',
     file: 'src/store/leader/waiting-receives/notified-receivers.ts',
     old: 'this.#count += 1;',
@@ -60,7 +60,7 @@ export const forwardingMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
-    name: 'another broker group takes repeats during an election',
+    name: 'another broker group accepts retries during an election',
     rule: 'C6',
     file: 'src/gateway/forward/outages.ts',
     old: 'electionMaxMs : awayAfterMs',

@@ -92,7 +92,7 @@ export const membershipMutants: readonly Mutant[] = [
   },
   {
     bug: 'B30',
-    name: 'strange disk speaks under the name of a member',
+    name: 'unknown disk is accepted under the name of a member',
     rule: 'R0',
     file: 'src/raft/core/intake.ts',
     old: 'bound === m.fromDiskId',

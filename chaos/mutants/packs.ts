@@ -60,7 +60,7 @@ export const packMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
-    name: 'pack is taken for stored when its first message is',
+    name: 'pack counts as stored when only its first message is',
     rule: 'C1',
     file: 'src/store/leader/send/dedup.ts',
     old: 'index < count; index++',

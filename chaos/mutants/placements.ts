@@ -12,7 +12,7 @@ export const placementMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
-    name: 'former owner not asked',
+    name: 'former owner is not checked for duplicates',
     rule: 'multi-group-topics.md',
     file: 'src/gateway/forward/slice-sends.ts',
     old: 'const asked = [former, fallback]',
@@ -20,7 +20,7 @@ export const placementMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
-    name: 'what was left to another broker group is forgotten',
+    name: 'sends redirected to another broker group are forgotten',
     rule: 'multi-group-topics.md',
     file: 'src/store/leader/send/redirects.ts',
     old: "return this.#sends.redirected.has(request) ? 'repeated' : undefined;",
@@ -28,7 +28,7 @@ export const placementMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
-    name: 'waiting send is stored although its repeat went elsewhere',
+    name: 'waiting send is stored although its retry was redirected',
     rule: 'multi-group-topics.md',
     file: 'src/store/leader/send/send-work.ts',
     old: 'return isRedirected && !isKnown(',
@@ -36,7 +36,7 @@ export const placementMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
-    name: 'repeats do not ask the broker group that stood in',
+    name: 'retries do not check the fallback group for duplicates',
     rule: 'multi-group-topics.md',
     file: 'src/gateway/forward/slice-sends.ts',
     old: 'const hasFallback = outages.mayHaveFallback(writeTarget);',
@@ -44,7 +44,7 @@ export const placementMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
-    name: 'former owner says no before it has ceded',
+    name: 'former owner reports no duplicate before it has ceded',
     rule: 'multi-group-topics.md',
     file: 'src/store/leader/send/duplicate-query.ts',
     old: 'return isBehind ? sliceMoved : ',
@@ -52,7 +52,7 @@ export const placementMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
-    name: 'gate ignored',
+    name: 'ordering barrier is ignored',
     rule: 'multi-group-topics.md',
     file: 'src/store/leader/waiting-receives/passed-barriers.ts',
     old: 'return barrier.from;',
@@ -60,7 +60,7 @@ export const placementMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
-    name: 'gates not handed on',
+    name: 'ordering barriers are not passed on',
     rule: 'multi-group-topics.md',
     file: 'src/store/leader/placements/barriers.ts',
     old: 'highestEnds(topic.barriers.of(queueId))',
@@ -68,7 +68,7 @@ export const placementMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
-    name: 'queue goes on before it is known where it ended',
+    name: 'queue resumes before its previous end is known',
     rule: 'multi-group-topics.md',
     file: 'src/store/topics.ts',
     old: '&& !this.barriers.arriving.has(queueId)',
@@ -108,7 +108,7 @@ export const placementMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
-    name: 'carry without its first entry',
+    name: 'migration starts without its carry entry',
     rule: 'C23',
     file: 'src/store/leader/delays-and-transactions/pending-records.ts',
     old: 'return this.isIdle(waiting) && !this.messages.migrating.has(waiting.slot);',
@@ -116,7 +116,7 @@ export const placementMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
-    name: 'broker group retires with messages that wait',
+    name: 'broker group retires with pending messages',
     rule: 'C29',
     file: 'src/store/leader/decommission/remains.ts',
     old: 'if (migrations.remaining > 0) return false;',

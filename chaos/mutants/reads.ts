@@ -4,7 +4,7 @@ import type { Mutant } from './mutant.ts';
 export const readMutants: readonly Mutant[] = [
   {
     bug: 'B16',
-    name: 'repeated round has the id of the one before',
+    name: 'retried round reuses the id of the previous round',
     rule: 'R43',
     file: 'src/raft/core/leader/read-index.ts',
     old: 'if (lead.reads.length === 0 || lead.readId !== lead.sentReadId) return;',
@@ -36,7 +36,7 @@ export const readMutants: readonly Mutant[] = [
   },
   {
     bug: 'B17',
-    name: 'lease survives a hand-over',
+    name: 'lease survives a leadership transfer',
     rule: 'R50',
     file: 'src/raft/core/leader/transfer.ts',
     old: '  lead.leaseGivenUp = true;\n',
@@ -52,7 +52,7 @@ export const readMutants: readonly Mutant[] = [
   },
   {
     bug: 'B17',
-    name: 'lease begins when the answer comes',
+    name: 'lease begins when the response arrives',
     rule: 'R45',
     file: 'src/raft/core/leader/heartbeat.ts',
     old: 'Math.max(peer.ackedSendTime, Math.min(m.sentAt, s.now))',
@@ -60,7 +60,7 @@ export const readMutants: readonly Mutant[] = [
   },
   {
     bug: 'B17',
-    name: 'start of a follower is no contact',
+    name: 'follower startup does not count as leader contact',
     rule: 'R14',
     file: 'src/raft/core/core.ts',
     old: '    s.lastContactAt = now;\n',
@@ -68,7 +68,7 @@ export const readMutants: readonly Mutant[] = [
   },
   {
     bug: 'B17',
-    name: 'suspension is found out after the lease was used',
+    name: 'suspension is detected only after the lease was used',
     rule: 'R17',
     file: 'src/raft/driver/raft-node.ts',
     old: 'if (this.#options.leaseReads && this.#suspendWatch.checkNow())',
@@ -100,7 +100,7 @@ export const readMutants: readonly Mutant[] = [
   },
   {
     bug: 'B18',
-    name: 'deposed leader answers from its old state',
+    name: 'deposed leader serves reads from its old state',
     rule: 'R42',
     file: 'src/store/leader/reads.ts',
     old: 'this.#options.confirm((confirmed) => this.#onConfirmation(confirmed));',
@@ -108,7 +108,7 @@ export const readMutants: readonly Mutant[] = [
   },
   {
     bug: 'B18',
-    name: 'read that could not be confirmed is answered',
+    name: 'read that could not be confirmed is served',
     rule: 'R44',
     file: 'src/store/leader/reads.ts',
     old: '      if (confirmed) read.respond();',
@@ -156,7 +156,7 @@ export const readMutants: readonly Mutant[] = [
   },
   {
     bug: 'B47',
-    name: 'clock in doubt decides what is old',
+    name: 'untrusted clock decides what has expired',
     rule: 'S10',
     file: 'src/broker/retention/retention.ts',
     old: 'this.#doubt === undefined ? now.wallMs - settings.maxAgeMs : -Infinity',

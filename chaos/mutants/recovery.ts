@@ -4,7 +4,7 @@ import type { Mutant } from './mutant.ts';
 export const recoveryMutants: readonly Mutant[] = [
   {
     bug: 'B77',
-    name: 'log is cut at its first bad batch',
+    name: 'log is truncated at its first bad batch',
     rule: 'S14',
     file: 'src/commitlog/open/recovery-table.ts',
     old: "['readable', 'damaged', true, 'corrupt']",
@@ -12,7 +12,7 @@ export const recoveryMutants: readonly Mutant[] = [
   },
   {
     bug: 'B77',
-    name: 'log is cut although nothing says where it ended',
+    name: 'log is truncated although its end is unknown',
     rule: 'S14',
     file: 'src/commitlog/open/recovery-table.ts',
     old: "['unreadable', 'damaged', false, 'corrupt']",
@@ -20,7 +20,7 @@ export const recoveryMutants: readonly Mutant[] = [
   },
   {
     bug: 'B77',
-    name: 'log that ends too early counts as whole',
+    name: 'log that ends too early counts as complete',
     rule: 'S14',
     file: 'src/commitlog/open/recovery-table.ts',
     old: "['readable', 'clean', true, 'corrupt']",
@@ -60,7 +60,7 @@ export const recoveryMutants: readonly Mutant[] = [
   },
   {
     bug: 'B40',
-    name: 'damaged node is well before its entries are back',
+    name: 'damaged node counts as repaired before its entries are restored',
     rule: 'S14',
     file: 'src/raft/core/core.ts',
     old: 'log.durable >= faulty.claimedLast && log.commit >= faulty.claimedLast',
@@ -76,7 +76,7 @@ export const recoveryMutants: readonly Mutant[] = [
   },
   {
     bug: 'B30',
-    name: 'older copy of a disk passes for the disk',
+    name: 'older copy of a disk is accepted as current',
     rule: 'S14',
     file: 'src/raft/core/follower/amnesia.ts',
     old: 'if (index <= log.commit ||',
@@ -84,7 +84,7 @@ export const recoveryMutants: readonly Mutant[] = [
   },
   {
     bug: 'B30',
-    name: 'forgotten vote is given again',
+    name: 'forgotten vote is cast again',
     rule: 'S14',
     file: 'src/raft/core/follower/amnesia.ts',
     old: 'if (s.vote === undefined) s.saveHardState',
@@ -164,7 +164,7 @@ export const recoveryMutants: readonly Mutant[] = [
   },
   {
     bug: 'B29',
-    name: 'mark of an older truncation epoch is believed',
+    name: 'mark of an older truncation epoch is trusted',
     rule: 'S12',
     file: 'src/commitlog/open/recovery-table.ts',
     old: 'mark.truncEpoch < hard.truncEpoch ?',
@@ -172,7 +172,7 @@ export const recoveryMutants: readonly Mutant[] = [
   },
   {
     bug: 'B29',
-    name: 'log is cut before the guard is written',
+    name: 'log is truncated before the guard is written',
     rule: 'S12',
     file: 'src/commitlog/write/log-executor.ts',
     old: '    this.#writeHard();\n    this.#segments.truncate(op.position);\n',
@@ -180,7 +180,7 @@ export const recoveryMutants: readonly Mutant[] = [
   },
   {
     bug: 'B29',
-    name: 'guard names the newest cut, not the lowest',
+    name: 'guard records the newest truncation, not the lowest',
     rule: 'S12',
     file: 'src/commitlog/write/log-executor.ts',
     old: 'this.#truncFromOpen = Math.min(this.#truncFromOpen, op.extra);',
@@ -249,7 +249,7 @@ export const recoveryMutants: readonly Mutant[] = [
   },
   {
     bug: 'B38',
-    name: 'floor moves without the state that stands at it',
+    name: 'floor moves without the state at that floor',
     rule: 'S11',
     file: 'src/broker/retention/floor-applier.ts',
     old: 'if (store.persistedIndex < floor.index || !boundaries.has(floor.position)) return;',
@@ -265,7 +265,7 @@ export const recoveryMutants: readonly Mutant[] = [
   },
   {
     bug: 'B38',
-    name: 'readers come back to below the floor with a restart',
+    name: 'readers return to below the floor after a restart',
     rule: 'S20',
     file: 'src/store/store.ts',
     old: '      options.queues.advanceFloor(state.floor.position);\n',

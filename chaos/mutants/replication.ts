@@ -25,7 +25,7 @@ export const replicationMutants: readonly Mutant[] = [
   },
   {
     bug: 'B09',
-    name: 'the same without the assertion',
+    name: 'entries of older terms are committed by counting, without the assertion',
     rule: 'R39',
     file: 'src/raft/core/leader/commit.ts',
     old: `  if (reached <= s.log.commit || reached < lead.termStart) return;
@@ -62,7 +62,7 @@ export const replicationMutants: readonly Mutant[] = [
   },
   {
     bug: 'B54',
-    name: 'heartbeat answer counts as acknowledgement',
+    name: 'heartbeat response counts as acknowledgement',
     rule: 'R38',
     file: 'src/raft/core/core.ts',
     old: "'heartbeatResp') onHeartbeatResponse(s, lead, m);",
@@ -75,7 +75,7 @@ export const replicationMutants: readonly Mutant[] = [
   },
   {
     bug: 'B54',
-    name: 'answer confirms everything that was offered',
+    name: 'response confirms everything that was sent',
     rule: 'R36',
     file: 'src/raft/core/leader/append.ts',
     old: 'const match = toIndex(Math.min(ack.match, peer.offered));',
@@ -174,7 +174,7 @@ export const replicationMutants: readonly Mutant[] = [
   },
   {
     bug: 'B21',
-    name: 'bytes of the window are not given back',
+    name: 'bytes of the window are not released',
     rule: 'R40',
     file: 'src/raft/core/leader/inflights.ts',
     old: '    this.#bytes = 0;\n',
@@ -206,7 +206,7 @@ export const replicationMutants: readonly Mutant[] = [
   },
   {
     bug: 'B12',
-    name: 'send is answered when it is proposed',
+    name: 'send is acknowledged when it is proposed',
     rule: 'R22',
     file: 'src/store/leader/send/send-work.ts',
     old: 'if (this.#processor.ackEarly) this.#respond(this.#result());',
@@ -222,7 +222,7 @@ export const replicationMutants: readonly Mutant[] = [
   },
   {
     bug: 'B13',
-    name: 'leader appends while it hands over',
+    name: 'leader appends during a leadership transfer',
     rule: 'R48',
     file: 'src/raft/core/leader/proposal.ts',
     old: "  if (lead.transfer?.draining === true) return 'transferring';\n",
@@ -230,7 +230,7 @@ export const replicationMutants: readonly Mutant[] = [
   },
   {
     bug: 'B13',
-    name: 'repeat of a send in flight is stored again',
+    name: 'retry of an in-flight send is stored again',
     rule: 'C20',
     file: 'src/store/leader/send/dedup.ts',
     old: 'const slot = stored >= 0 ? stored : window.find(data, at);',

@@ -1,6 +1,6 @@
 import type { Result } from './runner.ts';
 
-const columns = ['bug', 'mutant', 'rule', 'layer', 'noticed by', 'seeds'] as const;
+const columns = ['bug', 'mutant', 'rule', 'layer', 'detected by', 'seeds'] as const;
 const byCharsMax = 100;
 
 /** Returns one row per layer that killed the mutant, or a single row if the mutant survived or is broken. */

@@ -12,7 +12,7 @@ export const settingsSyncMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
-    name: 'new leader tells settings that it has not compared',
+    name: 'new leader serves settings that it has not compared',
     rule: 'multi-group-topics.md',
     file: 'src/store/leader/settings-sync.ts',
     old: 'if (this.#waiting === undefined) run();',
@@ -20,7 +20,7 @@ export const settingsSyncMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
-    name: 'leader gives a stamp below the one that it knows',
+    name: 'leader assigns a version below the one that it knows',
     rule: 'multi-group-topics.md',
     file: 'src/store/leader/settings-sync.ts',
     old: 'Math.max(nowMs, knownMs + 1, this.#lastVersionMs + 1)',
@@ -28,7 +28,7 @@ export const settingsSyncMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
-    name: 'deletion that was missed never comes to a group with clients',
+    name: 'missed deletion never reaches a group with clients',
     rule: 'multi-group-topics.md',
     file: 'src/store/leader/consumer-groups.ts',
     old: "{ ...change, kind: 'unset' }",

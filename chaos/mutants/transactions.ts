@@ -30,7 +30,7 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     bug: 'B78',
-    name: 'every end of a transaction is answered with OK',
+    name: 'every commit or rollback returns OK',
     rule: 'C3',
     file: 'src/store/leader/delays-and-transactions/transactions.ts',
     old: 'if (ended === resolution) return',
@@ -38,7 +38,7 @@ export const transactionMutants: readonly Mutant[] = [
   },
   {
     bug: 'B78',
-    name: 'repeat of a check counts',
+    name: 'retried check counts as a new check',
     rule: 'C20',
     file: state,
     old: 'this.transactions.checksAt(slot) === checks',

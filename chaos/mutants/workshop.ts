@@ -47,8 +47,9 @@ export class ScratchCopy implements Workshop, Disposable {
     try {
       await promisify(execFile)(process.execPath, [tsc, '-b'], { cwd: this.dir });
     } catch (error) {
-      const said = error instanceof Error && 'stdout' in error ? String(error.stdout).trim() : String(error);
-      throw new Error(`does not compile: ${said}`, { cause: error });
+      const compilerOutput =
+        error instanceof Error && 'stdout' in error ? String(error.stdout).trim() : String(error);
+      throw new Error(`does not compile: ${compilerOutput}`, { cause: error });
     }
   }
 

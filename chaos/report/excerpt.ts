@@ -24,7 +24,7 @@ const hitsMax = 8;
 const around = 2;
 /** How many lines to search for context in each direction. This covers many seconds. */
 const reach = 20_000;
-const lifeMax = 12;
+const linesPerValueMax = 12;
 const linesMax = 30;
 const valuesMax = 4;
 
@@ -39,11 +39,11 @@ export function showViolations(
       .slice(0, shownPerCheck)
       .map((violation) => ({ check: id, violation, values: valuesIn(violation.text, facts) })),
   );
-  const lives = livesOf(events, new Set(shown.flatMap(({ values }) => values)));
+  const linesByValue = linesByValueOf(events, new Set(shown.flatMap(({ values }) => values)));
   return shown.map(({ check, violation, values }) => {
     const hits = violation.events.slice(0, hitsMax);
     const lines = new Set([...hits, ...hits.flatMap((line) => neighbours(events, line))]);
-    for (const value of values) for (const line of lives.get(value) ?? []) lines.add(line);
+    for (const value of values) for (const line of linesByValue.get(value) ?? []) lines.add(line);
     const excerpt = [...lines]
       .sort((a, b) => a - b)
       .slice(0, linesMax)
@@ -62,17 +62,17 @@ function valuesIn(text: string, { sendOf }: Facts): string[] {
 }
 
 /** Returns the lines in which each value was sent, received, acknowledged or read. */
-function livesOf(events: readonly HistoryEvent[], values: ReadonlySet<string>): Map<string, number[]> {
-  const lives = new Map<string, number[]>();
-  if (values.size === 0) return lives;
+function linesByValueOf(events: readonly HistoryEvent[], values: ReadonlySet<string>): Map<string, number[]> {
+  const linesByValue = new Map<string, number[]>();
+  if (values.size === 0) return linesByValue;
   for (const { i, v = [], r } of events) {
     for (const value of [...v, ...(r?.v ?? [])]) {
       if (!values.has(value)) continue;
-      const life = getOrInsert(lives, value, () => []);
-      if (life.length < lifeMax) life.push(i);
+      const valueLines = getOrInsert(linesByValue, value, () => []);
+      if (valueLines.length < linesPerValueMax) valueLines.push(i);
     }
   }
-  return lives;
+  return linesByValue;
 }
 
 /** Returns the nearest lines before and after `line` that belong to the same process, a fault or an election. */

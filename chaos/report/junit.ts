@@ -2,7 +2,7 @@ import { count } from '../../src/cli/shared/table.ts';
 import { isVacuous, type HistoryCheckResult } from '../checks/check.ts';
 import { escapeXml } from './escape.ts';
 import type { FaultSummary } from './impact.ts';
-import type { Story } from './story.ts';
+import type { ReportContent } from './story.ts';
 
 const reasonsShown = 20;
 
@@ -22,9 +22,13 @@ interface Case {
  * if the run is not valid. A fault kind that never took effect and a check with nothing to check count as skipped. Case names are
  * the same in every run of a profile, so that CI can track them. Run-specific values are in the properties.
  */
-export function junitOf(story: Story): string {
-  const { settings, results, told, endedAt } = story;
-  const cases = [runCase(story), ...results.map(checkCase), ...(told?.impact.kinds ?? []).map(faultCase)];
+export function junitOf(content: ReportContent): string {
+  const { settings, results, analysis, endedAt } = content;
+  const cases = [
+    runCase(content),
+    ...results.map(checkCase),
+    ...(analysis?.impact.kinds ?? []).map(faultCase),
+  ];
   const counted = (kind: 'failure' | 'skipped'): number =>
     cases.filter(({ end }) => end?.kind === kind).length;
   const suite = `chaos.${settings['profile'] ?? 'run'}`;
@@ -46,7 +50,7 @@ export function junitOf(story: Story): string {
 }
 
 /** Returns the case for problems that no check covers. It accounts for the whole duration of the run. */
-function runCase({ verdict, reasons, endedAt }: Story): Case {
+function runCase({ verdict, reasons, endedAt }: ReportContent): Case {
   const common = { name: 'run: faults take effect and the cluster recovers', seconds: endedAt / 1e9 };
   if (verdict !== 'invalid run' && reasons.length === 0) return common;
   const message = `${verdict}: ${reasons[0] ?? 'the run is inconclusive'}`;

@@ -18,7 +18,7 @@ export interface JudgedRun {
 }
 
 /** The part of a report that requires a well-formed history. */
-export interface Told {
+export interface HistoryAnalysis {
   /** Message counts by send outcome, and the number of deliveries. */
   readonly totals: {
     readonly acknowledged: number;
@@ -35,13 +35,13 @@ export interface Told {
 }
 
 /** The complete content of a report. */
-export interface Story {
+export interface ReportContent {
   readonly settings: RunSettings;
   readonly verdict: Judgement['verdict'];
   readonly reasons: readonly string[];
   readonly results: readonly HistoryCheckResult[];
   /** Undefined if the history is malformed, in which case `reasons` has the error. */
-  readonly told: Told | undefined;
+  readonly analysis: HistoryAnalysis | undefined;
   /** Time of the last event, in ns. */
   readonly endedAt: number;
 }
@@ -53,12 +53,12 @@ export function electionsIn(elections: readonly Election[]): number {
 }
 
 /** Builds a report's content from a run's history and verdict. */
-export function storyOf({ events, facts, report, settings }: JudgedRun): Story {
-  const told = facts instanceof Error ? undefined : tell(events, facts, report);
-  return { settings, ...report, told, endedAt: events.at(-1)?.t ?? 0 };
+export function reportContentOf({ events, facts, report, settings }: JudgedRun): ReportContent {
+  const analysis = facts instanceof Error ? undefined : analyze(events, facts, report);
+  return { settings, ...report, analysis, endedAt: events.at(-1)?.t ?? 0 };
 }
 
-function tell(events: readonly HistoryEvent[], facts: Facts, report: Judgement): Told {
+function analyze(events: readonly HistoryEvent[], facts: Facts, report: Judgement): HistoryAnalysis {
   const timeline = timelineOf(events, facts);
   const totals = { acknowledged: 0, refused: 0, unknown: 0, received: facts.receipts.length };
   for (const step of timeline.steps) {

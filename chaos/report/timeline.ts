@@ -51,10 +51,10 @@ function countSteps(events: readonly HistoryEvent[], facts: Facts, { count, at }
   const latencies = Array.from({ length: count }, (): number[] => []);
   const steps = latencies.map(() => ({ acknowledged: 0, refused: 0, unknown: 0 }));
   for (const op of facts.sends) {
-    const answeredAt = at(events[op.events.at(-1) ?? 0]?.t ?? 0);
-    const step = steps[answeredAt];
+    const endStep = at(events[op.events.at(-1) ?? 0]?.t ?? 0);
+    const step = steps[endStep];
     if (step !== undefined) step[outcomeName(op)] += op.values.length;
-    if (op.outcome === 'ok') latencies[answeredAt]?.push((op.endedAt - op.invokedAt) / 1e6);
+    if (op.outcome === 'ok') latencies[endStep]?.push((op.endedAt - op.invokedAt) / 1e6);
   }
   return steps.map((step, i) => {
     const sorted = latencies[i]?.sort((a, b) => a - b) ?? [];
@@ -82,10 +82,10 @@ function lagOf(facts: Facts, { count, at }: Grid): Map<string, number[]> {
     };
     for (const { value, time, op } of facts.acknowledged()) {
       if (!facts.isWanted(group, op)) continue;
-      const mayComeAt = Math.max(time, op.due ?? 0);
-      add(mayComeAt, 1);
+      const deliverableAt = Math.max(time, op.due ?? 0);
+      add(deliverableAt, 1);
       const seenAt = seen.get(value);
-      if (seenAt !== undefined) add(Math.max(seenAt, mayComeAt), -1);
+      if (seenAt !== undefined) add(Math.max(seenAt, deliverableAt), -1);
     }
     let sum = 0;
     lag.set(

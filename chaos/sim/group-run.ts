@@ -78,9 +78,9 @@ export class GroupRun {
       if (node !== undefined && seats.counts(node)) core.push(node);
     }
     // A broker that was down while another's disk was replaced ignores that broker until a third one becomes leader (R0).
-    const united = core.every((a) => core.every((b) => !seats.rejects(a, b)));
-    if (!united) {
-      this.cluster.effect('majority of strangers');
+    const acceptEachOther = core.every((a) => core.every((b) => !seats.rejects(a, b)));
+    if (!acceptEachOther) {
+      this.cluster.effect('majority members reject each other');
       return false;
     }
     // A damaged disk does not count until it is repaired, so a majority may need all the other brokers.
@@ -91,8 +91,8 @@ export class GroupRun {
   }
 
   /** Whether no member is left to replace. Each read may start another repair, because a new leader may also have to hand over. */
-  get mended(): boolean {
-    if (this.#operator.idle && this.cluster.seats.strangers) this.#operator.mend();
+  get repaired(): boolean {
+    if (this.#operator.idle && this.cluster.seats.needsRepair) this.#operator.repair();
     return this.#operator.idle;
   }
 

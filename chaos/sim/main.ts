@@ -111,7 +111,7 @@ async function shrinkPlan(plan: SimPlan, failure: SimFailure, sabotage: readonly
 
 /** Reports nondeterminism as a failure, because such a simulation cannot be trusted. */
 function differs(seed: number, a: SimResult, b: SimResult): number {
-  console.log(`seed ${seed}: NOT REPEATABLE, traces ${a.digest} and ${b.digest}`);
+  console.log(`seed ${seed}: NOT DETERMINISTIC, traces ${a.digest} and ${b.digest}`);
   return exitBroken;
 }
 

@@ -80,9 +80,9 @@ export const faultKinds = [
 ] as const;
 export type FaultKind = (typeof faultKinds)[number];
 
-const plannedApart = ['absent', 'seedTrouble', 'rollBack', 'drain'] as const;
+const plannedSeparately = ['absent', 'seedTrouble', 'rollBack', 'drain'] as const;
 const drawnElsewhere = new Set<FaultKind>([
-  ...plannedApart,
+  ...plannedSeparately,
   ...churnKinds,
   ...groupFaultKinds,
   ...timedFaultKinds,
@@ -130,7 +130,7 @@ export interface SimOptions {
 }
 
 /** An additional broker group with its own topic, clients and operator. */
-export interface FurtherGroup {
+export interface ExtraGroup {
   readonly nodes: number;
   readonly faults: readonly PlannedFault[];
 }
@@ -141,7 +141,7 @@ export interface SimPlan {
   /** The faults of the first broker group. */
   readonly faults: readonly PlannedFault[];
   /** Additional broker groups, which share the first group's other options. @default none */
-  readonly further?: readonly FurtherGroup[] | undefined;
+  readonly further?: readonly ExtraGroup[] | undefined;
 }
 
 /** Returns a broker group's random source. Each group has its own, so removing one group barely affects the others. */
@@ -173,7 +173,7 @@ export function drawPlan(seed: number): SimPlan {
   if (sound) faults.push(...drawRollBacks(choices.stream('plan roll back'), options));
   faults.push(...drawDrains(choices.stream('plan drain'), options));
   const timed = drawTimedFault(choices, { nodes: options.nodes, seeds: absence.length > 0, rots: !sound });
-  const further = drawFurther(seed, { ...options, network });
+  const further = drawExtraGroups(seed, { ...options, network });
   const losesGroup = further.some((group) => group.faults.some(({ kind }) => kind === 'loseGroup'));
   const retaining = timed !== undefined && absence.length > 0 ? promptRetention : {};
   return {
@@ -197,7 +197,7 @@ const inTime = (faults: readonly PlannedFault[]): PlannedFault[] =>
   faults.toSorted((x, y) => x.atMs - y.atMs);
 
 /** Half of the runs have one or two more broker groups. */
-function drawFurther(seed: number, options: SimOptions): FurtherGroup[] {
+function drawExtraGroups(seed: number, options: SimOptions): ExtraGroup[] {
   const count = choicesOf({ seed }, 0).stream('plan further groups').pick([0, 0, 1, 2]);
   return Array.from({ length: count }, (_, i) => {
     const choices = choicesOf({ seed }, i + 1);

@@ -39,7 +39,7 @@ interface SimulationOptions {
 class Stopped extends Error {}
 class LivenessError extends Error {}
 
-interface Patience {
+interface WaitOptions {
   /** A counter whose every increase restarts the timeout. */
   readonly progress?: () => number;
   /** Extra time to add to the timeout. */
@@ -122,9 +122,11 @@ export class Simulation {
     for (const { cluster } of groups) for (const node of cluster.nodes) node.start();
     const topics = this.#topics;
     for (const { clients } of topics) clients.createTopic();
-    await this.#until('a leader and a topic', () => topics.every(({ clients }) => clients.topicMade));
+    await this.#until('a leader is elected and the topic is created', () =>
+      topics.every(({ clients }) => clients.topicMade),
+    );
     for (const { clients } of topics) clients.startGroups();
-    await this.#until('every consumer group has begun', () =>
+    await this.#until('every consumer group has started consuming', () =>
       topics.every(({ history }) => history.deliveries.allBegun),
     );
     await this.#load();
@@ -159,18 +161,18 @@ export class Simulation {
   async #recoverAll(): Promise<void> {
     const producers = this.#topics.flatMap(({ clients }) => clients.producers);
     const consumers = this.#topics.flatMap(({ clients }) => clients.consumers);
-    const mended = (): boolean => this.#all((group) => group.mended);
-    const converged = (): boolean => mended() && this.#all(({ cluster }) => cluster.converged);
+    const repaired = (): boolean => this.#all((group) => group.repaired);
+    const converged = (): boolean => repaired() && this.#all(({ cluster }) => cluster.converged);
     const missing = (): number => sumOf(this.#topics, ({ history }) => history.deliveries.missing);
     for (const { injector } of this.#groups) injector.heal(() => true);
-    await this.#until('members whose disk was lost are replaced', mended);
+    await this.#until('members whose disk was lost are replaced', repaired);
     for (const { history } of this.#topics) history.phase('heal');
     for (const producer of producers) producer.stop();
     await this.#until('every send has an outcome', () => producers.every(({ busy }) => !busy));
     for (const consumer of consumers) consumer.forgets = 0;
     await this.#until('all replicas apply the same entries', converged);
     await this.#until('drained broker groups get no new messages', () => this.#shared?.isSettled ?? true);
-    await this.#until('removed brokers know it', () =>
+    await this.#until('removed brokers learn of their removal', () =>
       this.#all(({ cluster }) => cluster.seats.unaware.length === 0),
     );
     await this.#until('every consumer group receives every acknowledged message', () => missing() === 0, {
@@ -192,7 +194,7 @@ export class Simulation {
     const fromUs = first.loop.now + (lateMs + first.lateMs) * 1000;
     if (skips) for (const { cluster } of this.#groups) this.#stops.push(skipCooldowns(cluster, fromUs));
     const isOver = (): boolean => this.#all(({ cluster }) => cluster.hasRetired || !cluster.isToRetire);
-    await this.#until('broker groups that leave the cluster have left', isOver, { moreMs: retirementMs });
+    await this.#until('decommissioned broker groups have left the cluster', isOver, { moreMs: retirementMs });
     this.#stopReaders();
   }
 
@@ -216,13 +218,13 @@ export class Simulation {
   async #until(
     what: string,
     so: () => boolean,
-    { progress = () => 0, moreMs = 0 }: Patience = {},
+    { progress = () => 0, moreMs = 0 }: WaitOptions = {},
   ): Promise<void> {
-    const patienceMs = livenessTimeouts * this.#plan.options.electionTimeoutMs + slackMs + moreMs;
+    const timeoutMs = livenessTimeouts * this.#plan.options.electionTimeoutMs + slackMs + moreMs;
     let reached = progress();
     for (let waitedMs = 0; !so(); waitedMs += stepMs) {
-      if (waitedMs > patienceMs)
-        throw new LivenessError(`${what}: not within ${patienceMs} ms; ${this.#describe()}`);
+      if (waitedMs > timeoutMs)
+        throw new LivenessError(`${what}: timed out after ${timeoutMs} ms; ${this.#describe()}`);
       await this.#pass(stepMs);
       const now = progress();
       if (now > reached) waitedMs = 0;

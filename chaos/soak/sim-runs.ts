@@ -83,7 +83,7 @@ export class SimRuns implements RunSource {
 function failuresIn({ lines }: ChildResult): ReadonlyMap<string, string> {
   const failures = new Map<string, string>();
   for (const line of lines) {
-    const [, seed, text = ''] = /^seed (\d+): ((?:BROKEN|NOT REPEATABLE).*)$/u.exec(line) ?? [];
+    const [, seed, text = ''] = /^seed (\d+): ((?:BROKEN|NOT DETERMINISTIC).*)$/u.exec(line) ?? [];
     if (seed !== undefined && !failures.has(seed)) failures.set(seed, text);
   }
   return failures;

@@ -34,9 +34,9 @@ const forgot = (history: HistoryBuilder): HistoryBuilder =>
 const receivedTwice = (history: HistoryBuilder): HistoryBuilder =>
   acknowledged(history)
     .poll('g', 'a', [0, 0])
-    .answer('ack', 'g', 'a')
+    .settle('ack', 'g', 'a')
     .poll('g', 'a', [1024, 0])
-    .answer('ack', 'g', 'a');
+    .settle('ack', 'g', 'a');
 /** Retention has deleted one copy since. */
 const deleted = (awayMs: number): HistoryBuilder =>
   start()
@@ -51,14 +51,14 @@ const deleted = (awayMs: number): HistoryBuilder =>
     .drain(['n1', 'n2'], 0, ['a'])
     .inGroup('g1')
     .drain(['m1', 'm2'], 1024, [], 1);
-const repeated = (history: HistoryBuilder): HistoryBuilder => history.unknown('p1', 2);
+const retried = (history: HistoryBuilder): HistoryBuilder => history.unknown('p1', 2);
 
 /** Consumer group `g` receives `z` from broker group g1, which then retires. */
 const retired = (isConsumed: boolean): HistoryBuilder => {
   const history = start().sent('p9', 'z', [1, 0]).poll('g', 'z', [1, 0]);
-  const before = isConsumed ? history.answer('ack', 'g', 'z') : history;
+  const before = isConsumed ? history.settle('ack', 'g', 'z') : history;
   const after = before.add({ p: 'harness', ph: 'info', f: 'retired', bg: 'g1' });
-  return (isConsumed ? after : after.answer('ack', 'g', 'z'))
+  return (isConsumed ? after : after.settle('ack', 'g', 'z'))
     .inGroup('g0')
     .drain(['n1', 'n2'], 0, [])
     .inGroup('g1')
@@ -92,7 +92,7 @@ const cases: readonly Case[] = [
   },
   {
     id: 'C6',
-    name: 'a value is stored in two broker groups though none was away for long',
+    name: 'a value is stored in two broker groups though neither had a long outage',
     bad: twice(5_000, acknowledged),
     nearMiss: twice(12_000, acknowledged),
   },
@@ -111,8 +111,8 @@ const cases: readonly Case[] = [
   {
     id: 'C17',
     name: 'a value of unknown outcome is stored in two broker groups',
-    bad: twice(5_000, repeated),
-    nearMiss: twice(12_000, repeated),
+    bad: twice(5_000, retried),
+    nearMiss: twice(12_000, retried),
   },
   {
     id: 'C17',
@@ -129,8 +129,8 @@ const cases: readonly Case[] = [
   {
     id: 'C20',
     name: 'a retried value is stored in two broker groups',
-    bad: twice(5_000, repeated),
-    nearMiss: twice(12_000, repeated),
+    bad: twice(5_000, retried),
+    nearMiss: twice(12_000, retried),
   },
   {
     id: 'C21',

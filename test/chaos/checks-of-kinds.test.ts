@@ -70,13 +70,13 @@ const cases: readonly Case[] = [
     bad: start()
       .sent('p1', 'a', [0, 0])
       .poll('g', 'a', [0, 0])
-      .answer('ack', 'g', 'a')
+      .settle('ack', 'g', 'a')
       .poll('g', 'a', [0, 0])
       .drain(nodes, 0, ['a']),
     nearMiss: start()
       .sent('p1', 'a', [0, 0])
       .poll('g', 'a', [0, 0])
-      .answer('ack', 'g', 'a')
+      .settle('ack', 'g', 'a')
       .poll('h', 'a', [0, 0])
       .drain(nodes, 0, ['a']),
   },
@@ -86,13 +86,13 @@ const cases: readonly Case[] = [
     bad: start()
       .sent('p1', 'a', [0, 0])
       .receive('g', [['a', [0, 0]]], 1_000)
-      .answerLost('ack', 'g', 'a')
+      .settleUnknown('ack', 'g', 'a')
       .receive('g', [['a', [0, 0]]], 1_000)
       .drain(nodes, 0, ['a']),
     nearMiss: start()
       .sent('p1', 'a', [0, 0])
       .receive('g', [['a', [0, 0]]], 1_000)
-      .answerLost('ack', 'g', 'a')
+      .settleUnknown('ack', 'g', 'a')
       .wait(1_000)
       .receive('g', [['a', [0, 0]]], 1_000)
       .drain(nodes, 0, ['a']),
@@ -103,13 +103,13 @@ const cases: readonly Case[] = [
     bad: start()
       .sent('p1', 'a', [0, 0])
       .receive('g', [['a', [0, 0]]], 10_000)
-      .answerDead('return', 'g', 'a')
+      .settleFailed('return', 'g', 'a')
       .receive('g', [['a', [0, 0]]], 10_000)
       .drain(nodes, 0, ['a']),
     nearMiss: start()
       .sent('p1', 'a', [0, 0])
       .receive('g', [['a', [0, 0]]], 10_000)
-      .answer('return', 'g', 'a')
+      .settle('return', 'g', 'a')
       .receive('g', [['a', [0, 0]]], 10_000)
       .drain(nodes, 0, ['a']),
   },
@@ -120,14 +120,14 @@ const cases: readonly Case[] = [
       .sentAs('p1', 'a', [0, 0], { mg: 'm' })
       .sentAs('p1', 'b', [0, 1], { mg: 'm' })
       .poll('g', 'a', [0, 0])
-      .answerDead('ack', 'g', 'a')
+      .settleFailed('ack', 'g', 'a')
       .poll('g', 'b', [0, 1])
       .drain(nodes, 0, ['a', 'b']),
     nearMiss: start()
       .sentAs('p1', 'a', [0, 0], { mg: 'm' })
       .sentAs('p1', 'b', [0, 1], { mg: 'm' })
       .poll('g', 'a', [0, 0])
-      .answerLost('ack', 'g', 'a')
+      .settleUnknown('ack', 'g', 'a')
       .poll('g', 'b', [0, 1])
       .drain(nodes, 0, ['a', 'b']),
   },
@@ -141,7 +141,7 @@ const cases: readonly Case[] = [
         ['a', [0, 0]],
         ['b', [0, 1]],
       ])
-      .answer('return', 'g', 'b')
+      .settle('return', 'g', 'b')
       .poll('g', 'b', [0, 1])
       .drain(nodes, 0, ['a', 'b']),
     nearMiss: start()
@@ -151,7 +151,7 @@ const cases: readonly Case[] = [
         ['a', [0, 0]],
         ['b', [0, 1]],
       ])
-      .answer('return', 'g', 'a', 'b')
+      .settle('return', 'g', 'a', 'b')
       .receive('g', [
         ['a', [0, 0]],
         ['b', [0, 1]],
@@ -171,14 +171,14 @@ const cases: readonly Case[] = [
       .sentAs('p1', 'a', [0, 0], { mg: 'm' })
       .sentAs('p1', 'b', [1024, 0], { mg: 'm' })
       .poll('g', 'a', [0, 0])
-      .answer('ack', 'g', 'a')
+      .settle('ack', 'g', 'a')
       .poll('g', 'b', [1024, 0])
       .drain(nodes, 0, ['a'])
       .drain(nodes, 1024, ['b']),
   },
   {
     id: 'C22',
-    name: 'a message group lies in two queues',
+    name: 'a message group is stored in two queues',
     bad: start()
       .sentAs('p1', 'a', [0, 0], { mg: 'm' })
       .sentAs('p1', 'b', [1, 0], { mg: 'm' })
@@ -205,7 +205,7 @@ const cases: readonly Case[] = [
       .add({ p: 'admin', ph: 'info', f: 'grow' })
       .sentAs('p1', 'b', [1, 0], { mg: 'm' })
       .poll('g', 'a', [0, 0])
-      .answer('ack', 'g', 'a')
+      .settle('ack', 'g', 'a')
       .poll('g', 'b', [1, 0])
       .drain(nodes, 0, ['a'])
       .drain(nodes, 1, ['b']),
@@ -262,7 +262,7 @@ const cases: readonly Case[] = [
   },
   {
     id: 'C26',
-    name: 'a message is there whose transaction is open',
+    name: 'a message is stored while its transaction is open',
     bad: start().sent('p1', 'a', [0, 0]).half('p1', 'b').drain(nodes, 0, ['a', 'b']),
     nearMiss: start()
       .sent('p1', 'a', [0, 0])
@@ -272,7 +272,7 @@ const cases: readonly Case[] = [
   },
   {
     id: 'C26',
-    name: 'a message is there that was rolled back',
+    name: 'a rolled-back message is stored',
     bad: start()
       .sent('p1', 'a', [0, 0])
       .half('p1', 'b')
@@ -288,7 +288,7 @@ const cases: readonly Case[] = [
   },
   {
     id: 'C26',
-    name: 'a transaction ends in both ways',
+    name: 'a transaction is both committed and rolled back',
     bad: start()
       .sent('p1', 'a', [0, 0])
       .half('p1', 'b')
@@ -304,7 +304,7 @@ const cases: readonly Case[] = [
   },
   {
     id: 'C26',
-    name: 'a committed message is there twice',
+    name: 'a committed message is stored twice',
     bad: start()
       .sent('p1', 'a', [0, 0])
       .half('p1', 'b')
@@ -338,10 +338,10 @@ test('duplicates are counted by cause', (t) => {
       .sent('p1', 'a', [0, 0])
       .receive('g', [['a', [0, 0]]], 10);
   const causes: readonly [string, HistoryBuilder][] = [
-    ['returned', again(first().answer('return', 'g', 'a'))],
+    ['returned', again(first().settle('return', 'g', 'a'))],
     ['unanswered', again(first())],
-    ['unacknowledged', again(first().answerLost('ack', 'g', 'a'))],
-    ['unacknowledgedAtFault', again(first().answerLost('ack', 'g', 'a').kill('n1'))],
+    ['unacknowledged', again(first().settleUnknown('ack', 'g', 'a'))],
+    ['unacknowledgedAtFault', again(first().settleUnknown('ack', 'g', 'a').kill('n1'))],
     ['untold', start().sent('p1', 'a', [0, 0]).poll('g', 'a', [0, 0]).poll('g', 'a', [0, 0])],
   ];
   for (const [cause, history] of causes) {

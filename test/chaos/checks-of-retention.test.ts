@@ -13,7 +13,7 @@ const consumed = (history: HistoryBuilder): HistoryBuilder =>
 const cases: readonly Case[] = [
   {
     id: 'C1',
-    name: 'a value is gone whose acknowledgement did not name the queue',
+    name: 'a value is missing whose acknowledgement did not name the queue',
     bad: deleted(start().sent('p1', 'a', [-1, 0])),
     nearMiss: consumed(start().sent('p1', 'a', [-1, 0])),
   },

@@ -25,7 +25,7 @@ const cases: readonly Case[] = [
   },
   {
     id: 'C2',
-    name: 'an acknowledged value before a received one is received by nobody',
+    name: 'an acknowledged value before a received one is never received',
     bad: start()
       .sent('p1', 'a', [0, 0])
       .sent('p1', 'b', [0, 1])
@@ -46,7 +46,7 @@ const cases: readonly Case[] = [
   },
   {
     id: 'C4',
-    name: 'a value nobody sent',
+    name: 'a value that was never sent',
     bad: start().sent('p1', 'a', [0, 0]).drain(nodes, 0, ['a', 'ghost']),
     nearMiss: start().sent('p1', 'a', [0, 0]).begin('p2', 'ghost').drain(nodes, 0, ['a', 'ghost']),
   },
@@ -87,7 +87,7 @@ const cases: readonly Case[] = [
   },
   {
     id: 'C8',
-    name: 'a group sees another order than the log',
+    name: 'a group sees a different order than the log',
     bad: start()
       .sent('p1', 'a', [0, 0])
       .sent('p1', 'b', [0, 1])
@@ -103,7 +103,7 @@ const cases: readonly Case[] = [
   },
   {
     id: 'C9',
-    name: 'what was sent after an acknowledgement lies before it',
+    name: 'a message sent after an acknowledgement is stored before the acknowledged one',
     bad: start().sent('p1', 'a', [0, 1]).sent('p2', 'b', [0, 0]).drain(nodes, 0, ['b', 'a']),
     nearMiss: start().begin('p2', 'b').sent('p1', 'a', [0, 1]).ack('p2', [0, 0]).drain(nodes, 0, ['b', 'a']),
   },
@@ -132,7 +132,7 @@ const cases: readonly Case[] = [
   },
   {
     id: 'C11',
-    name: 'one send is torn apart',
+    name: 'the messages of one send are not contiguous',
     bad: start()
       .begin('p1', 'a', 'c')
       .ack('p1', [0, 0], [0, 2])
@@ -341,9 +341,9 @@ test('a violation takes precedence over an invalid run', (t) => {
 });
 
 test('a slow cluster is a violation, unless the harness failed or stalled', (t) => {
-  const history = (heldUpMs: number): Facts => {
+  const history = (stalledMs: number): Facts => {
     const quiet = start().phase('load').sent('p1', 'a', [0, 0]);
-    const stalls = quiet.add({ p: 'watch', ph: 'info', f: 'held-up', r: { ms: heldUpMs } });
+    const stalls = quiet.add({ p: 'watch', ph: 'info', f: 'held-up', r: { ms: stalledMs } });
     const events = stalls.wait(3_000).sent('p1', 'b', [0, 1]).phase('heal').drain(nodes, 0, ['a', 'b']);
     return new Facts(events.build());
   };
@@ -377,7 +377,7 @@ test('a failure of the harness excuses messages that were not received, but no l
 const brokenHistories: readonly [string, HistoryBuilder][] = [
   ['a process with two open operations', start().begin('p1', 'a').begin('p1', 'b')],
   [
-    'a process that goes on after an unknown outcome',
+    'a process that continues after an unknown outcome',
     start().begin('p1', 'a').unknown('p1').begin('p1', 'b'),
   ],
   ['an end without a begin', start().ack('p1', [0, 0])],

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createSecureServer } from 'node:http2';
 import test from 'ava';
 import { credentials } from '@grpc/grpc-js';
-import { Line } from '../../chaos/client/line.ts';
+import { CuttableProxy } from '../../chaos/client/line.ts';
 import { MessageStamp, type MessageTraits } from '../../chaos/client/messages.ts';
 import {
   ackRequest,
@@ -222,14 +222,14 @@ test('a client behind a line checks the certificate of the broker', async (t) =>
   await once(server, 'listening');
   const address = server.address();
   if (address === null || typeof address === 'string') throw new Error('no port');
-  await using line = await Line.open(`127.0.0.1:${address.port}`);
+  await using proxy = await CuttableProxy.open(`127.0.0.1:${address.port}`);
   const dialer = { ...plainDialer, credentials: credentials.createSsl(Buffer.from(authority.cert)) };
   const codeFor = async (certifiedHost: string): Promise<number> => {
-    using client = new MessagingClient(line.address, 'guest', dialer, certifiedHost);
-    const end = await client.goodbye();
+    using client = new MessagingClient(proxy.address, 'guest', dialer, certifiedHost);
+    const end = await client.notifyTermination();
     return 'error' in end ? end.error.code : 0;
   };
-  t.is(await codeFor('localhost'), 12, 'answered');
+  t.is(await codeFor('localhost'), 12, 'the server responded');
   t.not(await codeFor('broker.example'), 12, 'refused by the client');
   server.close();
 });

@@ -1,24 +1,24 @@
 import test from 'ava';
 import { allEnded } from '../../chaos/host/wait.ts';
-import { waitForReplication, waitUntilWhole } from '../../chaos/live/watch/convergence.ts';
+import { waitForReplication, waitUntilHealthy } from '../../chaos/live/watch/convergence.ts';
 import type { Replicas } from '../../chaos/live/watch/leadership.ts';
-import { wholeStatus } from './support/fake-scene.ts';
+import { healthyStatus } from './support/fake-scene.ts';
 import type { BrokerStatus } from '../../src/model/brokers.ts';
 
 /** The second of two replicas reports these values in order, and then repeats the last one. */
-function replicas(...told: (Partial<BrokerStatus> | undefined)[]): Replicas {
-  let asked = 0;
+function replicas(...reported: (Partial<BrokerStatus> | undefined)[]): Replicas {
+  let polls = 0;
   return {
     names: ['b0', 'b1'],
     async status(name) {
-      if (name === 'b0') return wholeStatus;
-      const next = told[Math.min(asked++, told.length - 1)];
-      return next === undefined ? undefined : { ...wholeStatus, name, role: 'follower', ...next };
+      if (name === 'b0') return healthyStatus;
+      const next = reported[Math.min(polls++, reported.length - 1)];
+      return next === undefined ? undefined : { ...healthyStatus, name, role: 'follower', ...next };
     },
   };
 }
 
-const notWhole: readonly [Partial<BrokerStatus> | undefined, RegExp][] = [
+const unhealthy: readonly [Partial<BrokerStatus> | undefined, RegExp][] = [
   [undefined, /b1 does not respond/],
   [{ ready: false }, /b1 is not ready/],
   [{ membership: 'learner' }, /b1 is learner, not a voter/],
@@ -27,11 +27,11 @@ const notWhole: readonly [Partial<BrokerStatus> | undefined, RegExp][] = [
   [{ appliedIndex: 8 }, /b1 applied 8 of 9 entries/],
 ];
 
-for (const [told, reason] of notWhole) {
-  const telling = told === undefined ? 'nothing' : JSON.stringify(told);
-  test(`a cluster is incomplete when a replica reports ${telling}`, async (t) => {
-    await t.throwsAsync(waitUntilWhole(replicas(told), { timeoutMs: 0 }), { message: reason });
-    await t.notThrowsAsync(waitUntilWhole(replicas(told, told, {}), { timeoutMs: 20_000 }));
+for (const [reported, reason] of unhealthy) {
+  const label = reported === undefined ? 'nothing' : JSON.stringify(reported);
+  test(`a cluster is incomplete when a replica reports ${label}`, async (t) => {
+    await t.throwsAsync(waitUntilHealthy(replicas(reported), { timeoutMs: 0 }), { message: reason });
+    await t.notThrowsAsync(waitUntilHealthy(replicas(reported, reported, {}), { timeoutMs: 20_000 }));
   });
 }
 

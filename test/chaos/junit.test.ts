@@ -2,7 +2,7 @@ import test from 'ava';
 import { factsOf } from '../../chaos/checks/facts.ts';
 import { checks, judgeFacts } from '../../chaos/checks/run-checks.ts';
 import { junitOf } from '../../chaos/report/junit.ts';
-import { storyOf } from '../../chaos/report/story.ts';
+import { reportContentOf } from '../../chaos/report/story.ts';
 import { nodes, type HistoryBuilder } from './support/builder.ts';
 import { limits, start } from './support/cases.ts';
 
@@ -10,7 +10,7 @@ function junit(history: HistoryBuilder): string {
   const events = history.build();
   const facts = factsOf(events);
   const settings = { profile: 'kill-leader', seed: 7 };
-  return junitOf(storyOf({ events, facts, report: judgeFacts(facts, limits), settings }));
+  return junitOf(reportContentOf({ events, facts, report: judgeFacts(facts, limits), settings }));
 }
 
 const good = (): HistoryBuilder => start().sent('p1', 'a', [0, 0]).poll('g', 'a', [0, 0]);

@@ -15,7 +15,7 @@ function ack(broker: string, invokedAt: number, acknowledgedAt: number, values =
   return { values, kind: '', queues: values.map(() => 0), broker, invokedAt, acknowledgedAt };
 }
 
-test('a failover ends with the first send after the fault that another broker answers', async (t) => {
+test('a failover ends with the first send after the fault that another broker acknowledges', async (t) => {
   const ledger = new RunLedger();
   using meter = new FailoverMeter(ledger);
   const measured = meter.measure('b0', { faultAt: 1_000, goneAt: 1_010 }, 10_000);
@@ -111,17 +111,17 @@ test('an open loop makes up for at most one second of a stall', async (t) => {
 });
 
 test('the history records stalls of the harness itself', async (t) => {
-  const told: EventDraft[] = [];
+  const recorded: EventDraft[] = [];
   const watch = new StallWatch({
     nextProcessId: (prefix) => prefix,
     write(draft) {
-      told.push(draft);
+      recorded.push(draft);
       return { i: 0, t: 0, ...draft };
     },
   });
   standStill(900);
-  await waitFor('the next tick', async () => told[0], { timeoutMs: 5_000 });
+  await waitFor('the next tick', async () => recorded[0], { timeoutMs: 5_000 });
   watch[Symbol.dispose]();
-  t.like(told[0], { f: 'held-up', ph: 'info' });
-  t.true((told[0]?.r?.ms ?? 0) >= 500);
+  t.like(recorded[0], { f: 'held-up', ph: 'info' });
+  t.true((recorded[0]?.r?.ms ?? 0) >= 500);
 });

@@ -39,9 +39,9 @@ test('operations beyond the concurrency limit are skipped and counted', async (t
 test('one in fifty stored sends is retried at another broker, unless its message is held back', async (t) => {
   await using recorder = await HistoryRecorder.create(await historyFile(t));
   const process = recorder.process('p');
-  const repeatedOf = async (fields: { due?: number }): Promise<readonly string[]> => {
+  const retriedIdsOf = async (fields: { due?: number }): Promise<readonly string[]> => {
     const ledger = new RunLedger();
-    const repeated: string[] = [];
+    const retried: string[] = [];
     const route = (broker: string, seen: string[]): SendRoute => ({
       broker,
       send: async (ids) => {
@@ -49,13 +49,13 @@ test('one in fifty stored sends is retried at another broker, unless its message
         return { kind: 'ok', queues: [0], offsets: [0] };
       },
     });
-    const routes = [route('home', []), route('other', repeated)];
+    const routes = [route('home', []), route('other', retried)];
     for (let n = 0; n < 100; n++)
       await sendOnce(ledger, process, { values: [messageIdOf(process.id, n)], routes, fields });
-    return repeated;
+    return retried;
   };
-  t.deepEqual(await repeatedOf({}), [messageIdOf(process.id, 49), messageIdOf(process.id, 99)]);
-  t.deepEqual(await repeatedOf({ due: 1 }), []);
+  t.deepEqual(await retriedIdsOf({}), [messageIdOf(process.id, 49), messageIdOf(process.id, 99)]);
+  t.deepEqual(await retriedIdsOf({ due: 1 }), []);
 });
 
 for (const kind of workloads) {

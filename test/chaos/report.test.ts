@@ -5,24 +5,24 @@ import type { HistoryEvent } from '../../chaos/history/events.ts';
 import { faultNeeds } from '../../chaos/host/catalog.ts';
 import { quantile } from '../../chaos/report/impact.ts';
 import { htmlOf } from '../../chaos/report/html/page.ts';
-import { storyOf, type Story, type Told } from '../../chaos/report/story.ts';
+import { reportContentOf, type ReportContent, type HistoryAnalysis } from '../../chaos/report/story.ts';
 import { nodes, type HistoryBuilder } from './support/builder.ts';
 import { limits, start } from './support/cases.ts';
 import { LongRun, type MadeFault } from './support/long-run.ts';
 
-function storyFrom(events: readonly HistoryEvent[]): Story {
+function contentFrom(events: readonly HistoryEvent[]): ReportContent {
   const facts = factsOf(events);
   const settings = { profile: 'kill-leader', seed: 7 };
-  return storyOf({ events, facts, report: judgeFacts(facts, limits), settings });
+  return reportContentOf({ events, facts, report: judgeFacts(facts, limits), settings });
 }
 
-function tell(history: HistoryBuilder): Told {
-  const { told } = storyFrom(history.build());
-  if (told === undefined) throw new Error('the history breaks its own rules');
-  return told;
+function analyze(history: HistoryBuilder): HistoryAnalysis {
+  const { analysis } = contentFrom(history.build());
+  if (analysis === undefined) throw new Error('the history is malformed');
+  return analysis;
 }
 
-const pageOf = (history: HistoryBuilder): string => htmlOf(storyFrom(history.build()));
+const pageOf = (history: HistoryBuilder): string => htmlOf(contentFrom(history.build()));
 const sum = (values: readonly number[]): number => values.reduce((all, value) => all + value, 0);
 
 test('a report counts messages by send outcome, at the time of the response', (t) => {
@@ -36,7 +36,7 @@ test('a report counts messages by send outcome, at the time of the response', (t
     .unknown('p1')
     .poll('g', 'a', [0, 0])
     .drain(nodes, 0, ['a']);
-  const { totals, timeline } = tell(history);
+  const { totals, timeline } = analyze(history);
   t.deepEqual(totals, { acknowledged: 1, refused: 2, unknown: 1, received: 1 });
   const { steps, stepMs } = timeline;
   t.is(steps[0]?.acknowledged, 1);
@@ -58,7 +58,7 @@ test('a group lags by what is acknowledged, wanted and not received', (t) => {
     .poll('g', 'a', [0, 0])
     .wait(500)
     .drain(nodes, 0, ['a', 'b', 'c']);
-  const { timeline } = tell(history);
+  const { timeline } = analyze(history);
   const lag = timeline.lag.get('g') ?? [];
   t.is(lag[0], 2);
   t.is(lag.at(-1), 1);
@@ -69,7 +69,7 @@ test('the timeline of a run of hours has a bounded number of steps', (t) => {
     .sent('p1', 'a', [0, 0])
     .wait(10 * 3_600_000)
     .sent('p1', 'b', [0, 1]);
-  const { timeline } = tell(history.drain(nodes, 0, ['a', 'b']));
+  const { timeline } = analyze(history.drain(nodes, 0, ['a', 'b']));
   t.true(timeline.steps.length <= 401, `${timeline.steps.length} steps`);
   t.is(sum(timeline.steps.map(({ acknowledged }) => acknowledged)), 2);
 });
@@ -93,7 +93,7 @@ test('the cost of a fault is the longest time without an acknowledgement that ov
     .add({ p: 'nemesis', ph: 'ok', f: 'nemesis', r: { effective: true, evidence: '9 packets taken' } })
     .phase('heal')
     .drain(nodes, 0, ['a', 'b', 'c', 'd', 'e']);
-  const { impact } = tell(history);
+  const { impact } = analyze(history);
   t.deepEqual(
     impact.kinds.map(({ name, family, injected, effective }) => [family, name, injected, effective]),
     [
@@ -114,7 +114,7 @@ test('the cost of a fault is the longest time without an acknowledgement that ov
 
 test('a fault that never ended is reported as one without effect', (t) => {
   const history = start().sent('p1', 'a', [0, 0]).drain(nodes, 0, ['a']);
-  const { impact } = tell(history.add({ p: 'x', ph: 'inv', f: 'nemesis', v: ['kill'], node: 'n1' }));
+  const { impact } = analyze(history.add({ p: 'x', ph: 'inv', f: 'nemesis', v: ['kill'], node: 'n1' }));
   t.like(impact.faults[0], { name: 'kill', endedAt: Infinity, effective: false });
 });
 
@@ -130,7 +130,7 @@ test('a quantile is a value that was measured', (t) => {
 test('a violation is shown with its lines, the history of its message and the faults around them', (t) => {
   const history = start().sent('p1', 'a', [0, 0]).kill('n1').sent('p1', 'b', [0, 1]).wait(9000);
   for (let i = 0; i < 9; i++) history.sent('p2', `c${i}`, [1, i]);
-  const { violations } = tell(history.poll('g', 'b', [0, 1]).drain(nodes, 0, ['a']));
+  const { violations } = analyze(history.poll('g', 'b', [0, 1]).drain(nodes, 0, ['a']));
   const lost = violations.find(({ check, text }) => check === 'C1' && text.startsWith('b,'));
   const shown = lost?.excerpt ?? [];
   t.true(lost?.events.every((line) => shown.some(({ event, isHit }) => isHit && event.i === line)));
@@ -148,7 +148,7 @@ test('a violation is shown with its lines, the history of its message and the fa
 
 test('a large read shows only the relevant values', (t) => {
   const values = Array.from({ length: 300 }, (_, i) => `v${i}`);
-  const { violations } = tell(start().sent('p1', 'v7', [0, 8]).drain(nodes, 0, values));
+  const { violations } = analyze(start().sent('p1', 'v7', [0, 8]).drain(nodes, 0, values));
   const lost = violations.find(({ check }) => check === 'C1');
   const drain = lost?.excerpt.find(({ event }) => event.f === 'drain');
   t.deepEqual(drain?.event.r, { floor: 0, off: [7], v: ['v7'] });
@@ -199,13 +199,13 @@ test('the report page of a long run with many faults has a bounded size', (t) =>
     return { ...common, pauseMs: 0, evidence: 'x'.repeat(100) };
   });
   const events = new LongRun({ seconds: 60, sendsPerSecond: 50, faults, seed: 1 }).events();
-  const story = storyFrom(events);
+  const content = contentFrom(events);
   t.is(
-    story.verdict,
+    content.verdict,
     'valid',
-    [...story.reasons, ...story.results.map(({ violations }) => violations[0]?.text)].join(),
+    [...content.reasons, ...content.results.map(({ violations }) => violations[0]?.text)].join(),
   );
-  const page = htmlOf(story);
+  const page = htmlOf(content);
   t.true(page.length < 2_000_000, `${page.length} characters`);
   t.regex(page, /The first 1,000 of 2,000 faults/u);
 });

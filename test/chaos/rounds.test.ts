@@ -3,22 +3,22 @@ import { HostError } from '../../chaos/host/exec.ts';
 import { underKills } from '../../chaos/live/rounds/drain-group.ts';
 import { waitFor } from '../../chaos/host/wait.ts';
 import { faultRound, overlapping } from '../../chaos/live/rounds/fault-round.ts';
-import { replaceLeader, strike } from '../../chaos/live/rounds/strike.ts';
+import { replaceLeader, injectAndHeal } from '../../chaos/live/rounds/strike.ts';
 import { FailoverMeter } from '../../chaos/live/watch/failover.ts';
 import { RunLedger } from '../../chaos/live/watch/ledger.ts';
-import { fakeScene, notedFault } from './support/fake-scene.ts';
+import { fakeRoundContext, notedFault } from './support/fake-scene.ts';
 
 const noEffect = async (): Promise<{ effective: boolean; evidence: string }> => ({
   effective: false,
-  evidence: 'it lives',
+  evidence: 'still running',
 });
 
 test('a round hits its victim and heals it', async (t) => {
   const notes: string[] = [];
-  const scene = await fakeScene(t, { kill: notedFault(notes, 'kill') });
-  await faultRound('kill', { hits: 'leader', lasts: [0, 1] }).run(scene);
+  const context = await fakeRoundContext(t, { kill: notedFault(notes, 'kill') });
+  await faultRound('kill', { hits: 'leader', lasts: [0, 1] }).run(context);
   t.deepEqual(notes, ['kill b0', 'heal kill b0']);
-  t.regex(scene.told.join(), /^kill of b0 \(leader\) for 0\.00 s: seen; recovered after /);
+  t.regex(context.logged.join(), /^kill of b0 \(leader\) for 0\.00 s: seen; recovered after /);
 });
 
 test('a fault is healed even if its effect cannot be measured', async (t) => {
@@ -29,9 +29,11 @@ test('a fault is healed even if its effect cannot be measured', async (t) => {
       notes.push('healed');
     },
   });
-  const scene = await fakeScene(t, { loss: notedFault(notes, 'loss', { inject }) });
-  const cast = { victim: 'b1', others: ['b0', 'b2'], leader: 'b0', random: scene.random };
-  await t.throwsAsync(strike(scene, { fault: 'loss', cast, lasts: [0, 1] }), { message: 'no tool' });
+  const context = await fakeRoundContext(t, { loss: notedFault(notes, 'loss', { inject }) });
+  const targets = { victim: 'b1', others: ['b0', 'b2'], leader: 'b0', random: context.random };
+  await t.throwsAsync(injectAndHeal(context, { fault: 'loss', targets, lasts: [0, 1] }), {
+    message: 'no tool',
+  });
   t.deepEqual(notes, ['healed']);
 });
 
@@ -40,11 +42,11 @@ test('when one of two simultaneous faults fails, the other one is healed first',
   const fail = async (): Promise<never> => {
     throw new HostError('no right');
   };
-  const scene = await fakeScene(t, {
+  const context = await fakeRoundContext(t, {
     wipe: notedFault(notes, 'wipe'),
     isolate: notedFault(notes, 'isolate', { inject: fail }),
   });
-  await t.throwsAsync(overlapping('wipe', 'isolate').run(scene), { message: 'no right' });
+  await t.throwsAsync(overlapping('wipe', 'isolate').run(context), { message: 'no right' });
   t.regex(notes.join(), /^wipe (b\d),heal wipe \1$/);
 });
 
@@ -56,8 +58,8 @@ test('a kill without effect is not a cluster failure', async (t) => {
       notes.push('healed');
     },
   });
-  const scene = await fakeScene(t, { kill: notedFault(notes, 'kill', { inject }) });
-  const { effective, before, after } = await replaceLeader(scene);
+  const context = await fakeRoundContext(t, { kill: notedFault(notes, 'kill', { inject }) });
+  const { effective, before, after } = await replaceLeader(context);
   t.deepEqual([effective, before.name, after.name], [false, 'b0', 'b0']);
   t.deepEqual(notes, ['healed']);
 });
@@ -70,7 +72,7 @@ test('leaders are killed until a change is over', async (t) => {
       notes.push('healed');
     },
   });
-  const scene = await fakeScene(t, { kill: notedFault(notes, 'kill', { inject }) });
+  const context = await fakeRoundContext(t, { kill: notedFault(notes, 'kill', { inject }) });
   // Nobody sends to the group, so no kill is timed.
   using meter = new FailoverMeter(
     new RunLedger(),
@@ -79,6 +81,6 @@ test('leaders are killed until a change is over', async (t) => {
   );
   const twice = async (): Promise<boolean> => notes.length === 2;
   const change = waitFor('two kills', twice, { timeoutMs: 60_000 });
-  await underKills({ ...scene, meter }, change);
+  await underKills({ ...context, meter }, change);
   t.deepEqual(notes, ['healed', 'healed']);
 });

@@ -83,7 +83,7 @@ test('output without a terminal has only lines, with progress now and then', asy
 });
 
 test('every new term is recorded once, with its leader as soon as a replica knows it', async (t) => {
-  const told: Pick<BrokerStatus, 'name' | 'role' | 'term' | 'leader'>[] = [
+  const statuses: Pick<BrokerStatus, 'name' | 'role' | 'term' | 'leader'>[] = [
     { name: 'b1', role: 'follower', term: 2, leader: 'b0' },
     { name: 'b1', role: 'candidate', term: 3, leader: undefined },
     { name: 'b0', role: 'leader', term: 2, leader: 'b0' },
@@ -98,8 +98,8 @@ test('every new term is recorded once, with its leader as soon as a replica know
       return { i: 0, t: 0, ...draft };
     },
   };
-  await using watch = new LeaderWatch({ names: ['b0'], status: async () => told.shift() }, recorder);
-  await waitFor('all answers', async () => told.length === 0, { timeoutMs: 10_000 });
+  await using watch = new LeaderWatch({ names: ['b0'], status: async () => statuses.shift() }, recorder);
+  await waitFor('all responses', async () => statuses.length === 0, { timeoutMs: 10_000 });
   await waitFor('the last leader', async () => watch.current?.leader === 'b1', { timeoutMs: 5_000 });
   t.deepEqual(written, [
     [2, 'b0'],

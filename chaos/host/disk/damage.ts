@@ -66,7 +66,7 @@ export function restoreCopy(folder: string, copy: string): Fault {
       const differs = await differences(folder, outgoing);
       await rm(outgoing, { recursive: true });
       return {
-        effect: async () => ({ effective: differs > 0, evidence: `${differs} files are older or gone` }),
+        effect: async () => ({ effective: differs > 0, evidence: `${differs} files are older or missing` }),
         async heal() {},
       };
     },

@@ -1,6 +1,6 @@
 import { open, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { complaintOf, run } from '../exec.ts';
+import { errorOutputOf, run } from '../exec.ts';
 import type { Fault } from '../fault.ts';
 import { trialWrite } from './trial-write.ts';
 
@@ -45,7 +45,7 @@ async function fill(mountPoint: string, ballast: string): Promise<void> {
     const { bavail, bsize } = await statfs(mountPoint);
     if (bavail === 0) return;
     const wanted = length + Math.max(1, Math.ceil(bavail * 0.98)) * bsize;
-    if ((await complaintOf('fallocate', ['-l', String(wanted), ballast])) !== undefined) return;
+    if ((await errorOutputOf('fallocate', ['-l', String(wanted), ballast])) !== undefined) return;
     length = wanted;
   }
 }

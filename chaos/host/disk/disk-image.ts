@@ -1,12 +1,12 @@
 import { mkdir, open, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { complaintOf, HostError, run } from '../exec.ts';
+import { errorOutputOf, HostError, run } from '../exec.ts';
 
 /** How long to retry an unmount, because another process on the host may briefly access the file system. */
 const busyMs = 10_000;
 const busyPollMs = 50;
-const secondLifeMs = 2000;
+const releaseMs = 2000;
 
 /** One broker's ext4 file system, stored in a file and mounted through a loop device. */
 export class DiskImage {
@@ -49,9 +49,9 @@ export class DiskImage {
   async unmount(): Promise<void> {
     const deadline = performance.now() + busyMs;
     for (;;) {
-      const complaint = await complaintOf('umount', [this.mountPoint]);
-      if (complaint === undefined) break;
-      if (performance.now() > deadline) throw new HostError(complaint);
+      const errorOutput = await errorOutputOf('umount', [this.mountPoint]);
+      if (errorOutput === undefined) break;
+      if (performance.now() > deadline) throw new HostError(errorOutput);
       await sleep(busyPollMs);
     }
     await this.#gone();
@@ -62,7 +62,7 @@ export class DiskImage {
     if (await this.mounted()) await this.unmount();
     const device = await this.device();
     // -p repairs without prompting. The exit code is 1 if anything was repaired.
-    if (check && device !== undefined) await complaintOf('e2fsck', ['-p', device]);
+    if (check && device !== undefined) await errorOutputOf('e2fsck', ['-p', device]);
     await this.mount();
   }
 
@@ -80,7 +80,7 @@ export class DiskImage {
   /** Waits until the kernel has released the file system, so that the next mount sees only what is on the device. */
   async #gone(): Promise<void> {
     const folder = await this.stateFolder();
-    const deadline = performance.now() + secondLifeMs;
+    const deadline = performance.now() + releaseMs;
     while (await exists(`${folder}/errors_count`)) {
       if (performance.now() > deadline)
         throw new HostError(`${this.mountPoint} is still mounted in another place`);

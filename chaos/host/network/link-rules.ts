@@ -1,20 +1,20 @@
 import type { FaultName } from '../catalog.ts';
 import type { FaultEffect, Fault, InjectedFault } from '../fault.ts';
 import type { HostNetwork } from './host-network.ts';
-import { knock } from './knock.ts';
+import { probeLink } from './knock.ts';
 import type { Link } from './links.ts';
 
 /** The nftables statement for a link's packets, and the number of probes needed to verify it. */
 interface Verdict {
   readonly statement: string;
   /** Number of connection requests per link that are needed to trigger the rule's counter. */
-  readonly knocks: number;
+  readonly probes: number;
 }
 
-const knockMs = 20;
+const probeMs = 20;
 /** The measurement timeout, which allows for address resolution between the nodes. */
 const measureMs = 3000;
-const knocksMax = 900;
+const probesMax = 900;
 /** With this many expected losses, the chance that a working rule drops no probe is e^-9. */
 const expectedLosses = 9;
 
@@ -32,28 +32,28 @@ let tables = 0;
 
 /** Silently drops all packets on these links, for both existing and new connections. */
 export function dropLinks(network: HostNetwork, name: Partition, links: readonly Link[]): Fault {
-  return ruleFault(network, name, { links, verdict: { statement: 'counter drop', knocks: 1 } });
+  return ruleFault(network, name, { links, verdict: { statement: 'counter drop', probes: 1 } });
 }
 
 /** Drops random packets on these links, which TCP turns into latency. */
 export function losePackets(network: HostNetwork, links: readonly Link[], percent: number): Fault {
   const statement = `numgen random mod 1000 < ${Math.round(percent * 10)} counter drop`;
-  const knocks = Math.min(knocksMax, Math.ceil((100 * expectedLosses) / percent));
-  return ruleFault(network, 'loss', { links, verdict: { statement, knocks } });
+  const probes = Math.min(probesMax, Math.ceil((100 * expectedLosses) / percent));
+  return ruleFault(network, 'loss', { links, verdict: { statement, probes } });
 }
 
 /** Rejects every TCP segment on these links with a reset, so the sender loses its connection. */
 export function resetLinks(network: HostNetwork, links: readonly Link[]): Fault {
   // Let resets pass, so that they reach the sender even if both directions have this rule.
   const statement = 'tcp flags & rst == 0 counter reject with tcp reset';
-  return ruleFault(network, 'reset-storm', { links, verdict: { statement, knocks: 1 } });
+  return ruleFault(network, 'reset-storm', { links, verdict: { statement, probes: 1 } });
 }
 
 /** Resets the connections from `from` to `to` on one side only. To `to`, they appear open and idle. */
 export function halfOpen(network: HostNetwork, link: Link): Fault {
   // Resets are dropped too, so `to` cannot detect the loss by sending data.
   const statement = 'meta l4proto tcp counter reject with tcp reset';
-  return ruleFault(network, 'half-open', { links: [link], verdict: { statement, knocks: 1 } });
+  return ruleFault(network, 'half-open', { links: [link], verdict: { statement, probes: 1 } });
 }
 
 /** Each fault has its own table, so that overlapping faults don't disturb each other and count separately. */
@@ -114,8 +114,8 @@ class LinkRules implements InjectedFault {
         const evidence = this.#links.map(({ from, to }, i) => `${from}>${to} ${taken[i]}`).join(', ');
         return { effective: idle.length === 0, evidence: `packets matched: ${evidence}` };
       }
-      const count = this.#verdict.knocks;
-      for (const link of idle) await knock(this.#network, link, { count, timeoutMs: knockMs });
+      const count = this.#verdict.probes;
+      for (const link of idle) await probeLink(this.#network, link, { count, timeoutMs: probeMs });
     }
   }
 

@@ -74,7 +74,7 @@ export class PacketRelay implements AsyncDisposable {
   /** Routes a link through the relay, or changes its settings. */
   async lead({ from, to }: Link, settings: LinkSettings): Promise<void> {
     const pairs = Object.entries(settings).map(([key, value]) => `${key}=${value}`);
-    await this.#ask(['set', from, to, ...pairs].join(' '));
+    await this.#request(['set', from, to, ...pairs].join(' '));
     const { layout } = this.#network;
     await this.#network.ip(
       from,
@@ -85,12 +85,12 @@ export class PacketRelay implements AsyncDisposable {
   /** Restores a link's direct route. Packets that the relay still holds are delivered. */
   async release({ from, to }: Link): Promise<void> {
     await this.#network.ip(from, `route del ${this.#network.layout.address(to)}/32 dev ${device}`);
-    await this.#ask(`set ${from} ${to}`);
+    await this.#request(`set ${from} ${to}`);
   }
 
   async counts({ from, to }: Link): Promise<LinkCounts> {
-    const answer = await this.#ask(`count ${from} ${to}`);
-    const count = (key: string): number => Number(new RegExp(`\\b${key}=(\\d+)`, 'u').exec(answer)?.[1]);
+    const response = await this.#request(`count ${from} ${to}`);
+    const count = (key: string): number => Number(new RegExp(`\\b${key}=(\\d+)`, 'u').exec(response)?.[1]);
     return {
       seen: count('seen'),
       delivered: count('delivered'),
@@ -119,13 +119,13 @@ export class PacketRelay implements AsyncDisposable {
   }
 
   /** Sends commands one at a time, because responses are matched by order. */
-  async #ask(command: string): Promise<string> {
-    const answer = this.#turn.then(async () => {
+  async #request(command: string): Promise<string> {
+    const response = this.#turn.then(async () => {
       this.#child.stdin.write(`${command}\n`);
       return this.#line();
     });
-    this.#turn = answer.catch(() => undefined);
-    return answer;
+    this.#turn = response.catch(() => undefined);
+    return response;
   }
 
   async #line(): Promise<string> {

@@ -1,7 +1,7 @@
 import type { FaultName } from '../catalog.ts';
 import type { FaultEffect, Fault } from '../fault.ts';
 import type { HostNetwork } from './host-network.ts';
-import { knock } from './knock.ts';
+import { probeLink } from './knock.ts';
 import type { Link } from './links.ts';
 import type { LinkCounts, LinkSettings, PacketRelay } from './packet-relay.ts';
 
@@ -12,7 +12,7 @@ interface RelayFault {
   measure(counts: () => Promise<LinkCounts>, link: Link): Promise<FaultEffect>;
 }
 
-const patienceMs = 5000;
+const measureTimeoutMs = 5000;
 
 /** Delays every packet on the links by `delayMs` plus up to `jitterMs`, without reordering. */
 export function delayLinks(
@@ -24,9 +24,12 @@ export function delayLinks(
     name: 'latency',
     settings: { delay: delayMs, jitter: jitterMs },
     async measure(_counts, link) {
-      const { fastestMs } = await knock(network, link, { count: 1, timeoutMs: patienceMs });
+      const { fastestMs } = await probeLink(network, link, { count: 1, timeoutMs: measureTimeoutMs });
       const effective = fastestMs !== undefined && fastestMs >= delayMs;
-      return { effective, evidence: `a connection took ${fastestMs?.toFixed(1) ?? 'too many'} ms` };
+      return {
+        effective,
+        evidence: `a connection took ${fastestMs?.toFixed(1) ?? `more than ${measureTimeoutMs}`} ms`,
+      };
     },
   });
 }
@@ -52,9 +55,9 @@ export function stallLinks(
     name: 'stall',
     settings: { hold: 1 },
     async measure(counts, link) {
-      const deadline = performance.now() + patienceMs;
+      const deadline = performance.now() + measureTimeoutMs;
       for (;;) {
-        await knock(network, link, { count: 1, timeoutMs: 20 });
+        await probeLink(network, link, { count: 1, timeoutMs: 20 });
         const { seen, delivered } = await counts();
         if (seen === 0 && performance.now() < deadline) continue;
         return {

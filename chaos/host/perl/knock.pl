@@ -20,13 +20,13 @@ sub now_ms {
 }
 
 my $started = now_ms();
-my (%waiting, %answered, %fastest);
+my (%waiting, %responses, %fastest);
 for my $address (@addresses) {
-    $answered{$address} = 0;
+    $responses{$address} = 0;
     for (1 .. $count) {
         socket(my $socket, PF_INET, SOCK_STREAM, 0) or die "socket: $!";
         fcntl($socket, F_SETFL, O_NONBLOCK) or die "fcntl: $!";
-        if (connect($socket, sockaddr_in($port, inet_aton($address))) || $! != EINPROGRESS) { answer($address); next; }
+        if (connect($socket, sockaddr_in($port, inet_aton($address))) || $! != EINPROGRESS) { count_response($address); next; }
         $waiting{ fileno($socket) } = [ $socket, $address ];
     }
 }
@@ -39,14 +39,14 @@ while (%waiting) {
     for my $fd (keys %waiting) {
         next unless vec($ready, $fd, 1);
         my ($socket, $address) = @{ delete $waiting{$fd} };
-        answer($address);
+        count_response($address);
         close($socket);
     }
 }
-print "$_ $answered{$_} ", $fastest{$_} // '-', "\n" for @addresses;
+print "$_ $responses{$_} ", $fastest{$_} // '-', "\n" for @addresses;
 
-sub answer {
+sub count_response {
     my ($address) = @_;
-    $answered{$address}++;
+    $responses{$address}++;
     $fastest{$address} //= now_ms() - $started;
 }

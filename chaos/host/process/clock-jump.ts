@@ -52,7 +52,7 @@ export class ShiftableClock {
   }
 
   /** Returns whether the process uses this clock. Returns false if the process has exited. */
-  async governs(pid: number): Promise<boolean> {
+  async appliesTo(pid: number): Promise<boolean> {
     const [environment = '', maps = ''] = await Promise.all(
       ['environ', 'maps'].map(async (name) => readFile(`/proc/${pid}/${name}`, 'utf8').catch(() => '')),
     );
@@ -70,10 +70,10 @@ export function jumpClock(victim: Victim, clock: ShiftableClock, seconds: number
       await clock.shift(seconds);
       return {
         async effect() {
-          const [ahead, governed] = await Promise.all([clock.measured(), clock.governs(pid)]);
+          const [ahead, applies] = await Promise.all([clock.measured(), clock.appliesTo(pid)]);
           return {
-            effective: governed && Math.abs(ahead - seconds) < toleranceSeconds,
-            evidence: governed
+            effective: applies && Math.abs(ahead - seconds) < toleranceSeconds,
+            evidence: applies
               ? `its clock is ${ahead.toFixed(0)} s ahead`
               : 'the process does not use the shifted clock',
           };

@@ -50,7 +50,7 @@ export class FailingCalls implements AsyncDisposable {
    * @throws HostError if the process does not accept the command
    */
   async fail(pid: number, kind: keyof typeof calls): Promise<void> {
-    await this.#tell(
+    await this.#sendCommands(
       pid,
       calls[kind].map((name) => `enable name=${name},failinfo=${errno}`),
     );
@@ -61,17 +61,17 @@ export class FailingCalls implements AsyncDisposable {
    * @throws HostError if the process does not accept the command
    */
   async work(pid: number, kind: keyof typeof calls): Promise<void> {
-    await this.#tell(
+    await this.#sendCommands(
       pid,
       calls[kind].map((name) => `disable name=${name}`),
     );
   }
 
-  async #tell(pid: number, commands: readonly string[]): Promise<void> {
+  async #sendCommands(pid: number, commands: readonly string[]): Promise<void> {
     const args = commands.flatMap((command) => ['-c', command]);
     // fiu-ctrl prints to stdout only if something fails.
-    const complaint = await run('fiu-ctrl', ['-f', this.#pipes, ...args, String(pid)]);
-    if (complaint !== '') throw new HostError(complaint.trim());
+    const errorOutput = await run('fiu-ctrl', ['-f', this.#pipes, ...args, String(pid)]);
+    if (errorOutput !== '') throw new HostError(errorOutput.trim());
   }
 
   /** Removes the pipes that killed processes left behind. */

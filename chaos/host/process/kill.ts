@@ -12,7 +12,7 @@ export function killProcess(victim: Victim): Fault {
       return {
         effect: async () => ({
           effective: hasEnded(pid),
-          evidence: `process ${pid} ${hasEnded(pid) ? 'is gone' : 'is still running'}`,
+          evidence: `process ${pid} ${hasEnded(pid) ? 'has exited' : 'is still running'}`,
         }),
         heal: async () => victim.start(),
       };

@@ -10,12 +10,12 @@ export function stopProcess(victim: Victim): Fault {
     name: 'stop',
     async inject() {
       const pid = pidOf(victim);
-      const askedAt = performance.now();
+      const signalledAt = performance.now();
       signal(pid, 'SIGTERM');
       // Wait until the cluster has seen the exit, because it does not restart a process that it considers running.
       const ended = async (): Promise<boolean> => victim.pid !== pid;
       await waitFor(`end of ${victim.name} after SIGTERM`, ended, { timeoutMs: endMs });
-      const evidence = `process ${pid} ended ${(performance.now() - askedAt).toFixed(0)} ms after SIGTERM`;
+      const evidence = `process ${pid} ended ${(performance.now() - signalledAt).toFixed(0)} ms after SIGTERM`;
       return { effect: async () => ({ effective: true, evidence }), heal: async () => victim.start() };
     },
   };

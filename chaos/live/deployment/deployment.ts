@@ -14,7 +14,7 @@ export interface DeployedBroker {
 }
 
 /** The roles of the brokers in a fault. */
-export interface Cast {
+export interface FaultTargets {
   readonly victim: string;
   /** All other brokers, in random order. */
   readonly others: readonly string[];
@@ -23,7 +23,7 @@ export interface Cast {
   readonly random: RunRandom;
 }
 
-export type FaultBuilder = (cast: Cast) => Fault;
+export type FaultBuilder = (targets: FaultTargets) => Fault;
 
 export interface NewTopic extends Pick<TopicConfig, 'name' | 'type'> {
   /** Number of queues in each broker group. */

@@ -1,11 +1,11 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { AdminClient } from '../../../src/client/admin/admin-client.ts';
-import { waitUntilWhole } from '../watch/convergence.ts';
+import { waitUntilHealthy } from '../watch/convergence.ts';
 import { Probe } from '../watch/probe.ts';
-import { mendMs } from '../round.ts';
+import { recoveryMs } from '../round.ts';
 import { waitFor, WaitError } from '../../host/wait.ts';
-import type { DeployedBroker, Cast, Deployment, FaultBuilder, NewTopic } from './deployment.ts';
+import type { DeployedBroker, FaultTargets, Deployment, FaultBuilder, NewTopic } from './deployment.ts';
 import { CommandLine } from './foreign/command-line.ts';
 import { commandFault, isSilencing } from './foreign/command-fault.ts';
 import { Repairs } from './foreign/repairs.ts';
@@ -56,7 +56,10 @@ export class ForeignDeployment implements Deployment {
       .filter(([name, { check }]) => check === undefined && !isSilencing(name))
       .map(([name]) => name);
     this.faults = new Map(
-      Object.entries(faults).map(([name, commands]) => [name, (cast) => this.#fault(name, commands, cast)]),
+      Object.entries(faults).map(([name, commands]) => [
+        name,
+        (targets) => this.#fault(name, commands, targets),
+      ]),
     );
   }
 
@@ -107,16 +110,20 @@ export class ForeignDeployment implements Deployment {
     await this.restore().catch(() => undefined);
     this.nameWhatIsBroken();
     try {
-      await waitUntilWhole(this.#probe, { timeoutMs: this.#repairs.open.length === 0 ? mendMs : 0 });
+      await waitUntilHealthy(this.#probe, { timeoutMs: this.#repairs.open.length === 0 ? recoveryMs : 0 });
     } catch (error) {
       if (!(error instanceof WaitError)) throw error;
-      this.#log(`THE CLUSTER IS NOT COMPLETE: ${error.message}`);
+      this.#log(`THE CLUSTER IS NOT HEALTHY: ${error.message}`);
     } finally {
       this.#probe[Symbol.dispose]();
     }
   }
 
-  #fault(name: string, { inject, heal, check }: FaultCommands, { victim }: Cast): ReturnType<FaultBuilder> {
+  #fault(
+    name: string,
+    { inject, heal, check }: FaultCommands,
+    { victim }: FaultTargets,
+  ): ReturnType<FaultBuilder> {
     const [place, commands] = [this.#places.get(victim), this.#commands.get(victim)];
     if (place === undefined || commands === undefined) throw new Error(`no broker ${victim}`);
     const rest = [...this.#places.values()].filter((each) => each !== place);

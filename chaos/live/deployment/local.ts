@@ -56,7 +56,7 @@ export class LocalDeployment implements Deployment {
   readonly faults: ReadonlyMap<string, FaultBuilder>;
   readonly #cluster: LocalCluster;
   readonly #resources: ResourceStack;
-  readonly #founders: ReadonlySet<string>;
+  readonly #initialBrokers: ReadonlySet<string>;
   readonly #canGrow: boolean;
 
   private constructor(
@@ -72,7 +72,7 @@ export class LocalDeployment implements Deployment {
     this.#resources = parts.resources;
     // The other build may not support topics across broker groups.
     this.sharesTopics = groups > 1 && otherProgram === undefined;
-    this.#founders = new Set(parts.cluster.brokers.map(({ name }) => name));
+    this.#initialBrokers = new Set(parts.cluster.brokers.map(({ name }) => name));
     // Namespaces, disk images and clocks are prepared only for the initial brokers.
     this.#canGrow = this.sharesTopics && host === undefined && !prepared.clocks;
   }
@@ -129,12 +129,12 @@ export class LocalDeployment implements Deployment {
   }
 
   get brokers(): readonly DeployedBroker[] {
-    return this.#cluster.brokers.filter(({ name }) => this.#founders.has(name));
+    return this.#cluster.brokers.filter(({ name }) => this.#initialBrokers.has(name));
   }
 
   get growth(): Growth | undefined {
     if (!this.#canGrow) return undefined;
-    const brokers = this.#cluster.brokers.filter(({ name }) => !this.#founders.has(name));
+    const brokers = this.#cluster.brokers.filter(({ name }) => !this.#initialBrokers.has(name));
     return { brokers, join: async () => this.#join() };
   }
 
@@ -184,9 +184,9 @@ async function changeToOwnBuild(cluster: LocalCluster, from: string | undefined)
 
 /** Resumes all brokers on exit. Brokers shut down when this process ends, but a paused broker would not notice. */
 export function continueAtExit(cluster: Pick<LocalCluster, 'brokers' | 'kill'>): Disposable {
-  const goOn = (): void => {
+  const resumeAll = (): void => {
     for (const { name } of cluster.brokers) void cluster.kill(name, 'SIGCONT');
   };
-  process.on('exit', goOn);
-  return { [Symbol.dispose]: () => void process.off('exit', goOn) };
+  process.on('exit', resumeAll);
+  return { [Symbol.dispose]: () => void process.off('exit', resumeAll) };
 }

@@ -112,13 +112,13 @@ export async function drainDisks(
     group,
     upTo,
     floors,
-    goesAround,
+    mayRedirect,
   }: {
     readonly group: Drained;
     readonly upTo: number;
     readonly floors: Floors;
     /** Whether slow broker groups may redirect sends, in which case slice ownership cannot be checked. */
-    readonly goesAround: boolean;
+    readonly mayRedirect: boolean;
   },
 ): Promise<void> {
   const { name: bg, queues } = group;
@@ -132,8 +132,8 @@ export async function drainDisks(
     const log = await readDiskLog(dataDir, { from, upTo });
     const { blocks, problems } = readDiskIndex(dataDir);
     const { bytes, digest, slices } = log;
-    const told = goesAround ? {} : { slices };
-    process.ok({ bytes, digest, ...told, blocks, problems: [...problems] }, name);
+    const sliceFields = mayRedirect ? {} : { slices };
+    process.ok({ bytes, digest, ...sliceFields, blocks, problems: [...problems] }, name);
     for (const { topic, queueId, k } of queues) {
       process.begin('drain', { node: `${name}/disk`, k, bg });
       const floor = floors.get(k) ?? 0;

@@ -22,18 +22,18 @@ import {
   reorderPackets,
   stallLinks,
 } from '../../host/network/relay-faults.ts';
-import type { Cast, FaultBuilder } from '../deployment/deployment.ts';
+import type { FaultTargets, FaultBuilder } from '../deployment/deployment.ts';
 
 /** This is less than a broker sends under load, so its output queues up. */
 const narrowKilobits = 400;
 const flapMs = 500;
 
-function orderOf({ victim, others }: Cast): readonly string[] {
+function orderOf({ victim, others }: FaultTargets): readonly string[] {
   return [victim, ...others];
 }
 
 /** Returns both directions of a link that always has traffic: from the victim to the leader, or to a follower if the victim leads. */
-function busyLink({ victim, others, leader }: Cast): readonly Link[] {
+function busyLink({ victim, others, leader }: FaultTargets): readonly Link[] {
   return cut([victim], victim === leader ? others.slice(0, 1) : [leader]);
 }
 
@@ -43,20 +43,21 @@ export function linkFaults({ network, layout }: ChaosHost): ReadonlyMap<string, 
     ['isolate', ({ victim }) => dropLinks(network, 'isolate', isolate(victim, layout.nodes))],
     [
       'split',
-      (cast) => dropLinks(network, 'split', split(orderOf(cast), Math.floor(layout.brokers.length / 2))),
+      (targets) =>
+        dropLinks(network, 'split', split(orderOf(targets), Math.floor(layout.brokers.length / 2))),
     ],
     [
       'groups-apart',
       // The cast contains only the victim's broker group.
-      (cast) => {
-        const group = orderOf(cast);
+      (targets) => {
+        const group = orderOf(targets);
         const elsewhere = layout.brokers.filter((broker) => !group.includes(broker));
         return dropLinks(network, 'groups-apart', cut(group, elsewhere));
       },
     ],
-    ['bridge', (cast) => dropLinks(network, 'bridge', bridge(orderOf(cast)))],
-    ['lollipop', (cast) => dropLinks(network, 'lollipop', lollipop(orderOf(cast).toReversed()))],
-    ['majorities-ring', (cast) => dropLinks(network, 'majorities-ring', majoritiesRing(orderOf(cast)))],
+    ['bridge', (targets) => dropLinks(network, 'bridge', bridge(orderOf(targets)))],
+    ['lollipop', (targets) => dropLinks(network, 'lollipop', lollipop(orderOf(targets).toReversed()))],
+    ['majorities-ring', (targets) => dropLinks(network, 'majorities-ring', majoritiesRing(orderOf(targets)))],
     [
       'one-way',
       ({ victim, others, random }) => {
@@ -70,14 +71,14 @@ export function linkFaults({ network, layout }: ChaosHost): ReadonlyMap<string, 
     ],
     [
       'flapping',
-      (cast) => flapping(dropLinks(network, 'split', busyLink(cast)), { onMs: flapMs, offMs: flapMs }),
+      (targets) => flapping(dropLinks(network, 'split', busyLink(targets)), { onMs: flapMs, offMs: flapMs }),
     ],
-    ['loss', (cast) => losePackets(network, busyLink(cast), 10)],
-    ['reset-storm', (cast) => resetLinks(network, busyLink(cast))],
+    ['loss', (targets) => losePackets(network, busyLink(targets), 10)],
+    ['reset-storm', (targets) => resetLinks(network, busyLink(targets))],
     [
       'half-open',
-      (cast) => {
-        const [link] = busyLink(cast);
+      (targets) => {
+        const [link] = busyLink(targets);
         if (link === undefined) throw new RangeError('a half-open connection needs two brokers');
         return halfOpen(network, link);
       },
@@ -90,10 +91,10 @@ export function linkFaults({ network, layout }: ChaosHost): ReadonlyMap<string, 
 export function relayFaults({ network }: ChaosHost, relay: PacketRelay): ReadonlyMap<string, FaultBuilder> {
   const emulated = { network, relay };
   return new Map<string, FaultBuilder>([
-    ['latency', (cast) => delayLinks(emulated, busyLink(cast), { delayMs: 60, jitterMs: 30 })],
-    ['reordering', (cast) => reorderPackets(relay, busyLink(cast), 20)],
-    ['stall', (cast) => stallLinks(emulated, busyLink(cast))],
-    ['corruption', (cast) => damageLinks(relay, busyLink(cast), 5)],
-    ['duplication', (cast) => copyPackets(relay, busyLink(cast), 20)],
+    ['latency', (targets) => delayLinks(emulated, busyLink(targets), { delayMs: 60, jitterMs: 30 })],
+    ['reordering', (targets) => reorderPackets(relay, busyLink(targets), 20)],
+    ['stall', (targets) => stallLinks(emulated, busyLink(targets))],
+    ['corruption', (targets) => damageLinks(relay, busyLink(targets), 5)],
+    ['duplication', (targets) => copyPackets(relay, busyLink(targets), 20)],
   ]);
 }

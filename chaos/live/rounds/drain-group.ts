@@ -6,13 +6,13 @@ import { modeOf, type BrokerGroupMode, type ClusterView } from '../../../src/mod
 import { askFormerMs } from '../../../src/model/placement.ts';
 import { allEnded, waitFor } from '../../host/wait.ts';
 import { seconds } from '../../report/format.ts';
-import { adminOf, beginFault, mendMs, settleMs, type Round, type Scene } from '../round.ts';
+import { adminOf, beginFault, recoveryMs, settleMs, type Round, type RoundContext } from '../round.ts';
 import { waitForLeader } from '../watch/leadership.ts';
 import { killOneLeader } from './kill-leader.ts';
-import { becomeWhole } from './strike.ts';
+import { awaitRecovery } from './strike.ts';
 
 /** Timeout for a topic move, including the 60-second cooldown after its previous move. */
-export const moveMs = askFormerMs + mendMs;
+export const moveMs = askFormerMs + recoveryMs;
 /** How long the group stays drained, during a burst of sends. */
 const drainedMs = 1_000;
 /** The pause between two leader kills. */
@@ -25,7 +25,7 @@ export const drainGroup: Round = {
   needs: [],
   groupsMin: 2,
   movesEveryTopic: true,
-  run: async (scene) => drain(scene, drainGroup, async (change) => change),
+  run: async (context) => drain(context, drainGroup, async (change) => change),
 };
 
 /** Drains and undrains a broker group while repeatedly killing the leader of that group or of another one. */
@@ -37,17 +37,17 @@ export const drainAndKill: Round = {
   groupsMin: 2,
   movesEveryTopic: true,
   weight: 2,
-  run: async (scene) => drain(scene, drainAndKill, async (change) => underKills(scene, change)),
+  run: async (context) => drain(context, drainAndKill, async (change) => underKills(context, change)),
 };
 
 /** Kills leaders until the change completes, and at least once. */
-export async function underKills(scene: Scene, change: Promise<unknown>): Promise<void> {
+export async function underKills(context: RoundContext, change: Promise<unknown>): Promise<void> {
   const over = new AbortController();
   const { signal } = over;
   const changed = change.finally(() => over.abort());
   const kill = async (): Promise<void> => {
     do {
-      await killOneLeader.run(scene);
+      await killOneLeader.run(context);
       await sleep(calmMs, undefined, { signal }).catch(() => undefined);
     } while (!signal.aborted);
   };
@@ -56,16 +56,16 @@ export async function underKills(scene: Scene, change: Promise<unknown>): Promis
 
 /** @param trouble runs alongside the change, and resolves when both have finished */
 async function drain(
-  scene: Scene,
+  context: RoundContext,
   round: Round,
   trouble: (change: Promise<void>) => Promise<void>,
 ): Promise<void> {
-  const { probe, random, load, log } = scene;
-  using admin = adminOf(scene);
+  const { probe, random, load, log } = context;
+  using admin = adminOf(context);
   const view = await admin.clusterStatus();
   const { name } = random.pick(view.groups.filter((group) => topicsOf(view, group.name).length > 0));
   const before = await waitForLeader(probe, { timeoutMs: settleMs });
-  const nemesis = beginFault(scene, { ...round, hits: [name] });
+  const nemesis = beginFault(context, { ...round, hits: [name] });
   const beganAt = performance.now();
   await trouble(empty(admin, name));
   const took = seconds(performance.now() - beganAt);
@@ -75,7 +75,7 @@ async function drain(
   const after = await waitForLeader(probe, { timeoutMs: settleMs });
   const evidence = `${name} moved ${topicsOf(view, name).length} topics to other groups in ${took}`;
   nemesis.ok({ effective: true, evidence, termBefore: before.term, termAfter: after.term });
-  log(`${round.name}: ${evidence}; ${await becomeWhole(scene)}`);
+  log(`${round.name}: ${evidence}; ${await awaitRecovery(context)}`);
 }
 
 /** Drains the broker group and resolves when it accepts no new messages. */
@@ -83,7 +83,7 @@ async function empty(admin: AdminClient, name: string): Promise<void> {
   await setMode(admin, name, 'draining');
   await waitFor(
     `broker group ${name} to stop accepting messages`,
-    async () => takesNothing(await admin.clusterStatus(), name),
+    async () => refusesSends(await admin.clusterStatus(), name),
     { timeoutMs: moveMs, everyMs: 200 },
   );
 }
@@ -109,7 +109,7 @@ export async function setMode(admin: AdminClient, name: string, mode: BrokerGrou
 }
 
 /** Returns whether both the cluster view and the group's own log show that the group accepts no new messages. */
-function takesNothing(view: ClusterView, name: string): boolean {
+function refusesSends(view: ClusterView, name: string): boolean {
   const itself = { groups: view.groups.filter((group) => group.name === name) };
   return [view, itself].every((known) => topicsOf(known, name).length === 0);
 }

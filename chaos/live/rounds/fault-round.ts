@@ -2,18 +2,24 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { familyOf } from '../../host/catalog.ts';
 import { allEnded } from '../../host/wait.ts';
 import type { Round } from '../round.ts';
-import { becomeWhole, castOf, strike, type Lasts, type VictimRole } from './strike.ts';
+import {
+  awaitRecovery,
+  chooseTargets,
+  injectAndHeal,
+  type DurationRange,
+  type VictimRole,
+} from './strike.ts';
 
 export interface FaultRoundOptions {
   /** @default anyone; a follower for `stale-copy` */
   readonly hits?: VictimRole;
   /** @default 1 to 4 s */
-  readonly lasts?: Lasts;
+  readonly lasts?: DurationRange;
   readonly weight?: number;
 }
 
 const burstMs = 250;
-const usualLasts: Lasts = [1_000, 3_000];
+const defaultDurations: DurationRange = [1_000, 3_000];
 /** The minimum number of brokers that each partition needs. */
 const brokersMin: Readonly<Record<string, number>> = {
   split: 3,
@@ -31,7 +37,7 @@ function usualTarget(fault: string): VictimRole {
 /** Creates a round that injects a fault under load, measures and heals it, and waits for the cluster to recover. */
 export function faultRound(
   fault: string,
-  { hits = usualTarget(fault), lasts = usualLasts, weight = 1 }: FaultRoundOptions = {},
+  { hits = usualTarget(fault), lasts = defaultDurations, weight = 1 }: FaultRoundOptions = {},
 ): Round {
   return {
     name: hits === 'anyone' ? fault : `${fault}:${hits}`,
@@ -40,13 +46,13 @@ export function faultRound(
     brokersMin: brokersMin[fault] ?? 1,
     groupsMin: groupsMin[fault] ?? 1,
     weight,
-    async run(scene) {
-      const cast = await castOf(scene, hits);
-      const burst = scene.random.below(burstMs);
-      scene.load.burst(2 * burst);
+    async run(context) {
+      const targets = await chooseTargets(context, hits);
+      const burst = context.random.below(burstMs);
+      context.load.burst(2 * burst);
       await sleep(burst);
-      const story = await strike(scene, { fault, cast, lasts });
-      scene.log(`${story}; ${await becomeWhole(scene)}`);
+      const description = await injectAndHeal(context, { fault, targets, lasts });
+      context.log(`${description}; ${await awaitRecovery(context)}`);
     },
   };
 }
@@ -58,15 +64,15 @@ export function overlapping(first: string, second: string): Round {
     family: familyOf(first),
     needs: [first, second],
     brokersMin: 3,
-    async run(scene) {
-      const cast = await castOf(scene, 'anyone');
-      const [other = cast.victim, ...rest] = cast.others;
-      const otherCast = { ...cast, victim: other, others: [cast.victim, ...rest] };
-      const stories = await allEnded([
-        strike(scene, { fault: first, cast, lasts: usualLasts }),
-        strike(scene, { fault: second, cast: otherCast, lasts: usualLasts }),
+    async run(context) {
+      const targets = await chooseTargets(context, 'anyone');
+      const [other = targets.victim, ...rest] = targets.others;
+      const otherTargets = { ...targets, victim: other, others: [targets.victim, ...rest] };
+      const descriptions = await allEnded([
+        injectAndHeal(context, { fault: first, targets, lasts: defaultDurations }),
+        injectAndHeal(context, { fault: second, targets: otherTargets, lasts: defaultDurations }),
       ]);
-      scene.log(`${stories.join('; at the same time ')}; ${await becomeWhole(scene)}`);
+      context.log(`${descriptions.join('; at the same time ')}; ${await awaitRecovery(context)}`);
     },
   };
 }

@@ -6,11 +6,11 @@ import { slicesIn } from '../../../src/model/placement.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';
 import { waitFor } from '../../host/wait.ts';
 import { seconds } from '../../report/format.ts';
-import { adminOf, beginFault, mendMs, settleMs, type Round } from '../round.ts';
+import { adminOf, beginFault, recoveryMs, settleMs, type Round } from '../round.ts';
 import { waitForLeader } from '../watch/leadership.ts';
 import { moveMs, setMode, underKills } from './drain-group.ts';
-import { sharedAtRest } from './spread-topic.ts';
-import { becomeWhole } from './strike.ts';
+import { movableSharedTopics } from './spread-topic.ts';
+import { awaitRecovery } from './strike.ts';
 
 /** Maximum number of topics that are spread to the new broker group at once. Others may follow automatically. */
 const topicsMax = 4;
@@ -29,29 +29,29 @@ export const joinAndLeave: Round = {
   needs: ['kill'],
   groupsMin: 2,
   needsSharedTopics: true,
-  async run(scene) {
-    const { deployment, probe, recorder, log } = scene;
+  async run(context) {
+    const { deployment, probe, recorder, log } = context;
     const { growth } = deployment;
     if (growth === undefined) throw new Error('join-and-leave needs a cluster that broker groups can join');
-    using admin = adminOf(scene);
+    using admin = adminOf(context);
     const before = await waitForLeader(probe, { timeoutMs: settleMs });
     const { group = '' } = await growth.join();
-    const nemesis = beginFault(scene, { ...joinAndLeave, hits: [group] });
+    const nemesis = beginFault(context, { ...joinAndLeave, hits: [group] });
     const joinedAt = performance.now();
     const topics = await giveTopics(admin, group);
     const waited = seconds(performance.now() - joinedAt);
-    scene.load.burst(stayMs);
+    context.load.burst(stayMs);
     await sleep(stayMs);
     const { stored } = await admin.brokerGroupRemains(group);
     const beganAt = performance.now();
     const left = leave(admin, group);
-    await (probe.names.length > 1 ? underKills(scene, left) : left);
+    await (probe.names.length > 1 ? underKills(context, left) : left);
     recorder.write({ p: 'harness', ph: 'info', f: 'retired', bg: group });
     const after = await waitForLeader(probe, { timeoutMs: settleMs });
     const took = seconds(performance.now() - beganAt);
     const evidence = `${group} got ${topics} topics after ${waited}, stored ${stored} messages, and left in ${took}`;
     nemesis.ok({ effective: stored > 0, evidence, termBefore: before.term, termAfter: after.term });
-    log(`join-and-leave: ${evidence}; ${await becomeWhole(scene)}`);
+    log(`join-and-leave: ${evidence}; ${await awaitRecovery(context)}`);
   },
 };
 
@@ -77,7 +77,7 @@ export async function giveTopics(admin: Operator, group: string): Promise<number
       const joined = known.groups.find(({ name }) => name === group);
       return joined?.leader !== undefined && (joined.format ?? 0) >= dataFormats.moves;
     },
-    { timeoutMs: mendMs, everyMs: 100 },
+    { timeoutMs: recoveryMs, everyMs: 100 },
   );
   let refusal = 'all shared topics are in their cooldown';
   return waitFor(
@@ -88,7 +88,7 @@ export async function giveTopics(admin: Operator, group: string): Promise<number
       let topics = topicsOf(view, group).length;
       if (topics > 0) return topics;
       // A FIFO topic cannot have more broker groups than queues.
-      const movable = sharedAtRest(view).filter(
+      const movable = movableSharedTopics(view).filter(
         ({ placement, holders }) => slicesIn(placement.owners) > holders.length,
       );
       for (const { name, holders } of movable.slice(0, topicsMax)) {

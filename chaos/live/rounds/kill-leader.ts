@@ -4,11 +4,11 @@ import { seconds } from '../../report/format.ts';
 import { allEnded } from '../../host/wait.ts';
 import { failoverText } from '../watch/failover.ts';
 import { waitForLeader } from '../watch/leadership.ts';
-import { beginFault, faultOn, settleMs, type Round, type Scene } from '../round.ts';
+import { beginFault, faultOn, settleMs, type Round, type RoundContext } from '../round.ts';
 
 const burstMs = 250;
 /** How long followers are paused: long enough to fill the leader's window of in-flight appends, but below its timeout. */
-const stunMs = 500;
+const followerPauseMs = 500;
 const downMsMax = 2_000;
 
 /**
@@ -33,21 +33,21 @@ function roundOf(variant: Variant, weight: number): Round {
     family: 'process',
     needs: variant === 'kill-leader' ? ['kill'] : ['kill', 'pause'],
     weight,
-    run: async (scene) => killWhoeverLeads(scene, variant),
+    run: async (context) => killWhoeverLeads(context, variant),
   };
 }
 
-async function killWhoeverLeads(scene: Scene, variant: Variant): Promise<void> {
-  const { deployment, probe, random, load, log } = scene;
+async function killWhoeverLeads(context: RoundContext, variant: Variant): Promise<void> {
+  const { deployment, probe, random, load, log } = context;
   const victim = await waitForLeader(probe, { timeoutMs: settleMs });
   const others = probe.names.filter((name) => name !== victim.name);
   const burst = random.below(burstMs);
   const downMs = random.below(downMsMax);
 
-  load.burst(burst + (variant === 'kill-leader' ? 0 : stunMs));
+  load.burst(burst + (variant === 'kill-leader' ? 0 : followerPauseMs));
   await sleep(burst);
-  const nemesis = beginFault(scene, { name: variant, family: 'process', hits: [victim.name] });
-  const { killed, failover } = await kill(scene, { victim: victim.name, others, variant });
+  const nemesis = beginFault(context, { name: variant, family: 'process', hits: [victim.name] });
+  const { killed, failover } = await kill(context, { victim: victim.name, others, variant });
   const effect = await killed.effect();
   if (!effect.effective) {
     nemesis.ok({ ...effect, termBefore: victim.term, termAfter: victim.term });
@@ -62,28 +62,28 @@ async function killWhoeverLeads(scene: Scene, variant: Variant): Promise<void> {
   const restartedAt = performance.now();
   await killed.heal();
   await deployment.ready({ name: victim.name, timeoutMs: settleMs });
-  scene.readyTimes.push(performance.now() - restartedAt);
+  context.readyTimes.push(performance.now() - restartedAt);
   log(`restarted ${victim.name}, ready after ${seconds(performance.now() - restartedAt)}`);
 }
 
 /** Kills the leader and describes the time until the next acknowledgement. */
 async function kill(
-  scene: Scene,
+  context: RoundContext,
   { victim, others, variant }: { victim: string; others: readonly string[]; variant: Variant },
 ): Promise<{ killed: InjectedFault; failover: string }> {
   const all = async (name: 'kill' | 'pause'): Promise<readonly InjectedFault[]> =>
-    allEnded(others.map(async (other) => faultOn(scene, name, other).inject()));
+    allEnded(others.map(async (other) => faultOn(context, name, other).inject()));
   const paused = variant === 'kill-leader' ? [] : await all('pause');
-  if (paused.length > 0) await sleep(stunMs);
+  if (paused.length > 0) await sleep(followerPauseMs);
   const faultAt = performance.now();
   let killed;
   try {
-    killed = await faultOn(scene, 'kill', victim).inject();
+    killed = await faultOn(context, 'kill', victim).inject();
     if (variant === 'kill-leader-alone') for (const other of await all('kill')) await other.heal();
   } finally {
     if (variant === 'kill-leader-ahead') await allEnded(paused.map(async (pause) => pause.heal()));
   }
   if (variant !== 'kill-leader') return { killed, failover: 'not timed' };
-  const ms = await scene.meter.measure(victim, { faultAt, goneAt: performance.now() }, settleMs);
+  const ms = await context.meter.measure(victim, { faultAt, goneAt: performance.now() }, settleMs);
   return { killed, failover: failoverText(ms) };
 }

@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Replicas } from '../watch/leadership.ts';
-import { beginFault, faultOn, mendMs, settleMs, type Round } from '../round.ts';
+import { beginFault, faultOn, recoveryMs, settleMs, type Round } from '../round.ts';
 import { waitFor } from '../../host/wait.ts';
-import { becomeWhole, castOf, replaceLeader } from './strike.ts';
+import { awaitRecovery, chooseTargets, replaceLeader } from './strike.ts';
 
 const burstMs = 1_000;
 /** Retention waits for the consumer groups, which need this long to consume a burst. */
-const restMs = 5_000;
+const consumeBurstMs = 5_000;
 
 /**
  * Stops a follower until retention has deleted the entries that it needs next, so that it must be seeded from a snapshot. Then
@@ -17,32 +17,32 @@ export const leftBehind: Round = {
   family: 'members',
   needs: ['kill'],
   brokersMin: 3,
-  async run(scene) {
-    const { probe, load, log } = scene;
-    const { victim: away, leader } = await castOf(scene, 'follower');
-    const nemesis = beginFault(scene, { ...leftBehind, hits: [away, leader] });
+  async run(context) {
+    const { probe, load, log } = context;
+    const { victim: away, leader } = await chooseTargets(context, 'follower');
+    const nemesis = beginFault(context, { ...leftBehind, hits: [away, leader] });
     const last = (await probe.status(away))?.lastIndex ?? 0;
-    const down = await faultOn(scene, 'kill', away).inject();
+    const down = await faultOn(context, 'kill', away).inject();
     const floor = await waitFor(
       `a floor beyond entry ${last}, the last entry of ${away}`,
       async () => {
         load.burst(burstMs);
-        await sleep(burstMs + restMs);
+        await sleep(burstMs + consumeBurstMs);
         return floorBeyond(probe, leader, last);
       },
-      { timeoutMs: mendMs },
+      { timeoutMs: recoveryMs },
     );
     await down.heal();
     const isSeeded = async (): Promise<boolean> => (await probe.status(away))?.seeding !== undefined;
     const seeded = await waitFor(`the seeding of ${away}`, isSeeded, { timeoutMs: settleMs }).catch(
       () => false,
     );
-    const { effective, before, after } = await replaceLeader(scene);
+    const { effective, before, after } = await replaceLeader(context);
     const evidence =
       `${away} had ${last} entries, the floor was at ${floor}; ${before.name} died ` +
       (seeded ? 'during seeding' : 'after seeding');
     nemesis.ok({ effective, evidence, termBefore: before.term, termAfter: after.term });
-    log(`left-behind: ${evidence}; ${await becomeWhole(scene)}`);
+    log(`left-behind: ${evidence}; ${await awaitRecovery(context)}`);
   },
 };
 

@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { FaultEffect, InjectedFault } from '../../host/fault.ts';
 import { waitForLeader } from '../watch/leadership.ts';
-import { beginFault, faultOn, mendMs, settleMs, type Round, type Scene } from '../round.ts';
+import { beginFault, faultOn, recoveryMs, settleMs, type Round, type RoundContext } from '../round.ts';
 import { waitFor } from '../../host/wait.ts';
-import { becomeWhole, castOf, replaceLeader } from './strike.ts';
+import { awaitRecovery, chooseTargets, replaceLeader } from './strike.ts';
 import type { BrokerStatus } from '../../../src/model/brokers.ts';
 
 const downMs = 3_000;
@@ -12,15 +12,15 @@ const downMs = 3_000;
 function operation(
   round: Omit<Round, 'run'>,
   hits: (names: readonly string[], leader: string) => readonly string[],
-  act: (scene: Scene, leader: BrokerStatus) => Promise<FaultEffect>,
+  act: (context: RoundContext, leader: BrokerStatus) => Promise<FaultEffect>,
 ): Round {
   return {
     ...round,
-    async run(scene) {
-      const { probe, log } = scene;
+    async run(context) {
+      const { probe, log } = context;
       const before = await waitForLeader(probe, { timeoutMs: settleMs });
-      const nemesis = beginFault(scene, { ...round, hits: hits(probe.names, before.name) });
-      const effect = await act(scene, before);
+      const nemesis = beginFault(context, { ...round, hits: hits(probe.names, before.name) });
+      const effect = await act(context, before);
       const after = await waitForLeader(probe, { timeoutMs: settleMs });
       nemesis.ok({ ...effect, termBefore: before.term, termAfter: after.term });
       log(`${round.name}: ${effect.evidence}`);
@@ -43,15 +43,15 @@ export const transferLeader = operation(
 export const rollingRestart = operation(
   { name: 'rolling-restart', family: 'members', needs: ['stop'] },
   (names) => names,
-  async (scene) => {
+  async (context) => {
     const evidence: string[] = [];
     let effective = true;
-    for (const name of await leaderLast(scene)) {
-      const stopped = await faultOn(scene, 'stop', name).inject();
+    for (const name of await leaderLast(context)) {
+      const stopped = await faultOn(context, 'stop', name).inject();
       const effect = await stopped.effect();
       effective &&= effect.effective;
       await stopped.heal();
-      evidence.push(`${name}: ${effect.evidence}, ${await becomeWhole(scene)}`);
+      evidence.push(`${name}: ${effect.evidence}, ${await awaitRecovery(context)}`);
     }
     return { effective, evidence: evidence.join('; ') };
   },
@@ -61,27 +61,27 @@ export const rollingRestart = operation(
 export const upgradeAndBack = operation(
   { name: 'upgrade-and-back', family: 'members', needs: ['other-build'] },
   (names) => names,
-  async (scene) => {
+  async (context) => {
     const changed = new Map<string, InjectedFault>();
     const evidence: string[] = [];
     let effective = true;
-    for (const name of await leaderLast(scene)) {
-      const change = await faultOn(scene, 'other-build', name).inject();
+    for (const name of await leaderLast(context)) {
+      const change = await faultOn(context, 'other-build', name).inject();
       changed.set(name, change);
-      const whole = await becomeWhole(scene);
+      const recovery = await awaitRecovery(context);
       const effect = await change.effect();
       effective &&= effect.effective;
-      evidence.push(`${name}: ${effect.evidence}, ${whole}`);
+      evidence.push(`${name}: ${effect.evidence}, ${recovery}`);
     }
-    for (const name of await leaderLast(scene)) {
+    for (const name of await leaderLast(context)) {
       await changed.get(name)?.heal();
-      evidence.push(`${name} is back, ${await becomeWhole(scene)}`);
+      evidence.push(`${name} is back, ${await awaitRecovery(context)}`);
     }
     return { effective, evidence: evidence.join('; ') };
   },
 );
 
-async function leaderLast({ probe }: Pick<Scene, 'probe'>): Promise<readonly string[]> {
+async function leaderLast({ probe }: Pick<RoundContext, 'probe'>): Promise<readonly string[]> {
   const { name: leader } = await waitForLeader(probe, { timeoutMs: settleMs });
   return [...probe.names.filter((name) => name !== leader), leader];
 }
@@ -92,18 +92,18 @@ export const killWhileCatchingUp: Round = {
   family: 'process',
   needs: ['kill'],
   brokersMin: 3,
-  async run(scene) {
-    const { probe, load, log } = scene;
-    const { victim: away, leader } = await castOf(scene, 'follower');
-    const nemesis = beginFault(scene, { ...killWhileCatchingUp, hits: [away, leader] });
-    const down = await faultOn(scene, 'kill', away).inject();
+  async run(context) {
+    const { probe, load, log } = context;
+    const { victim: away, leader } = await chooseTargets(context, 'follower');
+    const nemesis = beginFault(context, { ...killWhileCatchingUp, hits: [away, leader] });
+    const down = await faultOn(context, 'kill', away).inject();
     load.burst(downMs);
     await sleep(downMs);
     await down.heal();
     const back = await waitFor(`a response from ${away}`, async () => probe.status(away), {
-      timeoutMs: mendMs,
+      timeoutMs: recoveryMs,
     });
-    const { effective, before, after } = await replaceLeader(scene);
+    const { effective, before, after } = await replaceLeader(context);
     const behind = before.lastIndex - back.lastIndex;
     const evidence = `${away} was ${behind} entries behind when ${before.name} died`;
     nemesis.ok({
@@ -112,6 +112,6 @@ export const killWhileCatchingUp: Round = {
       termBefore: before.term,
       termAfter: after.term,
     });
-    log(`kill-while-catching-up: ${evidence}; ${await becomeWhole(scene)}`);
+    log(`kill-while-catching-up: ${evidence}; ${await awaitRecovery(context)}`);
   },
 };

@@ -13,13 +13,13 @@ export const pauseLeader: Round = {
   name: 'pause-leader',
   family: 'process',
   needs: ['pause'],
-  async run(scene) {
-    const { deployment, probe, random, meter, log } = scene;
+  async run(context) {
+    const { deployment, probe, random, meter, log } = context;
     const victim = await waitForLeader(probe, { timeoutMs: settleMs });
     const others = probe.names.filter((name) => name !== victim.name);
-    const nemesis = beginFault(scene, { ...pauseLeader, hits: [victim.name] });
+    const nemesis = beginFault(context, { ...pauseLeader, hits: [victim.name] });
     const faultAt = performance.now();
-    const paused = await faultOn(scene, 'pause', victim.name).inject();
+    const paused = await faultOn(context, 'pause', victim.name).inject();
     try {
       const ms = await meter.measure(victim.name, { faultAt, goneAt: performance.now() }, settleMs);
       const effect = await paused.effect();

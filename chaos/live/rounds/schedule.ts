@@ -53,15 +53,16 @@ export class Schedule {
   /** Why the run needs another round after its duration. Undefined if it is conclusive, or if more rounds do not help. */
   get overtimeReason(): string | undefined {
     if (this.#minFaults === 0 || this.#overtimeMisses >= overtimeMissesMax) return undefined;
-    if (this.#unproven.size > 0) return `no effect yet of ${[...this.#unproven.keys()].join(', ')}`;
+    if (this.#unproven.size > 0)
+      return `faults without an effect so far: ${[...this.#unproven.keys()].join(', ')}`;
     if (this.#effective >= this.#minFaults) return undefined;
     return `${this.#effective} of at least ${this.#minFaults} faults took effect`;
   }
 
   /** Chooses the next round and runs it. @throws Error if the round records no fault, because the checks would not see it */
   async runNext(isOvertime: boolean, run: (round: Round) => Promise<void>): Promise<void> {
-    const [repeated] = isOvertime ? this.#unproven.values() : [];
-    const round = repeated ?? this.#deck.draw();
+    const [retried] = isOvertime ? this.#unproven.values() : [];
+    const round = retried ?? this.#deck.draw();
     await run(round);
     const faults = this.#faults.take();
     if (faults.length === 0) throw new Error(`the round ${round.name} recorded no fault`);

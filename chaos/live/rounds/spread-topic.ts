@@ -4,10 +4,10 @@ import { ownersOf, shareOf, versionOf, type Placement } from '../../../src/model
 import type { ClusterView } from '../../../src/model/cluster.ts';
 import type { RunRandom } from '../../history/random.ts';
 import { waitFor } from '../../host/wait.ts';
-import { adminOf, beginFault, settleMs, type Round, type Scene } from '../round.ts';
+import { adminOf, beginFault, settleMs, type Round, type RoundContext } from '../round.ts';
 import { waitForLeader } from '../watch/leadership.ts';
 import { moveMs } from './drain-group.ts';
-import { becomeWhole, replaceLeader } from './strike.ts';
+import { awaitRecovery, replaceLeader } from './strike.ts';
 
 /** Maximum delay between the command and the leader kill. */
 const killWithinMs = 300;
@@ -33,8 +33,8 @@ export const spreadTopic: Round = {
   groupsMin: 2,
   needsSharedTopics: true,
   weight: 2,
-  run: async (scene) =>
-    spread(scene, spreadTopic, async () => waitForLeader(scene.probe, { timeoutMs: settleMs })),
+  run: async (context) =>
+    spread(context, spreadTopic, async () => waitForLeader(context.probe, { timeoutMs: settleMs })),
 };
 
 /** Moves a topic like `spreadTopic`, while the leader of one broker group is killed. */
@@ -46,22 +46,22 @@ export const spreadAndKill: Round = {
   groupsMin: 2,
   needsSharedTopics: true,
   weight: 2,
-  async run(scene) {
-    await spread(scene, spreadAndKill, async () => {
-      await sleep(scene.random.below(killWithinMs));
-      return (await replaceLeader(scene)).after;
+  async run(context) {
+    await spread(context, spreadAndKill, async () => {
+      await sleep(context.random.below(killWithinMs));
+      return (await replaceLeader(context)).after;
     });
   },
 };
 
 /** @param meanwhile runs during the move and returns the resulting leader */
 async function spread(
-  scene: Scene,
+  context: RoundContext,
   round: Round,
   meanwhile: () => Promise<{ readonly name: string; readonly term: number }>,
 ): Promise<void> {
-  const { probe, random, log } = scene;
-  using admin = adminOf(scene);
+  const { probe, random, log } = context;
+  using admin = adminOf(context);
   const move = await waitFor(
     'a shared topic whose cooldown has ended',
     async () => nextMove(await admin.clusterStatus(), random),
@@ -69,49 +69,49 @@ async function spread(
   );
   const { name, placement, wanted } = move;
   const before = await waitForLeader(probe, { timeoutMs: settleMs });
-  const nemesis = beginFault(scene, { ...round, hits: placement.groups });
+  const nemesis = beginFault(context, { ...round, hits: placement.groups });
   const spreading = admin.spreadTopic(name, wanted, false).catch((error: unknown) => {
     // The cluster status shows below whether the command took effect.
     if (!(error instanceof FlotillaError)) throw error;
     return error;
   });
   const after = await meanwhile();
-  const answer = await spreading;
+  const result = await spreading;
   const moved = await waitFor(
     () => `topic ${name} at ${wanted.join(' and ')}`,
     async () => newPlacement(await admin.clusterStatus(), move),
     { timeoutMs: settleMs, everyMs: 100 },
   ).catch((error: unknown) => {
-    if (answer instanceof FlotillaError) return undefined;
+    if (result instanceof FlotillaError) return undefined;
     throw error;
   });
   const evidence =
     moved === undefined
-      ? `${name} stays: ${answer instanceof FlotillaError ? answer.message : ''}`
+      ? `${name} did not move: ${result instanceof FlotillaError ? result.message : ''}`
       : `${name} went from ${sharesOf(placement)} to ${sharesOf(moved)}`;
   nemesis.ok({ effective: moved !== undefined, evidence, termBefore: before.term, termAfter: after.term });
-  log(`${round.name}: ${evidence}; ${await becomeWhole(scene)}`);
+  log(`${round.name}: ${evidence}; ${await awaitRecovery(context)}`);
 }
 
 /** Picks a topic and removes one of its broker groups or, if one is already removed, restores all of them. */
 function nextMove(view: ClusterView, random: RunRandom): Move | undefined {
-  const free = sharedAtRest(view);
+  const free = movableSharedTopics(view);
   if (free.length === 0) return undefined;
   const topic = random.pick(free);
   const owners = ownersOf(topic.placement);
   const out = random.pick(topic.holders);
-  const isWhole = owners.length === topic.holders.length;
-  return { ...topic, wanted: isWhole ? owners.filter((group) => group !== out) : topic.holders };
+  const usesAllHolders = owners.length === topic.holders.length;
+  return { ...topic, wanted: usesAllHolders ? owners.filter((group) => group !== out) : topic.holders };
 }
 
 /** Returns the topics on several broker groups that are not in their cooldown. */
-export function sharedAtRest({ groups }: ClusterView): readonly SharedTopic[] {
+export function movableSharedTopics({ groups }: ClusterView): readonly SharedTopic[] {
   const names = new Set(groups.flatMap(({ topics }) => [...topics.keys()]));
   return [...names].flatMap((name) => {
     const placements = groups.flatMap(({ topics }) => topics.get(name)?.placement ?? []);
     const [placement] = placements;
-    const isAtRest = placements.every(({ formerOwners }) => formerOwners.length === 0);
-    if (placement === undefined || !isAtRest) return [];
+    const isCooledDown = placements.every(({ formerOwners }) => formerOwners.length === 0);
+    if (placement === undefined || !isCooledDown) return [];
     const holders = placement.groups.filter((group) => groups.some((other) => other.name === group));
     return holders.length > 1 ? [{ name, placement, holders }] : [];
   });

@@ -3,31 +3,35 @@ import { familyOf } from '../../host/catalog.ts';
 import type { FaultEffect } from '../../host/fault.ts';
 import type { RunRandom } from '../../history/random.ts';
 import { seconds } from '../../report/format.ts';
-import type { Cast } from '../deployment/deployment.ts';
-import { waitUntilWhole } from '../watch/convergence.ts';
+import type { FaultTargets } from '../deployment/deployment.ts';
+import { waitUntilHealthy } from '../watch/convergence.ts';
 import { statuses, waitForLeader } from '../watch/leadership.ts';
-import { beginFault, faultFor, faultOn, mendMs, settleMs, type Scene } from '../round.ts';
+import { beginFault, faultFor, faultOn, recoveryMs, settleMs, type RoundContext } from '../round.ts';
 import type { BrokerStatus } from '../../../src/model/brokers.ts';
 
 /** Which broker a fault hits. */
 export type VictimRole = 'leader' | 'follower' | 'anyone';
 
 /** The duration of a fault: its minimum and its maximum random addition, in ms. */
-export type Lasts = readonly [number, number];
+export type DurationRange = readonly [number, number];
 
 /**
  * Injects, measures, heals and records one fault.
  * @returns a description for the log
  */
-export async function strike(
-  scene: Scene,
-  { fault: name, cast, lasts }: { readonly fault: string; readonly cast: Cast; readonly lasts: Lasts },
+export async function injectAndHeal(
+  context: RoundContext,
+  {
+    fault: name,
+    targets,
+    lasts,
+  }: { readonly fault: string; readonly targets: FaultTargets; readonly lasts: DurationRange },
 ): Promise<string> {
-  const { probe, random } = scene;
-  const fault = faultFor(scene, name, cast);
+  const { probe, random } = context;
+  const fault = faultFor(context, name, targets);
   const lastsMs = lasts[0] + random.below(lasts[1]);
   const { term: termBefore } = await waitForLeader(probe, { timeoutMs: settleMs });
-  const nemesis = beginFault(scene, { name, family: familyOf(name), hits: [cast.victim] });
+  const nemesis = beginFault(context, { name, family: familyOf(name), hits: [targets.victim] });
   const injected = await fault.inject();
   let effect: FaultEffect;
   try {
@@ -38,19 +42,19 @@ export async function strike(
   }
   const termAfter = Math.max(termBefore, ...(await statuses(probe)).map(({ term }) => term));
   nemesis.ok({ ...effect, termBefore, termAfter });
-  const who = `${cast.victim}${cast.victim === cast.leader ? ' (leader)' : ''}`;
+  const who = `${targets.victim}${targets.victim === targets.leader ? ' (leader)' : ''}`;
   return `${name} of ${who} for ${seconds(lastsMs)}: ${effect.effective ? '' : 'NO EFFECT, '}${effect.evidence}`;
 }
 
 /** Kills the leader and restarts it after a new one is elected, or immediately if the kill had no effect. */
-export async function replaceLeader(scene: Scene): Promise<{
+export async function replaceLeader(context: RoundContext): Promise<{
   readonly effective: boolean;
   readonly before: BrokerStatus;
   readonly after: BrokerStatus;
 }> {
-  const { probe } = scene;
+  const { probe } = context;
   const before = await waitForLeader(probe, { timeoutMs: settleMs });
-  const killed = await faultOn(scene, 'kill', before.name).inject();
+  const killed = await faultOn(context, 'kill', before.name).inject();
   const { effective } = await killed.effect();
   const after = effective
     ? await waitForLeader(probe, { afterTerm: before.term, timeoutMs: settleMs })
@@ -63,21 +67,24 @@ export async function replaceLeader(scene: Scene): Promise<{
  * Waits until the cluster has fully recovered.
  * @returns a description of how long that took
  */
-export async function becomeWhole({ deployment, probe }: Scene): Promise<string> {
+export async function awaitRecovery({ deployment, probe }: RoundContext): Promise<string> {
   const healedAt = performance.now();
   // Some faults make a process exit, so restart it as an operator would.
   await deployment.restore();
-  await deployment.ready({ timeoutMs: mendMs });
+  await deployment.ready({ timeoutMs: recoveryMs });
   const readyAt = performance.now();
-  const last = await waitUntilWhole(probe, { timeoutMs: mendMs });
-  const whole = `recovered after ${seconds(performance.now() - healedAt)}`;
+  const last = await waitUntilHealthy(probe, { timeoutMs: recoveryMs });
+  const recovery = `recovered after ${seconds(performance.now() - healedAt)}`;
   return last === undefined
-    ? whole
-    : `${whole}, ready after ${seconds(readyAt - healedAt)}; last wait: ${last}`;
+    ? recovery
+    : `${recovery}, ready after ${seconds(readyAt - healedAt)}; last wait: ${last}`;
 }
 
 /** Chooses the victim. A simultaneous fault hits the first of the others. */
-export async function castOf({ probe, random }: Scene, hits: VictimRole): Promise<Cast> {
+export async function chooseTargets(
+  { probe, random }: RoundContext,
+  hits: VictimRole,
+): Promise<FaultTargets> {
   const { name: leader } = await waitForLeader(probe, { timeoutMs: settleMs });
   const followers = shuffled(
     probe.names.filter((name) => name !== leader),

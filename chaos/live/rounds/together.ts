@@ -3,10 +3,10 @@ import { seconds } from '../../report/format.ts';
 import { allEnded } from '../../host/wait.ts';
 import { failoverText } from '../watch/failover.ts';
 import { waitForLeader } from '../watch/leadership.ts';
-import { beginFault, faultOn, mendMs, settleMs, type Round } from '../round.ts';
-import type { Lasts } from './strike.ts';
+import { beginFault, faultOn, recoveryMs, settleMs, type Round } from '../round.ts';
+import type { DurationRange } from './strike.ts';
 
-const usualLasts: Lasts = [0, 1_000];
+const defaultDurations: DurationRange = [0, 1_000];
 const burstMs = 200;
 
 /** Creates a round that kills several brokers, or cuts their power, simultaneously under load, and then restarts them. */
@@ -15,12 +15,12 @@ export function together(
   {
     fault,
     all,
-    lasts = usualLasts,
+    lasts = defaultDurations,
     groupsMin = 1,
   }: {
     readonly fault: 'kill' | 'power-cut';
     readonly all: boolean;
-    readonly lasts?: Lasts;
+    readonly lasts?: DurationRange;
     readonly groupsMin?: number;
   },
 ): Round {
@@ -30,22 +30,22 @@ export function together(
     family,
     needs: [fault],
     groupsMin,
-    async run(scene) {
-      const { deployment, probe, random, meter, load, readyTimes, log } = scene;
+    async run(context) {
+      const { deployment, probe, random, meter, load, readyTimes, log } = context;
       const before = await waitForLeader(probe, { timeoutMs: settleMs });
       const chosen = all ? probe.names : probe.names.filter(() => random.chance(50));
       const victims = chosen.length === 0 ? [random.pick(probe.names)] : chosen;
       const downMs = lasts[0] + random.below(lasts[1]);
       load.burst(burstMs);
       await sleep(random.below(burstMs));
-      const nemesis = beginFault(scene, { name, family, hits: victims });
-      const down = await allEnded(victims.map(async (victim) => faultOn(scene, fault, victim).inject()));
+      const nemesis = beginFault(context, { name, family, hits: victims });
+      const down = await allEnded(victims.map(async (victim) => faultOn(context, fault, victim).inject()));
       const effects = await Promise.all(down.map(async (each) => each.effect()));
       await sleep(downMs);
       const restartedAt = performance.now();
       const measured = meter.measure('', { faultAt: restartedAt, goneAt: restartedAt }, settleMs);
       for (const each of down) await each.heal();
-      await deployment.ready({ timeoutMs: mendMs });
+      await deployment.ready({ timeoutMs: recoveryMs });
       const readyMs = performance.now() - restartedAt;
       readyTimes.push(readyMs);
       const ms = await measured;

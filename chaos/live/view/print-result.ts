@@ -3,7 +3,7 @@ import { isVacuous, type HistoryCheckResult } from '../../checks/check.ts';
 import { families } from '../../history/families.ts';
 import { plural, seconds } from '../../report/format.ts';
 import { quantile, type FaultSummary } from '../../report/impact.ts';
-import { electionsIn, type Told } from '../../report/story.ts';
+import { electionsIn, type HistoryAnalysis } from '../../report/story.ts';
 import type { RunResult } from '../run.ts';
 
 const shownViolations = 3;
@@ -14,10 +14,10 @@ type Log = (line: string) => void;
 
 /** Prints a one-screen summary of the sends, faults, violations and verdict. */
 export function printResult(result: RunResult, { run, log }: { run: string; log: Log }): void {
-  const { report, story, pageFile } = result;
+  const { report, content, pageFile } = result;
   log('');
   logSends(log, result);
-  if (story.told !== undefined) logFaults(log, story.told);
+  if (content.analysis !== undefined) logFaults(log, content.analysis);
   logTimes(log, 'restart to ready', result.readyTimes);
   log('');
   logChecks(log, report.results);
@@ -28,9 +28,9 @@ export function printResult(result: RunResult, { run, log }: { run: string; log:
   log(`verdict  ${report.verdict}`);
 }
 
-function logSends(log: Log, { story, reasons }: RunResult): void {
-  if (story.told !== undefined) {
-    const { acknowledged, refused, unknown, received } = story.told.totals;
+function logSends(log: Log, { content, reasons }: RunResult): void {
+  if (content.analysis !== undefined) {
+    const { acknowledged, refused, unknown, received } = content.analysis.totals;
     log(
       `${plural(acknowledged, 'message')} acknowledged, ${count(refused)} refused, ` +
         `${count(unknown)} of unknown outcome; ${count(received)} received`,
@@ -41,7 +41,7 @@ function logSends(log: Log, { story, reasons }: RunResult): void {
   for (const [reason, times] of most) log(`  ${count(times)} x ${reason}`.slice(0, textMax));
 }
 
-function logFaults(log: Log, { impact, elections }: Told): void {
+function logFaults(log: Log, { impact, elections }: HistoryAnalysis): void {
   const effective = impact.faults.filter((fault) => fault.effective).length;
   log('');
   log(
@@ -57,8 +57,8 @@ function logFaults(log: Log, { impact, elections }: Told): void {
       family,
       impact.kinds.filter((kind) => kind.family === family),
     );
-  const useless = impact.kinds.filter((kind) => kind.effective === 0).map(({ name }) => name);
-  if (useless.length > 0) log(`  never took effect: ${useless.join(', ')}`);
+  const ineffective = impact.kinds.filter((kind) => kind.effective === 0).map(({ name }) => name);
+  if (ineffective.length > 0) log(`  never took effect: ${ineffective.join(', ')}`);
 }
 
 function logFamily(log: Log, family: string, kinds: readonly FaultSummary[]): void {

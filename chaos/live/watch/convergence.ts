@@ -6,7 +6,7 @@ import type { BrokerStatus } from '../../../src/model/brokers.ts';
  * Waits until every replica is a voter with no missing entries and has applied everything committed before the call.
  * @returns the last reason for waiting
  */
-export async function waitUntilWhole(
+export async function waitUntilHealthy(
   probe: Replicas,
   { timeoutMs }: { timeoutMs: number },
 ): Promise<string | undefined> {
@@ -14,7 +14,7 @@ export async function waitUntilWhole(
   let reasons: readonly string[] = [];
   let last: string | undefined;
   await waitFor(
-    () => `a complete cluster (${reasons.join('; ')})`,
+    () => `a healthy cluster (${reasons.join('; ')})`,
     async () => {
       const all = await Promise.all(probe.names.map(async (name) => probe.status(name)));
       reasons = all.flatMap((status, at) =>

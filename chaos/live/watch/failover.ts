@@ -66,7 +66,9 @@ export class FailoverMeter implements Disposable {
 }
 
 export function failoverText(ms: number | undefined): string {
-  return ms === undefined ? 'no next acknowledgement seen' : `next acknowledgement after ${seconds(ms)}`;
+  return ms === undefined
+    ? 'no acknowledgement after the fault'
+    : `next acknowledgement after ${seconds(ms)}`;
 }
 
 /** Returns the median and the maximum, which are NaN without samples. */

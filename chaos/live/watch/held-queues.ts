@@ -16,14 +16,14 @@ interface Holder {
   readonly name: string | undefined;
   found(queues: readonly HeldQueue[], isUsed: boolean): void;
 }
-type Asked = Holder & { readonly probe: Pick<Probe, 'topicsOf'> };
+type ProbedGroup = Holder & { readonly probe: Pick<Probe, 'topicsOf'> };
 
 /**
  * Finds the queues that each broker group currently hosts. Spreading and draining move topics to other groups.
  * @param joined groups that joined during the run. They may have left again, but the placements still list their queues.
  */
 export async function findQueues(
-  groups: readonly Asked[],
+  groups: readonly ProbedGroup[],
   topics: readonly WorkloadTopic[],
   { timeoutMs, joined = [] }: { readonly timeoutMs: number; readonly joined?: readonly Holder[] },
 ): Promise<void> {
@@ -52,7 +52,7 @@ export async function findQueues(
 }
 
 /** Returns the newest placement of each topic across all broker groups. */
-async function placementsOf(groups: readonly Asked[]): Promise<ReadonlyMap<string, Placement>> {
+async function placementsOf(groups: readonly ProbedGroup[]): Promise<ReadonlyMap<string, Placement>> {
   const newest = new Map<string, Placement>();
   for (const { name = '', probe } of groups)
     for (const config of (await probe.topicsOf(name)).values()) {

@@ -11,12 +11,12 @@ interface Leadership {
   readonly leader: string | undefined;
 }
 
-type Opinion = Pick<BrokerStatus, 'name' | 'role' | 'term' | 'leader'>;
+type LeaderView = Pick<BrokerStatus, 'name' | 'role' | 'term' | 'leader'>;
 
 /** Replicas that can be polled, such as a Probe. `status` returns undefined if a replica does not respond. */
 interface Replicas {
   readonly names: readonly string[];
-  status(name: string): Promise<Opinion | undefined>;
+  status(name: string): Promise<LeaderView | undefined>;
 }
 
 /**
@@ -31,7 +31,7 @@ export class LeaderWatch implements AsyncDisposable {
 
   constructor(replicas: Replicas, recorder: HistoryWriter) {
     this.#recorder = recorder;
-    this.#loops = replicas.names.map(async (name) => this.#ask(replicas, name));
+    this.#loops = replicas.names.map(async (name) => this.#poll(replicas, name));
   }
 
   /** The highest term that a replica has reported, or undefined before the first response. */
@@ -44,23 +44,23 @@ export class LeaderWatch implements AsyncDisposable {
     await Promise.all(this.#loops);
   }
 
-  async #ask(replicas: Replicas, name: string): Promise<void> {
+  async #poll(replicas: Replicas, name: string): Promise<void> {
     const { signal } = this.#stop;
     while (!signal.aborted) {
       const status = await replicas.status(name);
-      if (status !== undefined) this.#see(status);
+      if (status !== undefined) this.#observe(status);
       await sleep(everyMs, undefined, { signal }).catch(() => undefined);
     }
   }
 
   /** A term has one leader, so only a higher term or the first known leader of the current term is recorded. */
-  #see({ name, role, term, leader = role === 'leader' ? name : undefined }: Opinion): void {
+  #observe({ name, role, term, leader = role === 'leader' ? name : undefined }: LeaderView): void {
     const known = this.#current;
-    const isNews =
+    const hasChanged =
       known === undefined ||
       term > known.term ||
       (term === known.term && known.leader === undefined && leader !== undefined);
-    if (!isNews) return;
+    if (!hasChanged) return;
     this.#current = { term, leader };
     const node = leader === undefined ? {} : { node: leader };
     this.#recorder.write({ p: 'leader-watch', ph: 'info', f: 'leader', ...node, r: { term } });

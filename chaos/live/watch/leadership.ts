@@ -7,8 +7,8 @@ export type Replicas = Pick<Probe, 'names' | 'status'>;
 
 /** Returns the status of each replica that responds. */
 export async function statuses(probe: Replicas, names = probe.names): Promise<BrokerStatus[]> {
-  const answers = await Promise.all(names.map(async (name) => probe.status(name)));
-  return answers.filter((answer) => answer !== undefined);
+  const responses = await Promise.all(names.map(async (name) => probe.status(name)));
+  return responses.filter((response) => response !== undefined);
 }
 
 /** Waits for a leader among `names` with a term above `afterTerm`. Returns the one with the highest term. */

@@ -47,12 +47,12 @@ export class RunLedger {
 
   /** Marks a value as pending for every group that receives its kind. */
   expected(kind: string, value: string): void {
-    for (const { missing, early } of this.#wanting(kind)) if (!early.delete(value)) missing.add(value);
+    for (const { missing, early } of this.#subscribersOf(kind)) if (!early.delete(value)) missing.add(value);
   }
 
   /** Marks a value as no longer pending for any group. */
   withdrawn(kind: string, value: string): void {
-    for (const { missing } of this.#wanting(kind)) missing.delete(value);
+    for (const { missing } of this.#subscribersOf(kind)) missing.delete(value);
   }
 
   received(group: string, values: readonly string[]): void {
@@ -81,7 +81,7 @@ export class RunLedger {
     return () => this.#listeners.delete(listener);
   }
 
-  #wanting(kind: string): Group[] {
+  #subscribersOf(kind: string): Group[] {
     return [...this.#groups.values()].filter(({ kinds }) => kinds === undefined || kinds.has(kind));
   }
 }

@@ -4,7 +4,7 @@ import { statuses, type Replicas } from './leadership.ts';
 
 const everyMs = 200;
 /** Shorter outages are not recorded. Gateways fall back after 5 s at the earliest, but may see a new leader later than the harness. */
-const noteworthyMs = 3_000;
+const recordedMsMin = 3_000;
 
 /** Records the periods in which a broker group had no leader. */
 export class OutageWatch implements AsyncDisposable {
@@ -44,7 +44,7 @@ export class OutageWatch implements AsyncDisposable {
   #endInterval(isOutage: boolean): void {
     const ms = performance.now() - this.#ledAt;
     this.#ledAt += ms;
-    if (!isOutage || ms < noteworthyMs) return;
+    if (!isOutage || ms < recordedMsMin) return;
     this.#recorder.write({ p: 'outage-watch', ph: 'info', f: 'outage', bg: this.#brokerGroup, r: { ms } });
   }
 }

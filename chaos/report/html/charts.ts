@@ -1,6 +1,6 @@
 import { escapeXml } from '../escape.ts';
 import { quantile } from '../impact.ts';
-import type { Told } from '../story.ts';
+import type { HistoryAnalysis } from '../story.ts';
 import { left, timeGrid, TimeScale, width } from './scale.ts';
 
 const height = 130;
@@ -28,8 +28,8 @@ interface Axis {
 }
 
 /** Renders a stacked area chart over the duration of the run. */
-export function stackedChart(told: Told, plan: ChartPlan): string {
-  const count = told.timeline.steps.length;
+export function stackedChart(analysis: HistoryAnalysis, plan: ChartPlan): string {
+  const count = analysis.timeline.steps.length;
   const layers: { readonly colour: string; readonly lower: number[]; readonly upper: number[] }[] = [];
   let lower = Array.from({ length: count }, () => 0);
   for (const { values, colour } of plan.series) {
@@ -46,20 +46,20 @@ export function stackedChart(told: Told, plan: ChartPlan): string {
   // Clip the peaks, because a burst of responses after a pause would flatten the rest of the chart.
   const isCut = most > 3 * usual && usual > 0;
   const axis = linearAxis(isCut ? 1.5 * usual : most);
-  const place = placing(told, axis);
+  const place = placing(analysis, axis);
   const body = layers.map((layer) => {
     const points = [...layer.upper.map(place), ...layer.lower.map(place).reverse()];
     return `<polygon points="${points.join(' ')}" fill="var(${layer.colour})"/>`;
   });
   const unit = isCut ? `${plan.unit}, peaks cut off` : plan.unit;
-  return chart(told, { ...plan, unit }, { axis, body: body.join('') });
+  return chart(analysis, { ...plan, unit }, { axis, body: body.join('') });
 }
 
 /** Renders a line chart over the duration of the run. */
-export function lineChart(told: Told, plan: ChartPlan, scale: 'linear' | 'log'): string {
+export function lineChart(analysis: HistoryAnalysis, plan: ChartPlan, scale: 'linear' | 'log'): string {
   const values = plan.series.flatMap((one) => one.values.map((value) => value ?? 0));
   const axis = (scale === 'log' ? logAxis : linearAxis)(Math.max(0, ...values));
-  const place = placing(told, axis);
+  const place = placing(analysis, axis);
   const body = plan.series.flatMap(({ values: line, colour }) =>
     stretches(line).map((stretch) => {
       const points = stretch.map(({ step, value }) => place(value, step));
@@ -68,7 +68,7 @@ export function lineChart(told: Told, plan: ChartPlan, scale: 'linear' | 'log'):
       return `<polyline points="${points.join(' ')}" fill="none" stroke="var(${colour})" stroke-width="1.5"/>`;
     }),
   );
-  return chart(told, plan, { axis, body: body.join('') });
+  return chart(analysis, plan, { axis, body: body.join('') });
 }
 
 function stretches(values: readonly (number | undefined)[]): { step: number; value: number }[][] {
@@ -84,7 +84,10 @@ function stretches(values: readonly (number | undefined)[]): { step: number; val
   return found;
 }
 
-function placing({ timeline: { steps } }: Told, axis: Axis): (value: number, step: number) => string {
+function placing(
+  { timeline: { steps } }: HistoryAnalysis,
+  axis: Axis,
+): (value: number, step: number) => string {
   const wide = width - left;
   return (value, step) => {
     const x = left + ((step + 0.5) / steps.length) * wide;
@@ -110,7 +113,7 @@ function logAxis(most: number): Axis {
 }
 
 function chart(
-  told: Told,
+  analysis: HistoryAnalysis,
   { title, unit, series }: ChartPlan,
   { axis, body }: { readonly axis: Axis; readonly body: string },
 ): string {
@@ -118,15 +121,15 @@ function chart(
     const y = heightOf(axis, value).toFixed(1);
     return `<line class="grid" x1="${left}" x2="${width}" y1="${y}" y2="${y}"/><text x="${left - 6}" y="${y}" dy="4" text-anchor="end">${shortNumber(value)}</text>`;
   });
-  const scale = new TimeScale(told);
-  const pauses = told.impact.pauses.map(({ from, to }) => {
+  const scale = new TimeScale(analysis);
+  const pauses = analysis.impact.pauses.map(({ from, to }) => {
     const x = scale.x(from);
     return `<rect class="pause" x="${x.toFixed(1)}" y="0" width="${(scale.x(to) - x).toFixed(1)}" height="${height}"/>`;
   });
   return [
     `<h3>${escapeXml(title)}<small>${escapeXml(unit)}</small>${series.length > 1 ? series.map(keyOf).join('') : ''}</h3>`,
     `<svg viewBox="0 0 ${width} ${height}" role="img" aria-label="${escapeXml(`${title}, ${unit}`)}">`,
-    timeGrid(scale, told, height),
+    timeGrid(scale, analysis, height),
     ...pauses,
     ...lines,
     body,

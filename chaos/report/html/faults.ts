@@ -3,11 +3,11 @@ import { escapeXml } from '../escape.ts';
 import { families, type Family } from '../../history/families.ts';
 import { plural, seconds } from '../format.ts';
 import { quantile, type FaultImpact, type FaultSummary, type Impact } from '../impact.ts';
-import type { Told } from '../story.ts';
+import type { HistoryAnalysis } from '../story.ts';
 import { faultsShown } from './lanes.ts';
 
 /** Renders a summary by fault kind, and a list of all faults with their measured effects. */
-export function faultTables({ impact, timeline }: Told): string {
+export function faultTables({ impact, timeline }: HistoryAnalysis): string {
   if (impact.faults.length === 0)
     return '<p>No faults were injected, so this run does not test fault tolerance.</p>';
   const tables = families.map((family) => familyTable(family, impact.kinds));
@@ -106,13 +106,13 @@ function listOf(faults: readonly FaultImpact[], startNs: number): string {
 function faultRow(fault: FaultImpact, at: number, startNs: number): string {
   const { name, node = '', startedAt, endedAt, effective, pauseMs, evidence = '' } = fault;
   const lasted = Number.isFinite(endedAt) ? seconds((endedAt - startedAt) / 1e6) : 'never ended';
-  const felt = effective && pauseMs !== undefined ? seconds(pauseMs) : '';
+  const pauseText = effective && pauseMs !== undefined ? seconds(pauseMs) : '';
   const measured = effective
     ? evidence
     : `had no effect: ${evidence === '' ? 'nothing was measured' : evidence}`;
   const cells = [
     ...[name, node.replaceAll(',', ', ')].map((text) => `<td>${escapeXml(text)}</td>`),
-    ...[lasted, felt].map((text) => `<td class="n">${text}</td>`),
+    ...[lasted, pauseText].map((text) => `<td class="n">${text}</td>`),
     `<td>${escapeXml(measured)}</td>`,
   ];
   const time = `<a href="#bar-${at}">${((startedAt - startNs) / 1e9).toFixed(1)} s</a>`;

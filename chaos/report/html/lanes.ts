@@ -2,7 +2,7 @@ import { escapeXml } from '../escape.ts';
 import { families } from '../../history/families.ts';
 import { seconds } from '../format.ts';
 import type { FaultImpact } from '../impact.ts';
-import type { Told } from '../story.ts';
+import type { HistoryAnalysis } from '../story.ts';
 import { left, timeGrid, TimeScale, width } from './scale.ts';
 
 const rowHeight = 20;
@@ -22,15 +22,15 @@ interface Lane {
 }
 
 /** Renders the timeline lanes: violations, faults by family, pauses and leaders. */
-export function lanesOf(told: Told): string {
-  const scale = new TimeScale(told);
+export function lanesOf(analysis: HistoryAnalysis): string {
+  const scale = new TimeScale(analysis);
   const lanes: Lane[] = [
-    ...violationLanes(told, scale),
-    ...faultLanes(told, scale),
-    ...(told.impact.pauses.length === 0
+    ...violationLanes(analysis, scale),
+    ...faultLanes(analysis, scale),
+    ...(analysis.impact.pauses.length === 0
       ? []
-      : [{ name: 'pauses', body: (y: number) => pausesAt(told, scale, y) }]),
-    { name: 'leader', body: (y) => leadersAt(told, scale, y) },
+      : [{ name: 'pauses', body: (y: number) => pausesAt(analysis, scale, y) }]),
+    { name: 'leader', body: (y) => leadersAt(analysis, scale, y) },
   ];
   const height = lanes.length * rowHeight + axisHeight;
   const drawn = lanes.map(({ name, body }, row) => {
@@ -40,7 +40,7 @@ export function lanesOf(told: Told): string {
   });
   return [
     `<svg viewBox="0 0 ${width} ${height}" role="img" aria-label="Faults, pauses and leaders over time">`,
-    timeGrid(scale, told, height - axisHeight, height - 5),
+    timeGrid(scale, analysis, height - axisHeight, height - 5),
     ...drawn,
     '</svg>',
   ].join('');
@@ -53,7 +53,7 @@ interface Mark {
 }
 
 /** One lost message violates several guarantees at once, so overlapping marks get separate rows. */
-function violationLanes({ violations }: Told, scale: TimeScale): Lane[] {
+function violationLanes({ violations }: HistoryAnalysis, scale: TimeScale): Lane[] {
   const marks = violations.flatMap(({ check, text, excerpt }, at): Mark[] => {
     const event = excerpt.findLast(({ isHit }) => isHit)?.event;
     return event === undefined ? [] : [{ at, x: scale.x(event.t), title: `${check} ${text}` }];
@@ -77,7 +77,7 @@ function markAt({ at, x, title }: Mark, y: number): string {
   return `<a id="mark-${at}" href="#violation-${at}"><polygon class="mark" points="${points}"><title>${escapeXml(title)}</title></polygon></a>`;
 }
 
-function faultLanes({ impact }: Told, scale: TimeScale): Lane[] {
+function faultLanes({ impact }: HistoryAnalysis, scale: TimeScale): Lane[] {
   const faults = impact.faults.slice(0, faultsShown).map((fault, at) => ({ fault, at }));
   return families.flatMap((family) => {
     const own = faults.filter(({ fault }) => fault.family === family);
@@ -89,13 +89,13 @@ function faultLanes({ impact }: Told, scale: TimeScale): Lane[] {
 
 function faultBar(fault: FaultImpact, at: number, scale: TimeScale, y: number): string {
   const { name, node = '', startedAt, endedAt, effective, pauseMs } = fault;
-  const felt = effective ? `longest pause ${seconds(pauseMs ?? 0)}` : 'had no effect';
-  const title = `${scale.seconds(startedAt).toFixed(1)} s: ${name} ${node}, ${felt}`;
+  const pauseText = effective ? `longest pause ${seconds(pauseMs ?? 0)}` : 'had no effect';
+  const title = `${scale.seconds(startedAt).toFixed(1)} s: ${name} ${node}, ${pauseText}`;
   const bar = rect(scale, { from: startedAt, to: endedAt, y, kind: effective ? 'fault' : 'useless' }, title);
   return `<a id="bar-${at}" href="#fault-${at}">${bar}</a>`;
 }
 
-function pausesAt({ impact }: Told, scale: TimeScale, y: number): string {
+function pausesAt({ impact }: HistoryAnalysis, scale: TimeScale, y: number): string {
   return impact.pauses
     .map(({ from, to }) => {
       const title = `no acknowledgement for ${seconds((to - from) / 1e6)}`;
@@ -105,7 +105,7 @@ function pausesAt({ impact }: Told, scale: TimeScale, y: number): string {
 }
 
 /** The leader of each term until the next one begins, with gaps between leaders. */
-function leadersAt({ elections }: Told, scale: TimeScale, y: number): string {
+function leadersAt({ elections }: HistoryAnalysis, scale: TimeScale, y: number): string {
   const brokers = brokersOf(elections.flatMap(({ leader }) => leader ?? []));
   return elections
     .map(({ at, term, leader }, index) => {

@@ -2,7 +2,7 @@ import { count } from '../../../src/cli/shared/table.ts';
 import { isVacuous, type HistoryCheckResult } from '../../checks/check.ts';
 import { escapeXml } from '../escape.ts';
 import { plural, seconds } from '../format.ts';
-import { electionsIn, type Story, type Told } from '../story.ts';
+import { electionsIn, type ReportContent, type HistoryAnalysis } from '../story.ts';
 import { lineChart, stackedChart } from './charts.ts';
 import { faultTables } from './faults.ts';
 import { brokerColours, brokersOf, lanesOf } from './lanes.ts';
@@ -10,30 +10,32 @@ import { style } from './style.ts';
 import { violationsOf } from './violations.ts';
 
 /** Renders a run's report as a self-contained HTML file. */
-export function htmlOf(story: Story): string {
-  const { told, verdict, results } = story;
+export function htmlOf(content: ReportContent): string {
+  const { analysis, verdict, results } = content;
   return [
     '<!doctype html><html lang="en"><head><meta charset="utf-8">',
     '<meta name="viewport" content="width=device-width, initial-scale=1">',
     `<title>${escapeXml(`${verdict}: chaos run`)}</title><style>${style}</style></head><body>`,
-    verdictOf(story),
-    ...(told === undefined ? [] : [timeLineOf(told), '<h2>Faults</h2>', faultTables(told)]),
-    violationsOf(story),
+    verdictOf(content),
+    ...(analysis === undefined ? [] : [timeLineOf(analysis), '<h2>Faults</h2>', faultTables(analysis)]),
+    violationsOf(content),
     ...(results.length === 0 ? [] : ['<h2>Checks</h2>', checksOf(results)]),
     '<h2>Run settings</h2>',
-    settingsOf(story),
+    settingsOf(content),
     '</body></html>\n',
   ].join('\n');
 }
 
-function verdictOf(story: Story): string {
-  const { verdict, reasons, told, results } = story;
+function verdictOf(content: ReportContent): string {
+  const { verdict, reasons, analysis, results } = content;
   const kind = verdict === 'invalid run' ? 'invalid' : verdict;
   return [
     `<header class="${kind}"><h1>${escapeXml(verdict.toUpperCase())}</h1>`,
-    `<p class="lead">${escapeXml(meaningOf(story))}</p>`,
+    `<p class="lead">${escapeXml(meaningOf(content))}</p>`,
     ...reasons.map((reason) => `<p><b>${escapeXml(reason)}</b></p>`),
-    ...(told === undefined ? [] : [brokenOf(told), `<ul class="facts">${factsOf(told, results)}</ul>`]),
+    ...(analysis === undefined
+      ? []
+      : [brokenOf(analysis), `<ul class="facts">${factsOf(analysis, results)}</ul>`]),
     '</header>',
   ].join('');
 }
@@ -41,7 +43,7 @@ function verdictOf(story: Story): string {
 const brokenShown = 5;
 
 /** The first violation of each check, at the top of the page. */
-function brokenOf({ violations }: Told): string {
+function brokenOf({ violations }: HistoryAnalysis): string {
   const firsts = violations.flatMap(({ check, text }, at) =>
     violations.findIndex((other) => other.check === check) === at ? [{ check, text, at }] : [],
   );
@@ -52,7 +54,7 @@ function brokenOf({ violations }: Told): string {
   return `<ul class="broken">${items.join('')}</ul>`;
 }
 
-function meaningOf({ verdict, told, results }: Story): string {
+function meaningOf({ verdict, analysis, results }: ReportContent): string {
   if (verdict === 'invalid run')
     return 'This run is inconclusive: it had too few faults or messages, the harness failed, or the history is malformed.';
   const broken = results.filter(({ found }) => found > 0).length;
@@ -60,14 +62,17 @@ function meaningOf({ verdict, told, results }: Story): string {
     return broken === 0
       ? 'The cluster did not recover in time.'
       : `${broken} of ${results.length} guarantees ${broken === 1 ? 'was' : 'were'} violated.`;
-  const effective = told?.impact.faults.filter((fault) => fault.effective).length ?? 0;
+  const effective = analysis?.impact.faults.filter((fault) => fault.effective).length ?? 0;
   const under = effective === 0 ? 'without any fault' : `under ${plural(effective, 'fault')}`;
   const idle = results.filter(isVacuous).length;
   const held = `${results.length - idle} checks held${idle === 0 ? '' : `, ${idle} had nothing to check`}`;
   return `No acknowledged message was lost ${under}. ${held}.`;
 }
 
-function factsOf({ totals, impact, elections }: Told, results: readonly HistoryCheckResult[]): string {
+function factsOf(
+  { totals, impact, elections }: HistoryAnalysis,
+  results: readonly HistoryCheckResult[],
+): string {
   const counted = (id: string, name: string): number =>
     results.find((one) => one.id === id)?.counts[name] ?? 0;
   const lost = counted('C1', 'lost');
@@ -93,8 +98,8 @@ function fact(value: string, text: string, isBad = false): string {
 
 const groupColours = ['--one', '--two', '--three', '--four', '--five', '--soft', '--good', '--bad'];
 
-function timeLineOf(told: Told): string {
-  const { steps, stepMs, lag } = told.timeline;
+function timeLineOf(analysis: HistoryAnalysis): string {
+  const { steps, stepMs, lag } = analysis.timeline;
   const rate = (pick: 'acknowledged' | 'unknown' | 'refused'): number[] =>
     steps.map((step) => (step[pick] * 1000) / stepMs);
   const groups = [...lag].map(([name, values], i) => {
@@ -102,10 +107,10 @@ function timeLineOf(told: Told): string {
   });
   return [
     '<h2 id="time-line">Timeline</h2>',
-    `<p class="key">${keyOf(told)}</p>`,
+    `<p class="key">${keyOf(analysis)}</p>`,
     '<div class="scroll"><div class="wide">',
-    lanesOf(told),
-    stackedChart(told, {
+    lanesOf(analysis),
+    stackedChart(analysis, {
       title: 'Sends by outcome',
       unit: 'messages per second',
       series: [
@@ -115,7 +120,7 @@ function timeLineOf(told: Told): string {
       ],
     }),
     lineChart(
-      told,
+      analysis,
       {
         title: 'Send latency',
         unit: 'ms, logarithmic',
@@ -126,12 +131,12 @@ function timeLineOf(told: Told): string {
       },
       'log',
     ),
-    lineChart(told, { title: 'Backlog', unit: 'messages per consumer group', series: groups }, 'linear'),
+    lineChart(analysis, { title: 'Backlog', unit: 'messages per consumer group', series: groups }, 'linear'),
     '</div></div>',
   ].join('\n');
 }
 
-function keyOf({ impact, elections, phases }: Told): string {
+function keyOf({ impact, elections, phases }: HistoryAnalysis): string {
   const item = (text: string, kind: string, colour?: string): string => {
     const fill = colour === undefined ? '' : ` style="background:var(${colour})"`;
     return `<span><i class="${kind}"${fill}></i>${escapeXml(text)}</span>`;
@@ -162,7 +167,7 @@ function wordsOf(name: string): string {
   return name.replaceAll(/[A-Z]/gu, (letter) => ` ${letter.toLowerCase()}`);
 }
 
-function settingsOf({ settings }: Story): string {
+function settingsOf({ settings }: ReportContent): string {
   const rows = Object.entries(settings).map(
     ([name, value]) => `<tr><td>${escapeXml(wordsOf(name))}</td><td>${escapeXml(String(value))}</td></tr>`,
   );

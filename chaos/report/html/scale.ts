@@ -1,5 +1,5 @@
 import { escapeXml } from '../escape.ts';
-import type { Told } from '../story.ts';
+import type { HistoryAnalysis } from '../story.ts';
 
 /** The width of all time charts in viewBox units. They share one time axis. */
 export const width = 1130;
@@ -10,7 +10,7 @@ export class TimeScale {
   readonly startNs: number;
   readonly endNs: number;
 
-  constructor({ timeline: { startNs, stepMs, steps } }: Told) {
+  constructor({ timeline: { startNs, stepMs, steps } }: HistoryAnalysis) {
     this.startNs = startNs;
     this.endNs = startNs + steps.length * stepMs * 1e6;
   }
@@ -30,7 +30,12 @@ const niceMarksS = [0.5, 1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600] as 
 const marksMax = 16;
 
 /** Renders vertical grid lines at round times and at the end of the faults. Adds labels if `textY` is given. */
-export function timeGrid(scale: TimeScale, { phases }: Told, height: number, textY?: number): string {
+export function timeGrid(
+  scale: TimeScale,
+  { phases }: HistoryAnalysis,
+  height: number,
+  textY?: number,
+): string {
   const lengthS = scale.seconds(scale.endNs);
   const every = niceMarksS.find((step) => lengthS / step <= marksMax) ?? lengthS;
   const marks: string[] = [];

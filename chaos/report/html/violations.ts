@@ -1,13 +1,13 @@
 import { count } from '../../../src/cli/shared/table.ts';
 import { escapeXml } from '../escape.ts';
 import type { ShownLine, ShownViolation } from '../excerpt.ts';
-import type { Story } from '../story.ts';
+import type { ReportContent } from '../story.ts';
 
 /** Renders each violation with the surrounding history. */
-export function violationsOf({ told, results }: Story): string {
-  if (told === undefined || told.violations.length === 0) return '';
+export function violationsOf({ analysis, results }: ReportContent): string {
+  if (analysis === undefined || analysis.violations.length === 0) return '';
   const found = results.reduce((sum, result) => sum + result.found, 0);
-  const { violations, timeline } = told;
+  const { violations, timeline } = analysis;
   const part = found > violations.length ? `, ${violations.length} of ${count(found)}` : '';
   return [
     `<h2>Violations${part}</h2>`,

@@ -70,7 +70,7 @@ function entriesLost({ cluster, random, victim: named, amount, later }: FaultCon
   later(untilMs + againMs, () => network.heal());
 }
 
-function stayAway(nodes: readonly SimNode[], ms: number, later: FaultContext['later']): void {
+function keepOffline(nodes: readonly SimNode[], ms: number, later: FaultContext['later']): void {
   for (const node of nodes) {
     node.absent = true;
     node.crash();
@@ -93,17 +93,17 @@ function suspend({ victim, amount, later }: FaultContext): void {
   });
 }
 
-function knowsItsSeat({ replica }: SimNode): boolean {
+function knowsItIsMember({ replica }: SimNode): boolean {
   return replica?.membership === 'voter' || replica?.membership === 'learner';
 }
 
 /** The action for each fault kind. plan.ts describes the meaning of `amount`. */
 export const faultActions: Readonly<Record<FaultKind, Action>> = {
   ...timedActions,
-  absent: onProcess('absent', ({ victim, amount, later }) => stayAway([victim], amount, later)),
+  absent: onProcess('absent', ({ victim, amount, later }) => keepOffline([victim], amount, later)),
   loseGroup({ cluster, amount, later }) {
     cluster.effect('loseGroup');
-    stayAway(cluster.nodes, amount, later);
+    keepOffline(cluster.nodes, amount, later);
   },
   apart({ cluster, amount, later }) {
     const own = cluster.nodes.map(({ id }) => id);
@@ -128,7 +128,7 @@ export const faultActions: Readonly<Record<FaultKind, Action>> = {
   }),
   move({ cluster, random, victim, amount, later }) {
     // Skip a broker that does not yet know it was added, because the leader dials it only at the address that the operator gave.
-    const movers = (random.chance(0.5) ? cluster.nodes : [victim]).filter(knowsItsSeat);
+    const movers = (random.chance(0.5) ? cluster.nodes : [victim]).filter(knowsItIsMember);
     if (movers.length > 0) cluster.effect(movers.length > 1 ? 'move: several' : 'move: one');
     for (const node of movers) {
       node.crash();
@@ -236,7 +236,7 @@ export const faultActions: Readonly<Record<FaultKind, Action>> = {
   breakSeed({ cluster, random, amount, later }) {
     const dies = random.chance(0.5);
     cluster.traps.set('installFloor', ({ from, to }) => {
-      cluster.effect(dies ? 'breakSeed: leader dies' : 'breakSeed: link hangs');
+      cluster.effect(dies ? 'breakSeed: leader crashes' : 'breakSeed: link hangs');
       cluster.network.clog(to, from, amount);
       if (dies) later(50, () => cluster.node(from).crash());
     });

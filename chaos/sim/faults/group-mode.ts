@@ -2,20 +2,20 @@ import { setBrokerGroupMode } from '../../../src/gateway/operations/settings-syn
 import { unversioned } from '../../../src/store/settings/version.ts';
 import type { SimCluster } from '../world/cluster.ts';
 
-const patienceMs = 5000;
+const timeoutMs = 5000;
 /** The retry interval, which is longer than the request timeout. */
-const againMs = patienceMs + 1000;
+const againMs = timeoutMs + 1000;
 /** The latest request for each cluster. Late responses to earlier requests are ignored. */
 const latest = new WeakMap<SimCluster, object>();
 
 /** Sets the group's mode through the gateway of one of its brokers. If there is no response, the outcome is unknown. */
 export function setGroupMode(cluster: SimCluster, mode: 'draining' | 'leaving' | 'open'): void {
-  const asked = cluster.nodes.find(({ up }) => up);
+  const broker = cluster.nodes.find(({ up }) => up);
   cluster.isDrained = false;
-  asked?.run(() => {
-    const { gateway } = asked;
+  broker?.run(() => {
+    const { gateway } = broker;
     if (gateway === undefined) return;
-    const limits = { deadlineMs: gateway.nowMs + patienceMs, signal: new AbortController().signal };
+    const limits = { deadlineMs: gateway.nowMs + timeoutMs, signal: new AbortController().signal };
     const record = { name: cluster.group, deleted: false, mode, stamp: unversioned };
     latest.set(cluster, record);
     gateway.call(limits).run(setBrokerGroupMode, record, ({ kind }) => {

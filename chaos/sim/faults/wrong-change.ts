@@ -29,11 +29,15 @@ export function wrongChange(cluster: SimCluster): void {
   if (leader === undefined || replica === undefined) return;
   cluster.effect('wrongChange');
   leader.run(() => {
-    for (const change of changes) ask(cluster, replica, change);
+    for (const change of changes) requestChange(cluster, replica, change);
   });
 }
 
-function ask(cluster: SimCluster, { node, self }: NonNullable<SimNode['replica']>, change: Change): void {
+function requestChange(
+  cluster: SimCluster,
+  { node, self }: NonNullable<SimNode['replica']>,
+  change: Change,
+): void {
   const { config } = node.status();
   if (config.format !== undefined)
     void node.changeConfig({ version: config.version + 1, members: config.members });

@@ -45,7 +45,7 @@ export class AgreementOracle {
       const known = this.#chains.get(key);
       assert(
         known === undefined || known === chain,
-        `${id} has another entry ${index} of term ${batch.term} (I18)`,
+        `${id} has a different entry ${index} of term ${batch.term} (I18)`,
       );
       this.#chains.set(key, chain);
     }
@@ -60,7 +60,7 @@ export class AgreementOracle {
     const known = this.#voters.get(version);
     assert(
       known === undefined || known.join(' ') === voters.join(' '),
-      `${id} has other voters in version ${version} (I26)`,
+      `${id} has different voters in configuration version ${version} (I26)`,
     );
     this.#voters.set(version, voters);
     for (const near of [this.#voters.get(version - 1), this.#voters.get(version + 1)]) {
@@ -68,7 +68,7 @@ export class AgreementOracle {
       const all = new Set([...near, ...voters]).size;
       assert(
         majority(near.length) + majority(voters.length) > all,
-        `majorities of version ${version} and its neighbour do not meet (I26)`,
+        `majorities of configuration version ${version} and an adjacent version do not overlap (I26)`,
       );
     }
   }
@@ -91,7 +91,7 @@ export class AgreementOracle {
       if (units instanceof Promise) return;
       assert(
         units.count === 1 && units.recordOffset(0) === batch.offset + at,
-        `${id} finds messages of queue ${queueId} elsewhere than in entry ${applied} (I24)`,
+        `${id} indexes messages of queue ${queueId} outside entry ${applied} (I24)`,
       );
     });
   }
@@ -101,7 +101,10 @@ export class AgreementOracle {
 function checkMemory({ id, platter, rollbacks }: SimNode, { node }: Live): void {
   const { forgotten } = node.status();
   const blamed = platter.rotten || rollbacks > 0;
-  assert(forgotten === undefined || blamed, `${id} misses entries from ${forgotten?.after} on (S14)`);
+  assert(
+    forgotten === undefined || blamed,
+    `${id} is missing entries from ${forgotten?.after} onwards (S14)`,
+  );
 }
 
 function inMemory(log: Live['log'], index: number): BatchInfo | undefined {

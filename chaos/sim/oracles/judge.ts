@@ -166,7 +166,7 @@ async function readOnce(
   // The read needs simulated time to pass. Its error is thrown later, when the result is awaited.
   records?.catch(() => undefined);
   for (let i = 0; i < 100 && !read.done; i++) await what.settle();
-  if (records === undefined || !read.done) throw new Error(`queue ${queue} of ${id} can not be read`);
+  if (records === undefined || !read.done) throw new Error(`queue ${queue} of ${id} cannot be read`);
   return records;
 }
 

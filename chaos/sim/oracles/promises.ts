@@ -14,15 +14,15 @@ export class PromiseOracle {
   readonly #votes = new Map<string, string>();
 
   onSend(node: SimNode, message: Message): void {
-    const asks = message.kind === 'voteReq';
-    if (!asks && !(message.kind === 'voteResp' && message.granted)) return;
-    const choice = asks ? node.id : message.to;
+    const isRequest = message.kind === 'voteReq';
+    if (!isRequest && !(message.kind === 'voteResp' && message.granted)) return;
+    const choice = isRequest ? node.id : message.to;
     const [slot] = readSlots(durableView(node.platter), paths.hardState(node.dataDir), hardStateSlots);
-    assert(slot !== undefined, `${node.id} promises a vote and has no hard state (I9)`);
+    assert(slot !== undefined, `${node.id} casts a vote without a durable hard state (I9)`);
     const { term, vote } = decodeHardState(slot.payload);
     assert(
       term === message.term && vote === choice,
-      `${node.id} promises ${choice} its vote in term ${message.term}; its disk says ${vote} in ${term} (I9)`,
+      `${node.id} votes for ${choice} in term ${message.term}, but its disk has a vote for ${vote} in term ${term} (I9)`,
     );
     const key = `${node.id}/${message.fromDiskId}/${node.rollbacks}/${message.term}`;
     const earlier = this.#votes.get(key);

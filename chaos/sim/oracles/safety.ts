@@ -54,7 +54,10 @@ export class SafetyOracle {
   /** A term has one leader (I17), and it has every committed entry (I19). */
   onLeader(node: SimNode, term: number): void {
     const other = this.#leaders.get(term);
-    assert(other === undefined || other === node.id, `${other} and ${node.id} lead term ${term} (I17)`);
+    assert(
+      other === undefined || other === node.id,
+      `${other} and ${node.id} are both leaders in term ${term} (I17)`,
+    );
     this.#leaders.set(term, node.id);
     const newest = this.#committed.at(-1);
     if (newest === undefined || this.commit === 0) return;
@@ -75,7 +78,10 @@ export class SafetyOracle {
       if (known === undefined) this.#first(node, toIndex(index));
       else {
         const chain = this.#chainOf(node, index, known);
-        assert(chain?.equals(known.chain) === true, `${node.id} committed another entry ${index} (I20)`);
+        assert(
+          chain?.equals(known.chain) === true,
+          `${node.id} committed a different entry at index ${index} (I20)`,
+        );
       }
     }
   }
@@ -83,7 +89,7 @@ export class SafetyOracle {
   #first(node: SimNode, index: Index): void {
     assert(index === this.#committed.length, `${node.id} commits ${index} after ${this.commit} (I20)`);
     const batch = node.replica?.log.recent(index, index)?.[0] ?? this.#stored(node, index);
-    assert(batch !== undefined, `${node.id} commits ${index}, which it does not hold (I20)`);
+    assert(batch !== undefined, `${node.id} commits entry ${index}, which is not in its log (I20)`);
     this.#onQuorum(node, index, batch);
     const chain = Buffer.from(batch.data.subarray(H.chain, H.chain + 8));
     this.#committed.push({ chain, offset: batch.offset, bytes: batch.data.length });
@@ -121,7 +127,7 @@ export class SafetyOracle {
     const doubtful = rotten.filter((voter) => !holders.includes(voter)).length;
     assert(
       holders.length + doubtful >= majority(voters.length),
-      `entry ${index} was committed with ${holders.length} of ${voters.length} disks (I21)`,
+      `entry ${index} was committed while durable on only ${holders.length} of ${voters.length} disks (I21)`,
     );
   }
 

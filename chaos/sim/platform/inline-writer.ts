@@ -113,7 +113,7 @@ class InlineWriter implements LogWriterPort {
       for (const op of group.ops) executor.execute(op, 0, op.data.length);
       executor.writeRun();
     });
-    for (const tell of this.#reports.splice(0)) tell();
+    for (const report of this.#reports.splice(0)) report();
     if (executed) this.#options.clock.after(this.#options.syncMs(), () => this.#finish(group));
   }
 
@@ -138,7 +138,7 @@ class InlineWriter implements LogWriterPort {
     this.#pendingBytes -= group.bytes;
     this.#busy = false;
     if (group.closing) this.#state = 'closed';
-    else this.#goOn();
+    else this.#resume();
     if (group.seq > this.writtenSeq) {
       this.#counters[counter.writtenSeq] = group.seq;
       this.#events.onWritten(toSeq(group.seq));
@@ -146,7 +146,7 @@ class InlineWriter implements LogWriterPort {
     if (group.closing) this.#end();
   }
 
-  #goOn(): void {
+  #resume(): void {
     this.#idleSync = this.#options.clock.after(idleSyncMs, () => {
       this.#attempt((executor) => executor.idle());
     });

@@ -65,8 +65,8 @@ export class Platter {
     // Include the files that reappeared because their removal was lost.
     for (const file of this.names.files().values()) files.add(file);
     for (const file of files) file.losePower(this.random);
-    if (dirty > 0) this.onEffect('unsynced bytes met a power loss');
-    if (dropped > 0) this.onEffect('an unsynced name was lost');
+    if (dirty > 0) this.onEffect('power loss with unsynced bytes');
+    if (dropped > 0) this.onEffect('unsynced directory entry lost');
   }
 
   /** Disarms all faults. Existing damage remains. */

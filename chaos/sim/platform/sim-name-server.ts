@@ -23,14 +23,14 @@ export class SimNameServer {
   exchange(
     identity: BrokerIdentityMessage,
     report: ReplicaReport,
-    answer: (view: ClusterView) => void,
+    respond: (view: ClusterView) => void,
   ): void {
     const { broker } = identity;
-    this.#network.carry(broker, name, () => {
+    this.#network.transmit(broker, name, () => {
       this.#registry.sweep();
       this.#registry.join(identity, report);
       const { view } = this.#registry;
-      this.#network.carry(name, broker, () => answer(view));
+      this.#network.transmit(name, broker, () => respond(view));
     });
   }
 }

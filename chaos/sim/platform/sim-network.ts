@@ -37,7 +37,7 @@ interface Link {
   cloggedUntilUs: number;
 }
 
-interface Carried {
+interface Transmission {
   readonly run: () => void;
   readonly lost?: () => void;
 }
@@ -68,7 +68,7 @@ export class SimNetwork {
    * duplicated or corrupted.
    * @param lost called if the message is lost, which only the simulation can know
    */
-  carry(from: string, to: string, arrive: () => void, lost: () => void = ignore): void {
+  transmit(from: string, to: string, arrive: () => void, lost: () => void = ignore): void {
     const link = this.#link(from, to);
     const { cut } = link;
     if (cut || (this.conditions.loss > 0 && link.random.chance(this.conditions.loss))) {
@@ -140,7 +140,7 @@ export class SimNetwork {
     }
   }
 
-  #deliver(link: Link, delayUs: number, what: Carried): void {
+  #deliver(link: Link, delayUs: number, what: Transmission): void {
     this.#loop.schedule(delayUs, undefined, () => {
       // A message that was in flight when the link was cut is also lost.
       if (link.cut) {

@@ -8,21 +8,21 @@ const resendMsMax = 1600;
 export class Pipe {
   readonly #loop: EventLoop;
   readonly #network: SimNetwork;
-  readonly #way: { readonly from: string; readonly to: string };
+  readonly #direction: { readonly from: string; readonly to: string };
   /** Data that arrived out of order, by sequence number. */
   readonly #early = new Map<number, () => void>();
   #written = 0;
   #taken = 0;
   #stopped = false;
 
-  constructor(loop: EventLoop, network: SimNetwork, way: { from: string; to: string }) {
+  constructor(loop: EventLoop, network: SimNetwork, direction: { from: string; to: string }) {
     this.#loop = loop;
     this.#network = network;
-    this.#way = way;
+    this.#direction = direction;
   }
 
   write(arrive: () => void): void {
-    this.#carry(this.#written++, arrive, resendMsMin);
+    this.#transmit(this.#written++, arrive, resendMsMin);
   }
 
   /** Stops retransmitting. */
@@ -30,15 +30,15 @@ export class Pipe {
     this.#stopped = true;
   }
 
-  #carry(number: number, arrive: () => void, resendMs: number): void {
-    const { from, to } = this.#way;
-    this.#network.carry(
+  #transmit(number: number, arrive: () => void, resendMs: number): void {
+    const { from, to } = this.#direction;
+    this.#network.transmit(
       from,
       to,
       () => this.#take(number, arrive),
       () => {
         this.#loop.schedule(resendMs * 1000, undefined, () => {
-          if (!this.#stopped) this.#carry(number, arrive, Math.min(2 * resendMs, resendMsMax));
+          if (!this.#stopped) this.#transmit(number, arrive, Math.min(2 * resendMs, resendMsMax));
         });
       },
     );

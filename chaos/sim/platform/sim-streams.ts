@@ -20,7 +20,7 @@ interface Listener {
   readonly accept: Accept;
 }
 
-const knockAgainMs = 1000;
+const redialMs = 1000;
 const connectMs = 20_000;
 const keepaliveMs = 5000;
 const pongMs = 2000;
@@ -81,7 +81,7 @@ export class SimStreams {
   /** Resets all the host's streams, and notifies both sides. */
   reset(host: string): void {
     for (const end of this.#ends) if (end.place.host === host) end.reset('connection reset');
-    this.#forgetOver();
+    this.#dropEnded();
   }
 
   #open(from: { host: string; incarnation: Incarnation; to: string }, events: OpenedEvents): OpenedStream {
@@ -89,28 +89,28 @@ export class SimStreams {
     const near = this.#end(host, incarnation, to);
     near.events = events;
     const endsAt = this.#loop.now + connectMs * 1000;
-    const knock = (): void => {
+    const dial = (): void => {
       if (near.over) return;
       if (this.#loop.now >= endsAt) return near.break('no connection');
-      this.#network.carry(host, to, arrive, again);
+      this.#network.transmit(host, to, arrive, again);
     };
     const again = (): void => {
-      this.#loop.schedule(knockAgainMs * 1000, incarnation, () => {
+      this.#loop.schedule(redialMs * 1000, incarnation, () => {
         this.#loop.touch();
-        knock();
+        dial();
       });
     };
     const arrive = (): void => {
       if (near.over) return;
       const listener = this.#listeners.get(to);
       if (listener?.incarnation.alive !== true) {
-        const refuse = (): void => near.takes(() => near.break('connection refused'));
-        return this.#network.carry(to, host, refuse, again);
+        const refuse = (): void => near.receive(() => near.break('connection refused'));
+        return this.#network.transmit(to, host, refuse, again);
       }
       this.#accept(near, to, listener);
       this.#keepAlive(near);
     };
-    knock();
+    dial();
     return { write: (frame) => near.write(frame), cancel: () => near.end('cancelled') };
   }
 
@@ -118,41 +118,41 @@ export class SimStreams {
     const far = this.#end(host, incarnation, near.place.host);
     far.peer = near;
     near.peer = far;
-    far.takes(() => {
+    far.receive(() => {
       far.events = accept({
         write: (frame) => far.write(frame),
         pause: () => far.pause(),
         resume: () => far.resume(),
         refuse: (reason) => far.end(reason),
       });
-      far.tell((end) => end.opened(dataFormats.newest));
+      far.sendToPeer((end) => end.opened(dataFormats.newest));
     });
   }
 
   #keepAlive(near: StreamEnd): void {
-    let answered = true;
-    const look = (): void => {
+    let gotPong = true;
+    const checkPong = (): void => {
       if (near.over) return;
-      if (!answered) {
+      if (!gotPong) {
         this.#loop.touch();
         return near.reset('keepalive timeout');
       }
       this.#loop.schedule((keepaliveMs - pongMs) * 1000, near.place.incarnation, ping);
     };
     const ping = (): void => {
-      answered = false;
-      near.tell((far) =>
-        far.tell(() => {
-          answered = true;
+      gotPong = false;
+      near.sendToPeer((far) =>
+        far.sendToPeer(() => {
+          gotPong = true;
         }),
       );
-      this.#loop.schedule(pongMs * 1000, near.place.incarnation, look);
+      this.#loop.schedule(pongMs * 1000, near.place.incarnation, checkPong);
     };
-    look();
+    checkPong();
   }
 
   #end(host: string, incarnation: Incarnation, to: string): StreamEnd {
-    this.#forgetOver();
+    this.#dropEnded();
     const end = new StreamEnd(
       { host, incarnation, loop: this.#loop, network: this.#network },
       new Pipe(this.#loop, this.#network, { from: host, to }),
@@ -162,7 +162,7 @@ export class SimStreams {
     return end;
   }
 
-  #forgetOver(): void {
+  #dropEnded(): void {
     for (const end of this.#ends) if (end.over) this.#ends.delete(end);
   }
 }

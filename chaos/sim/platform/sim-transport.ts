@@ -66,12 +66,12 @@ export class SimTransport implements Transport {
     this.#book.setMembers(members);
     this.#places.clear();
     for (const peer of this.#book.peers) this.#places.set(peer, this.#book.places(peer));
-    for (const peer of dialled) if (!this.#knows(peer)) this.#disks.delete(peer);
+    for (const peer of dialled) if (!this.#isKnownPeer(peer)) this.#disks.delete(peer);
   }
 
   /** Returns whether this node dials the peer, as opposed to only accepting its calls. */
   dials(peer: NodeId): boolean {
-    return this.takesPart && this.#finds(peer);
+    return this.takesPart && this.#hasAddressOf(peer);
   }
 
   send(message: Message, batches: readonly BatchInfo[]): void {
@@ -106,12 +106,12 @@ export class SimTransport implements Transport {
   async fetch(peer: NodeId, request: FetchRequest, signal: AbortSignal): Promise<Buffer> {
     if (!this.#linked(peer)) throw new FlotillaError('UNREACHABLE', `no link to ${peer}`);
     if (signal.aborted) throw givenUp();
-    const answer = await this.#ask(peer, request, signal);
-    if (answer.length <= request.bytes) return answer;
-    throw new FlotillaError('INTERNAL', `${peer} answered a fetch with too many bytes`);
+    const response = await this.#request(peer, request, signal);
+    if (response.length <= request.bytes) return response;
+    throw new FlotillaError('INTERNAL', `${peer} returned more bytes than the fetch requested`);
   }
 
-  #ask(peer: NodeId, request: FetchRequest, signal: AbortSignal): Promise<Buffer> {
+  #request(peer: NodeId, request: FetchRequest, signal: AbortSignal): Promise<Buffer> {
     const { network } = this.#wiring;
     const { id } = this.self;
     return new Promise((resolve, reject) => {
@@ -126,7 +126,7 @@ export class SimTransport implements Transport {
       const giveUp = (): void => fail(givenUp());
       signal.addEventListener('abort', giveUp);
       this.#wiring.after(fetchTimeoutMs, () =>
-        fail(new FlotillaError('UNREACHABLE', `${peer} does not answer`)),
+        fail(new FlotillaError('UNREACHABLE', `${peer} does not respond`)),
       );
       network.send(id, peer, noBytes, () => {
         this.#wiring.run(peer, (endpoint) => {
@@ -200,19 +200,19 @@ export class SimTransport implements Transport {
 
   /** A node has no link to itself. */
   #linked(peer: NodeId): boolean {
-    return this.takesPart && peer !== this.self.id && this.#knows(peer);
+    return this.takesPart && peer !== this.self.id && this.#isKnownPeer(peer);
   }
 
   /** Returns whether the peer's address is known. A dead process's address is not checked, because a link to it may still exist. */
-  #finds(peer: NodeId): boolean {
+  #hasAddressOf(peer: NodeId): boolean {
     const there = this.#wiring.endpoint(peer)?.self.address;
     const places = this.#places.get(peer);
     return places !== undefined && (there === undefined || places.includes(there));
   }
 
   /** Returns whether the peer is a member with a known address, or is currently dialling this node. */
-  #knows(peer: NodeId): boolean {
-    return this.#finds(peer) || (this.#wiring.endpoint(peer)?.dials(this.self.id) ?? false);
+  #isKnownPeer(peer: NodeId): boolean {
+    return this.#hasAddressOf(peer) || (this.#wiring.endpoint(peer)?.dials(this.self.id) ?? false);
   }
 }
 

@@ -39,7 +39,7 @@ export class StreamEnd {
     if (this.over) return true;
     this.#bytes += frame.length;
     this.#held = this.#bytes > this.#window;
-    this.tell((peer) => peer.#frame(frame));
+    this.sendToPeer((peer) => peer.#frame(frame));
     return !this.#held;
   }
 
@@ -56,14 +56,14 @@ export class StreamEnd {
   end(reason: string): void {
     if (this.over) return;
     this.over = true;
-    this.tell((peer) => peer.break(reason));
+    this.sendToPeer((peer) => peer.break(reason));
   }
 
   /** Breaks the stream and notifies both ends. */
   reset(reason: string): void {
     if (this.over) return;
-    this.takes(() => this.break(reason));
-    this.tell((peer) => peer.break(reason));
+    this.receive(() => this.break(reason));
+    this.sendToPeer((peer) => peer.break(reason));
   }
 
   /** Ends the stream without notifying the peer. */
@@ -89,28 +89,28 @@ export class StreamEnd {
     this.#bytes -= bytes;
     if (!this.#held || this.#bytes > this.#window) return;
     this.#held = false;
-    by.tell((writer) => writer.events?.drained());
+    by.sendToPeer((writer) => writer.events?.drained());
   }
 
   /** Sends an action through the pipe, to run at the other end. */
-  tell(what: (peer: StreamEnd) => void): void {
+  sendToPeer(what: (peer: StreamEnd) => void): void {
     this.#pipe.write(() => {
       const { peer } = this;
       if (peer === undefined) return;
       if (peer.over || !peer.place.incarnation.alive) peer.#refuse(this);
-      else peer.takes(() => what(peer));
+      else peer.receive(() => what(peer));
     });
   }
 
   /** Queues a received event. The process handles events in order, whenever it is not paused. */
-  takes(what: () => void): void {
+  receive(what: () => void): void {
     const { incarnation, loop } = this.place;
     this.#received.push(what);
-    if (incarnation.pausedUntil > loop.now) loop.schedule(0, incarnation, () => this.#takeAll());
-    else if (incarnation.alive) this.#takeAll();
+    if (incarnation.pausedUntil > loop.now) loop.schedule(0, incarnation, () => this.#handleReceived());
+    else if (incarnation.alive) this.#handleReceived();
   }
 
-  #takeAll(): void {
+  #handleReceived(): void {
     this.place.loop.touch();
     for (let next = this.#received.shift(); next !== undefined; next = this.#received.shift()) {
       if (!this.over) next();
@@ -133,8 +133,8 @@ export class StreamEnd {
 
   /** Sends a reset, as a machine does for an unknown connection. */
   #refuse(peer: StreamEnd): void {
-    this.place.network.carry(this.place.host, peer.place.host, () =>
-      peer.takes(() => peer.break('connection reset')),
+    this.place.network.transmit(this.place.host, peer.place.host, () =>
+      peer.receive(() => peer.break('connection reset')),
     );
   }
 }

@@ -16,7 +16,7 @@ async function runSeed({ seed, sabotage, twice }: SeedJob): Promise<SeedReport> 
 Buffer.poolSize = 128 * 1024;
 
 const port = parentPort;
-assert(port !== null, 'runs as a thread');
+assert(port !== null, 'this module must run in a worker thread');
 port.on('message', (order: SeedJob) => {
   // An error here terminates the thread, and with it the pool.
   void runSeed(order).then((report) => port.postMessage(report));

@@ -39,15 +39,15 @@ async function serve(
   onReport: (report: SeedReport) => void,
 ): Promise<void> {
   for (let next = orders.next(); next.done !== true; next = orders.next()) {
-    onReport(await ask(worker, next.value));
+    onReport(await runOn(worker, next.value));
   }
 }
 
-function ask(worker: Worker, order: SeedJob): Promise<SeedReport> {
+function runOn(worker: Worker, job: SeedJob): Promise<SeedReport> {
   return new Promise((resolve, reject) => {
     worker.removeAllListeners();
     worker.once('message', resolve);
     worker.once('error', reject);
-    worker.postMessage(order, []);
+    worker.postMessage(job, []);
   });
 }

@@ -43,7 +43,7 @@ export class Totals {
 
   lines(): string[] {
     return [
-      'faults that took effect, and what came of them:',
+      'faults that took effect, and their consequences:',
       ...table([...this.#effects].toSorted(([a], [b]) => (a < b ? -1 : 1))),
       'runs that reached each rare state:',
       ...table(simulatedMarks.map((name) => [name, this.#marks.get(name) ?? 0])),

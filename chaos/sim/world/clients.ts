@@ -93,9 +93,9 @@ export class SimClients {
           request: (leader, reply) => leader.run(createTopic, config, reply),
         },
         (end) => {
-          this.topicMade = end.kind === 'answer' && end.outcome.kind === 'done';
+          this.topicMade = end.kind === 'response' && end.outcome.kind === 'done';
           if (this.topicMade) return;
-          guess.told(end.kind === 'answer' ? end.hint : undefined);
+          guess.onHint(end.kind === 'response' ? end.hint : undefined);
           loop.schedule(20_000, undefined, attempt);
         },
       );
@@ -121,7 +121,7 @@ export class SimClients {
     const client = `admin${this.#topic.suffix}`;
     const to = this.#cluster.nodes[0]?.id ?? '';
     call(this.#deps, { client, to, timeoutMs: changeMs, request }, (end) => {
-      if (end.kind === 'answer' && end.outcome.kind === 'done') this.#cluster.effect(effect);
+      if (end.kind === 'response' && end.outcome.kind === 'done') this.#cluster.effect(effect);
     });
   }
 
@@ -147,8 +147,8 @@ export class SimClients {
       const { type } = this.#topic;
       const nextTraits = traitsIn(this.#topic, bodyBytes);
       // A gateway retries sends itself, and its response must be correct even for clients that do not retry.
-      const impatience = forwarding ? 0.5 : 0;
-      const times = { pauseMs, attemptMs: electionTimeoutMs, sendMs: 6 * electionTimeoutMs, impatience };
+      const noRetryShare = forwarding ? 0.5 : 0;
+      const times = { pauseMs, attemptMs: electionTimeoutMs, sendMs: 6 * electionTimeoutMs, noRetryShare };
       this.producers.push(
         new SimProducer(this.#deps, { ...common, ...times, type, nextTraits, bodyBytes, batchMax }, random),
       );

@@ -75,7 +75,7 @@ export class SimCluster {
     this.network = world.network;
     this.streams = world.streams;
     if (number === 0) this.network.onEffect = (effect) => this.effect(effect);
-    this.nodes = this.#founders.map((id, i) => {
+    this.nodes = this.#initialMembers.map((id, i) => {
       const node = this.#makeNode(id, false);
       node.hardware.setDrift(plan.options.drift[i] ?? 0, this.loop.now);
       return node;
@@ -175,7 +175,7 @@ export class SimCluster {
       .join('; ');
   }
 
-  get #founders(): readonly string[] {
+  get #initialMembers(): readonly string[] {
     return Array.from({ length: this.#plan.options.nodes }, (_, i) => this.#nameOf(i));
   }
 
@@ -189,7 +189,14 @@ export class SimCluster {
     const preferredLeader =
       options.preferredLeader === null ? undefined : this.#nameOf(options.preferredLeader);
     const { group } = this;
-    const identity = { id, group, members: this.#founders, join, preferredLeader, sabotage: this.#sabotage };
+    const identity = {
+      id,
+      group,
+      members: this.#initialMembers,
+      join,
+      preferredLeader,
+      sabotage: this.#sabotage,
+    };
     const addresses = (): ReadonlyMap<string, string> =>
       new Map(this.nodes.map((node) => [node.id, node.address]));
     const node = new SimNode({ ...options, ...identity, addresses }, this.#deps());
@@ -274,13 +281,14 @@ export class SimCluster {
     this.trace.note('ended', Number(node.id.slice(1)), this.loop.now);
     this.trace.line(this.loop.now, () => `${node.id} ends: ${error?.message ?? 'killed'}`);
     if (error instanceof InvariantError) this.#onFailure(error);
-    if (error !== undefined) this.effect('process ended itself');
+    if (error !== undefined) this.effect('process exited');
     const random = this.choices.stream(`end of ${node.id}`);
-    for (const other of this.nodes) if (other !== node) this.#hearOfEnd(other, node);
+    for (const other of this.nodes) if (other !== node) this.#notifyOfExit(other, node);
     this.loop.schedule(1000 * random.pick([10, 100, 1000, 2000]), undefined, () => node.start());
   }
 
-  #hearOfEnd(other: SimNode, ended: SimNode): void {
+  #notifyOfExit(other: SimNode, ended: SimNode): void {
+    // The name seeds the stream, so changing it changes the run of every seed.
     const random = this.choices.stream(`${other.id} hears of ${ended.id}`);
     if (random.chance(0.3)) return;
     const gone = random.chance(0.5);

@@ -53,7 +53,7 @@ export class SimConsumer {
     const { name, group, topic, batchSize, invisibleMs, pollMs } = this.#plan;
     const to = this.#guess.get();
     this.#process.begin('poll', { g: group, node: to });
-    const askedUs = this.#deps.loop.now;
+    const requestedUs = this.#deps.loop.now;
     call<readonly Delivery[]>(
       this.#deps,
       {
@@ -81,20 +81,23 @@ export class SimConsumer {
       },
       (result) => {
         if (result.kind === 'timeout') {
-          this.#guess.silent();
+          this.#guess.onTimeout();
           this.#process.fail('timeout');
           return this.#later(20);
         }
         const { outcome, hint } = result;
-        if (outcome.kind === 'done') return this.#got(outcome.value, { node: to, askedUs });
-        this.#guess.told(hint);
+        if (outcome.kind === 'done') return this.#onDeliveries(outcome.value, { node: to, requestedUs });
+        this.#guess.onHint(hint);
         this.#process.fail(outcome.kind);
         this.#later(this.#random.between(5, 60));
       },
     );
   }
 
-  #got(deliveries: readonly Delivery[], { node, askedUs }: { node: string; askedUs: number }): void {
+  #onDeliveries(
+    deliveries: readonly Delivery[],
+    { node, requestedUs }: { node: string; requestedUs: number },
+  ): void {
     const { name, group, topic } = this.#plan;
     const stored = deliveries.map(({ record }) => decodeRecord(record));
     this.#process.ok(
@@ -106,10 +109,10 @@ export class SimConsumer {
       node,
     );
     const known = this.#deps.history.deliveries;
-    known.answered(group);
+    known.began(group);
     for (const { value } of stored) known.received(group, value);
     const places = stored.map(({ queueId, queueOffset }) => `q${queueId}/${queueOffset}`);
-    for (const place of places) known.check(group, place, askedUs);
+    for (const place of places) known.check(group, place, requestedUs);
     if (deliveries.length === 0) return this.#later(5);
     if (this.forgets > 0 && this.#random.chance(this.forgets)) return this.#later(5);
     const entries = deliveries.map(({ handle }) => ({ handle, messageId: '' }));
@@ -125,11 +128,11 @@ export class SimConsumer {
       },
       (result) => {
         const results =
-          result.kind === 'answer' && result.outcome.kind === 'done' ? result.outcome.value : [];
+          result.kind === 'response' && result.outcome.kind === 'done' ? result.outcome.value : [];
         const isConsumed = (_: string, i: number): boolean => results[i] === 'ok';
         for (const place of places.filter(isConsumed)) known.consumed(group, place, this.#deps.loop.now);
         if (results.length > 0) this.#process.ok({ v: values.filter(isConsumed) });
-        else this.#process.info('no answer');
+        else this.#process.info('no response');
         this.#later(1);
       },
     );

@@ -26,7 +26,7 @@ export class Deliveries {
     }
   }
 
-  answered(group: string): void {
+  began(group: string): void {
     this.#begun.add(group);
   }
 
@@ -42,9 +42,12 @@ export class Deliveries {
   }
 
   /** Asserts that a group does not receive a message that it has already acknowledged (C21). */
-  check(group: string, place: string, askedUs: number): void {
+  check(group: string, place: string, requestedUs: number): void {
     const consumedUs = this.#consumed.get(`${group} ${place}`) ?? Infinity;
-    assert(askedUs < consumedUs, `${group} received ${place} again, which it had acknowledged before (C21)`);
+    assert(
+      requestedUs < consumedUs,
+      `${group} received ${place} again, which it had acknowledged before (C21)`,
+    );
   }
 
   /** Whether every group has started consuming, so that retention keeps its unconsumed messages. */

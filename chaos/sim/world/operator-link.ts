@@ -19,28 +19,28 @@ const attemptMs = 800;
 const retryMs = 100;
 const never = new AbortController().signal;
 /** Transient refusals. A retry may succeed, on the same leader or on another. */
-const passing: ReadonlySet<string> = new Set(['NOT_LEADER', 'CHANGE_PENDING', 'OVERLOADED']);
+const transientCodes: ReadonlySet<string> = new Set(['NOT_LEADER', 'CHANGE_PENDING', 'OVERLOADED']);
 
 /** Sends an operator's requests to the leader and retries until they have an outcome. All membership changes are idempotent. */
 export class OperatorLink {
   readonly #cluster: SimCluster;
   readonly #guess: LeaderGuess;
   /** While true, no more attempts are made. */
-  hungUp = false;
+  stopped = false;
 
   constructor(cluster: SimCluster, random: Stream) {
     this.#cluster = cluster;
     this.#guess = new LeaderGuess(() => cluster.nodes.map(({ id }) => id), random);
   }
 
-  async ask(request: OperatorRequest, patienceMs: number): Promise<ChangeEnd> {
+  async send(request: OperatorRequest, timeoutMs: number): Promise<ChangeEnd> {
     const { loop } = this.#cluster;
-    const deadlineUs = loop.now + patienceMs * 1000;
+    const deadlineUs = loop.now + timeoutMs * 1000;
     let unknown = false;
-    while (!this.hungUp && loop.now < deadlineUs) {
+    while (!this.stopped && loop.now < deadlineUs) {
       const outcome = await this.#attempt(this.#guess.get(), request);
       if (outcome?.kind === 'done') return 'ok';
-      if (outcome?.kind === 'refused' && !passing.has(outcome.code)) {
+      if (outcome?.kind === 'refused' && !transientCodes.has(outcome.code)) {
         this.#cluster.effect(`operator refused: ${outcome.code}`);
         return unknown ? 'unknown' : 'refused';
       }
@@ -73,10 +73,10 @@ export class OperatorLink {
         resolve(outcome);
       };
       const timer = loop.schedule(attemptMs * 1000, undefined, () => {
-        this.#guess.silent();
+        this.#guess.onTimeout();
         finish(undefined);
       });
-      network.carry(operator, to, () => {
+      network.transmit(operator, to, () => {
         const node = this.#cluster.node(to);
         node.run(() => {
           const { admin } = node;
@@ -87,8 +87,8 @@ export class OperatorLink {
             (outcome) =>
               node.run(() => {
                 const hint = node.leaderHint;
-                network.carry(to, operator, () => {
-                  this.#guess.told(hint);
+                network.transmit(to, operator, () => {
+                  this.#guess.onHint(hint);
                   finish(outcome);
                 });
               }),

@@ -7,22 +7,22 @@ import { OperatorLink, type ChangeEnd, type OperatorRequest } from './operator-l
 /** Maximum number of machines added in a run. */
 const addedMax = 4;
 const pollMs = 50;
-/** The timeout for one change, or for a broker to catch up, is this many election timeouts plus `patienceMsMin`. */
-const patienceTimeouts = 12;
-const patienceMsMin = 4000;
+/** The timeout for one change, or for a broker to catch up, is this many election timeouts plus `timeoutMsMin`. */
+const electionTimeoutsPerRequest = 12;
+const timeoutMsMin = 4000;
 /** How long to wait for a state in which a disk can safely be lost. */
-const lossPatienceMs = 5000;
+const lossTimeoutMs = 5000;
 
 /**
  * Changes the group's membership through the production interface while other faults occur. Jobs run one at a time, and never
- * remove a copy that is needed to recover the data. An unfinished job's changes remain until `mend` is called.
+ * remove a copy that is needed to recover the data. An unfinished job's changes remain until `repair` is called.
  */
 export class Operator {
   readonly #cluster: SimCluster;
   readonly #link: OperatorLink;
   readonly #random: Stream;
   readonly #electionTimeoutMs: number;
-  readonly #patienceMs: number;
+  readonly #timeoutMs: number;
   #jobs: Promise<void> = Promise.resolve();
   #open = 0;
   #added = 0;
@@ -32,7 +32,7 @@ export class Operator {
     this.#random = cluster.choices.stream('operator');
     this.#link = new OperatorLink(cluster, cluster.choices.stream('operator link'));
     this.#electionTimeoutMs = electionTimeoutMs;
-    this.#patienceMs = patienceTimeouts * electionTimeoutMs + patienceMsMin;
+    this.#timeoutMs = electionTimeoutsPerRequest * electionTimeoutMs + timeoutMsMin;
   }
 
   get idle(): boolean {
@@ -41,7 +41,7 @@ export class Operator {
 
   /** Abandons all jobs without undoing their changes. */
   stop(): void {
-    this.#link.hungUp = true;
+    this.#link.stopped = true;
   }
 
   /**
@@ -135,7 +135,7 @@ export class Operator {
   /** Drains the broker, or undrains it if it is already drained. */
   drain({ id }: SimNode): void {
     this.#do(async () => {
-      const end = await this.#ask('mode', async (admin, limits, { known }) => {
+      const end = await this.#send('mode', async (admin, limits, { known }) => {
         const member = known?.config.members.find((each) => each.id === id);
         return admin.setMode(id, member?.mode === 'drained' ? 'open' : 'drained', limits);
       });
@@ -144,17 +144,17 @@ export class Operator {
   }
 
   /** Sets the preferred leader on most brokers, which takes effect when each one restarts. */
-  prefer(favourite: SimNode): void {
+  prefer(preferred: SimNode): void {
     this.#cluster.effect('operator: preferred leader');
-    for (const node of this.#cluster.nodes) if (this.#random.chance(0.8)) node.preferredLeader = favourite.id;
+    for (const node of this.#cluster.nodes) if (this.#random.chance(0.8)) node.preferredLeader = preferred.id;
   }
 
   /** Replaces all members whose disk was lost. If members do not recognise the leader's disk, transfers leadership (R0). */
-  mend(): void {
-    this.#link.hungUp = false;
+  repair(): void {
+    this.#link.stopped = false;
     this.#do(async () => {
       for (const { node } of this.#cluster.seats.lost) await this.#reseat(node);
-      if (!this.#cluster.seats.strangers) return;
+      if (!this.#cluster.seats.needsRepair) return;
       await this.#transfer(undefined);
     });
   }
@@ -162,7 +162,7 @@ export class Operator {
   #do(job: () => Promise<void>): void {
     this.#open++;
     this.#jobs = this.#jobs
-      .then(async () => (this.#link.hungUp ? undefined : job()))
+      .then(async () => (this.#link.stopped ? undefined : job()))
       .catch((error: unknown) => this.#cluster.fail(error))
       .finally(() => {
         this.#open--;
@@ -172,15 +172,15 @@ export class Operator {
 
   async #seat(node: SimNode, promote: boolean): Promise<void> {
     const seat = { name: node.id, address: node.address };
-    const added = await this.#ask('add', async (admin, limits) => admin.add(seat, limits));
+    const added = await this.#send('add', async (admin, limits) => admin.add(seat, limits));
     if (added === 'ok' && promote)
-      await this.#ask('promote', async (admin, limits) => admin.promote(node.id, limits));
+      await this.#send('promote', async (admin, limits) => admin.promote(node.id, limits));
   }
 
   async #remove(victim: SimNode, force = this.#random.chance(0.5)): Promise<ChangeEnd> {
     const { seats, leader } = this.#cluster;
     if (leader === victim) await this.#transfer(undefined);
-    return this.#ask('remove', async (admin, limits, { known, replica }) => {
+    return this.#send('remove', async (admin, limits, { known, replica }) => {
       const config = known?.config ?? { version: 0, members: [] };
       const members = config.members.filter(({ id }) => id !== victim.id);
       // Any other broker refuses as NOT_LEADER, so the operator retries. Its configuration may be outdated or empty.
@@ -191,8 +191,8 @@ export class Operator {
     });
   }
 
-  async #transfer(target: string | undefined, patienceMs = this.#patienceMs): Promise<void> {
-    await this.#ask('transfer', async (admin, limits) => admin.transferLeader(target, limits), patienceMs);
+  async #transfer(target: string | undefined, timeoutMs = this.#timeoutMs): Promise<void> {
+    await this.#send('transfer', async (admin, limits) => admin.transferLeader(target, limits), timeoutMs);
   }
 
   async #reseat(node: SimNode): Promise<void> {
@@ -205,10 +205,10 @@ export class Operator {
   /** Stops the broker and waits until its disk can safely be lost. On timeout, restarts it unchanged and returns false. */
   async #downUntil(victim: SimNode, so: () => boolean): Promise<boolean> {
     const { loop } = this.#cluster;
-    const deadlineUs = loop.now + lossPatienceMs * 1000;
+    const deadlineUs = loop.now + lossTimeoutMs * 1000;
     this.#takeDown(victim);
     let ready = so();
-    while (!ready && !this.#link.hungUp && loop.now < deadlineUs) {
+    while (!ready && !this.#link.stopped && loop.now < deadlineUs) {
       await this.#link.pause(pollMs);
       // The end of another fault may have restarted it.
       if (victim.up) this.#takeDown(victim);
@@ -229,8 +229,8 @@ export class Operator {
     victim.start();
   }
 
-  async #ask(what: string, request: OperatorRequest, patienceMs = this.#patienceMs): Promise<ChangeEnd> {
-    const end = await this.#link.ask(request, patienceMs);
+  async #send(what: string, request: OperatorRequest, timeoutMs = this.#timeoutMs): Promise<ChangeEnd> {
+    const end = await this.#link.send(request, timeoutMs);
     this.#cluster.effect(`operator: ${what} ${end}`);
     return end;
   }

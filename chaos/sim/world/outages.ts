@@ -4,7 +4,7 @@ import { repeat } from './repeat.ts';
 
 const pauseMs = 100;
 /** Shorter outages are ordinary elections and are not recorded. Longer ones affect topics that several broker groups share. */
-const noteworthyMs = 5000;
+const recordedMsMin = 5000;
 
 /**
  * Records how long the broker group had no leader, and when it replaced a leader that had redirected sends to other groups.
@@ -17,7 +17,7 @@ export function watchOutages(cluster: SimCluster, history: SimHistory): () => vo
   const seeLeader = (): void => {
     const ms = (loop.now - ledUs) / 1000;
     ledUs = loop.now;
-    if (ms < noteworthyMs) return;
+    if (ms < recordedMsMin) return;
     cluster.effect('long outage');
     history.write({ p: 'outage-watch', ph: 'info', f: 'outage', bg: group, r: { ms } });
   };

@@ -29,7 +29,7 @@ interface ProducerPlan {
   readonly attemptMs: number;
   readonly sendMs: number;
   /** The fraction of sends that the client does not retry, so that their first refusal is final. */
-  readonly impatience: number;
+  readonly noRetryShare: number;
 }
 
 /** The state of a send across its attempts. */
@@ -87,8 +87,8 @@ export class SimProducer {
     this.#process.begin('send', { v: values, ...fields });
     this.#open = true;
     const group = this.#packs ? this.#pack(values) : prepare(stamp, values, wallMsAt(now));
-    const { sendMs, impatience, name } = this.#plan;
-    const once = impatience > 0 && this.#deps.choices.stream(`impatience of ${name}`).chance(impatience);
+    const { sendMs, noRetryShare, name } = this.#plan;
+    const once = noRetryShare > 0 && this.#deps.choices.stream(`impatience of ${name}`).chance(noRetryShare);
     const deadlineUs = this.#deps.loop.now + (once ? 0 : sendMs * 1000);
     this.#attempt(group, { deadlineUs, unknown: false, attempts: 1 });
   }
@@ -119,13 +119,13 @@ export class SimProducer {
       },
       (result) => {
         if (result.kind === 'timeout') {
-          this.#guess.silent();
+          this.#guess.onTimeout();
           return this.#again(group, { ...so, unknown: true }, 'timeout');
         }
         const { outcome, hint } = result;
         if (outcome.kind === 'done')
           return this.#stored(placesOf(outcome.value, group.count), to, so.attempts);
-        this.#guess.told(hint);
+        this.#guess.onHint(hint);
         const unknown = so.unknown || outcome.kind === 'unknown';
         this.#again(group, { ...so, unknown }, outcome.kind === 'refused' ? outcome.code : 'unknown');
       },
@@ -134,9 +134,9 @@ export class SimProducer {
 
   #stored({ queueIds, queueOffsets }: SendResult, node: string, attempts: number): void {
     // A delayed message has no position yet.
-    const told = (places: readonly number[]): number[] =>
+    const reported = (places: readonly number[]): number[] =>
       this.#plan.type === 'DELAY' ? places.map(() => -1) : [...places];
-    this.#process.ok({ k: told(queueIds), off: told(queueOffsets), attempts }, node);
+    this.#process.ok({ k: reported(queueIds), off: reported(queueOffsets), attempts }, node);
     this.#end();
   }
 

@@ -19,7 +19,7 @@ export function readIndexes(cluster: SimCluster): () => void {
         cluster.guard(() =>
           assert(
             index === undefined || index >= commit,
-            `${node.id} reads at ${index}, ${commit} was committed before (R43)`,
+            `${node.id} reads at index ${index}, but entry ${commit} was already committed (R43)`,
           ),
         );
       });

@@ -10,14 +10,14 @@ export function repeat(
   act: () => void,
 ): () => void {
   let isStopped = false;
-  const rest = (): void => {
+  const scheduleNext = (): void => {
     if (isStopped) return;
     loop.schedule(1000 * random.between(1, pauseMs), undefined, () => {
       act();
-      rest();
+      scheduleNext();
     });
   };
-  rest();
+  scheduleNext();
   return () => {
     isStopped = true;
   };

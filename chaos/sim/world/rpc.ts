@@ -20,7 +20,7 @@ export interface SimServer {
 }
 
 type RpcEnd<T> =
-  | { readonly kind: 'answer'; readonly outcome: Outcome<T>; readonly hint: string | undefined }
+  | { readonly kind: 'response'; readonly outcome: Outcome<T>; readonly hint: string | undefined }
   | { readonly kind: 'timeout' };
 
 export interface RpcDeps {
@@ -54,20 +54,20 @@ export function call<T>(deps: RpcDeps, what: RpcRequest<T>, end: (result: RpcEnd
   };
   let giveUp: (() => void) | undefined;
   const timer = loop.schedule(what.timeoutMs * 1000, undefined, () => {
-    if (giveUp !== undefined) network.carry(what.client, what.to, giveUp);
+    if (giveUp !== undefined) network.transmit(what.client, what.to, giveUp);
     finish({ kind: 'timeout' });
   });
-  network.carry(what.client, what.to, () => {
+  network.transmit(what.client, what.to, () => {
     const server = deps.server(what.to);
     server.run(() => {
       const { gateway } = server;
-      const answer = (outcome: Outcome<T>): void => {
+      const respond = (outcome: Outcome<T>): void => {
         // A gateway's clients receive no leader hint.
         const hint = gateway === undefined ? server.leaderHint : undefined;
-        network.carry(what.to, what.client, () => finish({ kind: 'answer', outcome, hint }));
+        network.transmit(what.to, what.client, () => finish({ kind: 'response', outcome, hint }));
       };
-      if (gateway === undefined) serve(deps, { server, request: what.request }, answer);
-      else giveUp = forward(deps, { server, gateway, what }, answer);
+      if (gateway === undefined) serve(deps, { server, request: what.request }, respond);
+      else giveUp = forward(deps, { server, gateway, what }, respond);
     });
   });
 }
@@ -102,11 +102,11 @@ function serve<T>(deps: RpcDeps, { server, request }: Served<T>, reply: Reply<T>
   if (server.session !== undefined || leaderHint === undefined || leaderHint === server.id) {
     return serveHere(deps, { server, request }, reply);
   }
-  deps.network.carry(server.id, leaderHint, () => {
+  deps.network.transmit(server.id, leaderHint, () => {
     const leader = deps.server(leaderHint);
     leader.run(() =>
       serveHere(deps, { server: leader, request }, (outcome) => {
-        deps.network.carry(leaderHint, server.id, () => server.run(() => reply(outcome)));
+        deps.network.transmit(leaderHint, server.id, () => server.run(() => reply(outcome)));
       }),
     );
   });
@@ -115,7 +115,7 @@ function serve<T>(deps: RpcDeps, { server, request }: Served<T>, reply: Reply<T>
 function serveHere<T>({ loop }: RpcDeps, { server, request }: Served<T>, reply: Reply<T>): void {
   const { session } = server;
   if (session === undefined) {
-    return reply({ kind: 'refused', code: 'NOT_LEADER', message: 'this broker does not lead' });
+    return reply({ kind: 'refused', code: 'NOT_LEADER', message: 'this broker is not the leader' });
   }
   loop.touch();
   request(session, reply);

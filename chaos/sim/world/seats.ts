@@ -51,8 +51,8 @@ export class Seats {
     if (known === undefined || known.last > commit || this.configs.length > 1) return false;
     const voters = config.members.filter(({ role }) => role === 'voter');
     if (voters.some(({ diskId }) => diskId === undefined)) return false;
-    const keepers = this.sound(config).filter((node) => node !== victim && this.#safety.holdsAll(node));
-    return keepers.length >= majority(voters.length);
+    const holders = this.sound(config).filter((node) => node !== victim && this.#safety.holdsAll(node));
+    return holders.length >= majority(voters.length);
   }
 
   /**
@@ -86,8 +86,8 @@ export class Seats {
       if (node.replica?.membership !== 'voter' || config.members.some(({ id }) => id === node.id))
         return false;
       const voters = node.known?.config.members.filter(({ role }) => role === 'voter') ?? [];
-      const isKnown = (teller: SimNode): boolean => voters.some((voter) => hasSeat(teller, voter));
-      return seated.some((teller) => isKnown(teller) && node.transport?.dials(teller.id) === true);
+      const isKnown = (peer: SimNode): boolean => voters.some((voter) => hasSeat(peer, voter));
+      return seated.some((peer) => isKnown(peer) && node.transport?.dials(peer.id) === true);
     });
   }
 
@@ -100,7 +100,7 @@ export class Seats {
   }
 
   /** Whether any member has lost its disk or ignores the leader. */
-  get strangers(): boolean {
+  get needsRepair(): boolean {
     const leader = this.#nodes.find(({ replica }) => replica?.node.soft.role === 'leader');
     if (this.lost.length > 0) return true;
     return leader !== undefined && this.#seated.some((node) => this.rejects(node, leader));

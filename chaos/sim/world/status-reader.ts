@@ -51,24 +51,24 @@ export class SimStatusReader {
   #read(): void {
     const group = `group${this.#random.below(2)}`;
     if (this.#random.chance(0.5) || !this.#history.deliveries.hasGroup(group)) {
-      const told = this.#begin('bounds', {});
-      this.#ask<TopicStatus>(
-        told,
+      const processes = this.#begin('bounds', {});
+      this.#send<TopicStatus>(
+        processes,
         (leader, reply) => leader.run(describeTopic, this.#topic.name, reply),
         (status) => {
           for (const { queueId, minOffset, maxOffset } of status.queues)
-            told.get(queueId)?.ok({ floor: minOffset, end: maxOffset });
+            processes.get(queueId)?.ok({ floor: minOffset, end: maxOffset });
         },
       );
     } else {
-      const told = this.#begin('progress', { g: group });
-      this.#ask<GroupStatus>(
-        told,
+      const processes = this.#begin('progress', { g: group });
+      this.#send<GroupStatus>(
+        processes,
         (leader, reply) => leader.run(describeGroup, group, reply),
         (status) => {
           // The consumer groups of all topics have the same names.
           for (const { topic, queueId, committedOffset } of status.queues)
-            if (topic === this.#topic.name) told.get(queueId)?.ok({ next: committedOffset });
+            if (topic === this.#topic.name) processes.get(queueId)?.ok({ next: committedOffset });
         },
       );
     }
@@ -85,28 +85,28 @@ export class SimStatusReader {
     );
   }
 
-  #ask<T>(
-    told: ReadonlyMap<number, HistoryProcess>,
+  #send<T>(
+    processes: ReadonlyMap<number, HistoryProcess>,
     request: (leader: ClientCalls, reply: Reply<T>) => void,
     shown: (status: T) => void,
   ): void {
     const to = this.#random.pick(this.#cluster.nodes).id;
     call<T>(this.#deps, { client, to, timeoutMs, request }, (result) => {
-      if (result.kind === 'timeout') this.#cluster.effect('read unanswered');
+      if (result.kind === 'timeout') this.#cluster.effect('read timed out');
       else this.#cluster.guard(() => this.#judge(result.outcome, shown));
-      for (const process of told.values()) if (process.busy) process.fail('not told');
+      for (const process of processes.values()) if (process.busy) process.fail('not in the response');
     });
   }
 
   /** The topic and groups exist before the first read, so a "not found" response is a violation. */
   #judge<T>(outcome: Outcome<T>, shown: (status: T) => void): void {
     if (outcome.kind === 'done') {
-      this.#cluster.effect('read answered');
+      this.#cluster.effect('read succeeded');
       return shown(outcome.value);
     }
     this.#cluster.effect('read refused');
     const missing =
       outcome.kind === 'refused' && ['TOPIC_NOT_FOUND', 'GROUP_NOT_FOUND'].includes(outcome.code);
-    assert(!missing, 'a read of what exists found nothing (R42)');
+    assert(!missing, 'a read did not find an existing topic or consumer group (R42)');
   }
 }

@@ -17,12 +17,12 @@ export class LeaderGuess {
   }
 
   /** Records a broker's leader hint, which may be undefined. */
-  told(hint: string | undefined): void {
+  onHint(hint: string | undefined): void {
     this.#guess = hint;
   }
 
   /** Discards the guess after a timeout. */
-  silent(): void {
+  onTimeout(): void {
     this.#guess = undefined;
   }
 }

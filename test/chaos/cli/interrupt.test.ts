@@ -7,11 +7,11 @@ import { waitFor } from '../../../chaos/host/wait.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 
 test.serial('two interrupts at once count as one, and none counts after the end', (t) => {
-  const heard: number[] = [];
-  const interrupts = onInterrupt((times) => heard.push(times));
+  const calls: number[] = [];
+  const interrupts = onInterrupt((times) => calls.push(times));
   process.emit('SIGINT', 'SIGINT');
   process.emit('SIGINT', 'SIGINT');
-  t.deepEqual(heard, [1]);
+  t.deepEqual(calls, [1]);
   interrupts[Symbol.dispose]();
   t.is(process.listenerCount('SIGINT'), 0);
 });

@@ -38,8 +38,8 @@ test('a round is skipped if one of its faults is excluded', (t) => {
 
 test('a profile gets as many brokers as it needs, and mix leaves out what needs more', (t) => {
   const of = (name: string, ...more: string[]): ReturnType<typeof sized> => {
-    const asked = flags('--profile', name, ...more);
-    return sized(profileOf(asked), asked);
+    const requested = flags('--profile', name, ...more);
+    return sized(profileOf(requested), requested);
   };
   t.is(of('kill-leader').brokers, 3);
   t.is(of('partition-majorities-ring').brokers, 5);
@@ -53,8 +53,8 @@ test('a profile gets as many brokers as it needs, and mix leaves out what needs 
 
 test('a profile gets as many broker groups as it needs, and mix leaves out what needs more', (t) => {
   const of = (name: string, ...more: string[]): ReturnType<typeof sized> => {
-    const asked = flags('--profile', name, ...more);
-    return sized(profileOf(asked), asked);
+    const requested = flags('--profile', name, ...more);
+    return sized(profileOf(requested), requested);
   };
   t.is(of('kill-leader').groups, 1);
   t.is(of('lose-group').groups, 2);
@@ -66,7 +66,7 @@ test('a profile gets as many broker groups as it needs, and mix leaves out what 
   t.true(roundsOfMix('--groups', '2').includes('groups-apart'));
   t.true(roundsOfMix('--groups', '2').includes('drain-and-kill'));
   t.throws(() => profileOn(flags('--profile', 'lose-group'), { offered: ['kill'], brokers: 3 }), {
-    message: /more than the target offers: 2 broker groups$/,
+    message: /features that the target lacks: 2 broker groups$/,
   });
 });
 
@@ -78,7 +78,7 @@ test('an existing cluster gets only the faults in its target file', (t) => {
   t.deepEqual(on('--faults', 'coffee:leader'), ['coffee:leader']);
   t.deepEqual(on('--profile', 'kill-leader', '--without', 'pause'), ['kill-leader']);
   t.throws(() => on('--profile', 'kill-leader'), {
-    message: /more than the target offers: the fault pause$/,
+    message: /features that the target lacks: the fault pause$/,
   });
   t.throws(() => on('--profile', 'hammer-time', '--without', 'pause'), { code: 'USAGE' });
 });

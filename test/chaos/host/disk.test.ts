@@ -10,14 +10,14 @@ import { failFileSystem } from '../../../chaos/host/disk/read-only.ts';
 import { slowDisk } from '../../../chaos/host/disk/slow-disk.ts';
 import { trialWrite } from '../../../chaos/host/disk/trial-write.ts';
 import { HostError } from '../../../chaos/host/exec.ts';
-import { StandIn, script } from './stand-in.ts';
+import { StubProcess, script } from './stand-in.ts';
 import { brokers, hostTest, injected, sharedHost } from './support.ts';
 
 const shared = sharedHost('tdisk');
 const recordBytes = 4096;
 
 interface Appender extends PoweredVictim {
-  readonly victim: StandIn;
+  readonly victim: StubProcess;
   readonly file: string;
 }
 
@@ -32,11 +32,11 @@ async function appender(
   await mkdir(folder, { recursive: true });
   const file = join(folder, 'records');
   const command = [...host.launch(broker), ...script('appender'), file, String(syncEvery)];
-  return { victim: await StandIn.run(t, broker, { command }), disk, file };
+  return { victim: await StubProcess.run(t, broker, { command }), disk, file };
 }
 
 /** The number of records that the process reported as synced before its first error. */
-function acknowledged(victim: StandIn): number {
+function acknowledged(victim: StubProcess): number {
   return Math.max(...victim.lines.filter((line) => /^\d+$/u.test(line)).map(Number));
 }
 
@@ -78,7 +78,7 @@ hostTest('chosen pages that were not synced survive a power cut, out of order', 
   // Reread the file page by page, so that the page cache holds no larger units of it.
   await disk.remount();
   const command = [...host.launch('b1'), ...script('overwriter'), file, String(pages)];
-  const victim = await StandIn.run(t, 'b1', { command });
+  const victim = await StubProcess.run(t, 'b1', { command });
   const torn = await injected(
     t,
     tornPages({ victim, disk }, (dirty) => dirty.filter((page) => page % 3 === 2)),
@@ -141,7 +141,7 @@ hostTest('a slow disk makes only the syncs of its process wait', ['slow-disk'], 
   const slow = await injected(t, slowDisk(one, { groupName, writesPerSecond: 20 }));
   const othersAt = performance.now();
   for (let i = 0; i < 50; i++) t.is(await trialWrite(one.disk.mountPoint, 1), 'none');
-  t.true(performance.now() - othersAt < 2500, 'others would need that long for 50 writes');
+  t.true(performance.now() - othersAt < 2500, 'other processes are not throttled');
   const startedAt = performance.now();
   const before = one.victim.lines.length;
   await one.victim.line(() => one.victim.lines.length > before + 10);
@@ -166,7 +166,7 @@ hostTest('a power cut that loses nothing is not effective', ['power-cut'], async
 hostTest("a file system that is mounted twice can't lose its power", ['power-cut'], async (t) => {
   const host = await shared();
   const disk = host.disk('b0');
-  const copy = await StandIn.run(t, 'copy', {
+  const copy = await StubProcess.run(t, 'copy', {
     command: ['unshare', '-m', 'sh', '-c', 'echo ready; exec sleep 60'],
   });
   await t.throwsAsync(disk.unmount(), { instanceOf: HostError, message: /still mounted in another place/u });

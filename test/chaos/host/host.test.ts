@@ -6,9 +6,9 @@ import test from 'ava';
 import { ChaosHost } from '../../../chaos/host/chaos-host.ts';
 import { HostError } from '../../../chaos/host/exec.ts';
 import { HostLayout } from '../../../chaos/host/layout.ts';
-import { knock } from '../../../chaos/host/network/knock.ts';
+import { probeLink } from '../../../chaos/host/network/knock.ts';
 import { hasEnded, processState } from '../../../chaos/host/process/process-table.ts';
-import { StandIn, script } from './stand-in.ts';
+import { StubProcess, script } from './stand-in.ts';
 import { hostTest } from './support.ts';
 
 const faults = ['isolate', 'power-cut'] as const;
@@ -33,8 +33,12 @@ hostTest('a host has a network and a disk per broker, and leaves nothing behind'
   const host = new ChaosHost('thost', ['b0', 'b1']);
   {
     await using _ = await host.create({ diskBytes, waitMs: 50_000 });
-    const { answered } = await knock(host.network, { from: 'b0', to: 'b1' }, { count: 1, timeoutMs: 1000 });
-    t.is(answered, 1);
+    const { responses } = await probeLink(
+      host.network,
+      { from: 'b0', to: 'b1' },
+      { count: 1, timeoutMs: 1000 },
+    );
+    t.is(responses, 1);
     await writeFile(join(host.disk('b0').mountPoint, 'own'), '');
     t.false(existsSync(join(host.disk('b1').mountPoint, 'own')));
     t.notRegex(spawnSync('ip', ['-o', 'addr'], { encoding: 'utf8' }).stdout, /10\.213\./u, 'outside');
@@ -56,7 +60,7 @@ hostTest("two runs can't use one prefix at the same time", faults, async (t) => 
 });
 
 hostTest('a host removes what a killed run left, and nothing else', faults, async (t) => {
-  const run = await StandIn.run(t, 'run', { command: [...script('abandon'), 'thost'] });
+  const run = await StubProcess.run(t, 'run', { command: [...script('abandon'), 'thost'] });
   const left = Number(run.lines[0]);
   await run.kill();
   t.false(hasEnded(left));

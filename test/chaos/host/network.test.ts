@@ -2,12 +2,12 @@ import { clients } from '../../../chaos/host/layout.ts';
 import type { ChaosHost } from '../../../chaos/host/chaos-host.ts';
 import { limitBandwidth } from '../../../chaos/host/network/bandwidth.ts';
 import { flapping } from '../../../chaos/host/network/flapping.ts';
-import { knock } from '../../../chaos/host/network/knock.ts';
+import { probeLink } from '../../../chaos/host/network/knock.ts';
 import { dropLinks, halfOpen, losePackets, resetLinks } from '../../../chaos/host/network/link-rules.ts';
 import { cut, isolate, oneWay } from '../../../chaos/host/network/links.ts';
 import { waitFor } from '../../../chaos/host/wait.ts';
 import type { ExecutionContext } from 'ava';
-import { StandIn, script } from './stand-in.ts';
+import { StubProcess, script } from './stand-in.ts';
 import { hostTest, injected, sharedHost } from './support.ts';
 
 const port = '7000';
@@ -17,23 +17,23 @@ async function conversation(
   t: ExecutionContext,
   host: ChaosHost,
   { from, to }: { from: string; to: string },
-): Promise<{ server: StandIn; talker: StandIn }> {
+): Promise<{ server: StubProcess; talker: StubProcess }> {
   const address = host.layout.address(to);
-  const server = await StandIn.run(t, 'server', {
+  const server = await StubProcess.run(t, 'server', {
     command: [...host.launch(to), ...script('echo'), address, port],
   });
-  const talker = await StandIn.run(t, 'talker', {
+  const talker = await StubProcess.run(t, 'talker', {
     command: [...host.launch(from), ...script('talker'), address, port],
   });
   return { server, talker };
 }
 
 async function reaches(host: ChaosHost, from: string, to: string): Promise<boolean> {
-  return (await knock(host.network, { from, to }, { count: 1, timeoutMs: 4000 })).answered === 1;
+  return (await probeLink(host.network, { from, to }, { count: 1, timeoutMs: 4000 })).responses === 1;
 }
 
 async function isCutOff(host: ChaosHost, from: string, to: string): Promise<boolean> {
-  return (await knock(host.network, { from, to }, { count: 1, timeoutMs: 100 })).answered === 0;
+  return (await probeLink(host.network, { from, to }, { count: 1, timeoutMs: 100 })).responses === 0;
 }
 
 function roundTrip(line: string): number {
@@ -114,8 +114,12 @@ hostTest('a flapping link goes up and down until it is healed', ['flapping'], as
 hostTest('a lossy link loses some packets and delivers the others', ['loss'], async (t) => {
   const host = await shared();
   const loss = await injected(t, losePackets(host.network, cut(['b0'], ['b1']), 30));
-  const { answered } = await knock(host.network, { from: 'b0', to: 'b1' }, { count: 200, timeoutMs: 500 });
-  t.true(answered > 20 && answered < 180, `${answered} of 200 were answered`);
+  const { responses } = await probeLink(
+    host.network,
+    { from: 'b0', to: 'b1' },
+    { count: 200, timeoutMs: 500 },
+  );
+  t.true(responses > 20 && responses < 180, `${responses} of 200 got a response`);
   await loss.heal();
 });
 

@@ -9,7 +9,7 @@ import { limitMemory } from '../../../chaos/host/process/memory-limit.ts';
 import { changeBuild } from '../../../chaos/host/process/other-build.ts';
 import { pauseProcess } from '../../../chaos/host/process/pause.ts';
 import { waitFor } from '../../../chaos/host/wait.ts';
-import { StandIn, script } from './stand-in.ts';
+import { StubProcess, script } from './stand-in.ts';
 import { hostTest, injected } from './support.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 
@@ -18,7 +18,7 @@ function numbers(lines: readonly string[], first: string): readonly number[] {
 }
 
 hostTest('a killed process is gone and starts again', ['kill'], async (t) => {
-  const victim = await StandIn.run(t, 'ticker', { command: script('ticker') });
+  const victim = await StubProcess.run(t, 'ticker', { command: script('ticker') });
   const { pid } = victim;
   const kill = await injected(t, killProcess(victim));
   t.is(victim.pid, undefined);
@@ -28,7 +28,7 @@ hostTest('a killed process is gone and starts again', ['kill'], async (t) => {
 });
 
 hostTest('a paused process does nothing until it resumes', ['pause'], async (t) => {
-  const victim = await StandIn.run(t, 'ticker', { command: script('ticker') });
+  const victim = await StubProcess.run(t, 'ticker', { command: script('ticker') });
   const pause = await injected(t, pauseProcess(victim));
   await pause.heal();
   t.false((await pause.effect()).effective);
@@ -37,25 +37,25 @@ hostTest('a paused process does nothing until it resumes', ['pause'], async (t) 
 });
 
 hostTest('a killed process needs no SIGCONT', ['pause'], async (t) => {
-  const victim = await StandIn.run(t, 'ticker', { command: script('ticker') });
+  const victim = await StubProcess.run(t, 'ticker', { command: script('ticker') });
   const pause = await injected(t, pauseProcess(victim));
   await victim.kill();
   await t.notThrowsAsync(pause.heal());
 });
 
 hostTest('a starved process is throttled by the kernel', ['cpu-starvation'], async (t) => {
-  const victim = await StandIn.run(t, 'ticker', { command: [...script('ticker'), 'busy'] });
+  const victim = await StubProcess.run(t, 'ticker', { command: [...script('ticker'), 'busy'] });
   const options = { groupName: `flotilla-tcpu-${process.pid}`, percent: 5 };
   const starvation = await starveCpu(victim, options).inject();
   const ticks = victim.lines.length;
   await victim.line(() => numbers(victim.lines.slice(ticks), 'late ').some((ms) => ms > 30));
   const works = async (): Promise<boolean> => (await starvation.effect()).effective;
-  t.is(await waitFor('a period in which it is held back', works, { timeoutMs: 10_000 }), true);
+  t.is(await waitFor('a period in which the process is throttled', works, { timeoutMs: 10_000 }), true);
   await starvation.heal();
 });
 
 hostTest('a process that takes too much memory is killed', ['memory-limit'], async (t) => {
-  const victim = await StandIn.run(t, 'ticker', { command: [...script('ticker'), 'hungry'] });
+  const victim = await StubProcess.run(t, 'ticker', { command: [...script('ticker'), 'hungry'] });
   const options = { groupName: `flotilla-tmem-${process.pid}`, bytes: 4 << 20 };
   const limit = await limitMemory(victim, options).inject();
   await waitFor('its end', async () => victim.pid === undefined, { timeoutMs: 20_000 });
@@ -69,20 +69,20 @@ for (const kind of ['sync-error', 'write-error'] as const) {
   hostTest(`${kind}: a working call starts to fail in a running process`, [kind], async (t) => {
     const folder = tempDir(t);
     await using failing = new FailingCalls(join(folder, 'calls'));
-    const appender = async (...more: readonly string[]): Promise<StandIn> => {
+    const appender = async (...more: readonly string[]): Promise<StubProcess> => {
       const command = [...script('appender'), join(folder, 'records'), '1', ...more];
-      return StandIn.run(t, 'appender', { command, env: failing.env });
+      return StubProcess.run(t, 'appender', { command, env: failing.env });
     };
-    const heedful = await appender();
-    const met = await failCalls(heedful, failing, kind).inject();
-    await heedful.line(() => heedful.lines.includes('EIO') && heedful.pid === undefined);
+    const exiting = await appender();
+    const met = await failCalls(exiting, failing, kind).inject();
+    await exiting.line(() => exiting.lines.includes('EIO') && exiting.pid === undefined);
     t.true((await met.effect()).effective);
     await met.heal();
 
     const stubborn = await appender('stubborn');
     const ignored = await failCalls(stubborn, failing, kind).inject();
     await stubborn.line(() => stubborn.lines.includes('EIO'));
-    t.false((await ignored.effect()).effective, 'who ignores it proves nothing');
+    t.false((await ignored.effect()).effective, 'a process that ignores the error does not prove an effect');
     await ignored.heal();
     const healed = stubborn.lines.length;
     await stubborn.line(() => stubborn.lines.slice(healed).some((line) => Number(line) > 0));
@@ -90,7 +90,7 @@ for (const kind of ['sync-error', 'write-error'] as const) {
 }
 
 hostTest('a process changes to another build and back', ['stop'], async (t) => {
-  const own = await StandIn.run(t, 'own', { command: script('ticker') });
+  const own = await StubProcess.run(t, 'own', { command: script('ticker') });
   const [tool = '', program = ''] = script('appender');
   const folder = tempDir(t);
   const builds = { current: own };
@@ -106,7 +106,7 @@ hostTest('a process changes to another build and back', ['stop'], async (t) => {
     },
   };
   const start = async (): Promise<void> => {
-    builds.current = await StandIn.run(t, 'other', { command: [tool, program, join(folder, 'records')] });
+    builds.current = await StubProcess.run(t, 'other', { command: [tool, program, join(folder, 'records')] });
   };
   const change = await injected(t, changeBuild(victim, { program, start }));
   t.is(own.pid, undefined);
@@ -116,7 +116,7 @@ hostTest('a process changes to another build and back', ['stop'], async (t) => {
 });
 
 hostTest('a process can open no more files until its limit is restored', ['open-files'], async (t) => {
-  const victim = await StandIn.run(t, 'ticker', { command: [...script('ticker'), 'open'] });
+  const victim = await StubProcess.run(t, 'ticker', { command: [...script('ticker'), 'open'] });
   const limit = await injected(t, lowerLimit(victim, 'open-files', 10));
   await victim.line(() => victim.lines.includes('open EMFILE'));
   await limit.heal();
@@ -127,7 +127,7 @@ hostTest('a process can open no more files until its limit is restored', ['open-
 hostTest("a file can't grow beyond a limit", ['file-size'], async (t) => {
   const folder = tempDir(t);
   const command = [...script('appender'), join(folder, 'records'), '1'];
-  const victim = await StandIn.run(t, 'appender', { command });
+  const victim = await StubProcess.run(t, 'appender', { command });
   const limit = await injected(t, lowerLimit(victim, 'file-size', 40_000));
   await victim.line(() => victim.lines.includes('EFBIG'));
   await limit.heal();
@@ -140,8 +140,8 @@ hostTest(
     const folder = tempDir(t);
     const clock = new ShiftableClock(join(folder, 'clock'));
     await clock.shift(0);
-    const victim = await StandIn.run(t, 'ticker', { command: script('ticker'), env: clock.env });
-    const other = await StandIn.run(t, 'other', { command: script('ticker') });
+    const victim = await StubProcess.run(t, 'ticker', { command: script('ticker'), env: clock.env });
+    const other = await StubProcess.run(t, 'other', { command: script('ticker') });
     for (const seconds of [10 * 365 * 86_400, -3600]) {
       const jump = await injected(t, jumpClock(victim, clock, seconds));
       const expected = Date.now() / 1000 + seconds;

@@ -1,6 +1,6 @@
 import type { ExecutionContext } from 'ava';
 import type { ChaosHost } from '../../../chaos/host/chaos-host.ts';
-import { knock } from '../../../chaos/host/network/knock.ts';
+import { probeLink } from '../../../chaos/host/network/knock.ts';
 import { cut } from '../../../chaos/host/network/links.ts';
 import { PacketRelay } from '../../../chaos/host/network/packet-relay.ts';
 import {
@@ -11,7 +11,7 @@ import {
   stallLinks,
 } from '../../../chaos/host/network/relay-faults.ts';
 import { waitFor } from '../../../chaos/host/wait.ts';
-import { StandIn, script } from './stand-in.ts';
+import { StubProcess, script } from './stand-in.ts';
 import { hostTest, injected, sharedHost } from './support.ts';
 
 const port = '7000';
@@ -25,10 +25,12 @@ async function relayOf(t: ExecutionContext, host: ChaosHost): Promise<PacketRela
 }
 
 /** Opens a connection before the relay intercepts the traffic. */
-async function talkerOf(t: ExecutionContext, host: ChaosHost): Promise<StandIn> {
+async function talkerOf(t: ExecutionContext, host: ChaosHost): Promise<StubProcess> {
   const address = host.layout.address('b0');
-  await StandIn.run(t, 'server', { command: [...host.launch('b0'), ...script('echo'), address, port] });
-  return StandIn.run(t, 'talker', { command: [...host.launch('b1'), ...script('talker'), address, port] });
+  await StubProcess.run(t, 'server', { command: [...host.launch('b0'), ...script('echo'), address, port] });
+  return StubProcess.run(t, 'talker', {
+    command: [...host.launch('b1'), ...script('talker'), address, port],
+  });
 }
 
 function roundTrip(line: string): number {
@@ -47,7 +49,7 @@ hostTest('a slow link delays packets, even on open connections', ['latency'], as
   t.false(talker.lines.includes('lost'));
   const other = { from: 'b1', to: 'b2' };
   const fast = async (): Promise<boolean> => {
-    const { fastestMs } = await knock(host.network, other, { count: 1, timeoutMs: 1000 });
+    const { fastestMs } = await probeLink(host.network, other, { count: 1, timeoutMs: 1000 });
     return fastestMs !== undefined && fastestMs < 80;
   };
   await waitFor('other links are as fast as before', fast, { timeoutMs: 10_000 });

@@ -7,7 +7,7 @@ import type { Victim } from '../../../chaos/host/fault.ts';
 import { waitFor } from '../../../chaos/host/wait.ts';
 
 /** A small process that substitutes for a broker. It is ready once it prints its first line. */
-export class StandIn implements Victim {
+export class StubProcess implements Victim {
   readonly name: string;
   /** All of its output, across restarts. */
   readonly lines: string[] = [];
@@ -28,8 +28,8 @@ export class StandIn implements Victim {
     t: ExecutionContext,
     name: string,
     options: { command: readonly string[]; env?: Readonly<Record<string, string>> },
-  ): Promise<StandIn> {
-    const fallback = new StandIn(name, { env: {}, ...options });
+  ): Promise<StubProcess> {
+    const fallback = new StubProcess(name, { env: {}, ...options });
     t.teardown(async () => fallback.kill());
     await fallback.start();
     return fallback;

@@ -41,9 +41,9 @@ const lackingOf = new Map<string, Promise<ReadonlyMap<Need, string>>>();
 async function lackingOnce(wanted: readonly Need[]): Promise<ReadonlyMap<Need, string>> {
   const known = lackingOf.get(wanted.join());
   if (known !== undefined) return known;
-  const asked = lackingNeeds(wanted);
-  lackingOf.set(wanted.join(), asked);
-  return asked;
+  const pending = lackingNeeds(wanted);
+  lackingOf.set(wanted.join(), pending);
+  return pending;
 }
 
 /** Shares one host among the tests of a file, and creates it on first use. */

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import test from 'ava';
-import { explainedRepeats } from '../../../chaos/checks/c21-explained-repeats.ts';
+import { explainedRedeliveries } from '../../../chaos/checks/c21-explained-repeats.ts';
 import { tailReachable } from '../../../chaos/checks/c14-tail-reachable.ts';
 import { Facts } from '../../../chaos/checks/facts.ts';
 import { MessagingClient } from '../../../chaos/client/messaging-client.ts';
@@ -48,14 +48,14 @@ test('messages of a disconnected consumer are redelivered after their lease, and
     );
     const leave = new AbortController();
     const group = { name: 'billing', kinds: [] };
-    const came = guests(
+    const guestsDone = guests(
       { run: '', recorder, ledger, brokers: cluster.brokers },
       { topic, group, random: new RunRandom(seed), signal: leave.signal },
     );
     await sleep(9_000);
     loop[Symbol.dispose]();
     leave.abort();
-    await Promise.all([came, operations.ended()]);
+    await Promise.all([guestsDone, operations.ended()]);
 
     using client = new MessagingClient(broker.clientAddress, 'resident');
     const end = new AbortController();
@@ -69,7 +69,7 @@ test('messages of a disconnected consumer are redelivered after their lease, and
   }
   const facts = new Facts(await readHistory(file));
   t.is(tailReachable.run(facts, limits).found, 0);
-  const repeats = explainedRepeats.run(facts, limits);
-  t.is(repeats.found, 0, JSON.stringify(repeats.violations));
-  t.true((repeats.counts['unanswered'] ?? 0) > 0, JSON.stringify(repeats.counts));
+  const redeliveries = explainedRedeliveries.run(facts, limits);
+  t.is(redeliveries.found, 0, JSON.stringify(redeliveries.violations));
+  t.true((redeliveries.counts['unanswered'] ?? 0) > 0, JSON.stringify(redeliveries.counts));
 });

@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises';
 import test from 'ava';
 import { readHistory } from '../../../chaos/history/reader.ts';
-import { neverAround, type Profile } from '../../../chaos/live/profile.ts';
+import { noRedirects, type Profile } from '../../../chaos/live/profile.ts';
 import { drainGroup } from '../../../chaos/live/rounds/drain-group.ts';
 import { joinAndLeave } from '../../../chaos/live/rounds/join-and-leave.ts';
 import { spreadTopic } from '../../../chaos/live/rounds/spread-topic.ts';
@@ -16,9 +16,9 @@ const profile = {
   workload: mixed.name,
   maxUnavailableMs: 10_000,
   pauseMs: [500, 500],
-  cluster: { sets: [neverAround] },
+  cluster: { sets: [noRedirects] },
 } satisfies Omit<Profile, 'rounds'>;
-const cluster = { brokers: 1, groups: 2, sets: [neverAround] } as const;
+const cluster = { brokers: 1, groups: 2, sets: [noRedirects] } as const;
 
 test('topics of two broker groups keep their guarantees while their slices move', async (t) => {
   const rounds = [spreadTopic];

@@ -12,7 +12,7 @@ const root = fileURLToPath(new URL('../../../../', import.meta.url));
 const { scripts } = z
   .object({ scripts: z.record(z.string(), z.string()) })
   .parse(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')));
-const patienceMs = 900_000;
+const testTimeoutMs = 900_000;
 /** The time is up after the first run. */
 const oneRun = 'npm run soak -- --minutes 0.00001';
 const shortChaos = '--only chaos --profiles kill-all --groups 1 --duration 1';
@@ -25,7 +25,7 @@ interface Started {
 
 /** Starts `npm run SCRIPT -- ARGS` as package.json defines it, without the build. */
 function start(t: ExecutionContext, command: string, env = process.env): Started {
-  t.timeout(patienceMs);
+  t.timeout(testTimeoutMs);
   const [, script = '', args = ''] = /^npm run (\S+) -- (.*)$/u.exec(command) ?? [];
   const [, nodeArgs = ''] = scripts[script]?.split('&& node ') ?? [];
   const child = spawn(process.execPath, `${nodeArgs} ${args}`.split(' '), { cwd: root, env });
@@ -94,7 +94,7 @@ for (const [name, flags, progress] of [
         readdirSync(out, { recursive: true, encoding: 'utf8' })
           .filter((file) => /(?:output|sim-.*)\.log$/u.test(file))
           .some((file) => progress.test(readFileSync(join(out, file), 'utf8')));
-      await waitFor(`the start of the ${name}`, hasStarted, { timeoutMs: patienceMs, everyMs: 200 });
+      await waitFor(`the start of the ${name}`, hasStarted, { timeoutMs: testTimeoutMs, everyMs: 200 });
       soak.child.kill('SIGINT');
       t.is(await soak.exitCode, 130, soak.output());
       t.regex(soak.output(), /: 0 passed, 0 failed, 0 inconclusive, [\d,]+ interrupted$/mu);

@@ -10,14 +10,14 @@ import { LocalCluster } from '../../../src/local-cluster/local-cluster.ts';
 import { smallSegmentBytes } from '../../../src/local-cluster/options.ts';
 import { testAuthority, writeIdentity } from '../../support/certificates.ts';
 
-const ask = fileURLToPath(new URL('ask.js', import.meta.url));
+const clientScript = fileURLToPath(new URL('ask.js', import.meta.url));
 
 /** An existing cluster, with a supervisor that signals and starts its processes on demand. */
 export class SupervisedCluster implements AsyncDisposable {
   readonly cluster: LocalCluster;
   readonly folder: string;
   /** The requests received, in order. */
-  readonly asked: string[] = [];
+  readonly requests: string[] = [];
   readonly #server: Server;
 
   private constructor(cluster: LocalCluster, folder: string) {
@@ -44,7 +44,7 @@ export class SupervisedCluster implements AsyncDisposable {
 
   /** A line for the target file. */
   command(verb: 'kill' | 'start' | 'pause' | 'resume'): string {
-    return `'${process.execPath}' '${ask}' supervisor ${verb} {name}`;
+    return `'${process.execPath}' '${clientScript}' supervisor ${verb} {name}`;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -55,14 +55,14 @@ export class SupervisedCluster implements AsyncDisposable {
 
   async #serve(socket: Socket): Promise<void> {
     for await (const line of createInterface(socket)) {
-      this.asked.push(line);
+      this.requests.push(line);
       const [verb = '', name = ''] = line.split(' ');
-      const failure = await this.#obey(verb, name).catch((error: unknown) => String(error));
+      const failure = await this.#execute(verb, name).catch((error: unknown) => String(error));
       socket.end(failure ?? 'done');
     }
   }
 
-  async #obey(verb: string, name: string): Promise<undefined> {
+  async #execute(verb: string, name: string): Promise<undefined> {
     if (verb === 'start') this.cluster.restart(name);
     else if (verb === 'kill') await this.cluster.kill(name, 'SIGKILL');
     else await this.cluster.kill(name, verb === 'pause' ? 'SIGSTOP' : 'SIGCONT');

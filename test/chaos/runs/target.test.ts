@@ -18,7 +18,7 @@ import type { Dialer } from '../../../src/net/dialer.ts';
 import { SupervisedCluster } from './supervisor.ts';
 
 const main = fileURLToPath(new URL('../../../src/cli/main.js', import.meta.url));
-const patienceMs = 120_000;
+const testTimeoutMs = 120_000;
 let target: SupervisedCluster;
 
 test.before(async () => {
@@ -87,7 +87,7 @@ async function topics(): Promise<readonly string[]> {
 }
 
 test.serial('a run breaks an existing cluster by commands, judges it and leaves it as it was', async (t) => {
-  t.timeout(patienceMs);
+  t.timeout(testTimeoutMs);
   const flags = '--faults kill:leader --workload plain --duration 3 --min-faults 1 --yes';
   const others = new AbortController();
   const written = othersWrite(others.signal);
@@ -99,12 +99,12 @@ test.serial('a run breaks an existing cluster by commands, judges it and leaves 
   const events = await readHistory(join(outDir, 'history.ndjson'));
   const faults = events.filter(({ f, ph }) => f === 'nemesis' && ph === 'ok');
   t.true(faults.length > 0 && faults.every(({ r }) => r?.effective === true));
-  t.is(target.asked.filter((line) => line.startsWith('kill')).length, faults.length);
+  t.is(target.requests.filter((line) => line.startsWith('kill')).length, faults.length);
   t.deepEqual(await topics(), ['orders']);
 });
 
 test.serial('the effect of a fault is measured, whatever its commands return', async (t) => {
-  t.timeout(patienceMs);
+  t.timeout(testTimeoutMs);
   using admin = new AdminClient({ addresses: target.cluster.namesrvAddresses, dialer: dialer() });
   const { places } = await survey({ brokers: undefined }, { admin, dialer: dialer() });
   const nothing = { inject: 'true', heal: 'true' };
@@ -137,7 +137,7 @@ test.serial('the effect of a fault is measured, whatever its commands return', a
 });
 
 test.serial('a kill command that ends with 0 and kills no process makes the run invalid', async (t) => {
-  t.timeout(patienceMs);
+  t.timeout(testTimeoutMs);
   const { output, ended } = await run(
     'nothing',
     ['kill: { inject: "true", heal: "true" }'],
@@ -150,28 +150,30 @@ test.serial('a kill command that ends with 0 and kills no process makes the run 
 });
 
 test.serial('a run that is interrupted twice leaves a complete cluster behind', async (t) => {
-  t.timeout(patienceMs);
-  target.asked.length = 0;
+  t.timeout(testTimeoutMs);
+  target.requests.length = 0;
   const { child, output, ended } = await run(
     'interrupt',
     [pause()],
     '--faults pause:leader --workload plain --duration 60 --yes',
   );
-  await waitFor('a paused broker', async () => target.asked[0], { timeoutMs: patienceMs });
+  await waitFor('a paused broker', async () => target.requests[0], { timeoutMs: testTimeoutMs });
   child.kill('SIGINT');
-  await waitFor('an answer', async () => output().includes('interrupted:'), { timeoutMs: patienceMs });
+  await waitFor('the interrupt message', async () => output().includes('interrupted:'), {
+    timeoutMs: testTimeoutMs,
+  });
   // A second signal that came sooner would count as the same interrupt.
   await sleep(400);
   child.kill('SIGINT');
   t.is(await ended, 130, output());
-  const [paused = ''] = target.asked;
-  t.deepEqual(target.asked, [paused, paused.replace('pause', 'resume')]);
+  const [paused = ''] = target.requests;
+  t.deepEqual(target.requests, [paused, paused.replace('pause', 'resume')]);
   await target.cluster.waitReady();
   t.deepEqual(await topics(), ['orders']);
 });
 
 test.serial('a fault that cannot be healed is named and does not count against the cluster', async (t) => {
-  t.timeout(patienceMs);
+  t.timeout(testTimeoutMs);
   const { output, ended } = await run(
     'broken-heal',
     [
@@ -188,8 +190,8 @@ test.serial('a fault that cannot be healed is named and does not count against t
 test.serial(
   'no run begins without consent, without the faults of its profile, or while a broker is down',
   async (t) => {
-    t.timeout(patienceMs);
-    target.asked.length = 0;
+    t.timeout(testTimeoutMs);
+    target.requests.length = 0;
     const refusal = async (flags: string): Promise<string> => {
       const { output, ended } = await run('refused', [kill()], flags);
       const code = await ended;
@@ -198,11 +200,11 @@ test.serial(
     t.regex(await refusal('--profile kill-all'), /^2 [^]*cannot ask for confirmation without a terminal/);
     t.regex(
       await refusal('--profile pause-leader --yes'),
-      /^2 [^]*more than the target offers: the fault pause/,
+      /^2 [^]*features that the target lacks: the fault pause/,
     );
     await target.cluster.kill('broker-1');
     t.regex(await refusal('--profile kill-all --yes'), /^1 [^]*nothing was changed/);
     target.cluster.restart('broker-1');
-    t.deepEqual(target.asked, []);
+    t.deepEqual(target.requests, []);
   },
 );

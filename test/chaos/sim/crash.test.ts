@@ -124,7 +124,7 @@ test('disk faults happen as often as they were armed', (t) => {
   t.throws(() => file.read(0, 7), { code: 'EIO' });
   platter.armed.set('badRead', 1);
   t.notDeepEqual(file.read(0, 7), text('Content'));
-  t.deepEqual(file.read(0, 7), text('Content'), 'a bad read is over with the read');
+  t.deepEqual(file.read(0, 7), text('Content'), 'a bad read affects only that read');
   platter.armed.set('syncError', 1);
   t.throws(() => disk.syncDirectory('/d'), { code: 'EIO' });
   disk.syncDirectory('/d');

@@ -108,7 +108,7 @@ test('an event can be cancelled, even while it waits for the end of a pause', as
   const loop = new EventLoop();
   const incarnation = new Incarnation();
   const plain = loop.schedule(10, incarnation, () => t.fail('ran'));
-  const waiting = loop.schedule(15, incarnation, () => t.fail('ran in spite of the pause'));
+  const waiting = loop.schedule(15, incarnation, () => t.fail('ran during the pause'));
   plain.run = undefined;
   loop.schedule(12, undefined, () => {
     incarnation.pausedUntil = 50;

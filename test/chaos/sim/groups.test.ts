@@ -26,7 +26,7 @@ test.serial('shared topics keep their guarantees through any gateway', async (t)
   t.is(effects.get('crash'), 3);
   t.is(effects.get('slices moved'), 1);
   t.true((effects.get('stored through another broker group') ?? 0) > 0);
-  t.is((await run()).digest, digest, 'a run repeats');
+  t.is((await run()).digest, digest, 'a run is deterministic');
 });
 
 test.serial(
@@ -48,7 +48,7 @@ test.serial(
     const long = { ...plan, options: { ...plan.options, loadMs: 18_000, pauseMs: 150 }, faults: [], further };
     const { failure, marks } = await new Simulation(long, { keepLines: 0 }).run();
     t.is(failure, undefined);
-    t.true((marks.get('groupStoodInFor') ?? 0) > 0, 'others took its messages');
+    t.true((marks.get('groupStoodInFor') ?? 0) > 0, 'other groups accepted its messages');
     t.true((marks.get('groupReturned') ?? 0) > 0, 'it was back before the end');
   },
 );

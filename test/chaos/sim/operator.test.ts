@@ -107,7 +107,7 @@ test.serial('the preferred leader is asked to take over', async (t) => {
     t.is(failure, undefined);
     if (marks.has('preferredLeaderAsked')) return;
   }
-  t.fail('somebody else than one of the three leads first');
+  t.fail('no preferred leader was asked to take over');
 });
 
 test.serial('brokers are drained one after the other, and undrained', async (t) => {

@@ -122,7 +122,7 @@ test('content that survived a power loss stays, with zeros after the end of the 
     grown.sync();
     machine.losePower();
     const again = readWhole(machine.disk, '/d/file').subarray(found.length);
-    t.true(again.equals(behind), `seed ${seed}: something old came back`);
+    t.true(again.equals(behind), `seed ${seed}: old data reappeared`);
   }
 });
 

@@ -40,7 +40,7 @@ test('the trace keeps its last lines, and formats no text if none are wanted', (
   t.is(trace.digest, new Trace(0).digest);
   const silent = new Trace(0);
   silent.line(0, () => {
-    throw new Error('a text was made');
+    throw new Error('a line was formatted');
   });
   t.deepEqual(silent.lines, []);
 });

@@ -28,7 +28,7 @@ const plan: SimPlan = {
 };
 
 /** Three brokers under load, whose power was then cut at the same moment. */
-class Scene {
+class Scenario {
   readonly failures: unknown[] = [];
   readonly cluster = new SimCluster(plan, {
     trace: new Trace(0),
@@ -69,8 +69,8 @@ class Scene {
     await loop.runUntil(loop.now + ms * 1000, () => this.failures.length === 0);
   }
 
-  async until(isSo: () => boolean): Promise<void> {
-    for (let waitedMs = 0; !isSo(); waitedMs += 20) {
+  async until(condition: () => boolean): Promise<void> {
+    for (let waitedMs = 0; !condition(); waitedMs += 20) {
       if (waitedMs > 60_000 || this.failures.length > 0)
         throw new Error(`never: ${this.cluster.describe()}; ${String(this.failures[0])}`);
       await this.pass(20);
@@ -80,62 +80,62 @@ class Scene {
 
 test('no acknowledged message is lost when all brokers lose power and one of three disks is gone (R0)', async (t) => {
   for (const wiped of [0, 1, 2]) {
-    const scene = new Scene();
-    await scene.load();
-    const { commit } = scene.cluster;
-    const { acknowledged } = scene.history;
-    scene.restart([wiped]);
-    await scene.until(() => scene.history.acknowledged > acknowledged + 20);
-    t.true(scene.cluster.commit > commit);
-    t.not(scene.cluster.leader, scene.cluster.nodes[wiped]);
-    const peers = scene.cluster.leader?.replica?.node.status().peers;
-    t.is(peers?.find(({ id }) => id === `b${wiped}`)?.match, toIndex(0), 'what it stores counts for nothing');
-    t.deepEqual(scene.failures, []);
+    const scenario = new Scenario();
+    await scenario.load();
+    const { commit } = scenario.cluster;
+    const { acknowledged } = scenario.history;
+    scenario.restart([wiped]);
+    await scenario.until(() => scenario.history.acknowledged > acknowledged + 20);
+    t.true(scenario.cluster.commit > commit);
+    t.not(scenario.cluster.leader, scenario.cluster.nodes[wiped]);
+    const peers = scenario.cluster.leader?.replica?.node.status().peers;
+    t.is(peers?.find(({ id }) => id === `b${wiped}`)?.match, toIndex(0), 'its stored entries do not count');
+    t.deepEqual(scenario.failures, []);
   }
 });
 
 test('a group that lost two of three disks does not start, and keeps the third (R0)', async (t) => {
-  const scene = new Scene();
-  await scene.load();
-  const [b0, b1, b2] = scene.cluster.nodes;
+  const scenario = new Scenario();
+  await scenario.load();
+  const [b0, b1, b2] = scenario.cluster.nodes;
   assert(b0 !== undefined && b1 !== undefined && b2 !== undefined, 'there are three brokers');
   // Without this setting, a majority with empty disks would bootstrap a new group, as on a first start.
   for (const node of [b0, b1]) node.joins = true;
-  scene.restart([0, 1]);
-  await scene.until(() => b2.replica !== undefined);
+  scenario.restart([0, 1]);
+  await scenario.until(() => b2.replica !== undefined);
   const { term, last } = b2.replica?.node.status() ?? {};
-  const { acknowledged } = scene.history;
+  const { acknowledged } = scenario.history;
   for (let second = 0; second < 20; second++) {
-    await scene.pass(1000);
-    t.is(scene.cluster.leader, undefined);
+    await scenario.pass(1000);
+    t.is(scenario.cluster.leader, undefined);
     t.like(b2.replica?.node.status(), { term, last });
   }
-  t.is(scene.history.acknowledged, acknowledged);
+  t.is(scenario.history.acknowledged, acknowledged);
   for (const { replica } of [b0, b1]) t.like(replica?.node.status(), { last: 0, role: 'follower' });
-  t.deepEqual(scene.failures, []);
+  t.deepEqual(scenario.failures, []);
 });
 
 test('R61 a broker that is recovered after the loss of two disks keeps every acknowledged message that it had', async (t) => {
-  const scene = new Scene();
-  await scene.load();
-  const { nodes } = scene.cluster;
+  const scenario = new Scenario();
+  await scenario.load();
+  const { nodes } = scenario.cluster;
   const durable = ({ replica }: (typeof nodes)[number]): number => replica?.node.status().durable ?? 0;
   // Committed entries are on two disks, so the longest log has all of them.
   const [left, ...lost] = nodes.toSorted((a, b) => durable(b) - durable(a));
   assert(left !== undefined, 'there are three brokers');
   for (const node of lost) node.joins = true;
-  scene.restart(lost.map((node) => nodes.indexOf(node)));
-  await scene.until(
+  scenario.restart(lost.map((node) => nodes.indexOf(node)));
+  await scenario.until(
     () => left.replica?.node.status().aloneRefusal === undefined && left.replica !== undefined,
   );
-  const { commit } = scene.cluster;
-  const { acknowledged } = scene.history;
+  const { commit } = scenario.cluster;
+  const { acknowledged } = scenario.history;
   const { node, self } = left.replica ?? {};
   assert(node !== undefined && self !== undefined, 'it runs');
   const seat = { id: self.id, role: 'voter', diskId: self.diskId, address: undefined } as const;
   t.is(node.recover(stepsToOne(node.config, seat, dataFormats.newest)), undefined);
-  await scene.until(() => scene.history.acknowledged > acknowledged + 20);
-  t.is(scene.cluster.leader, left);
-  t.true(scene.cluster.commit > commit);
-  t.deepEqual(scene.failures, []);
+  await scenario.until(() => scenario.history.acknowledged > acknowledged + 20);
+  t.is(scenario.cluster.leader, left);
+  t.true(scenario.cluster.commit > commit);
+  t.deepEqual(scenario.failures, []);
 });

@@ -91,7 +91,7 @@ test('simulation batches are consecutive, and a seed that is not repeatable fail
   await runs.next(quiet);
   t.deepEqual(briefly(await runs.next(quiet)), ['5 passed: npm run sim -- --seeds 15..19 --threads 1']);
   t.deepEqual(runs.coverage(), ['seeds 10..19']);
-  t.deepEqual(briefly(await simRuns(exited(4, ['seed 10: NOT REPEATABLE, traces a and b'])).next(quiet)), [
+  t.deepEqual(briefly(await simRuns(exited(4, ['seed 10: NOT DETERMINISTIC, traces a and b'])).next(quiet)), [
     '1 failed: npm run sim -- --seed 10',
     '4 passed: npm run sim -- --seeds 10..14 --threads 1',
   ]);

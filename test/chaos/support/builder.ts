@@ -48,14 +48,14 @@ export class HistoryBuilder {
     return this.receive(g, [[value, at]]);
   }
 
-  /** Records one receive of several values. `hiddenMs` is their invisible time. */
-  receive(g: string, values: readonly (readonly [string, Place])[], hiddenMs?: number): this {
+  /** Records one receive of several values. `invisibleMs` is their invisible time. */
+  receive(g: string, values: readonly (readonly [string, Place])[], invisibleMs?: number): this {
     this.add({
       p: g,
       ph: 'inv',
       f: 'poll',
       g,
-      ...(hiddenMs === undefined ? {} : { hidden: hiddenMs * 1e6 }),
+      ...(invisibleMs === undefined ? {} : { hidden: invisibleMs * 1e6 }),
     });
     const k = values.map(([, [queue]]) => queue);
     const off = values.map(([, [, offset]]) => offset);
@@ -63,19 +63,19 @@ export class HistoryBuilder {
   }
 
   /** Records a successful ack or nack of the values. */
-  answer(f: 'ack' | 'return', g: string, ...v: string[]): this {
+  settle(f: 'ack' | 'return', g: string, ...v: string[]): this {
     const p = `${f}-${g}`;
     return this.add({ p, ph: 'inv', f, g, v }).add({ p, ph: 'ok', f, g, r: { v } });
   }
 
   /** Records an ack or nack with an unknown outcome. */
-  answerLost(f: 'ack' | 'return', g: string, ...v: string[]): this {
+  settleUnknown(f: 'ack' | 'return', g: string, ...v: string[]): this {
     const p = `${f}-${g}-${this.#events.length}`;
     return this.add({ p, ph: 'inv', f, g, v }).add({ p, ph: 'info', f, g, err: 'UNAVAILABLE' });
   }
 
   /** Records a failed ack or nack. */
-  answerDead(f: 'ack' | 'return', g: string, ...v: string[]): this {
+  settleFailed(f: 'ack' | 'return', g: string, ...v: string[]): this {
     const p = `${f}-${g}`;
     return this.add({ p, ph: 'inv', f, g, v }).add({ p, ph: 'ok', f, g, r: { v: [] } });
   }

@@ -24,7 +24,7 @@ export const corruptorsOfKinds: readonly Corruptor[] = [
       editLogs(events, ({ v, off }) => v.length > 2 && v.splice(1, 1).length + off.splice(1, 1).length > 0),
   },
   {
-    name: 'the messages of one send are torn apart',
+    name: 'the messages of one send are not contiguous',
     id: 'C11',
     corrupt: (events, random) => {
       const sends = events.filter(({ f, ph, r }) => f === 'send' && ph === 'ok' && (r?.off?.length ?? 0) > 1);

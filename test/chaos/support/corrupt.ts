@@ -91,7 +91,7 @@ export const corruptors: readonly Corruptor[] = [
     corrupt: (events, random) => {
       const victim = pickValue(events, random, 'ok');
       if (victim === undefined) return false;
-      unsee(events, victim);
+      removeReceipts(events, victim);
       return true;
     },
   },
@@ -101,7 +101,7 @@ export const corruptors: readonly Corruptor[] = [
     corrupt: (events: HistoryEvent[], random: RunRandom) => {
       const victim = anyOf(neighbours(events), random)?.[0];
       if (victim === undefined) return false;
-      unsee(events, victim);
+      removeReceipts(events, victim);
       return true;
     },
   })),
@@ -244,7 +244,7 @@ export function anyOf<T>(items: readonly T[], random: RunRandom): T | undefined 
 }
 
 /** Removes a value from all receives. */
-function unsee(events: HistoryEvent[], value: string): void {
+function removeReceipts(events: HistoryEvent[], value: string): void {
   for (const event of events)
     if (event.f === 'poll' && event.r?.v?.[0] === value) event.r = { k: [], off: [], v: [] };
 }

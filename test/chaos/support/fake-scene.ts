@@ -8,10 +8,10 @@ import { HistoryRecorder } from '../../../chaos/history/recorder.ts';
 import type { FaultBuilder } from '../../../chaos/live/deployment/deployment.ts';
 import { FailoverMeter } from '../../../chaos/live/watch/failover.ts';
 import { RunLedger } from '../../../chaos/live/watch/ledger.ts';
-import type { Scene } from '../../../chaos/live/round.ts';
+import type { RoundContext } from '../../../chaos/live/round.ts';
 import type { BrokerStatus } from '../../../src/model/brokers.ts';
 
-export const wholeStatus: BrokerStatus = {
+export const healthyStatus: BrokerStatus = {
   name: 'b0',
   group: 'g',
   role: 'leader',
@@ -50,18 +50,18 @@ export function notedFault(notes: string[], name: string, parts: Partial<Fault> 
 }
 
 /** The environment of a round without a real cluster: three healthy brokers, of which the first is always the leader. */
-export async function fakeScene(
+export async function fakeRoundContext(
   t: ExecutionContext,
   faults: Readonly<Record<string, FaultBuilder>>,
-): Promise<Scene & { readonly told: readonly string[] }> {
-  const folder = await mkdtemp(join(tmpdir(), 'flotilla-scene-'));
+): Promise<RoundContext & { readonly logged: readonly string[] }> {
+  const folder = await mkdtemp(join(tmpdir(), 'flotilla-round-'));
   const recorder = await HistoryRecorder.create(join(folder, 'history.ndjson'));
   t.teardown(async () => {
     await recorder.close();
     await rm(folder, { recursive: true });
   });
   const nothing = async (): Promise<undefined> => undefined;
-  const told: string[] = [];
+  const logged: string[] = [];
   return {
     deployment: {
       brokers: [],
@@ -75,7 +75,7 @@ export async function fakeScene(
     },
     probe: {
       names: ['b0', 'b1', 'b2'],
-      status: async (name) => ({ ...wholeStatus, name, role: name === 'b0' ? 'leader' : 'follower' }),
+      status: async (name) => ({ ...healthyStatus, name, role: name === 'b0' ? 'leader' : 'follower' }),
       transferLeader: async () => 'b0',
     },
     random: new RunRandom(1),
@@ -83,7 +83,7 @@ export async function fakeScene(
     meter: new FailoverMeter(new RunLedger()),
     recorder,
     readyTimes: [],
-    log: (line) => told.push(line),
-    told,
+    log: (line) => logged.push(line),
+    logged,
   };
 }

@@ -104,20 +104,20 @@ export class LongRun {
         (pause === undefined ? begunAt : pause.atMs + pause.pauseMs) + 2 + this.#random.below(900) / 100;
       let process = freeAt.find(({ at }) => at < begunAt);
       if (process === undefined) freeAt.push((process = { id: `p${this.#processes++}`, at: 0 }));
-      const fate =
+      const outcome =
         pause === undefined ? 'ok' : this.#random.pick(['ok', 'ok', 'ok', 'info', 'fail'] as const);
       const value = `01${String(n).padStart(32, '0')}`;
       const p = process.id;
       process.at = endsAt;
       this.#at(begunAt, { p, ph: 'inv', f: 'send', v: [value], kind: 'normal' });
-      if (fate === 'ok') {
+      if (outcome === 'ok') {
         const { queue, offset } = this.#store(value, endsAt);
         const r = { k: [queue], off: [offset], attempts: pause === undefined ? 1 : 3 };
         this.#at(endsAt, { p, ph: 'ok', f: 'send', kind: 'normal', r, node: this.#random.pick(replicas) });
         continue;
       }
-      this.#at(endsAt, { p, ph: fate, f: 'send', kind: 'normal', err: 'gRPC 14 UNAVAILABLE' });
-      if (fate === 'info') process.id = `p${this.#processes++}`;
+      this.#at(endsAt, { p, ph: outcome, f: 'send', kind: 'normal', err: 'gRPC 14 UNAVAILABLE' });
+      if (outcome === 'info') process.id = `p${this.#processes++}`;
     }
   }
 

@@ -33,7 +33,7 @@ interface OpenSend {
   readonly shape: Shape;
   /** Where the model stored the values; undefined: refused or never stored. */
   stored: { k: number[]; off: number[] } | undefined;
-  readonly fate: 'ok' | 'fail' | 'info-stored' | 'info-lost';
+  readonly outcome: 'ok' | 'fail' | 'info-stored' | 'info-lost';
 }
 
 const queues = 3;
@@ -92,8 +92,8 @@ export class ReferenceModel {
     // A group that filters out part of a message group has no order to keep.
     const kind = shape === 'plain' ? this.#random.pick(kinds) : 'blue';
     this.#emit({ p: process, ph: 'inv', f: 'send', v: values, kind, ...this.#fieldsOf(shape) });
-    const fate = this.#random.pick(['ok', 'ok', 'ok', 'ok', 'fail', 'info-stored', 'info-lost'] as const);
-    const send: OpenSend = { process, values, kind, shape, stored: undefined, fate };
+    const outcome = this.#random.pick(['ok', 'ok', 'ok', 'ok', 'fail', 'info-stored', 'info-lost'] as const);
+    const send: OpenSend = { process, values, kind, shape, stored: undefined, outcome };
     // Half of the sends take effect at once, the others only when they end.
     if (!waiting.includes(shape) && this.#random.chance(50)) this.#store(send);
     return send;
@@ -111,11 +111,11 @@ export class ReferenceModel {
   #wake(): void {
     this.#time = Math.max(this.#time, this.#wakeAt);
     for (const send of this.#waiting) {
-      const { values, shape, fate } = send;
+      const { values, shape, outcome } = send;
       const isStored = shape === 'half' ? this.#endTransaction(values) : !this.#recall(values);
       if (!isStored) continue;
       this.#store(send);
-      if (fate === 'ok') this.#acked.push(...values);
+      if (outcome === 'ok') this.#acked.push(...values);
     }
   }
 
@@ -139,7 +139,7 @@ export class ReferenceModel {
   }
 
   #store(send: OpenSend): void {
-    if (send.stored !== undefined || send.fate === 'fail' || send.fate === 'info-lost') return;
+    if (send.stored !== undefined || send.outcome === 'fail' || send.outcome === 'info-lost') return;
     const { shape } = send;
     const queue = messageGroups.includes(shape) ? messageGroups.indexOf(shape) : this.#random.below(queues);
     const log = this.#logs[queue] ?? [];
@@ -155,21 +155,21 @@ export class ReferenceModel {
     const p = send.process;
     const waits = waiting.includes(send.shape);
     if (!waits) this.#store(send);
-    else if (send.fate === 'ok' || send.fate === 'info-stored') this.#waiting.push(send);
-    if (send.fate === 'fail') {
+    else if (send.outcome === 'ok' || send.outcome === 'info-stored') this.#waiting.push(send);
+    if (send.outcome === 'fail') {
       this.#emit({ p, ph: 'fail', f: 'send', err: 'OVERLOADED' });
       return processes;
     }
-    if (waits && send.fate === 'ok') {
+    if (waits && send.outcome === 'ok') {
       this.#emit({ p, ph: 'ok', f: 'send', r: { k: [-1], off: [-1] } });
       return processes;
     }
-    if (send.fate !== 'ok' || send.stored === undefined) {
+    if (send.outcome !== 'ok' || send.stored === undefined) {
       this.#emit({ p, ph: 'info', f: 'send', err: 'DEADLINE_EXCEEDED' });
       return processes.map((process) => (process === p ? `p${10 + this.#ids++}` : process));
     }
-    const told = this.#random.chance(50) ? send.stored.k : send.stored.k.map(() => -1);
-    this.#emit({ p, ph: 'ok', f: 'send', r: { k: told, off: send.stored.off } });
+    const reported = this.#random.chance(50) ? send.stored.k : send.stored.k.map(() => -1);
+    this.#emit({ p, ph: 'ok', f: 'send', r: { k: reported, off: send.stored.off } });
     this.#acked.push(...send.values);
     return processes;
   }

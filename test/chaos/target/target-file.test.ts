@@ -1,14 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { complaintAbout, fillIn } from '../../../chaos/live/deployment/foreign/template.ts';
+import { templateErrorOf, fillIn } from '../../../chaos/live/deployment/foreign/template.ts';
 import { parseTargetFile } from '../../../chaos/live/deployment/foreign/target-file.ts';
 import { FlotillaError } from '../../../src/errors/flotilla-error.ts';
 import { repoRoot } from '../../../src/proto/loader.ts';
 
 const kill = 'kill: { inject: "ssh {host} kill", heal: "ssh {host} start" }';
 
-function complaint(t: ExecutionContext, ...lines: readonly string[]): string {
+function errorOf(t: ExecutionContext, ...lines: readonly string[]): string {
   const error = t.throws(() => parseTargetFile(lines.join('\n'), 'staging.yaml'), {
     instanceOf: FlotillaError,
   });
@@ -27,32 +27,32 @@ test('a target file names the brokers and the commands that break them', (t) => 
 
 test('each mistake in a target file is reported with its line and key', (t) => {
   t.is(
-    complaint(t, 'namesrv: [a:1]', 'faults:', '  kill:', '    inject: stop it', '    heel: start it'),
+    errorOf(t, 'namesrv: [a:1]', 'faults:', '  kill:', '    inject: stop it', '    heel: start it'),
     'staging.yaml:3: faults.kill.heal: Invalid input: expected string, received undefined\n' +
       'staging.yaml:5: faults.kill.heel: unknown key',
   );
   t.is(
-    complaint(t, 'namesrv: [a:1]', 'faults:', `  ${kill}`, 'broker: x'),
+    errorOf(t, 'namesrv: [a:1]', 'faults:', `  ${kill}`, 'broker: x'),
     'staging.yaml:4: broker: unknown key',
   );
-  t.regex(complaint(t, 'namesrv: [a:1]', 'faults: [', 'x: {'), /^staging\.yaml:\d: not YAML: /);
-  t.is(complaint(t, 'faults:', `  ${kill}`), 'staging.yaml:1: specify either namesrv or brokers');
-  t.is(complaint(t, 'namesrv: [a]', 'faults:', `  ${kill}`), 'staging.yaml:1: namesrv.0: expected HOST:PORT');
-  t.is(complaint(t, 'namesrv: [a:1]', 'faults: {}'), 'staging.yaml:2: faults: at least one fault is needed');
+  t.regex(errorOf(t, 'namesrv: [a:1]', 'faults: [', 'x: {'), /^staging\.yaml:\d: not YAML: /);
+  t.is(errorOf(t, 'faults:', `  ${kill}`), 'staging.yaml:1: specify either namesrv or brokers');
+  t.is(errorOf(t, 'namesrv: [a]', 'faults:', `  ${kill}`), 'staging.yaml:1: namesrv.0: expected HOST:PORT');
+  t.is(errorOf(t, 'namesrv: [a:1]', 'faults: {}'), 'staging.yaml:2: faults: at least one fault is needed');
   t.is(
-    complaint(t, 'namesrv: [a:1]', 'timeout: 5', 'faults:', `  ${kill}`),
+    errorOf(t, 'namesrv: [a:1]', 'timeout: 5', 'faults:', `  ${kill}`),
     'staging.yaml:2: timeout: Invalid input: expected string, received number',
   );
   t.regex(
-    complaint(t, 'namesrv: [a:1]', 'faults:', '  Kill 9: { inject: a, heal: b }'),
+    errorOf(t, 'namesrv: [a:1]', 'faults:', '  Kill 9: { inject: a, heal: b }'),
     /^staging\.yaml:3: faults\.Kill 9: a fault name may contain only lowercase letters/,
   );
   t.regex(
-    complaint(t, 'namesrv: [a:1]', 'faults:', '  kill:', '    inject: ssh {hots} x', '    heal: y'),
+    errorOf(t, 'namesrv: [a:1]', 'faults:', '  kill:', '    inject: ssh {hots} x', '    heal: y'),
     /^staging\.yaml:4: faults\.kill\.inject: unknown placeholder \{hots\}; expected one of \{name\}/,
   );
   t.regex(
-    complaint(t, 'namesrv: [a:1]', 'faults:', '  pause: { inject: a, heal: b, check: c }'),
+    errorOf(t, 'namesrv: [a:1]', 'faults:', '  pause: { inject: a, heal: b, check: c }'),
     /^staging\.yaml:3: faults\.pause\.check: the harness measures pause itself/,
   );
 });
@@ -70,7 +70,7 @@ test('placeholders are filled in, and variables of the shell stay', (t) => {
     fillIn(command.replace("; awk '{print $1}'", ''), place, others),
     "for o in 10.0.0.2 10.0.0.3; do ssh fd00::1 'cut $o broker-0:10911 ${name} ${o}'; done",
   );
-  t.is(complaintAbout(command), undefined);
+  t.is(templateErrorOf(command), undefined);
 });
 
 test('the target files in the documentation are valid', (t) => {

@@ -14,7 +14,7 @@ import { silencingFaults } from './target-file.ts';
 const silenceMs = 3_000;
 /** How long a fault may take to have an effect after its command exits. */
 const silentWithinMs = 5_000;
-const askEveryMs = 50;
+const pollEveryMs = 50;
 
 /** The commands of a fault, filled in for one broker. */
 interface CommandFault {
@@ -78,7 +78,7 @@ async function silenceOf({
     const end = await admin.brokerStatus().catch((error: unknown) => error);
     if (end instanceof FlotillaError && end.code === 'UNREACHABLE')
       return { effective: true, evidence: `${name} does not respond` };
-    await sleep(askEveryMs);
+    await sleep(pollEveryMs);
   }
   return { effective: false, evidence: `${name} still responds` };
 }

@@ -2,7 +2,7 @@ import { FlotillaError } from '../../../../src/errors/flotilla-error.ts';
 import { AdminClient } from '../../../../src/client/admin/admin-client.ts';
 import type { Dialer } from '../../../../src/net/dialer.ts';
 import { splitAddress } from '../../../../src/net/address.ts';
-import { waitUntilWhole } from '../../watch/convergence.ts';
+import { waitUntilHealthy } from '../../watch/convergence.ts';
 import { waitForLeader } from '../../watch/leadership.ts';
 import { Probe } from '../../watch/probe.ts';
 import { WaitError } from '../../../host/wait.ts';
@@ -12,7 +12,7 @@ import type { BrokerStatus } from '../../../../src/model/brokers.ts';
 import type { BrokerGroupInfo } from '../../../../src/model/cluster.ts';
 
 /** How long to wait for the cluster to be healthy. This allows for one broker restart. */
-const wholeMs = 10_000;
+const healthyMs = 10_000;
 
 export interface Survey {
   readonly clusterName: string;
@@ -43,7 +43,7 @@ export async function survey(
       host: host ?? splitAddress(address).host,
     })) ?? placesOf(group, dialer);
   for (const place of places) checkPlace(place);
-  await whole(places, dialer);
+  await requireHealthy(places, dialer);
   return { clusterName, places };
 }
 
@@ -57,19 +57,19 @@ function placesOf({ brokers }: BrokerGroupInfo, dialer: Dialer): readonly Target
 }
 
 /** Verifies that the list has every member under its correct name, because every replica is read at the end and may become leader. */
-async function whole(places: readonly TargetBroker[], dialer: Dialer): Promise<void> {
+async function requireHealthy(places: readonly TargetBroker[], dialer: Dialer): Promise<void> {
   using probe = new Probe(places);
   try {
-    const leader = await waitForLeader(probe, { timeoutMs: wholeMs });
+    const leader = await waitForLeader(probe, { timeoutMs: healthyMs });
     for (const { name, clientAddress } of places) {
-      const answering = (await probe.status(name))?.name ?? name;
-      if (answering !== name) throw refusal(`the broker at ${clientAddress} is ${answering}, not ${name}`);
+      const actualName = (await probe.status(name))?.name ?? name;
+      if (actualName !== name) throw refusal(`the broker at ${clientAddress} is ${actualName}, not ${name}`);
     }
     const known = await membersOf(leader, places, dialer);
     const found = places.map(({ name }) => name);
     if (known.toSorted().join() !== found.toSorted().join())
       throw refusal(`its members are ${known.join(', ')}, but the run was given ${found.join(', ')}`);
-    await waitUntilWhole(probe, { timeoutMs: wholeMs });
+    await waitUntilHealthy(probe, { timeoutMs: healthyMs });
   } catch (error) {
     if (error instanceof WaitError) throw refusal(error.message);
     throw error;
@@ -90,6 +90,6 @@ async function membersOf(
 function refusal(why: string): FlotillaError {
   return new FlotillaError(
     'CHANGE_REFUSED',
-    `a run needs one complete broker group, and nothing was changed: ${why}`,
+    `a run needs exactly one healthy broker group; nothing was changed: ${why}`,
   );
 }

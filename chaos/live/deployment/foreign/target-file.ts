@@ -4,14 +4,14 @@ import { isMap, isScalar, LineCounter, parseDocument, type Document } from 'yaml
 import { z } from 'zod';
 import { parseDuration } from '../../../../src/config/units.ts';
 import { FlotillaError } from '../../../../src/errors/flotilla-error.ts';
-import { complaintAbout } from './template.ts';
+import { templateErrorOf } from './template.ts';
 
 /** The faults that count as effective when the broker stops responding to status requests. */
 export const silencingFaults = ['kill', 'stop', 'pause', 'isolate'] as const;
 
 const command = z.string().superRefine((text, context) => {
-  const complaint = text.trim() === '' ? 'the command is empty' : complaintAbout(text);
-  if (complaint !== undefined) context.addIssue({ code: 'custom', message: complaint });
+  const problem = text.trim() === '' ? 'the command is empty' : templateErrorOf(text);
+  if (problem !== undefined) context.addIssue({ code: 'custom', message: problem });
 });
 const address = z.string().regex(/^\S+:\d+$/u, 'expected HOST:PORT');
 const duration = z.string().transform((text, context) => {
@@ -99,7 +99,7 @@ export function parseTargetFile(text: string, origin: string): z.infer<typeof ta
   }
   const parsed = targetFile.safeParse(document.toJS() ?? {});
   if (parsed.success) return parsed.data;
-  const complaints = parsed.error.issues.flatMap((issue) => {
+  const problems = parsed.error.issues.flatMap((issue) => {
     const extra = issue.code === 'unrecognized_keys' ? issue.keys : [];
     const places = extra.length === 0 ? [issue.path] : extra.map((key) => [...issue.path, key]);
     return places.map((at) => {
@@ -108,7 +108,7 @@ export function parseTargetFile(text: string, origin: string): z.infer<typeof ta
       return `${origin}:${line}: ${at.length === 0 ? '' : `${at.join('.')}: `}${what}`;
     });
   });
-  throw new FlotillaError('CONFIG_INVALID', complaints.join('\n'));
+  throw new FlotillaError('CONFIG_INVALID', problems.join('\n'));
 }
 
 function reasonOf(issue: z.core.$ZodIssue): string {

@@ -21,7 +21,7 @@ function isPlaceholder(name: string): name is Placeholder {
 }
 
 /** Returns why a command's placeholders are invalid, or undefined if they are valid. */
-export function complaintAbout(command: string): string | undefined {
+export function templateErrorOf(command: string): string | undefined {
   const unknown = [...command.matchAll(pattern)]
     .map(([, name = '']) => name)
     .find((name) => !isPlaceholder(name));

@@ -8,11 +8,11 @@ import { idBytes } from '../../../client/messages.ts';
 import type { WorkloadTopic } from '../workload.ts';
 
 const batchSize = 32;
-const hiddenSeconds = 10;
+const invisibleSeconds = 10;
 const pollSeconds = 2;
 const receiveMs = 6_000;
 const responseMs = 3_000;
-const answerAttempts = 3;
+const ackAttempts = 3;
 const errorPauseMs = 50;
 
 interface ConsumerPlan {
@@ -49,11 +49,11 @@ export async function consume(
       queueId: 0,
       broker: target.broker,
       batchSize,
-      invisibleSeconds: hiddenSeconds,
+      invisibleSeconds: invisibleSeconds,
       pollSeconds,
       ...(plan.filter === undefined ? {} : { filter: plan.filter }),
     });
-    process.begin('poll', { g: plan.group, node: target.broker, hidden: hiddenSeconds * 1e9 });
+    process.begin('poll', { g: plan.group, node: target.broker, hidden: invisibleSeconds * 1e9 });
     const end = await target.client.receive(request, receiveMs);
     const messages = record(process, plan.topic.firstQueue, end);
     if (messages === undefined) {
@@ -62,7 +62,7 @@ export async function consume(
     }
     if (messages.length === 0) continue;
     ledger.received(plan.group, messages.map(receivedValue));
-    await answer({ process, plan, turn }, messages);
+    await settle({ process, plan, turn }, messages);
   }
 }
 
@@ -108,54 +108,55 @@ export function receivedValue(message: Pick<ReceivedMessage, 'messageId' | 'body
     : `${message.messageId}!${message.bodyStart}`;
 }
 
-interface Scene {
+interface SettleContext {
   readonly process: HistoryProcess;
   readonly plan: ConsumerPlan;
   readonly turn: number;
 }
 
-async function answer(scene: Scene, messages: readonly ReceivedMessage[]): Promise<void> {
-  const { choose } = scene.plan;
-  if (choose === undefined) return acknowledge(scene, messages);
+async function settle(context: SettleContext, messages: readonly ReceivedMessage[]): Promise<void> {
+  const { choose } = context.plan;
+  if (choose === undefined) return acknowledge(context, messages);
   const chosen = messages.map((message) => ({ message, choice: choose() }));
   const of = (wanted: Choice): ReceivedMessage[] =>
     chosen.filter(({ choice }) => choice === wanted).map(({ message }) => message);
-  await acknowledge(scene, of('acknowledge'));
-  for (const message of of('return')) await giveBack(scene, message);
+  await acknowledge(context, of('acknowledge'));
+  for (const message of of('return')) await giveBack(context, message);
 }
 
 /** Retries at other brokers if one does not respond. Messages that stay unacknowledged are redelivered. */
-async function acknowledge(scene: Scene, messages: readonly ReceivedMessage[]): Promise<void> {
+async function acknowledge(context: SettleContext, messages: readonly ReceivedMessage[]): Promise<void> {
   if (messages.length === 0) return;
-  const { process, plan, turn } = scene;
+  const { process, plan, turn } = context;
   const request = ackRequest(plan.group, plan.topic.name, messages);
   process.begin('ack', { g: plan.group, v: messages.map(receivedValue) });
   // An acknowledgement without a response may have taken effect, in which case the retry finds an invalid handle.
   let lost = false;
   // A consumer that is stopping still makes one attempt.
-  for (let attempt = 0; attempt < answerAttempts && (attempt === 0 || !plan.signal.aborted); attempt++) {
+  for (let attempt = 0; attempt < ackAttempts && (attempt === 0 || !plan.signal.aborted); attempt++) {
     const end = await targetAt(plan, turn + attempt).client.ack(request, responseMs);
     const codes =
       'response' in end && end.response.codes.length === messages.length ? end.response.codes : [];
     if (codes.length > 0 && codes.every((code) => code === okCode || code === deadHandleCode)) {
       const v = messages.filter((_, at) => codes[at] === okCode).map(receivedValue);
-      if (lost && v.length < messages.length) process.info('some may have counted before', { v });
+      if (lost && v.length < messages.length)
+        process.info('an earlier attempt may have acknowledged some messages', { v });
       else process.ok({ v });
       return;
     }
     lost = true;
     await sleep(errorPauseMs);
   }
-  process.info('no answer');
+  process.info('no response');
 }
 
 /** Makes a message available again immediately. There is no retry, because the lease expires anyway. */
-async function giveBack({ process, plan, turn }: Scene, message: ReceivedMessage): Promise<void> {
+async function giveBack({ process, plan, turn }: SettleContext, message: ReceivedMessage): Promise<void> {
   const value = receivedValue(message);
   process.begin('return', { g: plan.group, v: [value] });
   const request = returnRequest(plan.group, plan.topic.name, message.handle);
   const end = await targetAt(plan, turn).client.giveBack(request, responseMs);
   if ('response' in end && end.response.code === okCode) process.ok({ v: [value] });
   else if ('response' in end && end.response.code === deadHandleCode) process.ok({ v: [] });
-  else process.info('no answer');
+  else process.info('no response');
 }

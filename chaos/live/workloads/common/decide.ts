@@ -8,7 +8,7 @@ interface Decision {
   readonly f: 'withdraw' | 'commit' | 'rollback';
   readonly value: string;
   /** Returns the cluster's status code, or 0 if there was no response. */
-  readonly ask: (attempt: number) => Promise<number>;
+  readonly call: (attempt: number) => Promise<number>;
   /** The code that means that neither this nor an earlier attempt had an effect. */
   readonly refusal: number;
 }
@@ -16,12 +16,12 @@ interface Decision {
 /** Retries until the cluster reports whether the request took effect or the timeout expires, and records the outcome. */
 export async function decide(
   process: HistoryProcess,
-  { f, value, ask, refusal }: Decision,
+  { f, value, call, refusal }: Decision,
 ): Promise<'ok' | 'fail' | 'info'> {
   const deadline = performance.now() + operationMs;
   process.begin(f, { v: [value] });
   for (let attempt = 0; performance.now() < deadline; attempt++) {
-    const code = await ask(attempt);
+    const code = await call(attempt);
     if (code === okCode) {
       process.ok({});
       return 'ok';
@@ -32,6 +32,6 @@ export async function decide(
     }
     await sleep(retryPauseMs(attempt));
   }
-  process.info('no answer');
+  process.info('no response');
   return 'info';
 }

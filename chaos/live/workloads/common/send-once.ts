@@ -7,9 +7,9 @@ import type { RunLedger } from '../../watch/ledger.ts';
 export const operationMs = 10_000;
 
 /** One in this many stored sends is retried, as if the response had been lost. It must not be stored twice. */
-const forgetfulEvery = 50;
+const extraRetryEvery = 50;
 /** The delay before that retry, which lets other messages be stored in between. */
-const forgottenAfterMs = 100;
+const extraRetryAfterMs = 100;
 
 const retryPauseMsMin = 40;
 const retryPauseMsMax = 1_000;
@@ -35,13 +35,13 @@ export async function sendOnce(ledger: RunLedger, process: HistoryProcess, plan:
   const { values, fields = {} } = plan;
   const invokedAt = performance.now();
   process.begin('send', { v: [...values], ...fields });
-  const isForgetful = ++ledger.counts.sends % forgetfulEvery === 0;
+  const hasExtraRetry = ++ledger.counts.sends % extraRetryEvery === 0;
   const { end, broker, count } = await attempts(plan, invokedAt + operationMs, ledger);
   if (end.kind === 'ok') {
     // A delayed or half message has no position yet.
     const waits = fields.due !== undefined || fields.half === true;
-    const told = (places: readonly number[]): number[] => (waits ? places.map(() => -1) : [...places]);
-    process.ok({ k: told(end.queues), off: told(end.offsets), attempts: count }, broker);
+    const reported = (places: readonly number[]): number[] => (waits ? places.map(() => -1) : [...places]);
+    process.ok({ k: reported(end.queues), off: reported(end.offsets), attempts: count }, broker);
     const kind = fields.kind ?? '';
     ledger.acknowledged({
       values,
@@ -52,7 +52,7 @@ export async function sendOnce(ledger: RunLedger, process: HistoryProcess, plan:
       acknowledgedAt: performance.now(),
     });
     // Do not retry a delayed or half message, because it may be recalled or resolved in the meantime.
-    if (isForgetful && !waits) await sendAgain(plan);
+    if (hasExtraRetry && !waits) await sendAgain(plan);
   } else if (end.kind === 'refused') {
     process.fail(end.reason);
     ledger.counts.refused++;
@@ -64,7 +64,7 @@ export async function sendOnce(ledger: RunLedger, process: HistoryProcess, plan:
 }
 
 async function sendAgain({ values, routes: [home, other = home] }: SendPlan): Promise<void> {
-  await sleep(forgottenAfterMs);
+  await sleep(extraRetryAfterMs);
   await other?.send(values, attemptMs);
 }
 

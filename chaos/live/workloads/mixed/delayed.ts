@@ -4,7 +4,7 @@ import { recallRequest } from '../../../client/requests.ts';
 import { notFoundCode } from '../../../client/responses.ts';
 import { decide } from '../common/decide.ts';
 import { nameIn } from '../workload.ts';
-import { askInTurn, bodyBytes, sendRequest, type Traffic } from './traffic.ts';
+import { callInRotation, bodyBytes, sendRequest, type Traffic } from './traffic.ts';
 
 const kind = 'delayed';
 const delayMsMin = 200;
@@ -37,13 +37,13 @@ export function delayedTraffic(run: string): Traffic {
       if (!isRecalled || handle === '') return;
       await sleep(recallAfterMs);
       const recall = recallRequest(topic.name, handle);
-      const fate = await decide(turn.process, {
+      const outcome = await decide(turn.process, {
         f: 'withdraw',
         value,
-        ask: askInTurn(turn, async (client, timeoutMs) => client.recall(recall, timeoutMs)),
+        call: callInRotation(turn, async (client, timeoutMs) => client.recall(recall, timeoutMs)),
         refusal: notFoundCode,
       });
-      if (fate !== 'fail') turn.ledger.withdrawn(kind, value);
+      if (outcome !== 'fail') turn.ledger.withdrawn(kind, value);
     },
   };
 }

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { splitAddress } from '../../../../src/net/address.ts';
-import { Line } from '../../../client/line.ts';
+import { CuttableProxy } from '../../../client/line.ts';
 import { MessagingClient } from '../../../client/messaging-client.ts';
 import type { RunRandom } from '../../../history/random.ts';
 import { consume } from '../common/consumer.ts';
@@ -32,9 +32,9 @@ export async function guests(
     const { name: broker, clientAddress, dialer } = random.pick(brokers);
     const isBroken = random.chance(breakPercent);
     const stayMs = stayMsMin + random.below(stayMsMore);
-    await using line = await Line.open(clientAddress);
+    await using proxy = await CuttableProxy.open(clientAddress);
     using client = new MessagingClient(
-      line.address,
+      proxy.address,
       nameIn(run, `chaos@${group.name}@guest-${number}`),
       dialer,
       splitAddress(clientAddress).host,
@@ -53,10 +53,10 @@ export async function guests(
     if (isBroken) {
       holds = true;
       await sleep(holdMs);
-      line.cut();
+      proxy.cut();
     }
     leaving.abort();
     await consumed;
-    if (!isBroken) await client.goodbye();
+    if (!isBroken) await client.notifyTermination();
   }
 }

@@ -26,7 +26,7 @@ const consumersPerGroup = 3;
 /** Percentage of operations that use the TypeScript SDK. */
 const sdkPercent = 10;
 /** How many of 1,000 received messages are left unacknowledged, and how many are given back. */
-const leftAlone = 3;
+const unsettled = 3;
 const givenBack = 10;
 
 export const mixed: WorkloadKind = {
@@ -130,8 +130,8 @@ class MixedWorkload implements Workload {
     const choose = (): Choice => {
       const draw = random.below(1_000);
       // After the load ends, consumers acknowledge every message.
-      if (this.#loadEnds.signal.aborted || draw >= leftAlone + givenBack) return 'acknowledge';
-      return draw < leftAlone ? 'leave' : 'return';
+      if (this.#loadEnds.signal.aborted || draw >= unsettled + givenBack) return 'acknowledge';
+      return draw < unsettled ? 'leave' : 'return';
     };
     const plan = {
       group: name,

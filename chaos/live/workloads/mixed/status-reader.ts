@@ -10,19 +10,19 @@ import type { Traffic } from './traffic.ts';
 const pauseMs = 150;
 const timeoutMs = 2_000;
 
-interface Question {
+interface StatusQuery {
   readonly f: EventFunction;
   readonly topic: WorkloadTopic;
   readonly fields: OperationFields;
   /** One history process for each known queue id, because one response covers all queues. */
   readonly processes: Map<number, HistoryProcess>;
-  readonly ask: (admin: AdminClient) => Promise<Iterable<readonly [queueId: number, result: EventResult]>>;
+  readonly read: (admin: AdminClient) => Promise<Iterable<readonly [queueId: number, result: EventResult]>>;
 }
 
 /** Polls the brokers in rotation for queue bounds and consumer group offsets (C13, C15, C16). */
 export class StatusReader implements AsyncDisposable {
   readonly #admins: readonly AdminClient[];
-  readonly #questions: readonly Question[];
+  readonly #queries: readonly StatusQuery[];
   readonly #abort = new AbortController();
   readonly #ended: Promise<void>;
 
@@ -35,7 +35,7 @@ export class StatusReader implements AsyncDisposable {
       ({ clientAddress, dialer = plainDialer }) =>
         new AdminClient({ addresses: [clientAddress], timeoutMs, dialer }),
     );
-    this.#questions = traffics.flatMap(({ topic, groups }) => [
+    this.#queries = traffics.flatMap(({ topic, groups }) => [
       boundsOf(topic),
       ...groups.map(({ name }) => progressOf(topic, name)),
     ]);
@@ -51,9 +51,9 @@ export class StatusReader implements AsyncDisposable {
   async #run(newProcess: () => HistoryProcess): Promise<void> {
     const { signal } = this.#abort;
     for (let turn = 0; !signal.aborted; turn++) {
-      const admin = this.#admins[Math.floor(turn / this.#questions.length) % this.#admins.length];
-      const question = this.#questions[turn % this.#questions.length];
-      if (admin !== undefined && question !== undefined) await put(question, admin, newProcess);
+      const admin = this.#admins[Math.floor(turn / this.#queries.length) % this.#admins.length];
+      const query = this.#queries[turn % this.#queries.length];
+      if (admin !== undefined && query !== undefined) await runQuery(query, admin, newProcess);
       await sleep(pauseMs, undefined, { signal }).catch(() => undefined);
     }
   }
@@ -63,15 +63,15 @@ export class StatusReader implements AsyncDisposable {
  * Runs one query. Topics can spread to more broker groups, so a new queue is recorded from the query after the one that revealed
  * it.
  */
-async function put(
-  { f, topic, fields, processes, ask }: Question,
+async function runQuery(
+  { f, topic, fields, processes, read }: StatusQuery,
   admin: AdminClient,
   newProcess: () => HistoryProcess,
 ): Promise<void> {
   for (const [queueId, process] of processes) process.begin(f, { ...fields, k: topic.firstQueue + queueId });
-  let why = 'not told';
+  let why = 'not in the response';
   try {
-    for (const [queueId, result] of await ask(admin)) {
+    for (const [queueId, result] of await read(admin)) {
       const process = processes.get(queueId);
       if (process === undefined) processes.set(queueId, newProcess());
       else process.ok(result);
@@ -83,13 +83,13 @@ async function put(
   for (const process of processes.values()) if (process.busy) process.fail(why);
 }
 
-function boundsOf(topic: WorkloadTopic): Question {
+function boundsOf(topic: WorkloadTopic): StatusQuery {
   return {
     f: 'bounds',
     topic,
     fields: {},
     processes: new Map(),
-    ask: async (admin) => {
+    read: async (admin) => {
       const { queues } = await admin.describeTopic(topic.name);
       return queues.map(({ queueId, minOffset, maxOffset }) => [
         queueId,
@@ -99,13 +99,13 @@ function boundsOf(topic: WorkloadTopic): Question {
   };
 }
 
-function progressOf(topic: WorkloadTopic, group: string): Question {
+function progressOf(topic: WorkloadTopic, group: string): StatusQuery {
   return {
     f: 'progress',
     topic,
     fields: { g: group },
     processes: new Map(),
-    ask: async (admin) => {
+    read: async (admin) => {
       const { queues } = await admin.describeGroup(group);
       return queues
         .filter((queue) => queue.topic === topic.name)

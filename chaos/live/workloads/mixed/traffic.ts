@@ -81,13 +81,13 @@ export async function sendPack(
 const callMs = 3_000;
 
 /** Returns a request function for `decide` that sends each attempt to the next broker. */
-export function askInTurn(
+export function callInRotation(
   { clients }: Turn,
   call: (client: MessagingClient, timeoutMs: number) => Promise<CallEnd<ReceivedStatus>>,
 ): (attempt: number) => Promise<number> {
   return async (attempt) => {
     const target = clients[attempt % clients.length];
-    if (target === undefined) throw new Error('a decision needs a client');
+    if (target === undefined) throw new Error('a recall, commit or rollback needs a client');
     const end = await call(target.client, callMs);
     return 'response' in end ? end.response.code : 0;
   };

@@ -5,7 +5,7 @@ import { endTransactionRequest } from '../../../client/requests.ts';
 import { invalidTransactionCode } from '../../../client/responses.ts';
 import { decide } from '../common/decide.ts';
 import { nameIn } from '../workload.ts';
-import { askInTurn, bodyBytes, sendRequest, type Traffic, type Turn } from './traffic.ts';
+import { callInRotation, bodyBytes, sendRequest, type Traffic, type Turn } from './traffic.ts';
 
 const kind = 'transaction';
 const workMs = 500;
@@ -43,14 +43,14 @@ export function transactionTraffic(run: string): Traffic {
       const transactionId = end.kind === 'ok' ? (end.transactionIds?.[0] ?? '') : '';
       if (isLeftOpen || transactionId === '') return;
       await sleep(endsAfterMs);
-      for (const asked of isContradicted ? [resolution, other[resolution]] : [resolution]) {
-        const fate = await endTransaction(turn, {
+      for (const requested of isContradicted ? [resolution, other[resolution]] : [resolution]) {
+        const outcome = await endTransaction(turn, {
           topic: topic.name,
           value,
           transactionId,
-          resolution: asked,
+          resolution: requested,
         });
-        if (asked === 'commit' && fate === 'ok') ledger.expected(kind, value);
+        if (requested === 'commit' && outcome === 'ok') ledger.expected(kind, value);
       }
     },
   };
@@ -70,7 +70,7 @@ async function endTransaction(
   return decide(turn.process, {
     f: resolution,
     value,
-    ask: askInTurn(turn, async (client, timeoutMs) => client.endTransaction(request, timeoutMs)),
+    call: callInRotation(turn, async (client, timeoutMs) => client.endTransaction(request, timeoutMs)),
     refusal: invalidTransactionCode,
   });
 }

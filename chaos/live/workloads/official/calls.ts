@@ -48,7 +48,7 @@ export interface Calls {
   send: [{ readonly producer: number; readonly message: OutgoingMessage }, SentMessage];
   /** Ends the transaction of a half message. */
   end: [{ readonly value: string; readonly resolution: Resolution }, null];
-  receive: [{ readonly consumer: number; readonly hiddenMs: number }, readonly ClientDelivery[]];
+  receive: [{ readonly consumer: number; readonly invisibleMs: number }, readonly ClientDelivery[]];
   /** Acknowledges a message from the consumer's last receive. */
   ack: [{ readonly consumer: number; readonly value: string }, null];
 }

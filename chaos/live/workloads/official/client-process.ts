@@ -94,10 +94,10 @@ class Clients {
       this.#transactions.delete(value);
       return null;
     },
-    receive: async ({ consumer: number, hiddenMs }) => {
+    receive: async ({ consumer: number, invisibleMs }) => {
       const consumer = this.#consumers.get(number);
       if (consumer === undefined) throw new TypeError(`consumer ${number} is not running`);
-      const views = await consumer.receive(batchSize, hiddenMs);
+      const views = await consumer.receive(batchSize, invisibleMs);
       const deliveries = views.map(deliveryOf);
       this.#received.set(number, new Map(views.map((view, at) => [deliveries[at]?.value ?? '', view])));
       return deliveries;
@@ -162,7 +162,7 @@ async function started<T extends Producer | SimpleConsumer | PushConsumer>(make:
   }
 }
 
-async function answer<K extends CallName>(
+async function respond<K extends CallName>(
   clients: Clients,
   { id, call, args }: { id: number; call: K; args: Calls[K][0] },
 ): Promise<void> {
@@ -178,7 +178,7 @@ if (process.send !== undefined) {
   process.once('disconnect', () => process.kill(process.pid, 'SIGKILL'));
   process.once('message', (setup: ClientSetup) => {
     const clients = new Clients();
-    process.on('message', (request: ClientRequest) => void answer(clients, request));
+    process.on('message', (request: ClientRequest) => void respond(clients, request));
     void clients.startup(setup).then(() => report({ kind: 'ready' }));
   });
 }

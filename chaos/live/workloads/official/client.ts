@@ -85,7 +85,7 @@ export class OfficialClient implements AsyncDisposable {
     });
     this.#child = child;
     child.send(this.#setup, () => undefined);
-    child.on('message', (report: ClientReport) => this.#hear(report));
+    child.on('message', (report: ClientReport) => this.#onReport(report));
     child.once('exit', () => {
       this.#gone();
       this.#events.ended();
@@ -93,7 +93,7 @@ export class OfficialClient implements AsyncDisposable {
     });
   }
 
-  #hear(report: ClientReport): void {
+  #onReport(report: ClientReport): void {
     if (report.kind === 'ready') this.#isReady = true;
     else if (report.kind === 'consumed') this.#events.consumed(report.consumer, report.delivery);
     else if (report.kind === 'checked') this.#events.checked(report.value);

@@ -23,7 +23,7 @@ const delayMsMin = 500;
 const delayMsMore = 3_000;
 const openPercent = 5;
 const rollbackPercent = 25;
-const hiddenMs = 10_000;
+const invisibleMs = 10_000;
 const errorPauseMs = 100;
 
 /** Each topic has one queue, because the client does not expose a message's queue. */
@@ -198,13 +198,13 @@ class OfficialWorkload implements Workload {
     process: HistoryProcess,
     { kind, value, resolution }: { kind: string; value: string; resolution: Resolution },
   ): Promise<void> {
-    const fate = await decide(process, {
+    const outcome = await decide(process, {
       f: resolution,
       value,
-      ask: async () => codeOf(await client.call('end', { value, resolution })),
+      call: async () => codeOf(await client.call('end', { value, resolution })),
       refusal: invalidTransactionCode,
     });
-    if (resolution === 'commit' && fate === 'ok') this.#deps.ledger.expected(kind, value);
+    if (resolution === 'commit' && outcome === 'ok') this.#deps.ledger.expected(kind, value);
   }
 
   /** Runs the receive and acknowledge loop of a simple consumer. */
@@ -218,8 +218,8 @@ class OfficialWorkload implements Workload {
         await sleep(errorPauseMs);
         continue;
       }
-      process.begin('poll', { g: group, hidden: hiddenMs * 1e6 });
-      const end = await client.call('receive', { consumer: number, hiddenMs });
+      process.begin('poll', { g: group, hidden: invisibleMs * 1e6 });
+      const end = await client.call('receive', { consumer: number, invisibleMs });
       if (end.kind !== 'done') {
         process.info(end.text);
         await sleep(errorPauseMs);
@@ -235,7 +235,7 @@ class OfficialWorkload implements Workload {
       );
       const v = values.filter((_, at) => codes[at] === okCode);
       if (codes.every((code) => code === okCode || code === deadHandleCode)) process.ok({ v });
-      else process.info('some were not answered', { v });
+      else process.info('some acknowledgements got no response', { v });
     }
   }
 
@@ -248,13 +248,13 @@ class OfficialWorkload implements Workload {
     this.#listener.ok(sightingOf([delivery], of));
     this.#deps.ledger.received(g, [delivery.value]);
     this.#listener.begin('ack', { g, v: [delivery.value] });
-    this.#listener.info('the client does not tell');
+    this.#listener.info('the client does not report the outcome');
   }
 
   /** The client commits itself, and does not report the outcome. */
   #checked(value: string): void {
     this.#listener.begin('commit', { v: [value] });
-    this.#listener.info('the client does not tell');
+    this.#listener.info('the client does not report the outcome');
   }
 }
 

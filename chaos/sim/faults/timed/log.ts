@@ -22,9 +22,9 @@ interface Page {
 export function holeInTail(context: FaultContext): void {
   withRoles(context, ({ follower }) => {
     follower.stallMs = slowSyncMs;
-    context.later(slowSyncMs, function strike() {
+    context.later(slowSyncMs, function injectAndHeal() {
       const page = firstOfUnsyncedBatches(follower);
-      if (page === undefined) return context.later(slowSyncMs, strike);
+      if (page === undefined) return context.later(slowSyncMs, injectAndHeal);
       const { file, position } = page;
       context.cluster.effect('holeInTail');
       follower.crash();
