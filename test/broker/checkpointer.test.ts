@@ -109,5 +109,5 @@ test('a checkpoint that waits for the disk is written as soon as its entries are
   disk.durable = 8;
   await pass(500);
   t.is(store.persistedIndex, toIndex(7));
-  t.deepEqual(store.begun, [toIndex(7)], 'no other one was begun meanwhile');
+  t.deepEqual(store.begun, [toIndex(7)], 'no other checkpoint was started in the meantime');
 });

@@ -139,7 +139,7 @@ test('the leader logs the new address of a moved member, and its own configured 
   t.deepEqual(
     node.proposed,
     [{ version: 2, members: moved }],
-    'nobody has found c in the place that the file tells',
+    'c has not been found at the address in the file',
   );
   node.config = { version: 2, members: moved };
   clock.advance(5000);
@@ -151,7 +151,7 @@ test('a group upgrades its format once all disks, including those of learners, w
   const { clock, node, formats } = setUp(members);
   formats.set('a', 2).set('b', 2);
   clock.advance(5000);
-  t.deepEqual(node.proposed, [], 'c has told nothing');
+  t.deepEqual(node.proposed, [], 'c has reported nothing');
   formats.set('c', 1);
   clock.advance(5000);
   t.deepEqual(node.proposed, [], 'an older program could open the disk of c');

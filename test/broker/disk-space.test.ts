@@ -21,7 +21,7 @@ interface Rig {
 function rig(t: ExecutionContext): Rig {
   const dir = mkdtempSync(join(tmpdir(), 'flotilla-space-'));
   t.teardown(() => rmSync(dir, { recursive: true, force: true }));
-  const made: Rig = {
+  const created: Rig = {
     dir,
     ballast: join(dir, 'ballast'),
     used: 10,
@@ -29,13 +29,13 @@ function rig(t: ExecutionContext): Rig {
     disk: {
       ...systemDisk,
       openAsync: (path, mode) =>
-        made.fails
+        created.fails
           ? Promise.reject(Object.assign(new Error('ENOSPC: no space left'), { code: 'ENOSPC' }))
           : systemDisk.openAsync(path, mode),
-      space: () => ({ freeBytes: (100 - made.used) * (4 << 20), totalBytes: 400 << 20 }),
+      space: () => ({ freeBytes: (100 - created.used) * (4 << 20), totalBytes: 400 << 20 }),
     },
   };
-  return made;
+  return created;
 }
 
 async function until(t: ExecutionContext, clock: FakeClock, condition: () => boolean): Promise<void> {
@@ -48,19 +48,19 @@ async function until(t: ExecutionContext, clock: FakeClock, condition: () => boo
 }
 
 test('S16 each disk limit is reported once, and is cleared only well below its threshold', async (t) => {
-  const made = rig(t);
+  const created = rig(t);
   const clock = new FakeClock();
   const levels: string[] = [];
   await using space = new DiskSpace({
-    disk: made.disk,
+    disk: created.disk,
     clock,
-    dir: made.dir,
+    dir: created.dir,
     settings: { ...settings, ballastBytes: 0 },
     logger: silentSink,
     onLevel: (level) => levels.push(level),
   });
   const at = (used: number): string => {
-    made.used = used;
+    created.used = used;
     clock.advance(1000);
     t.is(space.usedPercent.toFixed(3), used.toFixed(3));
     return space.level;
@@ -86,39 +86,39 @@ test('S16 each disk limit is reported once, and is cleared only well below its t
 });
 
 test('S16 the ballast is released at the hard limit and restored when space is free', async (t) => {
-  const made = rig(t);
+  const created = rig(t);
   const clock = new FakeClock();
   await using space = new DiskSpace({
-    disk: made.disk,
+    disk: created.disk,
     clock,
-    dir: made.dir,
+    dir: created.dir,
     settings,
     logger: silentSink,
     onLevel: () => undefined,
   });
   const whole = (): boolean =>
-    existsSync(made.ballast) && statSync(made.ballast).size === settings.ballastBytes;
+    existsSync(created.ballast) && statSync(created.ballast).size === settings.ballastBytes;
   await until(t, clock, whole);
-  made.used = 92;
+  created.used = 92;
   clock.advance(1000);
   t.is(space.level, 'soft');
   t.true(whole());
-  made.used = 96;
+  created.used = 96;
   clock.advance(1000);
-  await until(t, clock, () => !existsSync(made.ballast));
-  made.used = 20;
+  await until(t, clock, () => !existsSync(created.ballast));
+  created.used = 20;
   await until(t, clock, whole);
 });
 
 test('the ballast takes at most 1% of a small disk, and is not retried if the disk refuses it', async (t) => {
-  const made = rig(t);
+  const created = rig(t);
   const clock = new FakeClock();
-  made.fails = true;
+  created.fails = true;
   const warnings: string[] = [];
   await using space = new DiskSpace({
-    disk: made.disk,
+    disk: created.disk,
     clock,
-    dir: made.dir,
+    dir: created.dir,
     settings: { ...settings, ballastBytes: 1 << 30 },
     logger: { ...silentSink, warn: (_fields, message) => warnings.push(message) },
     onLevel: () => undefined,
@@ -127,20 +127,20 @@ test('the ballast takes at most 1% of a small disk, and is not retried if the di
   for (let i = 0; i < 200; i++) clock.advance(20);
   await new Promise((resolve) => setImmediate(resolve));
   t.is(warnings.length, 1);
-  made.fails = false;
-  made.used = 91;
+  created.fails = false;
+  created.used = 91;
   clock.advance(1000);
-  made.used = 10;
-  await until(t, clock, () => existsSync(made.ballast) && statSync(made.ballast).size === 4 << 20);
+  created.used = 10;
+  await until(t, clock, () => existsSync(created.ballast) && statSync(created.ballast).size === 4 << 20);
   t.is(space.level, 'none');
 });
 
 test('startup on a full disk releases the ballast first', async (t) => {
-  const made = rig(t);
-  systemDisk.open(made.ballast, 'createNew').close();
-  await makeRoom(made.disk, made.dir, settings);
-  t.true(existsSync(made.ballast));
-  made.used = 97;
-  await makeRoom(made.disk, made.dir, settings);
-  t.false(existsSync(made.ballast));
+  const created = rig(t);
+  systemDisk.open(created.ballast, 'createNew').close();
+  await makeRoom(created.disk, created.dir, settings);
+  t.true(existsSync(created.ballast));
+  created.used = 97;
+  await makeRoom(created.disk, created.dir, settings);
+  t.false(existsSync(created.ballast));
 });

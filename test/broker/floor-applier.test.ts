@@ -21,7 +21,7 @@ interface Rig {
   /** The current contents of this disk. */
   readonly disk: { persistedIndex: Index; image: boolean; floorMoving: boolean };
   /** Advances the clock by one check interval. */
-  readonly look: () => Promise<void>;
+  readonly runCheck: () => Promise<void>;
 }
 
 function open(t: ExecutionContext): Rig {
@@ -63,31 +63,31 @@ function open(t: ExecutionContext): Rig {
     onAdvanced: () => void done.push('core'),
     onFailed: (error) => t.fail(error.message),
   });
-  const look = async (): Promise<void> => {
+  const runCheck = async (): Promise<void> => {
     clock.advance(500);
     for (let i = 0; i < 20; i++) await Promise.resolve();
     clock.advance(1);
   };
   t.teardown(() => reconciler[Symbol.asyncDispose]());
-  return { done, disk, look };
+  return { done, disk, runCheck };
 }
 
 test('S9 the log drops a prefix once, and then the files that point into it are deleted', async (t) => {
-  const { done, look } = open(t);
-  await look();
-  await look();
+  const { done, runCheck } = open(t);
+  await runCheck();
+  await runCheck();
   t.deepEqual(done, ['log', 'core', 'files']);
 });
 
 test('S9 S11 I11 the floor advances only when this disk has everything needed to restart from it', async (t) => {
   for (const lacking of [{ persistedIndex: toIndex(9) }, { image: false }, { floorMoving: true }]) {
-    const { done, disk, look } = open(t);
+    const { done, disk, runCheck } = open(t);
     const before = { ...disk };
     Object.assign(disk, lacking);
-    await look();
+    await runCheck();
     t.deepEqual(done, [], JSON.stringify(lacking));
     Object.assign(disk, before);
-    await look();
+    await runCheck();
     t.is(done[0], 'log', JSON.stringify(lacking));
   }
 });

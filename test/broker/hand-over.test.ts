@@ -31,7 +31,7 @@ test('R52 leadership goes to the reachable voter with the longest log', async (t
     clock.advance(limitMs - 1);
     node.become('follower', target);
     t.true(await moved);
-    t.is(clock.pending, 0, 'the limit is taken back');
+    t.is(clock.pending, 0, 'the limit is lifted');
   }
 });
 
@@ -51,11 +51,11 @@ test('a drained voter is tried last', async (t) => {
 
 test('the wait for a target that never takes over ends at the timeout', async (t) => {
   const { clock, run } = setUp();
-  let answer: boolean | undefined;
-  const moved = run().then((value) => (answer = value));
+  let result: boolean | undefined;
+  const moved = run().then((value) => (result = value));
   clock.advance(limitMs - 1);
   await Promise.resolve();
-  t.is(answer, undefined);
+  t.is(result, undefined);
   clock.advance(1);
   t.false(await moved);
 });

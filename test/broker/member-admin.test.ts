@@ -50,13 +50,13 @@ function setUp(
 const refusal = (outcome: Outcome<unknown>): string =>
   outcome.kind === 'refused' ? `${outcome.code} ${outcome.message}` : outcome.kind;
 const force = { force: true };
-const careful = { force: false };
+const unforced = { force: false };
 
 test('only the leader serves requests; other members name the leader', async (t) => {
   const { admin, node, limits } = setUp([voter('a'), voter('b'), voter('c')]);
   node.become('follower', 'b');
   t.regex(refusal(admin.members()), /^NOT_LEADER .*the leader is "b"/);
-  t.regex(refusal(await admin.remove('c', careful, limits)), /^NOT_LEADER/);
+  t.regex(refusal(await admin.remove('c', unforced, limits)), /^NOT_LEADER/);
   t.regex(refusal(await admin.add({ name: 'd', address: 'd:1' }, limits)), /^NOT_LEADER/);
   t.deepEqual(node.proposed, []);
 });
@@ -119,7 +119,7 @@ test('a learner is promoted, and refusals of the core are explained', async (t) 
   const { admin, node, limits } = setUp([voter('a'), voter('b'), voter('c'), learner('d')]);
   await admin.promote('d', limits);
   t.deepEqual(node.proposed[0]?.members.at(-1), voter('d'));
-  t.is((await admin.promote('b', limits)).kind, 'done', 'a voter is one');
+  t.is((await admin.promote('b', limits)).kind, 'done', 'the member is already a voter');
   t.regex(refusal(await admin.promote('x', limits)), /^MEMBER_NOT_FOUND .*a, b, c, d/);
   node.changeOutcome = { kind: 'refused', reason: 'learnerBehind' };
   t.regex(refusal(await admin.promote('d', limits)), /^CHANGE_PENDING .*catching up/);
@@ -142,7 +142,7 @@ test('R57 a removal is refused if the group could not commit it, and by default 
   ];
   for (const [members, down, name, expected] of cases) {
     const { admin, node, limits } = setUp(members, down);
-    t.regex(refusal(await admin.remove(name, careful, limits)), expected, `${name} of ${members.length}`);
+    t.regex(refusal(await admin.remove(name, unforced, limits)), expected, `${name} of ${members.length}`);
     t.is(node.proposed.length, expected.test('done') ? 1 : 0);
   }
   const risky = setUp(five.slice(0, 3));
@@ -191,7 +191,7 @@ test('a member can be drained and undrained once all members support draining', 
   t.regex(refusal(await admin.transferLeader('b', limits)), /^CHANGE_REFUSED .*"b" is drained/);
   others.gap = 'upgrade all NameServers';
   t.regex(refusal(await admin.setMode('c', 'drained', limits)), /^CHANGE_REFUSED .*all NameServers/);
-  t.is((await admin.setMode('b', 'open', limits)).kind, 'done', 'the way back is always open');
+  t.is((await admin.setMode('b', 'open', limits)).kind, 'done', 'the change can always be reverted');
   t.deepEqual(node.proposed.slice(1), [{ version: 3, members, format }]);
   t.regex(refusal(await admin.setMode('x', 'open', limits)), /^MEMBER_NOT_FOUND/);
   const mixed = setUp(members, [], { old: ['c'] });
@@ -219,12 +219,12 @@ test('leadership goes to the requested or the best member, or the error gives th
 test('a request that times out reports an unknown outcome', async (t) => {
   const { admin, node, clock } = setUp([voter('a'), voter('b'), voter('c')]);
   node.changeConfig = () => new Promise(() => undefined);
-  const asked = admin.add(
+  const adding = admin.add(
     { name: 'd', address: 'd:1' },
     { deadlineMs: clock.monotonicMs() + 500, signal: new AbortController().signal },
   );
   clock.advance(501);
-  t.like(await asked, { kind: 'unknown' });
+  t.like(await adding, { kind: 'unknown' });
 });
 
 test('R61 forced recovery requires a lost majority, and first reports what the broker holds', async (t) => {
@@ -245,7 +245,7 @@ test('R61 forced recovery requires a lost majority, and first reports what the b
     node.aloneRefusal = aloneRefusal;
     const seen = await admin.survivor();
     t.is(seen.kind === 'done' && seen.value.obstacle === undefined, expected.test('done'), String(expected));
-    t.deepEqual(node.proposed, [], 'a look changes nothing');
+    t.deepEqual(node.proposed, [], 'a dry run changes nothing');
     if (expected.test('done')) node.become('leader', 'a');
     t.regex(refusal(await admin.recover(limits)), expected);
     t.deepEqual(

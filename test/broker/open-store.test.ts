@@ -91,7 +91,7 @@ function lead({ store, log }: Opened): { session: LeaderSession; settle: () => v
 }
 
 /** Creates a closed, checkpointed data directory with a few hundred messages in two queues, and returns its contents too. */
-async function filled(t: ExecutionContext): Promise<{ dir: string; said: string }> {
+async function filled(t: ExecutionContext): Promise<{ dir: string; snapshot: string }> {
   const dir = tempDir(t);
   const opened = await open(dir);
   const { store, log } = opened;
@@ -109,13 +109,13 @@ async function filled(t: ExecutionContext): Promise<{ dir: string; said: string 
   await log.durable();
   session.resign();
   await store.checkpoint(toIndex(log.last));
-  const said = await say(opened);
+  const snapshot = await snapshotOf(opened);
   await close(opened);
-  return { dir, said };
+  return { dir, snapshot };
 }
 
 /** The state and every message of every queue. */
-async function say({ store }: Opened): Promise<string> {
+async function snapshotOf({ store }: Opened): Promise<string> {
   const lines = [store.state.dump()];
   for (let queueId = 0; queueId < plain.queues; queueId++)
     for (let offset = 0; ;) {
@@ -136,7 +136,7 @@ const queueFile = (dir: string, queueId: number): string =>
   join(dir, 'consumequeue', plain.name, String(queueId), '0'.repeat(20));
 
 test('B64 a missing or truncated ConsumeQueue is rebuilt from the log', async (t) => {
-  const { dir, said } = await filled(t);
+  const { dir, snapshot } = await filled(t);
   const damages: Record<string, (copy: string) => void> = {
     'one file is gone': (copy) => rmSync(queueFile(copy, 0)),
     'one queue is gone': (copy) => rmSync(join(copy, 'consumequeue', plain.name, '1'), { recursive: true }),
@@ -153,19 +153,19 @@ test('B64 a missing or truncated ConsumeQueue is rebuilt from the log', async (t
     damage(copy);
     const opened = await open(copy);
     t.is(opened.errors.length, 1, what);
-    t.is(await say(opened), said, what);
+    t.is(await snapshotOf(opened), snapshot, what);
     await opened.store.checkpoint(toIndex(opened.log.last));
     await close(opened);
     t.true(existsSync(join(paths.quarantine(copy), 'state')));
     const again = await open(copy);
     t.deepEqual(again.errors, [], what);
-    t.is(await say(again), said, what);
+    t.is(await snapshotOf(again), snapshot, what);
     await close(again);
   }
 });
 
 test('a damaged unit never yields another message, and its queue is rebuilt at the next start', async (t) => {
-  const { dir, said } = await filled(t);
+  const { dir, snapshot } = await filled(t);
   const size = readFileSync(queueFile(dir, 0)).length;
   let refused = 0;
   for (let at = 20 * 20; at < size - 20; at += 253) {
@@ -175,12 +175,12 @@ test('a damaged unit never yields another message, and its queue is rebuilt at t
     cpSync(dir, copy, { recursive: true });
     flip(queueFile(copy, 0), at);
     const opened = await open(copy);
-    await t.throwsAsync(say(opened), { code: 'DATA_CORRUPT' }, `byte ${at}`);
+    await t.throwsAsync(snapshotOf(opened), { code: 'DATA_CORRUPT' }, `byte ${at}`);
     refused += 1;
     await close(opened);
     const again = await open(copy);
     t.is(again.errors.length, 1);
-    t.is(await say(again), said);
+    t.is(await snapshotOf(again), snapshot);
     await again.store.checkpoint(toIndex(again.log.last));
     await close(again);
   }
@@ -192,12 +192,12 @@ test('a damaged unit never yields another message, and its queue is rebuilt at t
   units.copy(units, 200, 400, 420);
   writeFileSync(queueFile(copy, 0), units);
   const opened = await open(copy);
-  await t.throwsAsync(say(opened), { code: 'DATA_CORRUPT' });
+  await t.throwsAsync(snapshotOf(opened), { code: 'DATA_CORRUPT' });
   await close(opened);
 });
 
 test('B41 a damaged stored state is set aside and rebuilt from the log, for every kind of damage', async (t) => {
-  const { dir, said } = await filled(t);
+  const { dir, snapshot } = await filled(t);
   let rebuilt = 0;
   for (const name of readdirSync(join(dir, 'state'))) {
     const size = readFileSync(join(dir, 'state', name)).length;
@@ -209,7 +209,7 @@ test('B41 a damaged stored state is set aside and rebuilt from the log, for ever
       cpSync(dir, copy, { recursive: true });
       damage(join(copy, 'state', name));
       const opened = await open(copy);
-      t.is(await say(opened), said, name);
+      t.is(await snapshotOf(opened), snapshot, name);
       rebuilt += opened.errors.length;
       if (opened.errors.length > 0)
         t.true(readdirSync(join(paths.quarantine(copy), 'state')).length > 0, 'nothing is deleted');
@@ -220,7 +220,7 @@ test('B41 a damaged stored state is set aside and rebuilt from the log, for ever
 });
 
 test('a disk error or a lock held by another process fails the start and moves nothing', async (t) => {
-  const { dir, said } = await filled(t);
+  const { dir, snapshot } = await filled(t);
   const current = join(dir, 'state', 'CURRENT');
   const queue = join(dir, 'consumequeue', plain.name, '1');
   /** No process can follow this link, whatever its permissions. */
@@ -232,9 +232,9 @@ test('a disk error or a lock held by another process fails the start and moves n
       renameSync(`${path}.kept`, path);
     };
   };
-  const troubles: Record<string, [string, () => Promise<() => unknown> | (() => unknown)]> = {
-    'the state can not be opened': ['STORAGE_FAILED', block(current)],
-    'a queue can not be looked at': ['ELOOP', block(queue)],
+  const faults: Record<string, [string, () => Promise<() => unknown> | (() => unknown)]> = {
+    'the state cannot be opened': ['STORAGE_FAILED', block(current)],
+    'a queue cannot be inspected': ['ELOOP', block(queue)],
     'the state is open elsewhere': [
       'DATA_DIR_IN_USE',
       async () => {
@@ -243,8 +243,8 @@ test('a disk error or a lock held by another process fails the start and moves n
       },
     ],
   };
-  for (const [what, [code, trouble]] of Object.entries(troubles)) {
-    const end = await trouble();
+  for (const [what, [code, fault]] of Object.entries(faults)) {
+    const end = await fault();
     const before = readdirSync(dir).toSorted();
     const log = await LogDriver.open(logOptions(dir));
     const { errors, options } = storeOptions(dir, log);
@@ -256,7 +256,7 @@ test('a disk error or a lock held by another process fails the start and moves n
   }
   const opened = await open(dir);
   t.deepEqual(opened.errors, []);
-  t.is(await say(opened), said);
+  t.is(await snapshotOf(opened), snapshot);
   await close(opened);
 });
 
@@ -277,10 +277,10 @@ test('an intact state is not moved if the state at the floor, which a rebuild ne
 });
 
 test('a missing state is rebuilt', async (t) => {
-  const { dir, said } = await filled(t);
+  const { dir, snapshot } = await filled(t);
   rmSync(join(dir, 'state'), { recursive: true });
   const opened = await open(dir);
-  t.is(await say(opened), said);
+  t.is(await snapshotOf(opened), snapshot);
   await close(opened);
 });
 
@@ -306,7 +306,7 @@ test('the files of a deleted topic are removed once a checkpoint covers the dele
   session.topics.delete(plain.name, () => undefined);
   settle();
   await log.durable();
-  t.true(existsSync(folder(dir)), 'a restart would begin before the deletion, and look for them');
+  t.true(existsSync(folder(dir)), 'a restart would replay from before the deletion and need the files');
   const deleted = image();
   await checkpoint();
   t.false(existsSync(folder(dir)));
@@ -318,17 +318,17 @@ test('the files of a deleted topic are removed once a checkpoint covers the dele
   for (let i = 0; i < 9; i++) session.sends.send(sendGroup({ id: `again${i}` }), () => undefined);
   settle();
   await log.durable();
-  const livesAgain = image();
+  const recreated = image();
   await checkpoint();
-  const livesOn = image();
-  const said = await say(opened);
-  t.true(said.includes(Buffer.from('again8').toString('hex')));
+  const surviving = image();
+  const snapshot = await snapshotOf(opened);
+  t.true(snapshot.includes(Buffer.from('again8').toString('hex')));
   session.topics.delete(plain.name, () => undefined);
   settle();
   session.topics.create(plain, () => undefined);
   settle();
   await checkpoint();
-  t.true(existsSync(folder(dir)), 'it lives again: its files go with the log');
+  t.true(existsSync(folder(dir)), "the topic was recreated, so its files follow the log's retention");
   session.resign();
   await close(opened);
 
@@ -339,10 +339,10 @@ test('the files of a deleted topic are removed once a checkpoint covers the dele
     t.false(existsSync(folder(home)));
     await close(follower);
   }
-  for (const home of [livesAgain, livesOn]) {
+  for (const home of [recreated, surviving]) {
     const follower = await open(home);
     t.deepEqual(follower.errors, []);
-    t.is(await say(follower), said);
+    t.is(await snapshotOf(follower), snapshot);
     await close(follower);
   }
 });

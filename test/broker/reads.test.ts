@@ -50,13 +50,13 @@ class Group {
       if (node !== undefined) return node;
       await this.pass(10);
     }
-    throw new Error('nobody leads');
+    throw new Error('there is no leader');
   }
 
   async create(node: SimNode, topic: TopicConfig): Promise<void> {
-    const outcomes = ask(node, createTopic, topic);
+    const outcomes = call(node, createTopic, topic);
     await this.pass(100);
-    assert(outcomes[0]?.kind === 'done', `${topic.name} is not made: ${JSON.stringify(outcomes)}`);
+    assert(outcomes[0]?.kind === 'done', `${topic.name} was not created: ${JSON.stringify(outcomes)}`);
   }
 
   /** Partitions the node from its peers. Clients can still reach it. */
@@ -69,7 +69,7 @@ class Group {
 }
 
 /** Sends a request to the node's leader session and collects the outcomes as they arrive. */
-function ask<Req, Res>(node: SimNode, operation: Operation<Req, Res>, request: Req): Outcome<Res>[] {
+function call<Req, Res>(node: SimNode, operation: Operation<Req, Res>, request: Req): Outcome<Res>[] {
   const { session } = node;
   assert(session !== undefined, `${node.id} does not lead`);
   const outcomes: Outcome<Res>[] = [];
@@ -79,14 +79,14 @@ function ask<Req, Res>(node: SimNode, operation: Operation<Req, Res>, request: R
 
 /** Returns the topics that the node lists, or its error code. */
 function list(node: SimNode): (string | readonly string[])[] {
-  const answers: (string | readonly string[])[] = [];
+  const results: (string | readonly string[])[] = [];
   const { session } = node;
   assert(session !== undefined, `${node.id} does not lead`);
   session.run(listTopics, null, (outcome) => {
-    if (outcome.kind === 'done') answers.push(outcome.value.map(({ name }) => name));
-    else answers.push(outcome.kind === 'refused' ? outcome.code : outcome.kind);
+    if (outcome.kind === 'done') results.push(outcome.value.map(({ name }) => name));
+    else results.push(outcome.kind === 'refused' ? outcome.code : outcome.kind);
   });
-  return answers;
+  return results;
 }
 
 test('R43 a partitioned leader serves no reads, not even a not-found response', async (t) => {
@@ -95,15 +95,15 @@ test('R43 a partitioned leader serves no reads, not even a not-found response', 
   await group.create(old, first);
   const before = list(old);
   await group.pass(10);
-  t.deepEqual(before, [['first']], 'a round of heartbeats, no more');
+  t.deepEqual(before, [['first']], 'at most one round of heartbeats');
   group.cutOff(old);
   const open = [list(old)];
-  const missing = ask(old, describeTopic, 'second');
-  const present = ask(old, createTopic, first);
+  const missing = call(old, describeTopic, 'second');
+  const present = call(old, createTopic, first);
   await group.pass(electionTimeoutMs / 2);
-  t.truthy(old.session, 'it still takes itself for the leader');
+  t.truthy(old.session, 'the node still considers itself the leader');
   open.push(list(old));
-  t.deepEqual([...open.flat(), ...missing, ...present], [], 'nobody confirms it');
+  t.deepEqual([...open.flat(), ...missing, ...present], [], 'no follower confirms its leadership');
   await group.create(await group.leader(old), second);
   await group.pass(2 * electionTimeoutMs);
   t.is(old.session, undefined);
@@ -118,20 +118,20 @@ test('R45 a partitioned leader serves reads at once until its lease expires, and
   const { loop } = group.cluster;
   group.cutOff(old);
   const cutAtMs = loop.now / 1000;
-  let answeredMs = 0;
+  let servedMs = 0;
   const late: (string | readonly string[])[][] = [];
   for (;;) {
-    const nobodyElse = group.cluster.nodes.every((node) => node === old || node.session === undefined);
-    if (!nobodyElse || old.session === undefined) break;
-    const answers = list(old);
+    const noOtherLeader = group.cluster.nodes.every((node) => node === old || node.session === undefined);
+    if (!noOtherLeader || old.session === undefined) break;
+    const results = list(old);
     await group.pass(5);
-    if (answers.some((answer) => Array.isArray(answer))) {
-      answeredMs = loop.now / 1000 - cutAtMs;
-      t.is(late.length, 0, 'a lease does not come back');
-    } else late.push(answers);
+    if (results.some((result) => Array.isArray(result))) {
+      servedMs = loop.now / 1000 - cutAtMs;
+      t.is(late.length, 0, 'an expired lease is not restored');
+    } else late.push(results);
   }
-  t.true(answeredMs > electionTimeoutMs / 2, `answered for ${answeredMs} ms`);
-  t.true(answeredMs < electionTimeoutMs, `answered for ${answeredMs} ms`);
+  t.true(servedMs > electionTimeoutMs / 2, `served reads for ${servedMs} ms`);
+  t.true(servedMs < electionTimeoutMs, `served reads for ${servedMs} ms`);
   t.true(late.length > 0);
   await group.leader(old);
   await group.pass(2 * electionTimeoutMs);
@@ -146,7 +146,7 @@ for (const suspendedMs of [40, 4000]) {
     const { loop } = group.cluster;
     const awake = list(old);
     await group.pass(1);
-    t.deepEqual(awake, [['first']], 'before any round of heartbeats can be over');
+    t.deepEqual(awake, [['first']], 'before a round of heartbeats can complete');
     group.cutOff(old);
     old.pause(suspendedMs);
     let asleep: (string | readonly string[])[] = [];

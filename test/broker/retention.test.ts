@@ -137,6 +137,6 @@ test('S10 a distrusted clock is logged once, and once more when it is trusted ag
   t.regex(lines[1] ?? '', /^the clock is trusted again/);
   clock.set(minuteMs);
   await pass(clock, 12 * minuteMs);
-  t.is(lines.length, 3, 'a new doubt is told anew');
+  t.is(lines.length, 3, 'a new suspicion is reported again');
   retention[Symbol.dispose]();
 });

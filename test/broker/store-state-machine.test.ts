@@ -21,7 +21,7 @@ const emptyDb: OpenStateDb = async () => ({
 });
 
 /** A group state whose Raft node and log are simulated by the test. */
-class Play {
+class Harness {
   readonly clock = new FakeClock();
   readonly log: FakeLog;
   readonly state: StoreStateMachine;
@@ -46,7 +46,7 @@ class Play {
     });
   }
 
-  static async open(t: ExecutionContext): Promise<Play> {
+  static async open(t: ExecutionContext): Promise<Harness> {
     const log = new FakeLog();
     const queues = new FakeQueues();
     const store = await Store.open({
@@ -59,15 +59,15 @@ class Play {
     });
     const lead = store.lead.bind(store);
     store.lead = (options) => {
-      play.ledFor.push(options.ledUntilMs - play.#wroteMs);
+      harness.ledFor.push(options.ledUntilMs - harness.#wroteMs);
       return lead(options);
     };
-    const play = new Play(log, store);
+    const harness = new Harness(log, store);
     t.teardown(async () => {
-      play.state.close();
+      harness.state.close();
       await store[Symbol.asyncDispose]();
     });
-    return play;
+    return harness;
   }
 
   soft(role: Role, term: number, leader?: string): void {
@@ -92,76 +92,76 @@ class Play {
     this.startTerm(term);
   }
   /** Requests a topic. The resulting draft waits for the log. */
-  ask(): { draft: BatchDraft; outcomes: Outcome<TopicConfig>[] } {
+  request(): { draft: BatchDraft; outcomes: Outcome<TopicConfig>[] } {
     const outcomes: Outcome<TopicConfig>[] = [];
     const { session } = this.state;
-    assert(session !== undefined, 'nobody leads');
+    assert(session !== undefined, 'there is no leader');
     session.topics.create(plain, (outcome) => outcomes.push(outcome));
     const draft = this.state.gather(1 << 20);
-    assert(draft !== undefined, 'nothing was gathered');
+    assert(draft !== undefined, 'no batch was accumulated');
     return { draft, outcomes };
   }
 }
 
 test('a session begins when the start of its own term is applied, not before', async (t) => {
-  const play = await Play.open(t);
-  play.startTerm(1);
-  t.is(play.state.session, undefined, 'the term of another');
-  play.soft('leader', 3);
-  t.is(play.state.session, undefined, 'R20 entries of earlier terms may still be missing');
-  t.is(play.state.gather(1 << 20), undefined);
-  play.startTerm(2);
-  t.is(play.state.session, undefined, 'the start of an earlier term');
-  play.startTerm(3);
-  t.truthy(play.state.session);
-  t.deepEqual(play.leading, [true]);
+  const harness = await Harness.open(t);
+  harness.startTerm(1);
+  t.is(harness.state.session, undefined, "another leader's term");
+  harness.soft('leader', 3);
+  t.is(harness.state.session, undefined, 'R20 entries of earlier terms may still be missing');
+  t.is(harness.state.gather(1 << 20), undefined);
+  harness.startTerm(2);
+  t.is(harness.state.session, undefined, 'the start of an earlier term');
+  harness.startTerm(3);
+  t.truthy(harness.state.session);
+  t.deepEqual(harness.leading, [true]);
 });
 
 test('a session learns when the previous leader was last active, in log time', async (t) => {
-  const play = await Play.open(t);
-  play.write(1);
-  play.clock.advance(60_000);
-  play.lead(2);
-  play.soft('follower', 3, 'b');
-  play.write(3);
+  const harness = await Harness.open(t);
+  harness.write(1);
+  harness.clock.advance(60_000);
+  harness.lead(2);
+  harness.soft('follower', 3, 'b');
+  harness.write(3);
   // This broker's clock says nothing about the other broker's clock.
-  play.clock.set(3_600_000);
-  play.clock.advance(60_000);
-  play.soft('follower', 3);
-  play.clock.advance(500);
-  play.lead(4);
-  play.soft('follower', 5, 'b');
-  play.write(5);
-  play.clock.advance(1_000);
-  play.lead(6);
-  play.clock.advance(10_000);
+  harness.clock.set(3_600_000);
+  harness.clock.advance(60_000);
+  harness.soft('follower', 3);
+  harness.clock.advance(500);
+  harness.lead(4);
+  harness.soft('follower', 5, 'b');
+  harness.write(5);
+  harness.clock.advance(1_000);
+  harness.lead(6);
+  harness.clock.advance(10_000);
   // The previous leader only started its term.
-  play.lead(7);
-  t.deepEqual(play.ledFor, [0, 60_000 - 2 * 1_000, 0, 0], 'its end was noticed late');
+  harness.lead(7);
+  t.deepEqual(harness.ledFor, [0, 60_000 - 2 * 1_000, 0, 0], 'its end was noticed late');
 });
 
 test('a time jump is reported to the session, so that clients have time to send a heartbeat', async (t) => {
-  const play = await Play.open(t);
-  play.lead(1);
-  const { session } = play.state;
-  assert(session !== undefined, 'nobody leads');
+  const harness = await Harness.open(t);
+  harness.lead(1);
+  const { session } = harness.state;
+  assert(session !== undefined, 'there is no leader');
   const leaps: number[][] = [];
   session.timeLeapt = (...leap) => leaps.push(leap);
-  play.clock.set(3_600_000);
+  harness.clock.set(3_600_000);
   session.tick();
-  t.deepEqual(leaps, [[play.clock.wallMs(), 3_600_000]]);
+  t.deepEqual(leaps, [[harness.clock.wallMs(), 3_600_000]]);
 });
 
 test('a proposal completes when its own entry is applied, with the time of the clock', async (t) => {
-  const play = await Play.open(t);
-  play.lead(1);
-  play.clock.advance(1234);
-  const { draft, outcomes } = play.ask();
-  t.is(draft.storeTimestampMs, play.clock.wallMs());
-  const batch = play.log.append(draft, 1);
-  play.state.proposed(draft, batch.index);
+  const harness = await Harness.open(t);
+  harness.lead(1);
+  harness.clock.advance(1234);
+  const { draft, outcomes } = harness.request();
+  t.is(draft.storeTimestampMs, harness.clock.wallMs());
+  const batch = harness.log.append(draft, 1);
+  harness.state.proposed(draft, batch.index);
   t.deepEqual(outcomes, []);
-  play.state.apply([batch]);
+  harness.state.apply([batch]);
   t.deepEqual(
     outcomes.map(({ kind }) => kind),
     ['done'],
@@ -169,24 +169,24 @@ test('a proposal completes when its own entry is applied, with the time of the c
 });
 
 test('I12 an entry of another leader at the same index never completes a proposal', async (t) => {
-  const play = await Play.open(t);
-  play.lead(1);
-  const { draft, outcomes } = play.ask();
-  const index = play.log.last + 1;
+  const harness = await Harness.open(t);
+  harness.lead(1);
+  const { draft, outcomes } = harness.request();
+  const index = harness.log.last + 1;
   // What the other leader wrote is applied before this node has learned of its term.
-  const other = play.log.append(
-    { parts: [], recordCount: 0, bytes: 0, storeTimestampMs: play.clock.wallMs() },
+  const other = harness.log.append(
+    { parts: [], recordCount: 0, bytes: 0, storeTimestampMs: harness.clock.wallMs() },
     2,
   );
   t.is(Number(other.index), index);
-  play.state.proposed(draft, other.index);
-  play.state.apply([other]);
+  harness.state.proposed(draft, other.index);
+  harness.state.apply([other]);
   t.deepEqual(
     outcomes.map(({ kind }) => kind),
     ['unknown'],
   );
-  t.is(play.state.session, undefined);
-  t.deepEqual(play.leading, [true, false]);
+  t.is(harness.state.session, undefined);
+  t.deepEqual(harness.leading, [true, false]);
 });
 
 test('a change of role or term ends the session, and an unchanged status does not', async (t) => {
@@ -195,15 +195,15 @@ test('a change of role or term ends the session, and an unchanged status does no
     ['follower', 2],
     ['leader', 2],
   ] as const) {
-    const play = await Play.open(t);
-    play.lead(1);
-    const { draft, outcomes } = play.ask();
-    play.state.proposed(draft, play.log.append(draft, 1).index);
-    play.soft('leader', 1);
-    t.deepEqual(play.leading, [true]);
+    const harness = await Harness.open(t);
+    harness.lead(1);
+    const { draft, outcomes } = harness.request();
+    harness.state.proposed(draft, harness.log.append(draft, 1).index);
+    harness.soft('leader', 1);
+    t.deepEqual(harness.leading, [true]);
     t.deepEqual(outcomes, []);
-    play.soft(role, term);
-    t.deepEqual(play.leading, [true, false], `${role} in term ${term}`);
+    harness.soft(role, term);
+    t.deepEqual(harness.leading, [true, false], `${role} in term ${term}`);
     t.deepEqual(
       outcomes.map(({ kind }) => kind),
       ['unknown'],
@@ -218,10 +218,10 @@ test('a refusal by the core reaches the client with a code that says where to re
     ['overloaded', 'OVERLOADED'],
     ['poisoned', 'STORAGE_FAILED'],
   ] as const) {
-    const play = await Play.open(t);
-    play.lead(1);
-    const { draft, outcomes } = play.ask();
-    play.state.refused(draft, reason);
+    const harness = await Harness.open(t);
+    harness.lead(1);
+    const { draft, outcomes } = harness.request();
+    harness.state.refused(draft, reason);
     t.like(outcomes, [{ kind: 'refused', code }], reason);
     t.is(outcomes.length, 1);
   }

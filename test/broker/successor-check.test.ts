@@ -23,10 +23,10 @@ function setUp(t: ExecutionContext, theirs: (index: number) => BatchInfo | undef
     ['b', 'disk-b'],
     ['c', 'disk-new'],
   ]);
-  const told: Input[] = [];
-  const asked: number[] = [];
+  const inputs: Input[] = [];
+  const fetched: number[] = [];
   const node = Object.assign(new FakeNode(['a', 'b', 'c'].map(voter)), {
-    notify: (event: Input) => void told.push(event),
+    notify: (event: Input) => void inputs.push(event),
   });
   node.become('follower', undefined);
   const check = new SuccessorCheck({
@@ -39,7 +39,7 @@ function setUp(t: ExecutionContext, theirs: (index: number) => BatchInfo | undef
         t.is(peer, 'c');
         t.is(request.kind, 'log');
         const index = request.kind === 'log' ? request.position / 1000 : 0;
-        asked.push(index);
+        fetched.push(index);
         const found = theirs(index);
         if (found === undefined)
           return Promise.reject(new FlotillaError('INVALID_ARGUMENT', 'no committed entry is there'));
@@ -52,35 +52,35 @@ function setUp(t: ExecutionContext, theirs: (index: number) => BatchInfo | undef
     clock.advance(500);
     await new Promise((resolve) => setImmediate(resolve));
   };
-  return { clock, node, seen, told, asked, check, pass };
+  return { clock, node, seen, inputs, fetched, check, pass };
 }
 
 test('R0 a new disk under the name of a member is its successor if it holds our log', async (t) => {
-  const { node, told, asked, pass } = setUp(t, (index) => entry(index));
+  const { node, inputs, fetched, pass } = setUp(t, (index) => entry(index));
   node.configIndex = 4;
   node.commit = 7;
   await pass();
-  t.deepEqual(told, [{ kind: 'diskSucceeded', peer: 'c', diskId: 'disk-new', configIndex: toIndex(4) }]);
+  t.deepEqual(inputs, [{ kind: 'diskSucceeded', peer: 'c', diskId: 'disk-new', configIndex: toIndex(4) }]);
   node.commit = 2;
   await pass();
-  t.deepEqual(asked, [7, 4], 'never an entry from before the disks were bound');
+  t.deepEqual(fetched, [7, 4], 'never an entry from before the disks were bound');
 });
 
 test('R0 a disk that lacks the entry, or has a different one, is not a successor', async (t) => {
   let theirs: BatchInfo | undefined;
-  const { told, asked, pass } = setUp(t, () => theirs);
+  const { inputs, fetched, pass } = setUp(t, () => theirs);
   await pass();
   theirs = entry(10, Buffer.alloc(8, 1));
   await pass();
-  t.deepEqual(asked, [10, 10]);
-  t.deepEqual(told, []);
+  t.deepEqual(fetched, [10, 10]);
+  t.deepEqual(inputs, []);
   theirs = entry(10);
   await pass();
-  t.is(told.length, 1, 'it is asked again');
+  t.is(inputs.length, 1, 'the request is retried');
 });
 
 test('no check runs on a leader, for known disks, without an entry to compare, or after disposal', async (t) => {
-  const { clock, node, seen, asked, check, pass } = setUp(t, (index) => entry(index));
+  const { clock, node, seen, fetched, check, pass } = setUp(t, (index) => entry(index));
   node.become('leader', 'a');
   await pass();
   node.become('follower', 'b');
@@ -91,7 +91,7 @@ test('no check runs on a leader, for known disks, without an entry to compare, o
   seen.set('c', 'disk-new');
   node.last = 9;
   await pass();
-  t.deepEqual(asked, []);
+  t.deepEqual(fetched, []);
   await check[Symbol.asyncDispose]();
   t.is(clock.pending, 0);
 });

@@ -66,8 +66,8 @@ for (const rpc of ['ReceiveMessage', 'AckMessage', 'Telemetry'] as const)
     const arbitrary: fc.Arbitrary<Parameters<typeof encodeSomehow>[1]> = requests[rpc];
     fc.assert(
       fc.property(arbitrary, choices, (object, choose) => {
-        const plainly = Buffer.from(type.encode(type.fromObject(object)).finish());
-        t.deepEqual(decode?.(encodeSomehow(type, object, choose)), decode?.(plainly));
+        const referenceBytes = Buffer.from(type.encode(type.fromObject(object)).finish());
+        t.deepEqual(decode?.(encodeSomehow(type, object, choose)), decode?.(referenceBytes));
       }),
       { seed, numRuns: 300 },
     );

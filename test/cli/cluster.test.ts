@@ -100,10 +100,10 @@ test.serial('topics, messages and status over a cluster of one broker', async (t
   const env = { FLOTILLA_NAMESRV: cluster.namesrvAddresses.join(',') };
   const run = async (...args: readonly string[]): Promise<Run> => flotilla(args, env);
 
-  const made = await run('topic', 'create', 'orders', '--queues', '4');
-  t.like(made, { code: 0, stdout: 'orders\n' });
-  t.regex(made.stderr, /^topic "orders" is ready: NORMAL, 4 queues/m);
-  t.like(await run('topic', 'create', 'orders', '--queues', '4'), { code: 0 }, 'a repeat is done');
+  const created = await run('topic', 'create', 'orders', '--queues', '4');
+  t.like(created, { code: 0, stdout: 'orders\n' });
+  t.regex(created.stderr, /^topic "orders" is ready: NORMAL, 4 queues/m);
+  t.like(await run('topic', 'create', 'orders', '--queues', '4'), { code: 0 }, 'a retry succeeds');
   const other = await run('topic', 'create', 'orders', '--queues', '5');
   t.is(other.code, 1);
   t.regex(other.stderr, /code {2}TOPIC_EXISTS/);
@@ -140,7 +140,7 @@ test.serial('topics, messages and status over a cluster of one broker', async (t
   t.is(
     (await run('consume', 'orders', '-g', 'billing')).stdout,
     '',
-    'what was acknowledged does not come again',
+    'acknowledged messages are not redelivered',
   );
 
   await run('topic', 'create', 'goods', '--queues', '1');
@@ -161,7 +161,7 @@ test.serial('topics, messages and status over a cluster of one broker', async (t
   const deliverAt = Date.parse(String(delayed?.['deliverAt']));
   t.true(deliverAt >= before + 2000, 'the delay counts from the send');
   const reminded = await run('consume', 'reminders', '-g', 'me', '-n', '1', '--follow', '--json');
-  t.true(Date.now() >= deliverAt, 'not before its time');
+  t.true(Date.now() >= deliverAt, 'not before the delivery time');
   t.deepEqual(bodies(reminded), ['call']);
   const alerts = 'tenant%alerts';
   t.is((await run('topic', 'create', alerts, '--type', 'PRIORITY', '--queues', '3')).code, 0);
@@ -228,10 +228,10 @@ test.serial('topics, messages and status over a cluster of one broker', async (t
   t.like(await run('dlq', 'redrive', 'nobody'), { code: 1, stdout: '' });
   t.like(await run('group', 'delete', 'billing', '--dry-run'), { code: 0, stdout: '' });
   const update = ['topic', 'update', 'orders', '--max-send-rate', '500', '--max-send-bytes', '16MiB'];
-  const foreseen = await run(...update, '--queues', '6', '--dry-run', '--json');
-  t.like(JSON.parse(foreseen.stdout), { queues: 6, maxSendRate: 500, maxSendBytes: 2 ** 24 });
-  t.regex(foreseen.stderr, /would change topic "orders"/);
-  t.is((await run(...update, '--queues', '6', '--json')).stdout, foreseen.stdout);
+  const preview = await run(...update, '--queues', '6', '--dry-run', '--json');
+  t.like(JSON.parse(preview.stdout), { queues: 6, maxSendRate: 500, maxSendBytes: 2 ** 24 });
+  t.regex(preview.stderr, /would change topic "orders"/);
+  t.is((await run(...update, '--queues', '6', '--json')).stdout, preview.stdout);
   t.regex((await run('topic', 'describe', 'orders')).stdout, /quotas: 500 messages\/s, 16MiB\/s\n/);
   await streamsOfMessages(t, run);
   t.is((await run('topic', 'update', 'orders', '--unconsumed', 'drop')).code, 0);
@@ -266,7 +266,7 @@ test.serial('topics, messages and status over a cluster of one broker', async (t
   t.is(
     counts.reduce((sum, count) => sum + count, 0),
     42,
-    'and the one that was given up, and that one sent back',
+    'including the dead letter and its redriven copy',
   );
   t.regex((await run('log', 'inspect', broker?.dataDir ?? '')).stdout, /SEGMENT +FIRST +LAST +BYTES +STATE/);
 });
@@ -294,7 +294,7 @@ test.serial('the demo kills the leader, loses nothing and prints its verdict as 
   t.regex(run.stderr, /kill -9 broker-\d \(leader\)/);
 });
 
-async function adminAnswers(address: string): Promise<boolean> {
+async function adminResponds(address: string): Promise<boolean> {
   try {
     return (await fetch(`http://${address}/livez`, { signal: AbortSignal.timeout(1000) })).ok;
   } catch {
@@ -352,11 +352,11 @@ test.serial('the processes of a local cluster end with their parent, however it 
   const address = await new Promise<string>((resolve) => {
     createInterface({ input: child.stdout }).once('line', resolve);
   });
-  t.true(await adminAnswers(address));
+  t.true(await adminResponds(address));
   child.kill('SIGKILL');
   const deadline = performance.now() + 20_000;
-  while ((await adminAnswers(address)) && performance.now() < deadline) await setTimeout(50);
-  t.false(await adminAnswers(address));
+  while ((await adminResponds(address)) && performance.now() < deadline) await setTimeout(50);
+  t.false(await adminResponds(address));
 });
 
 test.serial('a killed leader is replaced; a paused one too; both come back', async (t) => {

@@ -17,10 +17,10 @@ test('commands use the current context unless another cluster is specified', asy
   const { dir, run } = home(t);
   t.is((await run('context', 'add', 'prod', '--namesrv', '127.0.0.1:2,127.0.0.1:3')).code, 0);
   t.is((await run('context', 'add', 'test', '--namesrv', '127.0.0.1:4', '--ca', 'ca.pem')).code, 0);
-  const asked = async (...args: string[]): Promise<string> =>
+  const stderrOf = async (...args: string[]): Promise<string> =>
     (await run('topic', 'ls', '--timeout', '1s', ...args)).stderr;
-  t.regex(await asked(), /127\.0\.0\.1:[23]/);
-  t.regex(await asked('--namesrv', '127.0.0.1:5'), /127\.0\.0\.1:5/);
+  t.regex(await stderrOf(), /127\.0\.0\.1:[23]/);
+  t.regex(await stderrOf('--namesrv', '127.0.0.1:5'), /127\.0\.0\.1:5/);
   const env = { XDG_CONFIG_HOME: dir, FLOTILLA_NAMESRV: '127.0.0.1:6' };
   t.regex((await flotilla(['topic', 'ls', '--timeout', '1s'], env)).stderr, /127\.0\.0\.1:6/);
 
@@ -28,14 +28,17 @@ test('commands use the current context unless another cluster is specified', asy
   const other = { ...env, FLOTILLA_CREDENTIALS_FILE: 'none.key' };
   const once = await flotilla(['topic', 'ls', '--timeout', '1s', '--context', 'prod'], other);
   t.regex(once.stderr, /127\.0\.0\.1:[23]/);
-  t.regex(await asked('--context', 'tset'), /no context "tset": did you mean "test"\?/);
-  t.regex(await asked('--context', 'prod', '--namesrv', '127.0.0.1:5'), /no response from 127\.0\.0\.1:5;/);
-  t.regex(await asked('--context', 'test', '--namesrv', '127.0.0.1:5'), /cannot read .*ca\.pem/);
+  t.regex(await stderrOf('--context', 'tset'), /no context "tset": did you mean "test"\?/);
+  t.regex(
+    await stderrOf('--context', 'prod', '--namesrv', '127.0.0.1:5'),
+    /no response from 127\.0\.0\.1:5;/,
+  );
+  t.regex(await stderrOf('--context', 'test', '--namesrv', '127.0.0.1:5'), /cannot read .*ca\.pem/);
 
   t.is((await run('context', 'use', 'test')).code, 0);
   // A context's certificate authorities apply only to its own cluster.
-  t.regex(await asked(), /cannot read .*ca\.pem/);
-  t.regex(await asked('--namesrv', '127.0.0.1:5'), /127\.0\.0\.1:5/);
+  t.regex(await stderrOf(), /cannot read .*ca\.pem/);
+  t.regex(await stderrOf('--namesrv', '127.0.0.1:5'), /127\.0\.0\.1:5/);
   t.is(statSync(join(dir, 'flotilla', 'contexts', 'test.yaml')).mode & 0o777, 0o600);
 });
 

@@ -8,10 +8,10 @@ test.serial('a broker that is gone is a problem, though NameServers have forgott
   t.teardown(() => cluster.stop());
   const doctor = () =>
     flotilla(['doctor', '--timeout', '2s', '--namesrv', cluster.namesrvAddresses.join(',')]);
-  const well = await doctor();
+  const healthy = await doctor();
   // The disk of this machine may be slow or full.
-  t.notRegex(well.stdout, /^no +(?:network|clocks)/m);
-  t.regex(well.stdout, /brokers' clocks differ by \d+ ms/);
+  t.notRegex(healthy.stdout, /^no +(?:network|clocks)/m);
+  t.regex(healthy.stdout, /brokers' clocks differ by \d+ ms/);
   const victim = await cluster.leader();
   await cluster.kill(victim);
   await cluster.leader();

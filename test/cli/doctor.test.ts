@@ -6,7 +6,7 @@ import { flotilla } from './flotilla.ts';
 
 const gib = 1024 ** 3;
 
-function answers(host: string, port: number): Promise<boolean> {
+function isReachable(host: string, port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(port, host);
     socket.once('connect', () => resolve(true)).once('error', () => resolve(false));
@@ -42,6 +42,6 @@ test('an unresponsive address is a problem, but a machine without a cluster is n
   // A developer may be running `flotilla dev` alongside the tests.
   const isAlone = /only this machine is checked/.test(alone.stderr);
   t.is(alone.stdout.includes('127.0.0.1'), !isAlone);
-  t.is(isAlone, !(await answers('127.0.0.1', 9876)));
+  t.is(isAlone, !(await isReachable('127.0.0.1', 9876)));
   t.is((await flotilla(['doctor', '--data-dir', '/nowhere', '--timeout', '1s'])).code, 2);
 });

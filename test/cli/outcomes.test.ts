@@ -58,13 +58,13 @@ test('a new secret key that could not be shown is reported', async (t) => {
 test('health also waits for a cluster that does not respond yet', async (t) => {
   const { address, backend, ...gateway } = await startGateway();
   await gateway[Symbol.asyncDispose]();
-  const asked = flotilla(['cluster', 'health', '--wait', '4s', '--timeout', '300ms'], {
+  const health = flotilla(['cluster', 'health', '--wait', '4s', '--timeout', '300ms'], {
     FLOTILLA_NAMESRV: address,
   });
   await setTimeout(1500);
   const server = await serveGrpc({ address, services: [createAdminService(new Gateway({ backend }))] });
   t.teardown(() => server.close({ graceMs: 200 }));
-  t.is((await asked).code, 4, 'it answers, and has no replica');
+  t.is((await health).code, 4, 'the process responds but has no replica');
 });
 
 test('a command that has to retry reports why', async (t) => {

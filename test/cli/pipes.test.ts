@@ -61,7 +61,7 @@ test('a file that is produced and consumed comes back byte for byte', async (t) 
   t.true(Buffer.concat(chunks).equals(file));
   const lines = (await run(['consume', 't', '-g', 'people'])).stdout.split('\n');
   t.deepEqual(lines[3], '0:3  -  订单');
-  t.deepEqual(lines[4], '0:4  -  tqm1pQ==', 'what is no text is shown as base64');
+  t.deepEqual(lines[4], '0:4  -  tqm1pQ==', 'binary data is shown as base64');
 });
 
 test('an argument is stored byte for byte; invalid text is refused where text is needed', async (t) => {
@@ -147,7 +147,7 @@ test('messages that a closed reader did not read are not acknowledged', async (t
   );
   const stored = await readAndLeave(['produce', 't', 'x', '--count', '500'], env);
   t.is(stored.code, 0, stored.stderr);
-  t.is(backend.storedIn('t').length, 700, 'everything is stored, though nobody reads where');
+  t.is(backend.storedIn('t').length, 700, 'all messages are stored although the output is not read');
 });
 
 test('an unresponsive cluster is not treated as empty, and each address is tried', async (t) => {
@@ -164,7 +164,7 @@ test('an unresponsive cluster is not treated as empty, and each address is tried
   backend.failures.clear();
   const found = await flotilla(['consume', 't', '-g', 'g', '-o', 'body'], { FLOTILLA_NAMESRV: addresses });
   t.is(found.stdout, 'one\n');
-  t.is(backend.gone.length, 2, 'both said that they left: the group can be deleted');
+  t.is(backend.gone.length, 2, 'both consumers unregistered, so the group can be deleted');
 });
 
 test('a full disk on standard output is reported, and nothing is acknowledged', async (t) => {

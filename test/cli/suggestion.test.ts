@@ -27,10 +27,10 @@ test('an error about an unknown name suggests the most similar one', async (t) =
     ['"billing"', ['group', 'describe', 'biling']],
     ['"alice"', ['acl', 'ls', 'alcie']],
   ];
-  for (const [meant, args] of cases) {
+  for (const [intended, args] of cases) {
     const { code, stderr } = await flotilla(args, { FLOTILLA_NAMESRV: gateway.address });
     t.is(code, 1);
-    t.regex(stderr, new RegExp(`^error: .*did you mean ${meant}\\?`, 'm'), args.join(' '));
+    t.regex(stderr, new RegExp(`^error: .*did you mean ${intended}\\?`, 'm'), args.join(' '));
     t.notRegex(stderr, /next {2}create/, 'the advice must not contradict the suggestion');
   }
   for (const args of [['health'], ['members']]) {

@@ -47,21 +47,21 @@ function halting(example: Example): Example {
 async function run(
   example: Example,
   addresses: string,
-  onHalt?: (goOn: () => void) => void,
+  onHalt?: (resume: () => void) => void,
 ): Promise<string> {
   const { name, prints } = example;
   const env = { PATH: process.env['PATH'], FLOTILLA_NAMESRV: addresses };
   const child = spawn(process.execPath, [join(folder, `${name}.js`)], { cwd: folder, env, timeout: 120_000 });
   let output = '';
-  const hear = (text: string): void => {
+  const onOutput = (text: string): void => {
     output += text;
     if (text.includes('halted\n')) onHalt?.(() => child.stdin.end());
     const isComplete = prints.every((line) => output.includes(`${line}\n`));
     // Signal only once, because a second signal would find no handler.
     if (isComplete && isEndless(example) && !child.killed) child.kill('SIGTERM');
   };
-  child.stdout.setEncoding('utf8').on('data', hear);
-  child.stderr.setEncoding('utf8').on('data', hear);
+  child.stdout.setEncoding('utf8').on('data', onOutput);
+  child.stderr.setEncoding('utf8').on('data', onOutput);
   await once(child, 'close');
   return `${output}ended by ${child.signalCode ?? child.exitCode}`;
 }
@@ -97,10 +97,10 @@ test.after.always(async () => {
 });
 
 function check(t: ExecutionContext, example: Example, output: string): void {
-  const told = `${example.name}: ${output}`;
-  for (const line of example.prints) t.true(output.split('\n').includes(line), told);
+  const details = `${example.name}: ${output}`;
+  for (const line of example.prints) t.true(output.split('\n').includes(line), details);
   const isKilled = isEndless(example) && !example.code.includes('SIGTERM');
-  t.true(output.endsWith(isKilled ? 'ended by SIGTERM' : 'ended by 0'), told);
+  t.true(output.endsWith(isKilled ? 'ended by SIGTERM' : 'ended by 0'), details);
 }
 
 for (const example of examples)
@@ -110,13 +110,13 @@ for (const example of examples)
     check(t, example, await run(example, cluster?.addresses.join() ?? ''));
   });
 
-interface Scene {
+interface Fixture {
   readonly processes: Processes;
   readonly leader: string;
   readonly toLeader: Proxy;
 }
 
-const faults: Record<string, (scene: Scene) => Promise<void>> = {
+const faults: Record<string, (fixture: Fixture) => Promise<void>> = {
   'the leader is killed': ({ processes, leader }) => processes.kill(leader),
   'the leader is paused': ({ processes, leader }) => processes.kill(leader, 'SIGSTOP'),
   'the connection to the leader is silent': ({ toLeader }) => Promise.resolve(toLeader.freeze()),
@@ -149,11 +149,11 @@ for (const [fault, strike] of Object.entries(faults))
     const halted: (() => void)[] = [];
     const outputs: Promise<string>[] = [];
     for (const example of haltingExamples) {
-      outputs.push(run(example, addresses, (goOn) => halted.push(goOn)));
+      outputs.push(run(example, addresses, (resume) => halted.push(resume)));
       await within(60_000, () => halted.length === outputs.length, `${example.name} is connected`);
     }
     await strike({ processes, leader, toLeader });
-    for (const goOn of halted) goOn();
+    for (const resume of halted) resume();
     const printed = await Promise.all(outputs);
     for (const [at, example] of haltingExamples.entries()) check(t, example, printed[at] ?? '');
   });

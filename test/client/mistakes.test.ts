@@ -61,9 +61,9 @@ test('receipts say which sends were duplicates', async (t) => {
 
 test('transaction objects of one topic do not decide for each other, and outlive each other', async (t) => {
   const { flotilla } = await brokerWith(t, transactional);
-  const asked: string[] = [];
+  const requests: string[] = [];
   const checkOf = (name: string) => (): Verdict => {
-    asked.push(name);
+    requests.push(name);
     return 'rollback';
   };
   const first = flotilla.transactions(payments, checkOf('first'));
@@ -72,14 +72,14 @@ test('transaction objects of one topic do not decide for each other, and outlive
     flotilla.pass(10_000);
     await delay(2500);
   });
-  t.deepEqual(asked, []);
+  t.deepEqual(requests, []);
   await second[Symbol.asyncDispose]();
   // The commit is refused for lack of time, which leaves the transaction open.
   const options = { timeoutMs: 10_000 };
   await t.throwsAsync(first.run(2, () => Promise.resolve((options.timeoutMs = -1)), options));
   flotilla.pass(10_000);
-  await until(() => asked.length > 0, 'the remaining check is called');
-  t.deepEqual(asked, ['first']);
+  await until(() => requests.length > 0, 'the remaining check is called');
+  t.deepEqual(requests, ['first']);
 });
 
 test('filters that are plainly mistakes are refused with the right form', async (t) => {

@@ -50,11 +50,11 @@ test.serial('many calls at once cause no warning, and leave no listener at their
 });
 
 test.serial('one signal ends many calls that wait for a cluster, without a warning', async (t) => {
-  let repeats = 0;
+  let retries = 0;
   await using flotilla = await connect({
     addresses: `127.0.0.1:${await freePort()}`,
     wait: false,
-    hooks: { repeated: () => void (repeats += 1) },
+    hooks: { repeated: () => void (retries += 1) },
   });
   const stop = new AbortController();
   const options = { signal: stop.signal, timeoutMs: 600_000 };
@@ -63,7 +63,7 @@ test.serial('one signal ends many calls that wait for a cluster, without a warni
     ...many(() => flotilla.admin.topics(options)),
     ...many(() => payments.run(1, () => Promise.resolve(), options)),
   ]);
-  await within(timeoutMs, () => repeats >= 2 * calls, 'the calls are repeated');
+  await within(timeoutMs, () => retries >= 2 * calls, 'the calls are retried');
   const reason = new Error('enough');
   stop.abort(reason);
   for (const end of await ends) t.deepEqual(end, { status: 'rejected', reason });

@@ -18,16 +18,16 @@ test.serial(
       hooks: { lost: (event) => void lost.push(event) },
     });
     await cluster.createTopic({ name: 'payments', queues: 1, type: 'TRANSACTION' });
-    const asked: HalfMessage<{ amount: number }>[] = [];
+    const checked: HalfMessage<{ amount: number }>[] = [];
     await using transactions = flotilla.transactions(payments, (half) => {
-      asked.push(half);
+      checked.push(half);
       if (half.value.amount === 4) throw new Error('no database');
       return half.value.amount === 3 ? 'commit' : 'rollback';
     });
-    const answer = await transactions.run({ amount: 1 }, (half) => Promise.resolve(half.messageId), {
+    const result = await transactions.run({ amount: 1 }, (half) => Promise.resolve(half.messageId), {
       tag: 'eu',
     });
-    t.regex(answer, /^01[0-9A-F]{32}$/);
+    t.regex(result, /^01[0-9A-F]{32}$/);
     const failure = new Error('card refused');
     await t.throwsAsync(
       transactions.run({ amount: 2 }, () => Promise.reject(failure)),
@@ -46,9 +46,9 @@ test.serial(
       });
     await Promise.all([begin(3), begin(4)]);
     await dying.close({ drainMs: 0 });
-    await until(() => asked.length > 1, 'the cluster asked');
-    t.deepEqual(new Set(asked.map(({ value }) => value.amount)), new Set([3, 4]));
-    t.like(asked[0], { topic: 'payments' });
+    await until(() => checked.length > 1, 'the cluster sent a transaction check');
+    t.deepEqual(new Set(checked.map(({ value }) => value.amount)), new Set([3, 4]));
+    t.like(checked[0], { topic: 'payments' });
     t.like(lost[0], {
       call: 'check',
       error: { code: 'INVALID_ARGUMENT', message: '`check` failed: no database' },
@@ -73,15 +73,15 @@ test.serial(
     await t.throwsAsync(gone, { code: 'TOPIC_NOT_FOUND' });
     await flotilla.admin.createTopic({ name: 'payments', type: 'TRANSACTION' });
     // A closed client must not use up this time.
-    const patient = { timeoutMs: 600_000 };
-    const cutOff = transactions.run({ amount: 2 }, () => flotilla.close({ drainMs: 0 }), patient);
+    const longTimeout = { timeoutMs: 600_000 };
+    const cutOff = transactions.run({ amount: 2 }, () => flotilla.close({ drainMs: 0 }), longTimeout);
     await t.throwsAsync(cutOff, { code: 'OUTCOME_UNKNOWN', message: /the local transaction succeeded/ });
     await t.throwsAsync(
-      transactions.run({ amount: 3 }, () => Promise.resolve(), patient),
+      transactions.run({ amount: 3 }, () => Promise.resolve(), longTimeout),
       { code: 'CLOSED' },
     );
     const delayed = { topic: 'reminders', messageId: '1', place: undefined, recallHandle: 'a' };
-    await t.throwsAsync(flotilla.recall(delayed, patient), { code: 'CLOSED' });
+    await t.throwsAsync(flotilla.recall(delayed, longTimeout), { code: 'CLOSED' });
   },
 );
 
@@ -101,18 +101,18 @@ test.serial('close waits for open transactions, and names those that stay open',
         return work();
       });
     });
-  const patient = await start();
-  const { ended } = await begin(patient, async () => {
+  const longTimeout = await start();
+  const { ended } = await begin(longTimeout, async () => {
     await sleep(50);
-    return patient.send('orders', 'the work may still send');
+    return longTimeout.send('orders', 'the work may still send');
   });
-  await patient.close();
+  await longTimeout.close();
   t.like(await ended, { topic: 'orders' });
   t.deepEqual(lost, []);
 
-  const hasty = await start();
-  await begin(hasty, () => new Promise(() => undefined));
-  await hasty.close({ drainMs: 50 });
+  const shortTimeout = await start();
+  await begin(shortTimeout, () => new Promise(() => undefined));
+  await shortTimeout.close({ drainMs: 50 });
   t.is(lost.length, 1);
   t.like(lost[0], { call: 'transaction', error: { code: 'OUTCOME_UNKNOWN' } });
   t.regex(lost[0]?.error.message ?? '', /open transactions: 1/);

@@ -44,14 +44,14 @@ async function restartFollower(cluster: LocalCluster): Promise<void> {
   await cluster.waitReady();
 }
 
-function say(line: string): void {
+function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
 function build(language: Language): boolean {
   const [program, ...args] = language.build;
   const { status, error } = spawnSync(program, args, { cwd: root, stdio: ['ignore', 2, 2] });
-  if (error !== undefined) say(`${program}: ${error.message}`);
+  if (error !== undefined) print(`${program}: ${error.message}`);
   return status === 0;
 }
 
@@ -88,12 +88,12 @@ async function tour({ cluster, name, language, cases: steps }: Tour): Promise<bo
         .then(() => event(cluster, `${name}-normal`))
         .catch((error: unknown) => {
           failed += 1;
-          say(`  the cluster did not ${line}: ${String(error)}`);
+          print(`  the cluster did not ${line}: ${String(error)}`);
         });
-    } else if (line.startsWith('longest ')) say(`  ${line}`);
+    } else if (line.startsWith('longest ')) print(`  ${line}`);
     else if (/^(ok|failed|absent) /.test(line)) {
       const endMs = performance.now();
-      say(`  ${line}  (${((endMs - startMs) / 1000).toFixed(0)} s)`);
+      print(`  ${line}  (${((endMs - startMs) / 1000).toFixed(0)} s)`);
       startMs = endMs;
       if (line.startsWith('ok ')) passed += 1;
       if (line.startsWith('failed ')) failed += 1;
@@ -101,7 +101,7 @@ async function tour({ cluster, name, language, cases: steps }: Tour): Promise<bo
   }
   await changes;
   const whole = await ended;
-  say(`${name}: ${passed} passed, ${failed} failed${whole ? '' : ', and the program failed'}`);
+  print(`${name}: ${passed} passed, ${failed} failed${whole ? '' : ', and the program failed'}`);
   return whole && failed === 0 && passed > 0;
 }
 
@@ -120,7 +120,7 @@ async function toursOf(name: string, language: Language): Promise<boolean> {
     good = (await tour({ cluster, name, language, cases: [step] })) && good;
     for (const topic of [`${name}-normal`, `${name}-fifo`]) {
       const twice = await storedTwice(cluster, topic);
-      if (twice.length > 0) say(`  stored twice in ${topic}: ${twice.join()}`);
+      if (twice.length > 0) print(`  stored twice in ${topic}: ${twice.join()}`);
       good &&= twice.length === 0;
     }
   }
@@ -128,16 +128,16 @@ async function toursOf(name: string, language: Language): Promise<boolean> {
 }
 
 if (cases.length + wanted.length < chosen.length) {
-  say(`usage: npm run clients -- [${Object.keys(languages).join('|')}]... [${caseNames.join('|')}]...`);
+  print(`usage: npm run clients -- [${Object.keys(languages).join('|')}]... [${caseNames.join('|')}]...`);
   process.exit(2);
 }
 let good = true;
 for (const [name, language] of Object.entries(languages)) {
   if (wanted.length > 0 && !wanted.includes(name)) continue;
-  say(`${name}: ${language.client}`);
+  print(`${name}: ${language.client}`);
   if (build(language)) good = (await toursOf(name, language)) && good;
   else {
-    say(`${name}: could not be built`);
+    print(`${name}: could not be built`);
     good = false;
   }
 }

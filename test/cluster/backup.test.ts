@@ -93,7 +93,7 @@ test.serial(
     const leader = await cluster.leader();
     const acked = new Set(load.acked);
     const [second] = await Promise.all([must('backup', 'create', dir), cluster.kill(leader)]);
-    t.true(created.parse(second).copiedBytes < 3000 * 700, 'only what is new');
+    t.true(created.parse(second).copiedBytes < 3000 * 700, 'only new data is copied');
     for (const [base, bytes] of sealed) t.is(readFileSync(paths.segment(dir, base), 'latin1'), bytes);
     t.like(await must('backup', 'verify', dir), { cluster: 'local', group: 'g0' });
     await load.stop();

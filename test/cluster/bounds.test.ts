@@ -21,9 +21,9 @@ async function start(t: ExecutionContext, brokers: 1 | 3): Promise<LocalCluster>
 }
 
 function client(t: ExecutionContext, address: string): MessagingClient {
-  const made = new MessagingClient(address, 'bounds');
-  t.teardown(() => made[Symbol.dispose]());
-  return made;
+  const created = new MessagingClient(address, 'bounds');
+  t.teardown(() => created[Symbol.dispose]());
+  return created;
 }
 
 const linuxTest = isLinux ? test.serial : test.serial.skip;
@@ -64,12 +64,12 @@ linuxTest(
       flood.send(stamp.request([messageIdOf('m', i)]), callMs),
     );
     await Promise.race(ends);
-    const calm = Array.from({ length: 8 }, (_, i) =>
+    const wellBehaved = Array.from({ length: 8 }, (_, i) =>
       flood.send(new MessageStamp('calm', bodyBytes).request([messageIdOf('m', i)]), callMs),
     );
     for (const { name } of followers) await cluster.kill(name, 'SIGCONT');
     const codes = (await Promise.all(ends)).map(codeOf);
-    t.deepEqual(new Set((await Promise.all(calm)).map(codeOf)), new Set([statusCode.OK]));
+    t.deepEqual(new Set((await Promise.all(wellBehaved)).map(codeOf)), new Set([statusCode.OK]));
     t.true(
       codes.includes(statusCode.TOO_MANY_REQUESTS),
       `the surplus is refused: ${[...new Set(codes)].join(' ')}`,
@@ -78,7 +78,7 @@ linuxTest(
       60_000,
       async () =>
         codeOf(await flood.send(stamp.request([messageIdOf('after', 0)]), callMs)) === statusCode.OK,
-      'sends go on after the flood',
+      'sends resume after the flood',
     );
     t.deepEqual(
       cluster.brokers.map(({ pid }) => pid),
@@ -125,7 +125,7 @@ linuxTest(
         statusCode.MESSAGE_NOT_FOUND,
         statusCode.TOO_MANY_REQUESTS,
       ];
-      if (!expected.includes(code)) throw new Error(`a receive was answered with ${code}`);
+      if (!expected.includes(code)) throw new Error(`a receive returned ${code}`);
       return { code, count: end.response.messages.length };
     };
     let leased = 0;
@@ -171,7 +171,7 @@ linuxTest('10,000 topics are created, routed and restored after a restart in bou
   t.is(
     queues.reduce((messages, queue) => messages + queue.maxOffset - queue.minOffset, 0),
     1,
-    'the repeat was known',
+    'the duplicate was detected',
   );
   const restarted = brokerNamed(cluster, broker.name);
   t.true(peakMiB(restarted.pid) < 768, `used ${peakMiB(restarted.pid)} MiB`);

@@ -122,7 +122,7 @@ test.serial(
     await within(
       60_000,
       async () => /Oldest message[^]*not permitted/.test(await page('/topics/orders')),
-      'the missing right is named',
+      'the missing permission is named',
     );
 
     await cluster.kill('broker-1');

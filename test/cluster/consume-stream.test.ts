@@ -35,7 +35,7 @@ test.serial(
     t.teardown(() => client.close());
     using stream = TestStream.open(client, { leaseMs: 0 }, { messages: 300, bytes: 2 ** 30 });
     const acknowledged = new Set<string>();
-    const repeats: string[] = [];
+    const redelivered: string[] = [];
     const consume = async (until: () => boolean): Promise<void> => {
       for (let at = 0; !until(); at += 1) {
         await within(60_000, () => stream.deliveries.length > at || until(), 'another delivery');
@@ -47,7 +47,7 @@ test.serial(
           outcome = await stream.settle('acknowledge', run, { count: ids.length });
         if (outcome.kind !== 'done') throw new Error(outcome.message);
         for (const id of ids) {
-          if (acknowledged.has(id)) repeats.push(id);
+          if (acknowledged.has(id)) redelivered.push(id);
           acknowledged.add(id);
         }
         stream.send({ credit: { messages: ids.length, bytes: 0 } });
@@ -63,6 +63,6 @@ test.serial(
     await consumed;
     t.is(stream.end, undefined, 'the client noticed nothing');
     t.deepEqual([...acknowledged].toSorted(), [...load.acked].toSorted());
-    t.deepEqual(repeats, []);
+    t.deepEqual(redelivered, []);
   },
 );

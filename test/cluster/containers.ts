@@ -51,9 +51,9 @@ export class Containers {
     const child = this.#spawn(container, command);
     const { stdout, stderr } = child;
     if (stdout === null || stderr === null) throw new Error('there are pipes');
-    const [output, complaint] = await Promise.all([text(stdout), text(stderr), once(child, 'close')]);
+    const [output, errorOutput] = await Promise.all([text(stdout), text(stderr), once(child, 'close')]);
     if (child.exitCode === 0) return output;
-    throw new Error(`${command.slice(2).join(' ')} ended with ${child.exitCode}: ${complaint}`);
+    throw new Error(`${command.slice(2).join(' ')} ended with ${child.exitCode}: ${errorOutput}`);
   }
 
   #spawn({ node, env }: Container, command: readonly string[]): ChildProcess {
@@ -76,13 +76,13 @@ export class Containers {
     const inside = ['unshare', '--mount', 'sh', '-ec', script, 'sh', dir, root, ...command];
     const [tool = '', ...args] = [...this.#host.launch(node), ...inside];
     const child = spawn(tool, args, { env: { PATH: process.env['PATH'], ...env }, cwd: '/' });
-    let said = '';
+    let logged = '';
     for (const output of [child.stdout, child.stderr])
       output.on('data', (chunk: Buffer) => {
-        said = (said + chunk.toString()).slice(-2000);
+        logged = (logged + chunk.toString()).slice(-2000);
       });
     this.#t.teardown(() => {
-      if (!this.#t.passed) this.#t.log(command.slice(2).join(' '), said);
+      if (!this.#t.passed) this.#t.log(command.slice(2).join(' '), logged);
       child.kill('SIGKILL');
     });
     return child;

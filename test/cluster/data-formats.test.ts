@@ -98,9 +98,9 @@ test('format 2 data opens intact, and the older release can open it until the up
 test('format 3 data opens intact; broker groups get modes once all upgrades are finalized', async (t) => {
   const { flotilla, read, formats, addresses } = await start(t, dataFormats.spread, 2);
   const { admin } = flotilla;
-  const isLed = async (): Promise<boolean> =>
+  const hasLeader = async (): Promise<boolean> =>
     (await admin.cluster()).groups.filter(({ leader }) => leader !== undefined).length === 2;
-  await within(60_000, isLed, 'both groups have a leader');
+  await within(60_000, hasLeader, 'both groups have a leader');
   const topics = await admin.topics();
   t.deepEqual(
     topics.map(({ name, placement }) => [name, placement?.groups.length]),
@@ -134,16 +134,16 @@ test('format 3 data opens intact; broker groups get modes once all upgrades are 
   await client.setBrokerGroupMode('g1', 'draining');
   const isDraining = async (): Promise<boolean> =>
     (await admin.cluster()).groups.find(({ name }) => name === 'g1')?.mode === 'draining';
-  await within(60_000, isDraining, 'everybody sees that the broker group is draining');
+  await within(60_000, isDraining, 'all processes see that the broker group is draining');
 });
 
 /** A FIFO topic that both share; a consumer group has handled the first of six messages of each account. */
 test('format 4 data opens intact; a shared FIFO topic gets more queues once all upgrades are finalized', async (t) => {
   const { flotilla, read, formats } = await start(t, dataFormats.moves, 2);
   const { admin } = flotilla;
-  const isLed = async (): Promise<boolean> =>
+  const hasLeader = async (): Promise<boolean> =>
     (await admin.cluster()).groups.filter(({ leader }) => leader !== undefined).length === 2;
-  await within(60_000, isLed, 'both groups have a leader');
+  await within(60_000, hasLeader, 'both groups have a leader');
   t.deepEqual((await read('clicks')).toSorted(), numbered('click', 20).toSorted());
   const { queues } = await admin.group('billing');
   t.is(
@@ -168,12 +168,12 @@ test('format 4 data opens intact; a shared FIFO topic gets more queues once all 
     .consumer('accounts', { group: 'billing', signal })
     .run(({ value }) => void got.push(value.toString()))
     .catch(() => undefined);
-  await within(60_000, () => got.length >= 24, 'all that was left comes');
+  await within(60_000, () => got.length >= 24, 'all remaining messages are delivered');
   for (const account of accounts)
     t.deepEqual(
       got.filter((text) => text.startsWith(account)),
       numbered(account, 7).slice(1),
-      'in order, also over the change',
+      'order is preserved across the change',
     );
 });
 
@@ -181,9 +181,9 @@ test('format 4 data opens intact; a shared FIFO topic gets more queues once all 
 test('format 5 data opens intact, even in the middle of a cooldown', async (t) => {
   const { flotilla, read, formats } = await start(t, dataFormats.growth, 2);
   const { admin } = flotilla;
-  const isLed = async (): Promise<boolean> =>
+  const hasLeader = async (): Promise<boolean> =>
     (await admin.cluster()).groups.filter(({ leader }) => leader !== undefined).length === 2;
-  await within(60_000, isLed, 'both groups have a leader');
+  await within(60_000, hasLeader, 'both groups have a leader');
   t.deepEqual((await read('orders')).toSorted(), numbered('order', 5));
   t.like((await admin.topic('accounts')).config, { queues: 8, placement: { groups: ['g0', 'g1'] } });
 

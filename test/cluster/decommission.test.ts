@@ -57,7 +57,7 @@ test('a broker group is decommissioned with a backlog and active consumers: each
     () => `got ${got.length} of ${wanted.length}`,
   );
   t.deepEqual(got.toSorted(), wanted.toSorted());
-  t.deepEqual(await admin.health(), [], 'nobody misses the broker group');
+  t.deepEqual(await admin.health(), [], 'the broker group is not reported as missing');
   await flotilla.send('orders', 'afterwards');
   t.is((await admin.topic('orders')).config.name, 'orders', 'a topic can be described without it');
   const at = ['--namesrv', cluster.namesrvAddresses.join()];

@@ -56,10 +56,10 @@ async function send(
     ],
   };
   for (const deadline = performance.now() + sendMs; ;) {
-    const answer = await client.call('SendMessage', request, { deadlineMs: sendMs }).catch(String);
-    if (typeof answer !== 'string' && answer.status?.code === 'OK')
-      return answer.entries[0]?.recallHandle ?? '';
-    if (performance.now() > deadline) throw new Error(`${id}: ${JSON.stringify(answer)}`);
+    const response = await client.call('SendMessage', request, { deadlineMs: sendMs }).catch(String);
+    if (typeof response !== 'string' && response.status?.code === 'OK')
+      return response.entries[0]?.recallHandle ?? '';
+    if (performance.now() > deadline) throw new Error(`${id}: ${JSON.stringify(response)}`);
   }
 }
 
@@ -94,8 +94,8 @@ async function sendAll(clients: readonly RawClient[], due: ReadonlyMap<string, n
 }
 
 async function recall(client: RawClient | undefined, recallHandle = ''): Promise<unknown[]> {
-  const answer = await client?.call('RecallMessage', { topic: { name: 'later' }, recallHandle });
-  return [answer?.status?.code, answer?.status?.message, answer?.messageId];
+  const response = await client?.call('RecallMessage', { topic: { name: 'later' }, recallHandle });
+  return [response?.status?.code, response?.status?.message, response?.messageId];
 }
 
 /** Kills the leader once fewer than `left` messages are pending, and waits until the next leader resumes delivery. */
@@ -103,9 +103,9 @@ async function killLeader(cluster: LocalCluster, left: number): Promise<void> {
   await within(60_000, async () => (await pending(cluster)) < left, `fewer than ${left} messages wait`);
   const leader = await cluster.leader();
   await cluster.kill(leader);
-  const goesOn = async (): Promise<boolean> =>
+  const isDelivering = async (): Promise<boolean> =>
     (await cluster.leader()) !== leader && (await pending(cluster)) < left - 60;
-  await within(60_000, goesOn, 'the next leader goes on delivering');
+  await within(60_000, isDelivering, 'the next leader continues to deliver');
   cluster.restart(leader);
 }
 
@@ -124,12 +124,12 @@ test.serial(
       t.deepEqual(await recall(clients[i % clients.length], handles[i]), ['OK', 'OK', ids[i]]);
     await killLeader(cluster, 440);
     await killLeader(cluster, 290);
-    await within(60_000, async () => (await pending(cluster)) === 0, 'nothing waits any more');
+    await within(60_000, async () => (await pending(cluster)) === 0, 'no messages are pending');
     const wanted = ids.slice(0, 590);
     for (const { clientAddress } of cluster.brokers) {
-      const isThere = async (): Promise<boolean> =>
+      const isPresent = async (): Promise<boolean> =>
         (await messagesAt(clientAddress).catch(() => [])).length >= wanted.length;
-      await within(60_000, isThere, 'every broker shows the messages');
+      await within(60_000, isPresent, 'every broker shows the messages');
       const shown = await messagesAt(clientAddress);
       t.deepEqual(shown.map(({ messageId }) => messageId).toSorted(), wanted);
       // All processes run on one machine, so they share a clock.
@@ -143,7 +143,7 @@ test.serial(
     t.deepEqual(
       await recall(clients[1], handles[595]),
       ['OK', 'OK', 'm0595'],
-      'a repeat, over two failovers',
+      'a retry across two failovers',
     );
   },
 );
@@ -172,7 +172,7 @@ test.serial('delayed messages survive the deletion of the segment that they were
   for (const { adminAddress } of cluster.brokers) {
     const gauge = async (): Promise<boolean> =>
       /^flotilla_delayed_messages 50$/m.test(await (await fetch(`http://${adminAddress}/metrics`)).text());
-    await within(60_000, gauge, 'every broker counts those that wait');
+    await within(60_000, gauge, 'every broker counts the pending messages');
   }
   const body = Buffer.alloc(256 * 1024, 'x');
   // Delivered at once and never read: only their number matters.

@@ -26,14 +26,14 @@ const small = {
 const host = { wanted: ['namespaces', 'disk-images'] } as const;
 
 async function makeHost(t: ExecutionContext, nodes: readonly string[]): Promise<ChaosHost> {
-  const made = new ChaosHost('deploy', nodes);
-  const created = await made.create({ diskBytes: 16 << 20, waitMs: 50_000 });
+  const chaosHost = new ChaosHost('deploy', nodes);
+  const created = await chaosHost.create({ diskBytes: 16 << 20, waitMs: 50_000 });
   t.teardown(async () => created[Symbol.asyncDispose]());
-  return made;
+  return chaosHost;
 }
 
 /** Passes a message through the cluster, then stops all processes cleanly. */
-async function tryOut(
+async function verifyDeployment(
   t: ExecutionContext,
   containers: Containers,
   { node, namesrv, processes }: { node: string; namesrv: string; processes: readonly ChildProcess[] },
@@ -111,7 +111,7 @@ async function operate(
   t.deepEqual(
     (await brokers()).filter(({ reachable }) => !reachable).map(({ name }) => name),
     [leader],
-    'who does not answer is not left out',
+    'an unresponsive process is still listed',
   );
   // Each start has an empty disk.
   const env = { ...lost.container.env, FLOTILLA_RAFT__JOIN: 'true' };
@@ -146,7 +146,7 @@ needsTest('the processes of the compose file become a cluster that can be operat
       `${container.env['FLOTILLA_NAME'] ?? 'a NameServer'} is healthy`,
     );
   const processes = await operate(t, containers, running);
-  await tryOut(t, containers, { node: machine, namesrv: '127.0.0.1:9876', processes });
+  await verifyDeployment(t, containers, { node: machine, namesrv: '127.0.0.1:9876', processes });
 });
 
 const probe = z.object({ httpGet: z.object({ path: z.string(), port: z.string() }) });
@@ -210,7 +210,7 @@ function podsOf(file: string): readonly Pod[] {
 }
 
 const kustomization = z.object({ configMapGenerator: z.tuple([z.object({ files: z.array(z.string()) })]) });
-const answerAll = `
+const respondToAll = `
 Promise.all(process.argv.slice(1).map((url) => fetch(url).then(({ ok }) => ok, () => false)))
   .then((all) => process.exit(all.every(Boolean) ? 0 : 1))`;
 
@@ -239,13 +239,19 @@ needsTest('the Kubernetes pods become a healthy cluster', host, async (t) => {
   await within(
     90_000,
     () =>
-      containers.run({ node: clients, args: [], env: {} }, [process.execPath, '-e', answerAll, ...urls]).then(
-        () => true,
-        () => false,
-      ),
+      containers
+        .run({ node: clients, args: [], env: {} }, [process.execPath, '-e', respondToAll, ...urls])
+        .then(
+          () => true,
+          () => false,
+        ),
     'all probes succeed',
   );
-  await tryOut(t, containers, { node: clients, namesrv: 'namesrv-1.namesrvs.flotilla.svc:9876', processes });
+  await verifyDeployment(t, containers, {
+    node: clients,
+    namesrv: 'namesrv-1.namesrvs.flotilla.svc:9876',
+    processes,
+  });
 });
 
 test('the systemd units start their commands with valid configurations', async (t) => {

@@ -46,7 +46,7 @@ test('a leader whose fsync fails exits at once, acknowledges nothing more, and r
   await within(60_000, () => acked.length > 200, '200 acknowledged');
 
   writeFileSync(join(failDir, String(victim.pid)), '');
-  await within(60_000, () => !broker(victimName).running, 'the leader ends');
+  await within(60_000, () => !broker(victimName).running, 'the leader exits');
   const before = acked.length;
   await within(60_000, () => acked.length > before + 200, '200 more acknowledged without it');
   load.abort();

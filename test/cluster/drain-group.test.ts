@@ -3,7 +3,7 @@ import type { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { ownersOf } from '../../src/model/placement.ts';
 import { flotilla as runFlotilla } from '../cli/flotilla.ts';
 import { within } from '../support/wait.ts';
-import { sendMeanwhile } from './send-meanwhile.ts';
+import { sendDuringChange } from './send-during-change.ts';
 import { startTwoBrokerGroups } from './two-broker-groups.ts';
 
 function cliOf(t: ExecutionContext, { namesrvAddresses }: LocalCluster) {
@@ -27,7 +27,7 @@ test('the unmodified client notices nothing while a broker group is drained', as
     (await admin.cluster()).groups.every(({ topics }) => topics.has('clicks'));
   await within(60_000, hasTopics, 'both broker groups show the topic');
 
-  await sendMeanwhile(t, { cluster, flotilla }, async () => {
+  await sendDuringChange(t, { cluster, flotilla }, async () => {
     t.like(await run('drain', 'g1', '--dry-run'), [{ group: 'g1' }]);
     t.deepEqual(await run('drain', 'g1', '--wait', '50s'), []);
   });
@@ -38,7 +38,7 @@ test('the unmodified client notices nothing while a broker group is drained', as
   t.like(await run('status'), [{ groupMode: 'open' }, { groupMode: 'draining' }]);
   await t.throwsAsync(admin.brokerGroups.drain('g0'), { code: 'CHANGE_REFUSED' });
   t.is((await admin.createTopic({ name: 'later' })).placement, undefined);
-  t.deepEqual(await admin.brokerGroups.drain('g1'), [], 'a repeat is done');
+  t.deepEqual(await admin.brokerGroups.drain('g1'), [], 'a retry succeeds');
 
   t.like(await run('undrain', 'g1'), { group: 'g1', mode: 'open' });
   const isBack = async (): Promise<boolean> => {

@@ -47,8 +47,8 @@ async function fuzz(address: string, rpcs: readonly Rpc[]): Promise<void> {
 /** Checks that a well-behaved client can send and receive. */
 async function isServed(t: ExecutionContext, address: string): Promise<void> {
   using client = new RawClient(address, `good-${address}`);
-  const answer = await client.call('SendMessage', { messages: [message('orders')] });
-  t.is(answer.status?.code, 'OK', answer.status?.message);
+  const response = await client.call('SendMessage', { messages: [message('orders')] });
+  t.is(response.status?.code, 'OK', response.status?.message);
   const { port } = splitAddress(address);
   const received = await client.receive(receiveOf('orders', `group-${port}`)).done();
   t.is(received.code, 'OK');

@@ -91,7 +91,7 @@ test('a joining broker group gets the users and settings of the others, and late
 
   const second = await cluster.startGroup('g1');
   const there = cluster.as('alice', second);
-  t.is(await codeOf(there.listTopics()), 'done', 'alice is let in from the first moment on');
+  t.is(await codeOf(there.listTopics()), 'done', 'alice is authenticated from the start');
   const groups = async () => (await root.clusterStatus()).groups.filter(({ leader }) => leader !== undefined);
   await within(60_000, async () => (await groups()).length === 2, 'the first broker knows both groups');
   await root.setUser({ ...alice, enabled: false });

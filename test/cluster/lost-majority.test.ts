@@ -68,10 +68,14 @@ test.serial(
     cluster.restart(old.name);
     const ready = async (): Promise<string> =>
       fetch(`http://${old.adminAddress}/readyz?verbose`).then(
-        (answer) => answer.text(),
+        (response) => response.text(),
         () => '',
       );
-    await within(60_000, async () => (await ready()).includes('recovered without this broker'), 'it is told');
+    await within(
+      60_000,
+      async () => (await ready()).includes('recovered without this broker'),
+      'it is reported',
+    );
     t.regex(readFileSync(old.logFile, 'utf8'), /was recovered without this broker; it stays idle/);
     await must('produce', 'orders', 'later', '--count', '10');
     t.deepEqual(new Set(await bodies('audit')), new Set(['later']));

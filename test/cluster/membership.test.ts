@@ -12,7 +12,7 @@ import { tempDir } from '../support/temp-dir.ts';
 
 const topic = 'orders';
 
-interface Scene {
+interface Fixture {
   readonly cluster: LocalCluster;
   readonly load: Load;
   readonly broker: (name: string) => LocalBroker;
@@ -26,7 +26,7 @@ async function setUp(
   t: ExecutionContext,
   brokers: 1 | 3,
   { sets = [], ...load }: LoadOptions & { readonly sets?: readonly string[] } = {},
-): Promise<Scene> {
+): Promise<Fixture> {
   t.timeout(300_000);
   const dataDir = tempDir(t);
   const cluster = await LocalCluster.start({
@@ -65,7 +65,7 @@ async function setUp(
 /** Checks that no message was lost, duplicated or refused, and that all members hold the same bytes. */
 async function judge(
   t: ExecutionContext,
-  { cluster, load }: Scene,
+  { cluster, load }: Fixture,
   members: readonly LocalBroker[],
 ): Promise<void> {
   await load.stop();
@@ -76,10 +76,10 @@ async function judge(
 }
 
 test.serial('a broker whose disk was wiped is replaced under load, under the same name', async (t) => {
-  const scene = await setUp(t, 3);
-  const { cluster, load, run, broker } = scene;
+  const fixture = await setUp(t, 3);
+  const { cluster, load, run, broker } = fixture;
   await load.more(500);
-  const { name, peerAddress } = await scene.follower();
+  const { name, peerAddress } = await fixture.follower();
   await cluster.kill(name);
   cluster.wipe(name);
   cluster.restart(name);
@@ -93,16 +93,16 @@ test.serial('a broker whose disk was wiped is replaced under load, under the sam
   t.deepEqual(await run('cluster', 'health', '--wait', '50s'), []);
   await load.more(500);
   t.true(broker(name).running);
-  await judge(t, scene, cluster.brokers);
+  await judge(t, fixture, cluster.brokers);
 });
 
 test.serial(
   'a broker that was away while the disk of the leader was replaced catches up from that leader (R0)',
   async (t) => {
-    const scene = await setUp(t, 3, { sendMs: 60_000 });
-    const { cluster, load, run, broker } = scene;
+    const fixture = await setUp(t, 3, { sendMs: 60_000 });
+    const { cluster, load, run, broker } = fixture;
     await load.more(300);
-    const { name: victim, dataDir } = await scene.follower();
+    const { name: victim, dataDir } = await fixture.follower();
     const leader = await cluster.leader();
     const { name, peerAddress } =
       cluster.brokers.find((each) => ![victim, leader].includes(each.name)) ?? broker('');
@@ -122,15 +122,15 @@ test.serial(
     await load.more(100);
     cluster.restart(leader);
     await cluster.waitReady({ name: leader });
-    await judge(t, scene, cluster.brokers);
+    await judge(t, fixture, cluster.brokers);
   },
 );
 
 test.serial(
   'a group grows from 1 to 3 to 5 and shrinks to 3 under load, with kills in between',
   async (t) => {
-    const scene = await setUp(t, 1);
-    const { cluster, load, run, broker } = scene;
+    const fixture = await setUp(t, 1);
+    const { cluster, load, run, broker } = fixture;
     const grow = async (): Promise<void> => {
       const { name, peerAddress } = await cluster.addBroker();
       await run('cluster', 'add', name, peerAddress, '--promote');
@@ -149,8 +149,8 @@ test.serial(
     await killAndRestart(await cluster.leader());
     await grow();
     await grow();
-    await killAndRestart(await cluster.leader(), (await scene.follower()).name);
-    const removed = [await cluster.leader(), (await scene.follower()).name];
+    await killAndRestart(await cluster.leader(), (await fixture.follower()).name);
+    const removed = [await cluster.leader(), (await fixture.follower()).name];
     for (const name of removed) await run('cluster', 'remove', name, '--yes', '--force');
     const members = cluster.brokers.filter(({ name }) => !removed.includes(name));
     load.use(members);
@@ -158,7 +158,7 @@ test.serial(
       await within(
         60_000,
         () => readFileSync(broker(name).logFile, 'utf8').includes('removed from the broker group'),
-        `${name} says that it is removed`,
+        `${name} reports that it is removed`,
       );
       const ready = await fetch(`http://${broker(name).adminAddress}/readyz?verbose`);
       t.false(ready.ok);
@@ -177,15 +177,15 @@ test.serial(
     await killAndRestart(await cluster.leader());
     t.deepEqual(await run('cluster', 'health', '--wait', '50s'), []);
     await load.more(300);
-    await judge(t, scene, members);
+    await judge(t, fixture, members);
   },
 );
 
 test.serial(
   'a rolling restart of all brokers fails no send, and no send needs more than one retry',
   async (t) => {
-    const scene = await setUp(t, 3);
-    const { cluster, load, run } = scene;
+    const fixture = await setUp(t, 3);
+    const { cluster, load, run } = fixture;
     for (const { name } of cluster.brokers) {
       await load.more(300);
       await cluster.kill(name, 'SIGTERM');
@@ -194,7 +194,7 @@ test.serial(
       t.deepEqual(await run('cluster', 'health', '--wait', '50s'), [], `healthy before the next one`);
     }
     await load.more(300);
-    await judge(t, scene, cluster.brokers);
+    await judge(t, fixture, cluster.brokers);
     t.true(load.retriesMax <= 1, `${load.retriesMax} retries`);
   },
 );
@@ -205,11 +205,11 @@ function segments(dataDir: string): readonly string[] {
 
 test.serial('a broker joins a group whose first segments are deleted (S11)', async (t) => {
   const retention = ['commitLog.retention.maxBytes=2MiB', 'commitLog.retention.minSegments=1'];
-  const scene = await setUp(t, 1, { sets: retention, bodyBytes: 16 << 10 });
-  const { cluster, load, run } = scene;
-  const [founder] = cluster.brokers;
-  if (founder === undefined) throw new Error('no broker');
-  await within(60_000, () => Number(segments(founder.dataDir)[0]) > 0, 'the first segment is given up');
+  const fixture = await setUp(t, 1, { sets: retention, bodyBytes: 16 << 10 });
+  const { cluster, load, run } = fixture;
+  const [firstBroker] = cluster.brokers;
+  if (firstBroker === undefined) throw new Error('no broker');
+  await within(60_000, () => Number(segments(firstBroker.dataDir)[0]) > 0, 'the first segment is deleted');
   const { name, peerAddress } = await cluster.addBroker();
   await run('cluster', 'add', name, peerAddress, '--promote');
   await cluster.waitReady({ name });
@@ -223,12 +223,12 @@ test.serial('a broker joins a group whose first segments are deleted (S11)', asy
   await cluster.stop();
   const joined = cluster.brokers.find((broker) => broker.name === name);
   if (joined === undefined) throw new Error(`no broker ${name}`);
-  const both = segments(joined.dataDir).filter((segment) => segments(founder.dataDir).includes(segment));
+  const both = segments(joined.dataDir).filter((segment) => segments(firstBroker.dataDir).includes(segment));
   // The active segment may differ at its end, because a stopping broker hands over leadership and the others start a new term.
   const kept = both.toSorted().slice(0, -1);
   t.true(kept.length > 0);
   for (const segment of kept) {
     const bytes = ({ dataDir }: LocalBroker): Buffer => readFileSync(join(dataDir, 'commitlog', segment));
-    t.true(bytes(founder).equals(bytes(joined)), segment);
+    t.true(bytes(firstBroker).equals(bytes(joined)), segment);
   }
 });

@@ -11,7 +11,7 @@ import { tempDir } from '../support/temp-dir.ts';
 const memberOf = ({ name, peerAddress, clientAddress }: LocalBroker): string =>
   `${name}=${peerAddress},${clientAddress}`;
 
-test('three brokers come back with new addresses, then one moves while nobody leads', async (t) => {
+test('three brokers restart with new addresses, then one moves while there is no leader', async (t) => {
   t.timeout(300_000);
   const dataDir = tempDir(t);
   const start = async (): Promise<LocalCluster> =>
@@ -51,10 +51,10 @@ test('three brokers come back with new addresses, then one moves while nobody le
     async () => {
       const [group] = (await admin.clusterStatus()).groups;
 
-      const told = group?.brokers.find(({ name }) => name === mover.name)?.clientAddress;
-      return group?.leader !== undefined && group.leader !== leader && told === clientAddress;
+      const advertised = group?.brokers.find(({ name }) => name === mover.name)?.clientAddress;
+      return group?.leader !== undefined && group.leader !== leader && advertised === clientAddress;
     },
-    'the two that are left have a leader, and clients are told the new address',
+    'the two remaining brokers have a leader, and routes show the new address',
   );
   await admin.createTopic({ name: 'more', type: 'NORMAL', queues: 1, permission: 'READ_WRITE' });
   const topics = await admin.listTopics();

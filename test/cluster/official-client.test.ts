@@ -70,7 +70,7 @@ test.serial(
     t.log(
       `acknowledged ${sent.acknowledged}, slowest send ${Math.round(sent.slowestMs)} ms, errors ${sent.errors.length}`,
     );
-    t.log(`lost ${received.lost}, repeats ${received.repeats}`);
+    t.log(`lost ${received.lost}, duplicates ${received.duplicates}`);
     t.not(killed, undefined, 'the leader was killed');
     t.deepEqual(sent.errors, [], 'the client saw no error: its retries and ours covered the failover');
     t.is(sent.acknowledged, total);
@@ -93,7 +93,7 @@ test.serial('a producer and a push consumer with a tag filter work through the N
     wanted: '^[ab] ',
   });
   t.is(sent.acknowledged, 600);
-  t.deepEqual(received, { kind: 'received', lost: 0, repeats: 0, foreign: 0 });
+  t.deepEqual(received, { kind: 'received', lost: 0, duplicates: 0, foreign: 0 });
 });
 
 test.serial('an SQL filter works through a follower', async (t) => {
@@ -112,7 +112,7 @@ test.serial('an SQL filter works through a follower', async (t) => {
     wanted: '^[ab] [12][0-9][0-9]$',
   });
   t.is(sent.acknowledged, 600);
-  t.deepEqual(received, { kind: 'received', lost: 0, repeats: 0, foreign: 0 });
+  t.deepEqual(received, { kind: 'received', lost: 0, duplicates: 0, foreign: 0 });
   const other = new RawClient(follower, 'other-filter');
   t.teardown(() => other[Symbol.dispose]());
   await other

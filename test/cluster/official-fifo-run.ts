@@ -3,7 +3,7 @@
  * Sends each message group in order while two push consumers compete, and reports their deliveries to the parent.
  */
 import { ConsumeResult, FilterExpression, Producer, PushConsumer } from 'rocketmq-client-nodejs';
-import { quiet, tellParent, endWith } from '../support/official/program.ts';
+import { quiet, notifyParent, endWith } from '../support/official/program.ts';
 
 export interface FifoRun {
   readonly topic: string;
@@ -23,7 +23,7 @@ export type FifoReport =
       readonly failedOnce: number;
     };
 
-const report = (message: FifoReport): void => tellParent(message);
+const report = (message: FifoReport): void => notifyParent(message);
 const runMs = 120_000;
 /** Messages sent and not consumed. */
 const aheadMax = 40;

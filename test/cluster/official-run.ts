@@ -10,7 +10,7 @@ import {
   PushConsumer,
   SimpleConsumer,
 } from 'rocketmq-client-nodejs';
-import { quiet, tellParent, endWith } from '../support/official/program.ts';
+import { quiet, notifyParent, endWith } from '../support/official/program.ts';
 
 export interface ClientRun {
   readonly topic: string;
@@ -33,9 +33,14 @@ export type ClientRunReport =
       readonly errors: readonly string[];
       readonly slowestMs: number;
     }
-  | { readonly kind: 'received'; readonly lost: number; readonly repeats: number; readonly foreign: number };
+  | {
+      readonly kind: 'received';
+      readonly lost: number;
+      readonly duplicates: number;
+      readonly foreign: number;
+    };
 
-const report = (message: ClientRunReport): void => tellParent(message);
+const report = (message: ClientRunReport): void => notifyParent(message);
 const inFlight = 64;
 const receiveMs = 60_000;
 const tags = ['a', 'b', 'c'];
@@ -145,13 +150,13 @@ async function main(run: ClientRun): Promise<void> {
   const wanted = (body: string): boolean => pattern.test(body);
   const inbox = new Inbox(new Set([...acknowledged].filter(wanted)));
   await (run.consumer === 'simple' ? pull(run, inbox) : listen(run, inbox));
-  let repeats = 0;
+  let duplicates = 0;
   let foreign = 0;
   for (const [body, count] of inbox.seen) {
-    repeats += count - 1;
+    duplicates += count - 1;
     if (!wanted(body)) foreign++;
   }
-  report({ kind: 'received', lost: inbox.missing.size, repeats, foreign });
+  report({ kind: 'received', lost: inbox.missing.size, duplicates, foreign });
 }
 
 process.once('message', (run: ClientRun) => endWith(main(run)));

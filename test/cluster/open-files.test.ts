@@ -20,9 +20,9 @@ async function flood(address: string): Promise<Socket[]> {
 
 /** Returns the number of clients that the process rejected, queried over a new connection. */
 async function rejected(adminAddress: string): Promise<number> {
-  const answer = await fetch(`http://${adminAddress}/metrics`, { headers: { connection: 'close' } });
+  const response = await fetch(`http://${adminAddress}/metrics`, { headers: { connection: 'close' } });
   const line = /^flotilla_connections_turned_away_total\{port="client"\} (\d+)$/m;
-  return Number(line.exec(await answer.text())?.[1]);
+  return Number(line.exec(await response.text())?.[1]);
 }
 
 interface Limited {
@@ -48,7 +48,11 @@ async function startLimited(t: ExecutionContext): Promise<Limited> {
 /** Opens more connections to every port than the limit allows. Accepted connections stay open. */
 async function floodAll({ broker, namesrv }: Limited): Promise<Socket[]> {
   const sockets = await flood(broker.clientAddress);
-  await within(60_000, async () => (await rejected(broker.adminAddress)) > 100, 'some are turned away');
+  await within(
+    60_000,
+    async () => (await rejected(broker.adminAddress)) > 100,
+    'some connections are rejected',
+  );
   const peer = connect(splitAddress(broker.peerAddress));
   // HTTP/2 servers speak first.
   await once(peer, 'data');
@@ -76,6 +80,6 @@ test.serial('connections never use up the open files that the log needs', async 
   using late = new MessagingClient(broker.clientAddress, 'late');
   const isBack = async (): Promise<boolean> =>
     'response' in (await late.send(stamp.request([messageIdOf('m', 99)]), 5000));
-  await within(60_000, isBack, 'new clients get in when the connections are gone');
+  await within(60_000, isBack, 'new clients can connect after the connections close');
   t.true(cluster.brokers[0]?.running);
 });

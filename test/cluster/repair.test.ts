@@ -122,7 +122,7 @@ async function allEqual(
         statuses.every((status) => status.ready && !status.faulty && status.damagedRanges === 0)
       );
     },
-    'every log is whole',
+    'every log is intact',
   );
   await Promise.all(cluster.brokers.map(async (broker) => cluster.kill(broker.name, 'SIGTERM')));
   const [first, ...others] = cluster.brokers;
@@ -137,7 +137,7 @@ async function allEqual(
 }
 
 /** Reads all of a broker's messages, and returns whether any were unreadable. */
-async function meets(broker: LocalBroker): Promise<boolean> {
+async function hitsDamage(broker: LocalBroker): Promise<boolean> {
   try {
     await served(broker);
     return false;
@@ -200,7 +200,7 @@ test.serial(
     await within(
       60_000,
       () => /stored entries are damaged/.test(readFileSync(victim.logFile, 'utf8')),
-      'it says so',
+      'the broker reports it',
     );
     await cluster.waitReady({ name });
     t.true(readdirSync(join(victim.dataDir, 'quarantine')).includes(second), 'damaged bytes are kept');
@@ -218,12 +218,12 @@ test.serial(
     flip(path, 400_000);
     await within(
       60_000,
-      async () => (await meets(victim)) || readFileSync(path).equals(whole),
-      'a reader meets it',
+      async () => (await hitsDamage(victim)) || readFileSync(path).equals(whole),
+      'a reader hits the damage',
     );
     await within(60_000, () => readFileSync(path).equals(whole), 'the bytes are as before');
     await within(60_000, async () => (await cluster.leader()) !== name, 'another broker leads');
-    t.is(cluster.brokers.find((broker) => broker.name === name)?.pid, pid, 'the process lives');
+    t.is(cluster.brokers.find((broker) => broker.name === name)?.pid, pid, 'the process is still running');
     await allEqual(t, cluster, { before, acked });
   },
 );
@@ -262,7 +262,7 @@ test.serial('a group that has lost entries on all replicas stops and says why', 
       const statuses = await cluster.statuses();
       return statuses.length === 3 && statuses.every((status) => status.faulty && !status.ready);
     },
-    'all say that they are damaged',
+    'all brokers report the damage',
   );
   const until = performance.now() + 5000;
   while (performance.now() < until)

@@ -87,7 +87,7 @@ async function loadUntil(sender: OrderSender, done: () => boolean): Promise<void
   await Promise.all(workers);
 }
 
-function gaveUp(dataDir: string, count: number): boolean {
+function hasDeletedSegments(dataDir: string, count: number): boolean {
   return Number(segments(dataDir)[0] ?? 0) >= count * mebibyte;
 }
 
@@ -107,8 +107,8 @@ test.serial(
     await loadUntil(sender, () => brokers.some(({ dataDir }) => wrote(dataDir, 6)));
     await within(
       60_000,
-      () => brokers.every(({ dataDir }) => gaveUp(dataDir, 2)),
-      'all brokers gave up two segments',
+      () => brokers.every(({ dataDir }) => hasDeletedSegments(dataDir, 2)),
+      'all brokers deleted two segments',
     );
     await within(
       60_000,
@@ -118,7 +118,7 @@ test.serial(
           (offsets) => offsets.every((offset) => offset > 0) && String(offsets) === String(found[0]),
         );
       },
-      'every broker answers the same first offsets',
+      'every broker returns the same first offsets',
     );
     const leader = await cluster.leader();
     const [away] = brokers.filter((broker) => broker.name !== leader);
@@ -129,13 +129,17 @@ test.serial(
     await loadUntil(sender, () => others.some(({ dataDir }) => wrote(dataDir, behind + 6)));
     await within(
       60_000,
-      () => others.every(({ dataDir }) => gaveUp(dataDir, behind + 2)),
-      'the floor passed the broker that is away',
+      () => others.every(({ dataDir }) => hasDeletedSegments(dataDir, behind + 2)),
+      'the floor passed the offline broker',
     );
     cluster.restart(away.name);
     let ready = false;
     const load = loadUntil(sender, () => ready);
-    await within(60_000, () => gaveUp(away.dataDir, behind + 2), 'the broker begins at the floor');
+    await within(
+      60_000,
+      () => hasDeletedSegments(away.dataDir, behind + 2),
+      'the broker begins at the floor',
+    );
     await within(60_000, async () => isReady(away.clientAddress), 'the broker is ready again');
     ready = true;
     await load;

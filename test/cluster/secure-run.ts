@@ -5,7 +5,7 @@
 import { once } from 'node:events';
 import { format } from 'node:util';
 import { Producer, SimpleConsumer } from 'rocketmq-client-nodejs';
-import { quiet, tellParent } from '../support/official/program.ts';
+import { quiet, notifyParent } from '../support/official/program.ts';
 
 export interface SecureRun {
   readonly endpoints: string;
@@ -21,7 +21,7 @@ export type SecureReport =
   | { readonly kind: 'done'; readonly received: number }
   | { readonly kind: 'failed'; readonly message: string };
 
-const report = (message: SecureReport): void => tellParent(message);
+const report = (message: SecureReport): void => notifyParent(message);
 /** The client's log, because its errors do not include a reason. */
 const logged: string[] = [];
 const note = (...words: unknown[]): void => void logged.push(format(...words));

@@ -102,7 +102,7 @@ async function refusal(run: Promise<Run>): Promise<string> {
 }
 
 /** Returns how a stream ends that is expected to be refused. */
-function answerOf(call: NodeJS.EventEmitter): Promise<string> {
+function outcomeOf(call: NodeJS.EventEmitter): Promise<string> {
   return new Promise((resolve) => {
     call.once('error', (error: ServiceError) => resolve(status[error.code]));
     call.once('data', () => resolve('let in'));
@@ -115,7 +115,7 @@ function client(
   t: ExecutionContext,
   run: SecureRun,
   caFile: string,
-): { next(): Promise<SecureReport>; goOn(): void } {
+): { next(): Promise<SecureReport>; resume(): void } {
   const env = { ...process.env, GRPC_DEFAULT_SSL_ROOTS_FILE_PATH: caFile };
   const child = fork(fileURLToPath(new URL('secure-run.js', import.meta.url)), { env });
   t.teardown(() => child.kill('SIGKILL'));
@@ -126,7 +126,7 @@ function client(
         child.once('message', (report: SecureReport) => resolve(report));
         child.once('exit', () => reject(new Error('the client process ended early')));
       }),
-    goOn: () => void child.send('go on'),
+    resume: () => void child.send('go on'),
   };
 }
 
@@ -167,7 +167,7 @@ test.serial(
     t.is(Array.isArray(rules) && rules.length, 2);
     const produced = async (): Promise<boolean> =>
       (await cli(aliceFile, 'produce', 'orders', 'body')).code === 0;
-    await within(60_000, produced, 'the right to send');
+    await within(60_000, produced, 'the send permission');
     t.regex(await output(t, cli(aliceFile, 'consume', 'orders', '-g', 'workers', '--max', '1')), /body/);
     t.is(await refusal(cli(aliceFile, 'consume', 'orders', '-g', 'others', '--max', '1')), 'FORBIDDEN');
 
@@ -178,7 +178,7 @@ test.serial(
     t.deepEqual(await official.next(), { kind: 'round', body: 'round 0' });
     writeIdentity(dir, 'client', clients.issue('second'), clients);
     await within(60_000, async () => (await shownBy(endpoints)) === 'second', 'the rotated certificate');
-    official.goOn();
+    official.resume();
     t.deepEqual(await official.next(), { kind: 'round', body: 'round 1' });
     t.deepEqual(await official.next(), { kind: 'done', received: 2 });
 
@@ -193,7 +193,7 @@ test.serial(
       (await refusal(cli(aliceFile, 'produce', 'orders', 'x'))) === 'FORBIDDEN';
     await within(60_000, denied, 'the denial');
     await output(t, cli(adminFile, 'acl', 'revoke', 'alice', 'topic:orders'));
-    await within(60_000, produced, 'the right to send, again');
+    await within(60_000, produced, 'the restored send permission');
     await output(t, cli(adminFile, 'user', 'set', 'alice', '--disable'));
     const table = await output(t, cli(adminFile, 'user', 'ls'));
     t.regex(table, /alice +user +disabled +2/);
@@ -223,7 +223,7 @@ test.serial('peer ports and NameServers accept only members of the cluster', asy
     const peer = new Client(brokers[0]?.peer ?? '', creds);
     const { path, requestSerialize, responseDeserialize } = forwardMethod;
     const call = peer.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, new Metadata());
-    t.is(await answerOf(call), 'UNAVAILABLE', what);
+    t.is(await outcomeOf(call), 'UNAVAILABLE', what);
     peer.close();
   }
   const view = await cli(adminFile, 'cluster', 'status', '--json');
@@ -243,7 +243,7 @@ test.serial('peer ports and NameServers accept only members of the cluster', asy
       registerMethod.responseDeserialize,
       unsigned.metadata(),
     );
-    t.deepEqual(await Promise.all([watch, register].map(answerOf)), ['UNAUTHENTICATED', 'UNAUTHENTICATED']);
+    t.deepEqual(await Promise.all([watch, register].map(outcomeOf)), ['UNAUTHENTICATED', 'UNAUTHENTICATED']);
     name.close();
   }
 });

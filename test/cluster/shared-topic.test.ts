@@ -7,7 +7,7 @@ import type { ClientRun, ClientRunReport } from './official-run.ts';
 import { startTwoBrokerGroups } from './two-broker-groups.ts';
 
 const texts = Array.from({ length: 300 }, (_, at) => `message ${at}`);
-const wave = 10;
+const burstSize = 10;
 const timeoutMs = 60_000;
 
 /** Two broker groups of one broker each, which share the topic `clicks`. */
@@ -26,12 +26,12 @@ test.serial(
     const { cluster, flotilla } = await start(t);
     const name = cluster.brokers[0]?.name ?? '';
     const parts = new Set<number | undefined>();
-    for (let from = 0; from < texts.length; from += wave) {
+    for (let from = 0; from < texts.length; from += burstSize) {
       // Messages that are sent at the same time may be stored together.
       const sending = texts
-        .slice(from, from + wave)
+        .slice(from, from + burstSize)
         .map((text) => flotilla.send('clicks', text, { timeoutMs }));
-      if (from === 5 * wave) {
+      if (from === 5 * burstSize) {
         await cluster.kill(name);
         cluster.restart(name);
       }

@@ -2,10 +2,10 @@ import test, { type ExecutionContext } from 'ava';
 import type { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import type { Flotilla } from '../../src/client/connect/flotilla.ts';
 import { within } from '../support/wait.ts';
-import { sendMeanwhile, stored } from './send-meanwhile.ts';
+import { sendDuringChange, stored } from './send-during-change.ts';
 import { startTwoBrokerGroups } from './two-broker-groups.ts';
 
-const wave = 10;
+const burstSize = 10;
 const timeoutMs = 60_000;
 
 interface Started {
@@ -33,7 +33,7 @@ async function start(t: ExecutionContext): Promise<Started> {
 test.serial('the unmodified client notices nothing while its topic is spread', async (t) => {
   t.timeout(300_000);
   const { cluster, flotilla } = await start(t);
-  const { parts } = await sendMeanwhile(t, { cluster, flotilla }, () =>
+  const { parts } = await sendDuringChange(t, { cluster, flotilla }, () =>
     flotilla.admin.spreadTopic({ name: 'clicks', brokerGroups: 'all' }),
   );
   t.deepEqual(parts, [0, 1]);
@@ -45,11 +45,11 @@ test.serial(
     t.timeout(300_000);
     const { flotilla, cluster, home } = await start(t);
     const texts = Array.from({ length: 300 }, (_, at) => `message ${at}`);
-    for (let from = 0; from < texts.length; from += wave) {
+    for (let from = 0; from < texts.length; from += burstSize) {
       const sending = texts
-        .slice(from, from + wave)
+        .slice(from, from + burstSize)
         .map((text) => flotilla.send('clicks', text, { timeoutMs }));
-      if (from === 5 * wave) {
+      if (from === 5 * burstSize) {
         const [balanced] = await flotilla.admin.balance();
         t.is(balanced?.topic, 'clicks');
         t.is(balanced?.after.length, 2);

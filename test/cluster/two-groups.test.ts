@@ -22,12 +22,12 @@ test('dead letters come from both broker groups; if one is down, lists are parti
   await using flotilla = await connect({ addresses: cluster.namesrvAddresses });
   const { admin } = flotilla;
   for (const [at, name] of ['orders', 'payments'].entries()) {
-    const isThere = async (): Promise<boolean> => {
+    const isPresent = async (): Promise<boolean> => {
       const { groups } = await admin.cluster();
       const led = groups.filter(({ leader }) => leader !== undefined);
       return led.length === 2 && led.reduce((sum, { topics }) => sum + topics.size, 0) === at;
     };
-    await within(60_000, isThere, `both groups have a leader, and show ${at} topics`);
+    await within(60_000, isPresent, `both groups have a leader, and show ${at} topics`);
     await admin.createTopic({ name });
   }
 
@@ -37,7 +37,7 @@ test('dead letters come from both broker groups; if one is down, lists are parti
   t.deepEqual(await places(), ['g0', 'g1']);
   const shown = async (): Promise<boolean> =>
     (await admin.cluster()).groups.every(({ topics }) => topics.has('%DLQ%billing'));
-  await within(60_000, shown, 'the NameServer knows where the letters are');
+  await within(60_000, shown, 'the NameServer knows where the dead letters are');
 
   await using letters = flotilla.consumer('%DLQ%billing', { group: 'audit' });
   const got: string[] = [];
@@ -78,7 +78,7 @@ test('dead letters come from both broker groups; if one is down, lists are parti
   missing.clear();
   const lists = async (): Promise<boolean> => (await admin.topics({ onMissing })).length === 2;
   await within(60_000, lists, 'the cluster is back');
-  t.deepEqual([...missing], ['g1'], 'nobody who runs now has ever heard of a broker of it');
+  t.deepEqual([...missing], ['g1'], 'no running process has ever seen a broker of that group');
   const again = admin.createTopic({ name: 'payments' }, { timeoutMs: 2000 });
   await t.throwsAsync(again, { message: /g1/, code: 'NO_LEADER' });
   const env = { FLOTILLA_NAMESRV: cluster.namesrvAddresses.join(',') };

@@ -31,8 +31,8 @@ const run: Omit<ClientRun, 'sendTo' | 'receiveFrom'> = {
     await cluster.createTopic({ name: run.topic, queues: 8 });
     const env = { FLOTILLA_NAMESRV: cluster.namesrvAddresses.join(',') };
 
-    const [entrance] = cluster.namesrvs;
-    if (entrance === undefined) throw new Error('no NameServer');
+    const [nameServer] = cluster.namesrvs;
+    if (nameServer === undefined) throw new Error('no NameServer');
 
     /** One process after the other, as docs/operations/upgrade.md says. */
     const change = async (
@@ -50,7 +50,7 @@ const run: Omit<ClientRun, 'sendTo' | 'receiveFrom'> = {
 
     // NameServers first: this client knows only one address.
     await change(cluster.namesrvs);
-    const endpoints = entrance.address;
+    const endpoints = nameServer.address;
     const seen: ClientRunReport[] = [];
     let client: ChildProcess | undefined;
     let changes: Promise<void> | undefined;

@@ -12,7 +12,7 @@ import { startSecondBrokerGroup } from './two-broker-groups.ts';
 
 const topic = 'orders';
 /** The cooldown after a topic moves. */
-const restMs = 90_000;
+const cooldownTimeoutMs = 90_000;
 const pauseMs = 2_000;
 
 /** A shallow clone has no first release. */
@@ -51,7 +51,7 @@ const pauseMs = 2_000;
       if (code !== 0) await sleep(pauseMs);
       return code === 0;
     };
-    await within(restMs, giveBack, 'the second broker group gets no more of it');
+    await within(cooldownTimeoutMs, giveBack, 'the second broker group gets no more of it');
     await load.more(100);
     await load.stop();
 

@@ -88,7 +88,7 @@ function contentsOf(dataDir: string): ReadonlyMap<string, string> {
     await packs.send(first.clientAddress, 20);
     const byOld = await run('finalize-upgrade', '--yes');
     t.is(byOld.code, 1);
-    t.regex(byOld.stderr, /CHANGE_REFUSED/, 'an old leader can not do it');
+    t.regex(byOld.stderr, /CHANGE_REFUSED/, 'an old leader does not support it');
 
     await must('transfer-leader', '--to', first.name);
     await load.more(100);

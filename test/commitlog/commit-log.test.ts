@@ -12,12 +12,12 @@ testWithEachWriter(
     const dir = tempDir(t);
     const first = await LogDriver.open(logOptions(dir));
     t.is(first.log.restored.last, toIndex(0));
-    const made = Array.from({ length: 300 }, (_, i) => first.own(draft(i, 100 + ((i * 37) % 3000))));
+    const created = Array.from({ length: 300 }, (_, i) => first.own(draft(i, 100 + ((i * 37) % 3000))));
     await first.durable();
     const recent = first.log.recent(toIndex(1), toIndex(300));
     t.deepEqual(
       recent?.map((b) => b.data),
-      made.map((b) => b.data),
+      created.map((b) => b.data),
     );
     await first.log.close();
 
@@ -31,9 +31,9 @@ testWithEachWriter(
     const read = await again.readAll();
     t.deepEqual(
       read.map((b) => b.data),
-      made.map((b) => b.data),
+      created.map((b) => b.data),
     );
-    const some = made[123];
+    const some = created[123];
     if (some === undefined) throw new Error('no batch');
     const loaded = await again.log.loadRecord(some.offset + 88, some.bytes - 88);
     t.deepEqual(loaded, record(123, some.bytes - 88));

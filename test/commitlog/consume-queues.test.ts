@@ -234,7 +234,7 @@ test('a floor hides what lies below it at once, removes whole files, and holds a
   await first.close();
   const again = await ConsumeQueues.open({ ...onDisk(dir), ...small, floor: 220_500 });
   again.advanceFloor(100_000);
-  t.is(again.minOffset('a', 1), 221, 'a floor never goes back');
+  t.is(again.minOffset('a', 1), 221, 'the floor never decreases');
   t.is(again.maxOffset('a', 1), 360);
   again.advanceFloor(1_000_000);
   t.true(again.minOffset('a', 1) >= 360);
@@ -266,7 +266,7 @@ test('a floor hidden by damaged units is not guessed: the queue is distrusted an
     t.deepEqual(distrusted, [], 'the decision itself reads nothing');
     t.is(again.minOffset('a', 1), 0);
     t.deepEqual(distrusted, ['a/1']);
-    t.true(again.lacks('a', 1, 0, 350), 'it is made again at the next start');
+    t.true(again.lacks('a', 1, 0, 350), 'it is recreated at the next start');
     await again.close();
   }
 });
@@ -322,9 +322,9 @@ test('units that a file has lost are not mistaken for removed ones', async (t) =
   t.is(again.maxOffset('a', 1), 150);
   truncateSync(join(dir, 'consumequeue', 'a', '1', '00000000000000000000'), 70 * 20);
   const left: Units = await again.read('a', 1, 60, 30);
-  t.is(left.count, 10, 'what is there is answered');
+  t.is(left.count, 10, 'existing units are returned');
   await t.throwsAsync(async () => again.read('a', 1, 70, 20), { code: 'DATA_CORRUPT' });
-  t.true(again.lacks('a', 1, 100, 150), 'it is made again at the next start');
+  t.true(again.lacks('a', 1, 100, 150), 'it is recreated at the next start');
   again.advanceFloor(100_000);
   t.is((await again.read('a', 1, 70, 20)).count, 0, 'the floor has passed it');
 });

@@ -16,30 +16,30 @@ const program = fileURLToPath(new URL('./lock-holder.js', import.meta.url));
 const container = ['--user', '--map-root-user', '--pid', '--fork', '--kill-child', '--mount-proc', '--uts'];
 const hasContainers = spawnSync('unshare', [...container, 'true']).status === 0;
 
-interface Taker {
+interface Contender {
   readonly child: ChildProcess;
   /** The output of the process. */
-  readonly said: string;
+  readonly output: string;
 }
 
-async function take(t: ExecutionContext, command: string, ...args: string[]): Promise<Taker> {
+async function take(t: ExecutionContext, command: string, ...args: string[]): Promise<Contender> {
   const child = spawn(command, args, { stdio: ['pipe', 'pipe', 'inherit'] });
   t.teardown(() => child.kill('SIGKILL'));
-  for await (const said of createInterface({ input: child.stdout })) return { child, said };
-  throw new Error('it said nothing');
+  for await (const output of createInterface({ input: child.stdout })) return { child, output };
+  throw new Error('the process printed nothing');
 }
 
 /** Another process of this machine. */
-function takeHere(t: ExecutionContext, dir: string): Promise<Taker> {
+function lockLocally(t: ExecutionContext, dir: string): Promise<Contender> {
   return take(t, process.execPath, program, dir);
 }
 
-function takeInContainer(t: ExecutionContext, host: string, dir: string): Promise<Taker> {
+function lockInContainer(t: ExecutionContext, host: string, dir: string): Promise<Contender> {
   const command = `hostname ${host} && exec "$@"`;
   return take(t, 'unshare', ...container, 'sh', '-c', command, 'sh', process.execPath, program, dir);
 }
 
-async function kill({ child }: Taker): Promise<void> {
+async function kill({ child }: Contender): Promise<void> {
   // Do not wait for `exit`, because `unshare` exits before the process in its container does.
   const closed = once(child, 'close');
   child.stdout?.resume();
@@ -47,13 +47,13 @@ async function kill({ child }: Taker): Promise<void> {
   await closed;
 }
 
-test('a second process is told which process holds the directory, where, and since when', async (t) => {
+test('the error for a second process names the process that holds the directory, its host and its start time', async (t) => {
   const dir = tempDir(t);
-  const holder = await takeHere(t, dir);
-  t.is(holder.said, `taken ${holder.child.pid}`);
-  const { said } = await takeHere(t, dir);
-  t.regex(said, /^DATA_DIR_IN_USE /);
-  t.true(said.includes(`process ${holder.child.pid} on host ${hostname()} has held it since 20`), said);
+  const holder = await lockLocally(t, dir);
+  t.is(holder.output, `taken ${holder.child.pid}`);
+  const { output } = await lockLocally(t, dir);
+  t.regex(output, /^DATA_DIR_IN_USE /);
+  t.true(output.includes(`process ${holder.child.pid} on host ${hostname()} has held it since 20`), output);
   await t.throwsAsync(DirLock.take(dir), { code: 'DATA_DIR_IN_USE' });
   await kill(holder);
   const lock = await DirLock.take(dir);
@@ -64,7 +64,7 @@ test('a second process is told which process holds the directory, where, and sin
   'a process of another host holds the directory too, whatever runs under its pid here',
   async (t) => {
     const dir = tempDir(t);
-    const holder = await takeHere(t, dir);
+    const holder = await lockLocally(t, dir);
     // A holder on another machine appears with a foreign boot id and a pid that is meaningless here.
     const elsewhere = {
       pid: 7,
@@ -91,13 +91,13 @@ test('a second process is told which process holds the directory, where, and sin
 
 (hasContainers ? test : test.skip)('two containers with one volume: one has it', async (t) => {
   const dir = tempDir(t);
-  const holder = await takeInContainer(t, 'broker-a', dir);
-  t.is(holder.said, 'taken 1');
-  const { said } = await takeInContainer(t, 'broker-b', dir);
-  t.regex(said, /^DATA_DIR_IN_USE .*process 1 on host broker-a has held it since/);
-  t.regex((await takeHere(t, dir)).said, /^DATA_DIR_IN_USE .*process 1 on host broker-a/);
+  const holder = await lockInContainer(t, 'broker-a', dir);
+  t.is(holder.output, 'taken 1');
+  const { output } = await lockInContainer(t, 'broker-b', dir);
+  t.regex(output, /^DATA_DIR_IN_USE .*process 1 on host broker-a has held it since/);
+  t.regex((await lockLocally(t, dir)).output, /^DATA_DIR_IN_USE .*process 1 on host broker-a/);
   await kill(holder);
-  t.is((await takeInContainer(t, 'broker-b', dir)).said, 'taken 1');
+  t.is((await lockInContainer(t, 'broker-b', dir)).output, 'taken 1');
 });
 
 (isLinux ? test : test.skip)(
@@ -108,8 +108,8 @@ test('a second process is told which process holds the directory, where, and sin
     const started = readFileSync(`/proc/${pid}/stat`, 'utf8').split(' ')[21];
     const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
     writeFileSync(paths.lock(dir), JSON.stringify({ pid, started, boot }));
-    const { said } = await takeHere(t, dir);
-    t.regex(said, new RegExp(`^DATA_DIR_IN_USE .*process ${pid} on this host holds it`));
+    const { output } = await lockLocally(t, dir);
+    t.regex(output, new RegExp(`^DATA_DIR_IN_USE .*process ${pid} on this host holds it`));
     writeFileSync(paths.lock(dir), JSON.stringify({ pid, started: '1', boot }));
     await using _ = await DirLock.take(dir);
     t.like(JSON.parse(readFileSync(paths.lock(dir), 'utf8')), { pid, started, boot });
@@ -120,7 +120,7 @@ test('a second attempt by the holder does not release its lock', async (t) => {
   const dir = tempDir(t);
   await using _ = await DirLock.take(dir);
   await t.throwsAsync(DirLock.take(`${dir}/../${dir.split('/').at(-1)}`), { code: 'DATA_DIR_IN_USE' });
-  t.regex((await takeHere(t, dir)).said, /^DATA_DIR_IN_USE /);
+  t.regex((await lockLocally(t, dir)).output, /^DATA_DIR_IN_USE /);
 });
 
 test('damaged lock files do not prevent locking', async (t) => {
@@ -130,7 +130,7 @@ test('damaged lock files do not prevent locking', async (t) => {
     if (name === 'LOCK') continue;
     writeFileSync(join(paths.kernelLock(dir), name), 'x');
     await using _ = await DirLock.take(dir);
-    t.regex((await takeHere(t, dir)).said, /^DATA_DIR_IN_USE /, name);
+    t.regex((await lockLocally(t, dir)).output, /^DATA_DIR_IN_USE /, name);
   }
 });
 

@@ -29,7 +29,7 @@ const steps: Readonly<Record<string, (log: LogDriver) => Promise<unknown>>> = {
   },
   'a floor': (log) => {
     const boundary = log.log.boundaries()[2];
-    assert(boundary !== undefined, 'there are boundaries');
+    assert(boundary !== undefined, 'boundaries exist');
     log.log.setCommit(toIndex(entries));
     return log.log.advanceFloor(boundary);
   },

@@ -44,7 +44,7 @@ async function filled(
   return { log: driver.log, readAll: () => driver.readAll(), driver };
 }
 
-function offerOf(floor: LogFloor): Buffer {
+function seedOfferOf(floor: LogFloor): Buffer {
   return encodeSeedOffer({ floor, state: { bytes: 0, crc: 0 } });
 }
 
@@ -61,7 +61,7 @@ testWithEachWriter('S9 the floor moves to a segment boundary and stays there', a
   log.setCommit(toIndex(entries));
   const all = await driver.readAll();
   const boundary = log.boundaries()[2];
-  assert(boundary !== undefined, 'there are boundaries');
+  assert(boundary !== undefined, 'boundaries exist');
   t.is(boundary.position, 3 * segmentBytes);
   const floor = await log.advanceFloor(boundary);
   t.is(floor.index, boundary.index);
@@ -85,32 +85,35 @@ testWithEachWriter('S9 the floor moves to a segment boundary and stays there', a
   await again.log.close();
 });
 
-testWithEachWriter('a log is replaced by an empty one above a floor, and goes on there', async (t, make) => {
-  const dir = tempDir(t);
-  const { driver, log } = await filled(make(dir));
-  log.installFloor(driver.next(), farFloor, offerOf(farFloor));
-  t.is(driver.last, 500);
-  t.true(log.floorMoving);
-  driver.term = 3;
-  const batch = driver.own(draft(1, 6000), 500);
-  t.is(batch.offset, 20 * segmentBytes);
-  await driver.durable();
-  t.false(log.floorMoving);
-  t.deepEqual(log.floor, farFloor);
-  await log.close();
-  const again = await LogDriver.open(make(dir));
-  t.deepEqual(again.log.floor, farFloor);
-  t.deepEqual(listSegments(onDisk(dir)), [20 * segmentBytes]);
-  t.deepEqual(await entriesFrom(again, 501), [batch]);
-  await again.log.close();
-});
+testWithEachWriter(
+  'a log is replaced by an empty one above a floor, and continues from there',
+  async (t, make) => {
+    const dir = tempDir(t);
+    const { driver, log } = await filled(make(dir));
+    log.installFloor(driver.next(), farFloor, seedOfferOf(farFloor));
+    t.is(driver.last, 500);
+    t.true(log.floorMoving);
+    driver.term = 3;
+    const batch = driver.own(draft(1, 6000), 500);
+    t.is(batch.offset, 20 * segmentBytes);
+    await driver.durable();
+    t.false(log.floorMoving);
+    t.deepEqual(log.floor, farFloor);
+    await log.close();
+    const again = await LogDriver.open(make(dir));
+    t.deepEqual(again.log.floor, farFloor);
+    t.deepEqual(listSegments(onDisk(dir)), [20 * segmentBytes]);
+    t.deepEqual(await entriesFrom(again, 501), [batch]);
+    await again.log.close();
+  },
+);
 
 test('an installed floor takes effect with its write, even if the report of the floor is late', async (t) => {
   const inline = inlineWriter({ disk: systemDisk, clock: systemClock, syncMs: () => 1 });
   const writer: typeof inline = (start, events) => inline(start, { ...events, onFloor: () => undefined });
   const { driver, log } = await filled(logOptions(tempDir(t), { writer }));
   t.teardown(() => log.close());
-  log.installFloor(driver.next(), farFloor, offerOf(farFloor));
+  log.installFloor(driver.next(), farFloor, seedOfferOf(farFloor));
   await driver.durable();
   t.deepEqual(log.parseFloor(log.floorPayload()), farFloor);
 });
@@ -121,7 +124,7 @@ async function withFloor(options: CommitLogOptions): Promise<BatchInfo[]> {
   const all = await driver.readAll();
   log.setCommit(toIndex(entries));
   const boundary = log.boundaries()[2];
-  assert(boundary !== undefined, 'there are boundaries');
+  assert(boundary !== undefined, 'boundaries exist');
   await log.advanceFloor(boundary);
   await log.close();
   return all;
@@ -166,7 +169,7 @@ test('S21 reads of a segment that is being removed return the original data or n
   const { log } = driver;
   log.setCommit(toIndex(entries));
   const boundary = log.boundaries()[2];
-  assert(boundary !== undefined, 'there are boundaries');
+  assert(boundary !== undefined, 'boundaries exist');
   // On a simulated disk, a read takes longer than the log needs to advance its floor.
   const reads = all.map(({ index }) => log.read(index, toIndex(entries), 20_000));
   const moved = log.advanceFloor(boundary);
@@ -196,9 +199,9 @@ async function crashAtEach(
     driver.log.setCommit(toIndex(entries));
     crashing.operationsLeft = operations;
     const failed = new Promise<void>((resolve) => {
-      const told = driver.log.onFailed;
+      const original = driver.log.onFailed;
       driver.log.onFailed = (error) => {
-        told(error);
+        original(error);
         resolve();
       };
     });
@@ -222,7 +225,7 @@ test('a crash at any step of a floor advance leaves the old or the new floor, an
     source,
     async ({ log }) => {
       const boundary = log.boundaries()[2];
-      assert(boundary !== undefined, 'there are boundaries');
+      assert(boundary !== undefined, 'boundaries exist');
       await log.advanceFloor(boundary);
     },
     async (again, finished, dir) => {
@@ -253,7 +256,7 @@ test('a crash at any operation of a replacement leaves the whole old log or the 
     t,
     source,
     async (driver) => {
-      driver.log.installFloor(driver.next(), floor, offerOf(floor));
+      driver.log.installFloor(driver.next(), floor, seedOfferOf(floor));
       await driver.durable();
     },
     async (again, finished, dir) => {

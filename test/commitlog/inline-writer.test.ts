@@ -31,7 +31,7 @@ class ManualClock implements Clock {
   }
 
   every(): never {
-    throw new Error('the log schedules nothing for ever');
+    throw new Error('the log must not schedule periodic timers');
   }
 
   /** Runs the timers that are due in the next `ms`, in order. */
@@ -92,7 +92,7 @@ test('a write group is in the page cache at once and durable when its sync compl
   clock.pass(syncMs - 1);
   t.deepEqual(written, []);
   t.is(log.log.stats.pendingBytes, 3 * 188);
-  t.is(done.length, 2, 'what comes during a sync waits for the next group');
+  t.is(done.length, 2, 'writes during a sync wait for the next group commit');
   clock.pass(1);
   t.deepEqual(written, [2]);
   t.is(log.log.stats.pendingBytes, 188);

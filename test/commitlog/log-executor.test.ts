@@ -248,8 +248,8 @@ test('S22 the name and size of a new segment are durable before any entry in it 
   executor.writeRun();
   executor.finish();
   const next = '00000000000000065536';
-  const made = done.filter((what) => what.includes(next) || what.startsWith('sync names'));
-  t.deepEqual(made, [`sync ${next}`, 'sync names in commitlog', `write ${next}`, `sync ${next}`]);
+  const steps = done.filter((what) => what.includes(next) || what.startsWith('sync names'));
+  t.deepEqual(steps, [`sync ${next}`, 'sync names in commitlog', `write ${next}`, `sync ${next}`]);
 });
 
 test('S19 a truncation removes segments from the end, each durably before the next', async (t) => {

@@ -55,7 +55,7 @@ testWithEachWriter(
           const fits = log.log.fit(toIndex(from), toIndex(model.length), bytesMax);
           t.true(fits.count >= 1 && from + fits.count - 1 <= model.length);
           const sum = model.slice(from - 1, from - 1 + fits.count).reduce((n, b) => n + b.length, 0);
-          t.true(fits.bytes >= sum, 'fit answers an upper bound');
+          t.true(fits.bytes >= sum, 'fit returns an upper bound');
           t.deepEqual(
             got.map((b) => b.data),
             model.slice(from - 1, from - 1 + got.length),

@@ -15,12 +15,12 @@ const count = 8;
 /** All entries have the same size, so that any entry can replace another. */
 const bodyBytes = 5000;
 
-interface Scene {
+interface Fixture {
   readonly batches: readonly BatchInfo[];
   readonly foreign: readonly BatchInfo[];
 }
 
-type Damage = (bytes: Buffer, victim: BatchInfo, scene: Scene) => Buffer;
+type Damage = (bytes: Buffer, victim: BatchInfo, fixture: Fixture) => Buffer;
 
 function flipped(bytes: Buffer, position: number): Buffer {
   bytes[position] = (bytes[position] ?? 0) ^ 0x40;

@@ -34,7 +34,7 @@ test('every combination of what a scan can find has exactly one row in the recov
 });
 
 testWithEachWriter(
-  'a tail torn at any kind of byte above the mark is cut, and the log goes on from there',
+  'a tail torn at any kind of byte above the mark is truncated, and the log continues from there',
   async (t, logOptions) => {
     const { dir, batches } = await makeLog(t, logOptions, 6);
     const last = at(batches, 5);

@@ -16,7 +16,7 @@ import { draft, LogDriver, logOptions, onDisk, segmentBytes, tempDir } from './h
 const scrubFast = 1 << 30;
 
 /** A clock that shortens retry delays. */
-const hastyClock: Clock = { ...systemClock, after: (ms, run) => systemClock.after(ms / 50, run) };
+const fastClock: Clock = { ...systemClock, after: (ms, run) => systemClock.after(ms / 50, run) };
 
 async function until(
   t: ExecutionContext,
@@ -38,7 +38,7 @@ interface Rig {
   readonly open: (more?: Partial<CommitLogOptions>) => Promise<LogDriver>;
   /** Another, intact replica. */
   readonly peer: LogDriver;
-  readonly source: (fetch?: RepairSource['fetch']) => RepairSource & { asked: number };
+  readonly source: (fetch?: RepairSource['fetch']) => RepairSource & { fetchCount: number };
   /** Compares the segment files with those of the other replica. */
   readonly identical: () => boolean;
 }
@@ -49,7 +49,7 @@ async function rig(t: ExecutionContext, count: number, body?: (i: number) => Bat
   cpSync(dir, twin, { recursive: true });
   rmSync(paths.lock(twin), { force: true, recursive: true });
   const open = async (home: string, more: Partial<CommitLogOptions> = {}): Promise<LogDriver> => {
-    const log = await LogDriver.open(logOptions(home, { cacheBytes: 1, clock: hastyClock, ...more }));
+    const log = await LogDriver.open(logOptions(home, { cacheBytes: 1, clock: fastClock, ...more }));
     log.log.setCommit(toIndex(count));
     t.teardown(() => log.log.close());
     return log;
@@ -62,14 +62,14 @@ async function rig(t: ExecutionContext, count: number, body?: (i: number) => Bat
     open: (more) => open(dir, more),
     source: (fetch) => {
       const source = {
-        asked: 0,
+        fetchCount: 0,
         peers: () => ['peer'],
         fetch:
           fetch ??
           ((_peer: string, place: { position: number; bytes: number }) =>
             peer.log.committedBytes(place.position, Math.min(place.bytes, 10_000))),
         onUnreadable: () => {
-          source.asked += 1;
+          source.fetchCount += 1;
         },
       };
       return source;
@@ -102,13 +102,13 @@ test('S17 damage found by a read is repaired from another replica, at any positi
     }
   };
   for (const victim of victims) await until(t, () => served(victim), `repair of entry ${victim.index}`);
-  t.true(refused.size > 0, 'damage was met');
+  t.true(refused.size > 0, 'damage was detected');
   await until(t, () => identical(), 'all bytes are those of the other replica');
   // A repair is complete once the written bytes have been read back.
   await until(t, () => log.log.repair.stats.damaged === 0, 'nothing counts as damaged');
   const { found, repaired } = log.log.repair.stats;
   t.is(found, repaired);
-  t.is(from.asked, found);
+  t.is(from.fetchCount, found);
   const kept = readdirSync(paths.quarantine(dir));
   t.is(kept.length, repaired, 'damaged bytes are kept');
 });
@@ -170,11 +170,11 @@ test('a repair resumes from the received bytes when every second request fails',
   const log = await open();
   const { fetch } = source();
   const given: number[] = [];
-  let asked = 0;
+  let fetchCount = 0;
   log.log.repair.start(
     source((peer, { position, bytes }, signal) => {
-      asked += 1;
-      if (asked % 2 === 0) return Promise.reject(new FlotillaError('UNREACHABLE', 'the answer is lost'));
+      fetchCount += 1;
+      if (fetchCount % 2 === 0) return Promise.reject(new FlotillaError('UNREACHABLE', 'the answer is lost'));
       given.push(position);
       return fetch(peer, { position, bytes: Math.min(bytes, 4000) }, signal);
     }),
@@ -182,7 +182,7 @@ test('a repair resumes from the received bytes when every second request fails',
   );
   await until(t, () => identical(), 'all bytes are those of the other replica');
   t.true(given.length > 10);
-  t.is(new Set(given).size, given.length, 'no part comes twice');
+  t.is(new Set(given).size, given.length, 'no part is returned twice');
 });
 
 test('bytes that do not match the log are refused from any sender', async (t) => {
@@ -201,22 +201,22 @@ test('bytes that do not match the log are refused from any sender', async (t) =>
     (_peer, { position, bytes }) => peer.log.committedBytes(position + at(batches, 0).bytes, bytes),
   ];
   const before = readFileSync(paths.segment(dir, 0));
-  let asked = 0;
+  let fetchCount = 0;
   log.log.repair.start(
     source((...args) => {
-      asked += 1;
+      fetchCount += 1;
       return (lies[mode] ?? good)(...args);
     }),
     scrubFast,
   );
   for (; mode < lies.length; mode++) {
-    const seen = asked;
-    await until(t, () => asked > seen + 1, `lie ${mode} was told`);
+    const seen = fetchCount;
+    await until(t, () => fetchCount > seen + 1, `bad response ${mode} was sent`);
     t.is(log.log.repair.stats.repaired, 0);
     t.true(readFileSync(paths.segment(dir, 0)).equals(before));
     await t.throwsAsync(log.log.read(toIndex(4), toIndex(4), 1), { code: 'DATA_CORRUPT' });
   }
-  await until(t, () => identical(), 'the truth heals');
+  await until(t, () => identical(), 'correct data repairs the damage');
 });
 
 test('a misplaced or stale batch counts as damage, even though it is intact', async (t) => {
@@ -256,16 +256,16 @@ test('S17 a read error is neither damage nor the end of the log, and nothing is 
   const errors: string[] = [];
   const logger = { ...silentSink, error: (_fields: object, message: string) => errors.push(message) };
   const log = await open({ disk, logger });
-  const from = source(() => Promise.reject(new Error('nobody is asked')));
+  const from = source(() => Promise.reject(new Error('no peer should be queried')));
   log.log.repair.start(from, scrubFast);
   for (const [i, code] of ['ENXIO', 'EMFILE', 'EACCES', 'EISDIR'].entries()) {
     refusal = code;
     await t.throwsAsync(log.log.read(toIndex(14), toIndex(40), 1_000_000), { code: 'STORAGE_FAILED' }, code);
-    await until(t, () => from.asked === i + 1, `${code}: another replica should serve`);
+    await until(t, () => from.fetchCount === i + 1, `${code}: another replica should serve`);
     refusal = undefined;
     const [found] = await log.log.read(victim.index, victim.index, 1);
     t.deepEqual(found?.data, victim.data);
-    await until(t, () => log.log.repair.stats.unreadable === 0, `${code}: it is looked at again`);
+    await until(t, () => log.log.repair.stats.unreadable === 0, `${code}: it is checked again`);
   }
   t.true(opened > 0);
   t.is(errors.length, 4);
@@ -312,17 +312,17 @@ test('uncommitted or deleted entries are not repaired', async (t) => {
   const log = await LogDriver.open(logOptions(dir, { cacheBytes: 1 }));
   t.teardown(() => log.log.close());
   log.log.setCommit(toIndex(10));
-  let asked = 0;
+  let fetchCount = 0;
   const good = source().fetch;
   log.log.repair.start(
     source((...args) => {
-      asked += 1;
+      fetchCount += 1;
       return good(...args);
     }),
     scrubFast,
   );
   await until(t, () => log.log.repair.stats.damaged === 1, 'the damage is found');
-  t.is(asked, 0);
+  t.is(fetchCount, 0);
   log.truncate(13);
   await log.durable();
   await until(t, () => log.log.repair.stats.damaged === 0, 'nothing is left to repair');

@@ -72,8 +72,8 @@ export class SimMachine {
   }
 
   /** Advances time until the condition holds. */
-  until(isSo: () => boolean): Promise<void> {
-    return this.#pass(isSo);
+  until(condition: () => boolean): Promise<void> {
+    return this.#pass(condition);
   }
 
   /** Advances time until the work completes or the process dies. */
@@ -96,11 +96,11 @@ export class SimMachine {
     return end.reached ? work : undefined;
   }
 
-  async #pass(isSo: () => boolean): Promise<void> {
-    for (let turns = 0; !isSo(); turns++) {
-      if (turns > 10_000) throw new Error('what is waited for never happens');
+  async #pass(condition: () => boolean): Promise<void> {
+    for (let turns = 0; !condition(); turns++) {
+      if (turns > 10_000) throw new Error('the awaited condition never becomes true');
       this.#loop.touch();
-      await this.#loop.runUntil(this.#loop.now + 10_000, () => !isSo());
+      await this.#loop.runUntil(this.#loop.now + 10_000, () => !condition());
     }
   }
 }

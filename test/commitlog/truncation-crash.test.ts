@@ -57,7 +57,7 @@ test('S12 power is lost at any operation of a truncation over three segments: no
       await machine.settled(again.durable());
       machine.losePower();
       const last = await machine.open();
-      t.is(last.last, kept + 3, `${where}: what was cut came back`);
+      t.is(last.last, kept + 3, `${where}: truncated entries reappeared`);
       t.true(bytesOf((await machine.settled(last.readAll())) ?? []).equals(bytesOf(third)), where);
       t.deepEqual(listSegments(machine), [0], where);
     }

@@ -65,8 +65,8 @@ test('a misspelt key is refused, and the right one is named', (t) => {
     FLOTILLA_COMMITLOG__RETENTION__MAXAGE: 'FLOTILLA_COMMIT_LOG__RETENTION__MAX_AGE',
     FLOTILLA_RAFT__HEARBEAT_INTERVAL: 'FLOTILLA_RAFT__HEARTBEAT_INTERVAL',
   };
-  for (const [typed, meant] of Object.entries(misspelt))
-    t.throws(() => brokerOf(yaml, { env: { [typed]: 'x' } }), { message: new RegExp(`mean "${meant}"`) });
+  for (const [typed, intended] of Object.entries(misspelt))
+    t.throws(() => brokerOf(yaml, { env: { [typed]: 'x' } }), { message: new RegExp(`mean "${intended}"`) });
 });
 
 test('an empty variable counts as not set, an empty value stands for the default', (t) => {

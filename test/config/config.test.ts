@@ -312,9 +312,9 @@ test('a shutdown may take 15 s unless stopTimeout is set', (t) => {
 
 test('a wildcard in an advertised address causes a warning', (t) => {
   const warned = (...sets: string[]): string => {
-    const heard: string[] = [];
-    broker({ sets, onWarning: (warning) => heard.push(warning) });
-    return heard.join('\n');
+    const warnings: string[] = [];
+    broker({ sets, onWarning: (warning) => warnings.push(warning) });
+    return warnings.join('\n');
   };
   for (const member of ['broker-0=0.0.0.0:10912,10.0.0.5:10911', 'broker-0=10.0.0.5:10912,[::]:10911'])
     t.regex(warned(`members=${member}`), /^members: \S+ is a wildcard address/m, member);
@@ -324,9 +324,9 @@ test('a wildcard in an advertised address causes a warning', (t) => {
 
 test('an address that other hosts cannot reach causes a warning', (t) => {
   const warnings = (...sets: string[]): readonly string[] => {
-    const heard: string[] = [];
-    broker({ sets, onWarning: (warning) => heard.push(warning) });
-    return heard;
+    const messages: string[] = [];
+    broker({ sets, onWarning: (warning) => messages.push(warning) });
+    return messages;
   };
   t.deepEqual(warnings(), []);
   t.regex(

@@ -155,13 +155,13 @@ for (const kind of ['push', 'simple'] as const) {
   });
 }
 
-interface Asked {
+interface ConsumerSettings {
   readonly group?: string;
   readonly type?: 'TAG' | 'SQL';
   readonly expression?: string;
 }
 /** Invalid consumer settings and the codes with which they are refused. */
-const badSettings: Readonly<Record<string, readonly [Code__Output, Asked]>> = {
+const badSettings: Readonly<Record<string, readonly [Code__Output, ConsumerSettings]>> = {
   'the group DEFAULT_CONSUMER': ['ILLEGAL_CONSUMER_GROUP', { group: 'DEFAULT_CONSUMER' }],
   'no group': ['ILLEGAL_CONSUMER_GROUP', { group: '' }],
   'a group of 121 characters': ['ILLEGAL_CONSUMER_GROUP', { group: 'g'.repeat(121) }],

@@ -32,7 +32,7 @@ const tagCases: readonly Case[] = [
   ['case of letters', tags('TAG', 'tag', 'Tag'), 'tag', [1]],
 ];
 
-const goods: readonly Sent[] = [
+const products: readonly Sent[] = [
   { properties: { price: '5', regionId: 'hz' } },
   { properties: { price: '10', regionId: 'hz' } },
   { properties: { price: '21' } },
@@ -42,15 +42,15 @@ const goods: readonly Sent[] = [
 ];
 const all = [0, 1, 2, 3, 4, 5];
 const sqlCases: readonly Case[] = [
-  ['TRUE', goods, 'TRUE', all],
-  ['price>20', goods, 'price>20', [2, 3, 4]],
-  ['BETWEEN and IS NOT NUll', goods, '(price BETWEEN 10 AND 100) AND regionId IS NOT NUll', [1, 3]],
-  ['an attribute that no message has', goods, "color = 'red'", []],
+  ['TRUE', products, 'TRUE', all],
+  ['price>20', products, 'price>20', [2, 3, 4]],
+  ['BETWEEN and IS NOT NUll', products, '(price BETWEEN 10 AND 100) AND regionId IS NOT NUll', [1, 3]],
+  ['an attribute that no message has', products, "color = 'red'", []],
 ];
 const orderedSqlCases: readonly Case[] = [
-  ['TRUE', goods, 'TRUE', all],
-  ['price>20', goods, 'price>20', [2, 3, 4]],
-  ["product = 'MQ'", goods, "product = 'MQ'", [3]],
+  ['TRUE', products, 'TRUE', all],
+  ['price>20', products, 'price>20', [2, 3, 4]],
+  ["product = 'MQ'", products, "product = 'MQ'", [3]],
 ];
 
 const messageOf = (topic: string, { tag, properties = {} }: Sent, body: string): Message =>

@@ -95,10 +95,10 @@ for (const [title, code, make] of cases)
   test.serial(`message/${title}: ${code}`, async (t) => {
     const client = await raw().client(t, 'follower');
     const sent = make();
-    const answer = await client.call('SendMessage', { messages: [sent] });
-    t.is(answer.status?.code, code, answer.status?.message);
+    const response = await client.call('SendMessage', { messages: [sent] });
+    t.is(response.status?.code, code, response.status?.message);
     t.deepEqual(
-      answer.entries.map((entry) => entry.status?.code),
+      response.entries.map((entry) => entry.status?.code),
       [code],
     );
     if (code !== 'OK') return;
@@ -126,8 +126,8 @@ for (const [kind, systemProperties] of Object.entries(kinds))
       const client = await raw().client(t, 'follower');
       const body = Buffer.alloc(bytes, 1);
       const sent = message(kind, { body, userProperties: { ...userProperties }, systemProperties });
-      const answer = await client.call('SendMessage', { messages: [sent] });
-      t.is(answer.status?.code, code, answer.status?.message);
+      const response = await client.call('SendMessage', { messages: [sent] });
+      t.is(response.status?.code, code, response.status?.message);
       if (code !== 'OK') return;
       const { message: got } = await takeOnly(t, kind);
       t.true(got.body.equals(body));

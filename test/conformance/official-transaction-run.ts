@@ -6,7 +6,7 @@ import {
   type MessageView,
   type TransactionChecker,
 } from 'rocketmq-client-nodejs';
-import { quiet, tellParent, endWith } from '../support/official/program.ts';
+import { quiet, notifyParent, endWith } from '../support/official/program.ts';
 
 export interface TransactionReport {
   /** Body and message id of each received message. */
@@ -24,7 +24,7 @@ export interface TransactionRun {
   readonly wanted: readonly string[];
 }
 
-const report = (message: TransactionReport): void => tellParent(message);
+const report = (message: TransactionReport): void => notifyParent(message);
 /** The client's numeric codes for transaction outcomes. */
 const resolution = { unknown: 0, commit: 1, rollback: 2 } as const;
 const receiveMs = 60_000;

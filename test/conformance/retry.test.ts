@@ -53,18 +53,18 @@ class Consumer {
 
   async ack(received: Message__Output): Promise<string | undefined> {
     const { group, topic, ...entry } = this.#about(received);
-    const answer = await this.#client.call('AckMessage', { group, topic, entries: [entry] });
-    return answer.status?.code;
+    const response = await this.#client.call('AckMessage', { group, topic, entries: [entry] });
+    return response.status?.code;
   }
 
   /** Returns the code and the new handle. */
   async nack(received: Message__Output, ms: number): Promise<{ code: string | undefined; handle: string }> {
     const invisibleDuration = { seconds: Math.floor(ms / 1000), nanos: (ms % 1000) * 1_000_000 };
-    const answer = await this.#client.call('ChangeInvisibleDuration', {
+    const response = await this.#client.call('ChangeInvisibleDuration', {
       ...this.#about(received),
       invisibleDuration,
     });
-    return { code: answer.status?.code, handle: answer.receiptHandle };
+    return { code: response.status?.code, handle: response.receiptHandle };
   }
 
   async settings(): Promise<{ maxAttempts: number; delaysS: number[] }> {
@@ -108,7 +108,7 @@ async function configure(group: string, settings: Partial<GroupSettings>): Promi
   await raw().admin.setGroup(group, { ...defaultGroupSettings, ...settings });
 }
 
-async function metricSays(line: string): Promise<boolean> {
+async function metricsInclude(line: string): Promise<boolean> {
   const [broker] = raw().cluster.brokers;
   const text = await (await fetch(`http://${broker?.adminAddress ?? ''}/metrics`)).text();
   return text.includes(`\nflotilla_${line}\n`);
@@ -121,7 +121,7 @@ async function killLeader(): Promise<string> {
   return leader;
 }
 
-async function bringBack(broker: string): Promise<void> {
+async function restartBroker(broker: string): Promise<void> {
   raw().cluster.restart(broker);
   await raw().cluster.waitReady();
 }
@@ -195,7 +195,7 @@ test.serial(
       await consumer.nack(received.message, 0);
     }
     const b = await consumer.one();
-    t.is(bodyOf(b.message), 'b', 'what follows is not held up');
+    t.is(bodyOf(b.message), 'b', 'later messages are not blocked');
     t.is(await consumer.ack(b.message), 'OK');
     t.deepEqual(await consumer.receive(short), []);
     const letters = '%DLQ%limited';
@@ -208,7 +208,7 @@ test.serial(
       DLQ_ATTEMPTS: '2',
       DLQ_REASON: 'attempts exhausted',
     });
-    await within(60_000, () => metricSays('dead_letters 1'), 'the letter in the metrics');
+    await within(60_000, () => metricsInclude('dead_letters 1'), 'the dead letter in the metrics');
     const [queue] = await raw().admin.listDeadLetters();
     t.like(queue, { group: 'limited', topic: letters, left: 1, end: 1 });
     if (queue === undefined) return t.fail('no dead letters');
@@ -275,7 +275,7 @@ test.serial('attempt counts and leases survive when the leader is killed between
   const killed = await killLeader();
   const second = await consumer.one();
   t.like(second.system, { deliveryAttempt: 2, messageId: first.system.messageId });
-  await bringBack(killed);
+  await restartBroker(killed);
   await consumer.nack(second.message, 0);
   const third = await consumer.one();
   t.is(third.system.deliveryAttempt, 3);
@@ -286,7 +286,7 @@ test.serial('attempt counts and leases survive when the leader is killed between
   const letter = await repairs.one();
   t.is(letter.message.userProperties['DLQ_ATTEMPTS'], '3');
   t.is(letter.system.messageId, first.system.messageId);
-  t.is(await consumer.ack(held.message), 'OK', 'the first handle is good at the third leader');
-  await bringBack(again);
+  t.is(await consumer.ack(held.message), 'OK', 'the first handle is valid at the third leader');
+  await restartBroker(again);
   t.like(await raw().admin.describeGroup('survivors'), { settings: { maxAttempts: 3 } });
 });

@@ -143,7 +143,7 @@ test('simple/invisible: a message comes back after its changed duration, and the
   await official().call('change', { client: consumer, token: first.token, invisibleMs: 2000 });
   const began = performance.now();
   const second = await receive();
-  if (second === undefined) return t.fail('it did not come back');
+  if (second === undefined) return t.fail('it was not redelivered');
   t.true(performance.now() - began >= 1500 && performance.now() - began < 8000);
   t.is(second.attempt, 2);
   await t.throwsAsync(official().ack(consumer, first), { message: /INVALID_RECEIPT_HANDLE|40013/ });
@@ -162,13 +162,13 @@ test('simple/invisible: 0 brings the message back at once, 12 h are accepted, mo
   const [taken] = await receiveSome(client, topic, 'g');
   let receiptHandle = taken?.systemProperties?.receiptHandle ?? '';
   const change = async (invisibleDuration: object): Promise<string | undefined> => {
-    const answer = await client.call('ChangeInvisibleDuration', {
+    const response = await client.call('ChangeInvisibleDuration', {
       ...names,
       receiptHandle,
       invisibleDuration,
     });
-    if (answer.status?.code === 'OK') ({ receiptHandle } = answer);
-    return answer.status?.code;
+    if (response.status?.code === 'OK') ({ receiptHandle } = response);
+    return response.status?.code;
   };
   t.is(await change({ nanos: -1_000_000 }), 'ILLEGAL_INVISIBLE_TIME');
   t.is(await change({ seconds: 43_200, nanos: 1_000_000 }), 'ILLEGAL_INVISIBLE_TIME');
@@ -184,7 +184,7 @@ test('simple/invisible: an ack is accepted until the invisible time ends, even a
   const client = await raw().client(t, 'leader');
   await sendAll(client, messagesOf(topic, ['m']));
   const taken = await receiveSome(client, topic, 'g', lease);
-  for (let repeat = 0; repeat < 2; repeat += 1) t.is(await ack(client, topic, 'g', taken), 'OK');
+  for (let attempt = 0; attempt < 2; attempt += 1) t.is(await ack(client, topic, 'g', taken), 'OK');
   t.deepEqual(await receiveAll(t, client, { topic, group: 'g', count: 0 }), []);
 });
 
@@ -269,6 +269,6 @@ test('simple/order param: the only unacknowledged one of 3 messages is redeliver
   t.deepEqual(
     textsOf([...again, ...rest]),
     bodies.filter((body) => body !== 'm001' && body !== 'm002'),
-    'what was acknowledged does not come again',
+    'acknowledged messages are not redelivered',
   );
 });

@@ -17,9 +17,9 @@ const group = 'over-failover';
 const leaseMs = 15_000;
 /** The call timeout. A call that hits a dead broker or an election is retried with the same ids, as official clients do. */
 const callMs = 3000;
-const repeatMs = 30_000;
+const retryTimeoutMs = 30_000;
 /** Every nth message is sent again to another broker. */
-const repeatEvery = 10;
+const resendEvery = 10;
 /** A consumer holds its messages this long before it acknowledges them. */
 const workMs = 3;
 
@@ -70,9 +70,9 @@ export class FailoverTraffic {
         const { status } = await client.call('SendMessage', { messages: [message] }, { deadlineMs: callMs });
         return status?.code === 'OK';
       };
-      await this.#repeat(sender, send);
+      await this.#retry(sender, send);
       // Retry as if the response had been lost.
-      if (number % repeatEvery === 0) await this.#repeat(sender + 1, send);
+      if (number % resendEvery === 0) await this.#retry(sender + 1, send);
       this.stored.add(`${sender} ${number}`);
     }
   }
@@ -91,7 +91,7 @@ export class FailoverTraffic {
       if (performance.now() > endMs) return;
       const attemptId = `${this.#plan.topic}-${at}-${attempt}`;
       let messages: readonly Message__Output[] = [];
-      await this.#repeat(at, async (client) => {
+      await this.#retry(at, async (client) => {
         const poll = client.receive(
           receiveOf(this.#plan.topic, group, {
             invisibleDuration: { seconds: leaseMs / 1000 },
@@ -113,7 +113,8 @@ export class FailoverTraffic {
     const startMs = performance.now();
     for (const { body } of messages) {
       this.deliveries.push(body.toString());
-      if (this.handled.has(body.toString())) this.faults.push(`${body.toString()} came after its ack`);
+      if (this.handled.has(body.toString()))
+        this.faults.push(`${body.toString()} was redelivered after its ack`);
     }
     if (messages.length === 0) return;
     await pause(workMs);
@@ -126,10 +127,11 @@ export class FailoverTraffic {
         receiptHandle: systemProperties?.receiptHandle ?? '',
       })),
     };
-    await this.#repeat(at, async (client) => {
+    await this.#retry(at, async (client) => {
       const { entries } = await client.call('AckMessage', request, { deadlineMs: callMs });
       const isDead = entries.some(({ status }) => status?.code === 'INVALID_RECEIPT_HANDLE');
-      if (isDead && performance.now() - startMs < leaseMs - callMs) this.faults.push('a handle died early');
+      if (isDead && performance.now() - startMs < leaseMs - callMs)
+        this.faults.push('a handle expired early');
       for (const [place, { status }] of entries.entries())
         if (status?.code === 'OK') this.handled.add(messages[place]?.body.toString() ?? '');
       return isDead || entries.every(({ status }) => status?.code === 'OK');
@@ -137,12 +139,12 @@ export class FailoverTraffic {
   }
 
   /** Calls the brokers in turn, starting with the given one, until `attempt` reports success. */
-  async #repeat(from: number, attempt: (client: RawClient) => Promise<boolean>): Promise<void> {
-    const endMs = performance.now() + repeatMs;
+  async #retry(from: number, attempt: (client: RawClient) => Promise<boolean>): Promise<void> {
+    const endMs = performance.now() + retryTimeoutMs;
     for (let turn = from; ; turn += 1) {
       const client = this.#clients[turn % this.#clients.length];
       if (client !== undefined && (await attempt(client).catch(() => false))) return;
-      if (performance.now() > endMs) throw new Error(`no success within ${repeatMs} ms`);
+      if (performance.now() > endMs) throw new Error(`no success within ${retryTimeoutMs} ms`);
       await pause(20);
     }
   }

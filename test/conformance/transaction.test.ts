@@ -91,8 +91,8 @@ test.serial('a transaction can be ended after the leader that stored its message
   const leader = await cluster.leader();
   await cluster.kill(leader);
   const survivor = await raw().client(t, 'namesrv');
-  const isOver = async (): Promise<boolean> => (await end(survivor, halves[0], 'COMMIT')) === 'OK';
-  await within(60_000, isOver, 'the next leader commits');
+  const isDone = async (): Promise<boolean> => (await end(survivor, halves[0], 'COMMIT')) === 'OK';
+  await within(60_000, isDone, 'the next leader commits');
   cluster.restart(leader);
   t.is(await end(survivor, halves[0], 'COMMIT'), 'OK', 'the same again');
   t.is(await end(survivor, halves[0], 'ROLLBACK'), 'INVALID_TRANSACTION_ID');
@@ -108,10 +108,10 @@ test.serial('a transaction can be ended after the leader that stored its message
   );
   for (const address of raw().addresses) {
     using client = new RawClient(address);
-    const answers = async (): Promise<boolean> =>
+    const responds = async (): Promise<boolean> =>
       (await client.call('QueryRoute', { topic: { name: topic } }).catch(() => undefined))?.status?.code ===
       'OK';
-    await within(60_000, answers, 'every process serves again');
+    await within(60_000, responds, 'every process serves again');
   }
 });
 
@@ -177,11 +177,11 @@ test('every process can end a transaction, wherever its message was sent', async
 });
 
 /** Waits for a check, which has the half message with the fields of a received message. */
-function checkAsked(t: ExecutionContext, check: Check | undefined, half: Half): void {
-  const { message: asked, system } = onlyMessage({ messages: check?.message ? [check.message] : [] });
-  t.is(asked.topic?.name, half.topic);
-  t.is(asked.body.toString(), half.body);
-  t.deepEqual(asked.userProperties as unknown, { account: '7' });
+function assertCheck(t: ExecutionContext, check: Check | undefined, half: Half): void {
+  const { message: checked, system } = onlyMessage({ messages: check?.message ? [check.message] : [] });
+  t.is(checked.topic?.name, half.topic);
+  t.is(checked.body.toString(), half.body);
+  t.deepEqual(checked.userProperties as unknown, { account: '7' });
   t.like(system, {
     messageId: half.messageId,
     messageType: 'TRANSACTION',
@@ -200,7 +200,7 @@ function checkAsked(t: ExecutionContext, check: Check | undefined, half: Half): 
 }
 
 for (const place of places)
-  test(`a check reaches a producer at the ${place} as a received message, and again until it is answered`, async (t) => {
+  test(`a check reaches a producer at the ${place} as a received message, and is resent until the producer responds`, async (t) => {
     t.timeout(300_000);
     const topic = await transactionTopic(`checked-at-${place}`);
     const sender = await raw().client(t, 'follower');
@@ -210,7 +210,7 @@ for (const place of places)
     await nextCheck(telemetry, 2);
     const [check] = checksIn(telemetry);
     t.is(check?.transactionId, half.transactionId);
-    checkAsked(t, check, half);
+    assertCheck(t, check, half);
     const request = {
       topic: { name: topic },
       messageId: half.messageId,
@@ -286,6 +286,6 @@ test('the unmodified client commits and rolls back, itself and in its checker', 
     t.true(report.checked.includes(body), body);
   for (const body of ['commit', 'rollback']) t.false(report.checked.includes(body), body);
   t.true(report.checked.filter((body) => body.startsWith('unknown')).length >= 2);
-  const isOver = async (): Promise<boolean> => (await raw().admin.describeTopic(topic)).pending === 0;
-  await within(60_000, isOver, 'every transaction has ended');
+  const isDone = async (): Promise<boolean> => (await raw().admin.describeTopic(topic)).pending === 0;
+  await within(60_000, isDone, 'every transaction has ended');
 });

@@ -26,7 +26,7 @@ export function clockContract(name: string, make: () => ClockUnderTest): void {
       clock.soon(() => ran.push('second'));
       ran.push('now');
     });
-    await until(() => ran.length === 4, 'all ran');
+    await until(() => ran.length === 4, 'all timers fired');
     t.deepEqual(ran, ['now', 'first', 'second', 'third']);
   });
 
@@ -44,7 +44,7 @@ export function clockContract(name: string, make: () => ClockUnderTest): void {
     note('early', 5);
     note('late too', 40);
     note('at once', 0);
-    await until(() => ran.length === 4, 'all ran');
+    await until(() => ran.length === 4, 'all timers fired');
     let more = false;
     clock.after(60, () => (more = true));
     await until(() => more, 'twice the time has passed');
@@ -91,15 +91,15 @@ export function clockContract(name: string, make: () => ClockUnderTest): void {
       ran.push(clock.monotonicMs() - start);
       if (ran.length === 3) block(600);
     });
-    await until(() => ran.length >= 6, 'it goes on after a pause');
+    await until(() => ran.length >= 6, 'the clock advances after a pause');
     repeated[Symbol.dispose]();
     t.true((ran[2] ?? 0) >= 60 - 3 * earlyMs, 'not early');
-    t.true((ran[3] ?? 0) - (ran[2] ?? 0) >= 599, 'the pause was one');
+    t.true((ran[3] ?? 0) - (ran[2] ?? 0) >= 599, 'the pause took effect');
     // The pause covered thirty runs. At most one of them may still run, in addition to the one due when the pause ended.
     t.true((ran[5] ?? 0) - (ran[3] ?? 0) >= 20 - earlyMs, `ran at ${ran.join(', ')}`);
   });
 
-  check('time goes on and never back', async (t, { clock, until }) => {
+  check('time advances and never goes back', async (t, { clock, until }) => {
     const read = (): [number, number, number] => [clock.monotonicMs(), clock.wallMs(), clock.bootMs()];
     const first = read();
     let monotonic = first[0];
@@ -117,7 +117,7 @@ export function clockContract(name: string, make: () => ClockUnderTest): void {
       const passed = (last[i] ?? 0) - (first[i] ?? 0);
       t.true(passed > 50 && passed < 60_000, `the ${what} clock saw ${passed} ms pass`);
     }
-    t.true(last[1] > Date.UTC(2024) && last[1] < Date.UTC(2100), 'the wall clock knows the year');
+    t.true(last[1] > Date.UTC(2024) && last[1] < Date.UTC(2100), 'the wall clock has a plausible year');
     t.true(last[2] >= 0);
   });
 

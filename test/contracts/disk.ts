@@ -37,10 +37,10 @@ function files(check: Check): void {
     const path = join(root, 'file');
     for (const mode of ['read', 'write'] as const) t.throws(() => disk.open(path, mode), { code: 'ENOENT' });
     t.false(disk.exists(path));
-    const made = disk.open(path, 'createNew');
-    made.write(text('content'), 0);
-    t.deepEqual(made.read(0, 7), text('content'));
-    made.close();
+    const created = disk.open(path, 'createNew');
+    created.write(text('content'), 0);
+    t.deepEqual(created.read(0, 7), text('content'));
+    created.close();
     t.throws(() => disk.open(path, 'createNew'), { code: 'EEXIST' });
     const read = disk.open(path, 'read');
     t.throws(() => read.write(text('x'), 0), { code: 'EBADF' });
@@ -276,7 +276,7 @@ function trees(check: Check): void {
     await t.throwsAsync(settle(disk.syncDirectoryAsync(join(root, 'missing'))), { code: 'ENOENT' });
   });
 
-  check('space is told of a path that exists', (t, { disk, root }) => {
+  check('free space is reported for an existing path', (t, { disk, root }) => {
     const { freeBytes, totalBytes } = disk.space(root);
     t.true(freeBytes > 0 && freeBytes <= totalBytes);
     t.true(Number.isSafeInteger(freeBytes) && Number.isSafeInteger(totalBytes));

@@ -59,7 +59,7 @@ test('simulated: a process that dies during a write leaves the whole batch or no
     ]).then(note, note);
     await loop.runUntil(loop.now + 1_000_000, () => true);
     t.false(incarnation.alive);
-    t.false(settled, `seed ${seed}: nobody is left who could hear of it`);
+    t.false(settled, `seed ${seed}: no caller is left to notify`);
     platter.losePower();
     const left: string[] = [];
     for await (const [key, value] of open(new Incarnation()).entries({ gte: 'a', lt: 'z' }))

@@ -52,7 +52,7 @@ test('a step back is followed at once, since it may end a wrong time', (t) => {
   t.is(aheadMs(), hourMs);
 });
 
-test('the clock tells since when it has been changed', (t) => {
+test('the clock reports when it was changed', (t) => {
   const { machine, clock, aheadMs } = steady();
   using _ = clock.watch();
   machine.set(hourMs);

@@ -9,7 +9,7 @@ import { GrpcServer } from '../../src/net/grpc-server.ts';
 import { passUntil, waitUntil } from './support/drive.ts';
 import { streamsContract, type StreamsUnderTest } from './streams.ts';
 
-const nobodyAccepts = (): StreamEvents => {
+const rejectStream = (): StreamEvents => {
   throw new Error('the test accepts no stream');
 };
 
@@ -31,8 +31,8 @@ streamsContract('machine', async () => {
       return channel;
     },
     address: `127.0.0.1:${server.port}`,
-    nobody: '127.0.0.1:1',
-    accept: nobodyAccepts,
+    unusedAddress: '127.0.0.1:1',
+    accept: rejectStream,
     kill: () => void server.close(0),
     until: waitUntil,
     async [Symbol.asyncDispose]() {
@@ -55,8 +55,8 @@ streamsContract('simulated', async () => {
   const under: StreamsUnderTest = {
     dial: streams.dialFrom('a', incarnations.a),
     address: 'b:1',
-    nobody: 'c:1',
-    accept: nobodyAccepts,
+    unusedAddress: 'c:1',
+    accept: rejectStream,
     kill() {
       incarnations.b.alive = false;
       streams.died(incarnations.b, 'b');

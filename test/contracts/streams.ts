@@ -13,7 +13,7 @@ export interface StreamsUnderTest {
   /** An address at which a process accepts streams. */
   readonly address: string;
   /** An address at which no process listens. */
-  readonly nobody: string;
+  readonly unusedAddress: string;
   /** Creates the listener for each stream accepted at `address`. */
   accept: (stream: AcceptedStream) => StreamEvents;
   /** Kills the accepting process. */
@@ -24,11 +24,11 @@ export interface StreamsUnderTest {
 
 class Recorder implements OpenedEvents {
   readonly frames: Buffer[] = [];
-  readonly heard: string[] = [];
+  readonly observed: string[] = [];
   drains = 0;
 
   opened(): void {
-    this.heard.push('opened');
+    this.observed.push('opened');
   }
   frame(message: Buffer): void {
     this.frames.push(message);
@@ -38,7 +38,7 @@ class Recorder implements OpenedEvents {
   }
   moved(): void {}
   ended(reason: string): void {
-    this.heard.push(`ended: ${reason}`);
+    this.observed.push(`ended: ${reason}`);
   }
 }
 
@@ -58,8 +58,8 @@ async function open(under: StreamsUnderTest): Promise<Pair> {
     return atFar;
   };
   const near = under.dial(under.address).open(atNear);
-  await under.until(() => atNear.heard.length > 0, 'the stream is open');
-  if (far === undefined) throw new Error('opened, but accepted by nobody');
+  await under.until(() => atNear.observed.length > 0, 'the stream is open');
+  if (far === undefined) throw new Error('the stream opened but was not accepted');
   return { under, near, far, atNear, atFar };
 }
 
@@ -84,13 +84,16 @@ export function streamsContract(name: string, make: () => Promise<StreamsUnderTe
 
   frames(opened);
   ends(opened);
-  check('where nobody accepts, a stream ends and was never open', async (t, { dial, nobody, until }) => {
-    const events = new Recorder();
-    dial(nobody).open(events);
-    t.deepEqual(events.heard, [], 'nothing is heard before the stream is known');
-    await until(() => events.heard.length > 0, 'the end was heard');
-    t.regex(events.heard.join(), /^ended: [^,]/);
-  });
+  check(
+    'a stream to an address without a listener ends without opening',
+    async (t, { dial, unusedAddress, until }) => {
+      const events = new Recorder();
+      dial(unusedAddress).open(events);
+      t.deepEqual(events.observed, [], 'no event is reported before the stream is returned');
+      await until(() => events.observed.length > 0, 'the end of the stream was reported');
+      t.regex(events.observed.join(), /^ended: [^,]/);
+    },
+  );
 }
 
 type PairCheck = (what: string, run: (t: ExecutionContext, pair: Pair) => Promise<void>) => void;
@@ -102,12 +105,12 @@ function frames(check: PairCheck): void {
     );
     for (const bytes of sent) near.write(bytes);
     for (const bytes of sent.toReversed()) far.write(bytes);
-    await under.until(() => atFar.frames.length >= sent.length, 'all arrived there');
-    await under.until(() => atNear.frames.length >= sent.length, 'all arrived here');
+    await under.until(() => atFar.frames.length >= sent.length, 'all messages arrived at the far end');
+    await under.until(() => atNear.frames.length >= sent.length, 'all messages arrived at the near end');
     t.true(equal(atFar.frames, sent));
     t.true(equal(atNear.frames, sent.toReversed()));
-    t.deepEqual(atNear.heard, ['opened']);
-    t.deepEqual(atFar.heard, []);
+    t.deepEqual(atNear.observed, ['opened']);
+    t.deepEqual(atFar.observed, []);
   });
 
   check('a reader that pauses gets nothing, and holds its writer back', async (t, pair) => {
@@ -122,7 +125,7 @@ function frames(check: PairCheck): void {
     t.is(atFar.frames.length, 1);
     far.resume();
     await under.until(() => atFar.frames.length === written, 'all arrived');
-    await under.until(() => atNear.drains > 0, 'the writer heard that it may go on');
+    await under.until(() => atNear.drains > 0, 'the writer was notified that it can resume');
     const sent = Array.from({ length: written }, (_, i) => frame(i));
     t.true(equal(atFar.frames, sent));
   });
@@ -130,41 +133,41 @@ function frames(check: PairCheck): void {
   check('whoever accepts is held back too', async (t, { under, far, atNear, atFar }) => {
     let written = 0;
     while (far.write(frame(written++)));
-    await under.until(() => atFar.drains > 0, 'the writer heard that it may go on');
+    await under.until(() => atFar.drains > 0, 'the writer was notified that it can resume');
     await under.until(() => atNear.frames.length === written, 'all arrived');
-    t.deepEqual(atFar.heard, []);
+    t.deepEqual(atFar.observed, []);
   });
 }
 
 function ends(check: PairCheck): void {
-  check('who cancels hears nothing more, the other end hears it once', async (t, pair) => {
+  check('the end that cancels gets no more events, and the other end is notified once', async (t, pair) => {
     const { under, near, far, atNear, atFar } = pair;
     near.cancel();
     far.write(frame(1));
-    await under.until(() => atFar.heard.length > 0, 'the end was heard');
+    await under.until(() => atFar.observed.length > 0, 'the end of the stream was reported');
     far.write(frame(2));
     const other = await open(under);
-    t.is(atFar.heard.length, 1);
-    t.deepEqual([atNear.heard, atNear.frames], [['opened'], []]);
-    t.deepEqual(other.atNear.heard, ['opened'], 'another stream opens');
+    t.is(atFar.observed.length, 1);
+    t.deepEqual([atNear.observed, atNear.frames], [['opened'], []]);
+    t.deepEqual(other.atNear.observed, ['opened'], 'another stream opens');
   });
 
-  check('who refuses hears nothing more, the other end hears why', async (t, pair) => {
+  check('the end that refuses gets no more events, and the other end gets the reason', async (t, pair) => {
     const { under, near, far, atNear, atFar } = pair;
     far.refuse('this makes no sense');
     near.write(frame(1));
-    await under.until(() => atNear.heard.length > 1, 'the end was heard');
-    t.regex(atNear.heard.join(), /^opened,ended: .*this makes no sense/);
-    t.deepEqual([atFar.heard, atFar.frames], [[], []]);
+    await under.until(() => atNear.observed.length > 1, 'the end of the stream was reported');
+    t.regex(atNear.observed.join(), /^opened,ended: .*this makes no sense/);
+    t.deepEqual([atFar.observed, atFar.frames], [[], []]);
   });
 
   check('a process that ends ends its streams, and none opens', async (t, { under, atNear }) => {
     under.kill();
-    await under.until(() => atNear.heard.length > 1, 'the end was heard');
-    t.is(atNear.heard.length, 2);
+    await under.until(() => atNear.observed.length > 1, 'the end of the stream was reported');
+    t.is(atNear.observed.length, 2);
     const late = new Recorder();
     under.dial(under.address).open(late);
-    await under.until(() => late.heard.length > 0, 'the end was heard');
-    t.regex(late.heard.join(), /^ended: /);
+    await under.until(() => late.observed.length > 0, 'the end of the stream was reported');
+    t.regex(late.observed.join(), /^ended: /);
   });
 }

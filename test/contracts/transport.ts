@@ -22,8 +22,9 @@ class Recorder implements TransportEvents {
   readonly messages: Message[] = [];
   readonly frames: Buffer[] = [];
   readonly unreached: string[] = [];
-  readonly asked: [string, FetchRequest][] = [];
-  answer: () => Promise<Buffer> = () => Promise.reject(new FlotillaError('DATA_CORRUPT', 'damaged here too'));
+  readonly fetches: [string, FetchRequest][] = [];
+  respond: () => Promise<Buffer> = () =>
+    Promise.reject(new FlotillaError('DATA_CORRUPT', 'damaged here too'));
 
   message(message: Message, frame: Buffer): void {
     this.messages.push(message);
@@ -36,8 +37,8 @@ class Recorder implements TransportEvents {
     return undefined;
   }
   fetch(from: string, request: FetchRequest): Promise<Buffer> {
-    this.asked.push([from, request]);
-    return this.answer();
+    this.fetches.push([from, request]);
+    return this.respond();
   }
 }
 
@@ -65,7 +66,7 @@ export function transportContract(name: string, make: () => Promise<TransportsUn
       const [atA, atB] = [new Recorder(), new Recorder()];
       under.a.start(atA);
       under.b.start(atB);
-      await under.until(() => under.a.reachable('b') && under.b.reachable('a'), 'the links stand');
+      await under.until(() => under.a.reachable('b') && under.b.reachable('a'), 'the links are up');
       await run(t, { ...under, atA, atB });
     });
 
@@ -88,10 +89,10 @@ function messages(check: StartedCheck): void {
       t.deepEqual(atB.messages.at(-1), rest as Message);
       t.deepEqual(atB.frames.at(-1), Buffer.isBuffer(payload) ? payload : Buffer.alloc(0));
     }
-    const [answer] = everyMessage('b', 'a');
-    if (answer !== undefined) b.send(answer, []);
-    await until(() => atA.messages.length === 1, 'an answer arrived');
-    t.deepEqual(atA.messages[0], answer);
+    const [response] = everyMessage('b', 'a');
+    if (response !== undefined) b.send(response, []);
+    await until(() => atA.messages.length === 1, 'a response arrived');
+    t.deepEqual(atA.messages[0], response);
     t.is(a.diskOf('b'), 'disk-b');
     t.is(b.diskOf('a'), 'disk-a');
   });
@@ -140,7 +141,7 @@ function messages(check: StartedCheck): void {
 }
 
 function lifetime(check: Check): void {
-  check('before the start nothing is sent and nobody is there', async (t, { a, b, until, settle }) => {
+  check('before the start, nothing is sent and no peer is reachable', async (t, { a, b, until, settle }) => {
     const [atA, atB] = [new Recorder(), new Recorder()];
     t.false(a.reachable('b'));
     t.is(a.diskOf('b'), undefined);
@@ -150,18 +151,18 @@ function lifetime(check: Check): void {
     await t.throwsAsync(settle(a.fetch('b', wanted, never)), refusedWith('CLOSED'));
     t.false(a.reachable('b'));
     b.start(atB);
-    await until(() => a.reachable('b'), 'the link stands');
+    await until(() => a.reachable('b'), 'the link is up');
     a.send(append('a', 'b', 2), []);
     await until(() => atB.messages.length > 0, 'a message arrived');
     t.deepEqual(atB.messages, [append('a', 'b', 2)]);
   });
 
-  check('behind the end nothing is sent, nothing arrives and nobody is there', async (t, under) => {
+  check('after the close, nothing is sent or received and no peer is reachable', async (t, under) => {
     const { a, b, until, settle } = under;
     const [atA, atB] = [new Recorder(), new Recorder()];
     a.start(atA);
     b.start(atB);
-    await until(() => a.reachable('b') && b.reachable('a'), 'the links stand');
+    await until(() => a.reachable('b') && b.reachable('a'), 'the links are up');
     await b[Symbol.asyncDispose]();
     b.send(append('b', 'a', 1), []);
     t.false(b.reachable('a'));
@@ -174,7 +175,7 @@ function lifetime(check: Check): void {
 }
 
 function strangers(check: StartedCheck): void {
-  check('nobody sends to itself or to a stranger', async (t, { a, atA, atB, until, settle }) => {
+  check('a node cannot send to itself or to an unknown peer', async (t, { a, atA, atB, until, settle }) => {
     for (const stranger of ['a', 'nobody']) {
       a.send(append('a', stranger, 1), []);
       t.false(a.reachable(stranger));
@@ -188,21 +189,21 @@ function strangers(check: StartedCheck): void {
 }
 
 function fetches(check: StartedCheck): void {
-  check('a fetch brings what the peer answers', async (t, { a, atA, atB, settle }) => {
+  check('a fetch returns the response of the peer', async (t, { a, atA, atB, settle }) => {
     const state: FetchRequest = { kind: 'state', base: 2 ** 33, offset: 2 ** 34, bytes: 3 };
     const whole = Buffer.alloc(fetchBytesMax, 'flotilla');
-    atB.answer = () => Promise.resolve(whole);
+    atB.respond = () => Promise.resolve(whole);
     t.true((await settle(a.fetch('b', wanted, never))).equals(whole));
-    atB.answer = () => Promise.resolve(Buffer.from('flo'));
+    atB.respond = () => Promise.resolve(Buffer.from('flo'));
     t.deepEqual(await settle(a.fetch('b', state, never)), Buffer.from('flo'));
-    atB.answer = () => Promise.resolve(Buffer.alloc(0));
+    atB.respond = () => Promise.resolve(Buffer.alloc(0));
     t.deepEqual(await settle(a.fetch('b', state, never)), Buffer.alloc(0));
-    t.deepEqual(atB.asked, [
+    t.deepEqual(atB.fetches, [
       ['a', wanted],
       ['a', state],
       ['a', state],
     ]);
-    t.deepEqual(atA.asked, []);
+    t.deepEqual(atA.fetches, []);
   });
 
   check('a fetch fails as the peer refused it', async (t, { a, atB, settle }) => {
@@ -210,30 +211,30 @@ function fetches(check: StartedCheck): void {
       ...refusedWith('DATA_CORRUPT'),
       message: /damaged here too/,
     });
-    atB.answer = () => Promise.reject(new Error('a bug'));
+    atB.respond = () => Promise.reject(new Error('a bug'));
     await t.throwsAsync(settle(a.fetch('b', wanted, never)), {
       ...refusedWith('INTERNAL'),
       message: /a bug/,
     });
-    atB.answer = () => Promise.resolve(Buffer.alloc(10));
+    atB.respond = () => Promise.resolve(Buffer.alloc(10));
     const few: FetchRequest = { ...wanted, bytes: 9 };
     await t.throwsAsync(settle(a.fetch('b', few, never)), refusedWith('INTERNAL'));
-    const count = atB.asked.length;
+    const count = atB.fetches.length;
     const tooMuch: FetchRequest = { ...wanted, bytes: fetchBytesMax + 1 };
     await t.throwsAsync(settle(a.fetch('b', tooMuch, never)), refusedWith('INVALID_ARGUMENT'));
-    t.is(atB.asked.length, count);
+    t.is(atB.fetches.length, count);
   });
 
   check('a fetch that is given up ends at once', async (t, { a, atB, until, settle }) => {
-    atB.answer = () => new Promise(() => undefined);
+    atB.respond = () => new Promise(() => undefined);
     const abort = new AbortController();
     const fetched = a.fetch('b', wanted, abort.signal);
     fetched.catch(() => undefined);
-    await until(() => atB.asked.length === 1, 'the peer was asked');
+    await until(() => atB.fetches.length === 1, 'the peer received the fetch');
     abort.abort();
     await t.throwsAsync(settle(fetched), refusedWith('CLOSED'));
     await t.throwsAsync(settle(a.fetch('b', wanted, abort.signal)), refusedWith('CLOSED'));
-    atB.answer = () => Promise.resolve(Buffer.from('still here'));
+    atB.respond = () => Promise.resolve(Buffer.from('still here'));
     t.deepEqual(await settle(a.fetch('b', wanted, never)), Buffer.from('still here'));
   });
 }

@@ -32,12 +32,12 @@ test('consumer group data cached for one visitor is not shown to others', async 
   const sealedSecret = testSecrets.seal('bob', Buffer.from(secretKey));
   backend.access.apply({ kind: 'setUser', user: 'bob', sealedSecret, administrator: true, enabled: true });
   await using pages = await startDashboard(gateway, { gate: authenticatorOf(backend) });
-  const enter = async (accessKey: string): Promise<() => Promise<string>> => {
+  const logIn = async (accessKey: string): Promise<() => Promise<string>> => {
     const entered = await pages.post('/login', { accessKey, secretKey });
     const cookie = entered.headers.get('set-cookie')?.split(';')[0] ?? '';
     return async () => (await pages.get('/groups/billing', { cookie })).text();
   };
-  const [root, bob] = [await enter('root'), await enter('bob')];
+  const [root, bob] = [await logIn('root'), await logIn('bob')];
   t.regex(await root(), /0<\/strong> messages,/);
   backend.describeGroup = () => Promise.resolve(refused('NO_LEADER', 'no leader'));
   t.regex(await root(), /Last known state,/);

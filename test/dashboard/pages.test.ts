@@ -169,10 +169,10 @@ test('the list of 2,000 topics is paginated and can be exported', async (t) => {
 test('the page of a process shows its newest log lines and its disk syncs, and takes a CPU profile', async (t) => {
   await using gateway = await startGateway({}, (backend) => authenticatorOf(backend));
   await using pages = await startDashboard(gateway, { gate: authenticatorOf(gateway.backend) });
-  const enter = async (accessKey: string): Promise<Record<string, string>> => ({
+  const logIn = async (accessKey: string): Promise<Record<string, string>> => ({
     cookie: cookieOf(await pages.post('/login', { accessKey, secretKey })),
   });
-  const root = await enter('root');
+  const root = await logIn('root');
   await pages.get('/node', root);
   const text = await (await pages.get('/node', root)).text();
   t.regex(text, /second &lt;i&gt;[\s\S]*&lt;b&gt;[\s\S]*first/, 'newest first, as text');
@@ -195,7 +195,7 @@ test('the page of a process shows its newest log lines and its disk syncs, and t
     administrator: false,
     enabled: true,
   });
-  const bob = await enter('bob');
+  const bob = await logIn('bob');
   const seen = await (await pages.get('/node', bob)).text();
   t.notRegex(seen, /second &lt;|Take a CPU profile/);
   t.regex(await (await pages.post('/node/profile', { seconds: '0.1' }, bob)).text(), /FORBIDDEN/);
@@ -346,7 +346,7 @@ test('with authentication, a login is required and users see only their own reso
   t.regex(await (await pages.get('/topics/secret', { cookie })).text(), /or you have no access to it/);
 
   gateway.backend.access.apply({ kind: 'deleteUser', user: 'alice' });
-  t.is((await pages.get('/topics', { cookie })).status, 303, 'a user who is gone is out at once');
+  t.is((await pages.get('/topics', { cookie })).status, 303, 'a deleted user is logged out immediately');
   t.is((await pages.post('/login', login)).status, 401);
 });
 

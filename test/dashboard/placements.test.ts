@@ -44,9 +44,9 @@ test('a move shows the shares before and after', async (t) => {
 });
 
 test('the cluster and the list name the topics that move, and no others', async (t) => {
-  const resting = [{ placement: settled(moving) }, { placement: spread(shared, shared.groups, 2) }, {}];
-  t.notRegex(await read('/cluster', ...resting), /Moving/);
-  const topics = [...resting, { placement: moving }];
+  const coolingDown = [{ placement: settled(moving) }, { placement: spread(shared, shared.groups, 2) }, {}];
+  t.notRegex(await read('/cluster', ...coolingDown), /Moving/);
+  const topics = [...coolingDown, { placement: moving }];
   t.regex(await read('/cluster', ...topics), /of 1 topic .* t3 g0 100 % → 50 % g1 0 % → 50 % 60 of 120 /);
   t.deepEqual((await read('/topics', ...topics)).match(/\w+ moving/g), ['t3 moving']);
   const many = Array.from({ length: 13 }, () => ({ placement: moving }));

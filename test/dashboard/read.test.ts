@@ -15,24 +15,24 @@ const rows: readonly Row[] = Array.from({ length: 2000 }, (_, at) => ({
   name: `topic-${at}`,
   lag: at % 500 === 7 ? undefined : at % 100,
 }));
-const how = {
+const options = {
   keys: { lag: (row: Row) => row.lag, name: (row: Row) => row.name },
   name: (row: Row) => row.name,
 };
 
 test('2,000 rows are searched, sorted and paginated, and unknown values always sort last', (t) => {
   const query = (text: string): Parameters<typeof sorted>[1] => listQuery(new URLSearchParams(text), 'name');
-  const down = sorted(rows, query('sort=-lag'), how);
+  const down = sorted(rows, query('sort=-lag'), options);
   t.deepEqual(
     [down[0]?.lag, down[0]?.name, down.at(-5)?.lag, down.at(-1)?.lag],
     [99, 'topic-1099', 0, undefined],
   );
   t.deepEqual(
-    [sorted(rows, query('sort=lag'), how)[0]?.lag, sorted(rows, query('sort=lag'), how).at(-1)?.lag],
+    [sorted(rows, query('sort=lag'), options)[0]?.lag, sorted(rows, query('sort=lag'), options).at(-1)?.lag],
     [0, undefined],
   );
-  t.is(sorted(rows, query('find=TOPIC-199'), how).length, 11);
-  t.is(sorted(rows, query('sort=constructor'), how).length, 2000);
+  t.is(sorted(rows, query('find=TOPIC-199'), options).length, 11);
+  t.is(sorted(rows, query('sort=constructor'), options).length, 2000);
   const last = paged(down, query('page=999').page);
   t.deepEqual([last.page, last.pages, last.total, last.rows.length], [40, 40, 2000, 50]);
   t.deepEqual([paged([], 3).page, query('page=-1').page, query('page=x').page], [1, 1, 1]);
@@ -40,7 +40,7 @@ test('2,000 rows are searched, sorted and paginated, and unknown values always s
 
 test('rates need two responses, so the first one and a silent leader give none', async (t) => {
   let nowMs = 0;
-  const answers: (readonly TopicTotal[] | undefined)[] = [
+  const responses: (readonly TopicTotal[] | undefined)[] = [
     [{ name: 'orders', sent: 1000, stored: 500, groups: [{ group: 'billing', lag: 100 }] }],
     [
       {
@@ -56,7 +56,8 @@ test('rates need two responses, so the first one and a silent leader give none',
     undefined,
   ];
   const traffic = new Traffic(
-    () => Promise.resolve(answers.shift()).then((answer) => answer ?? Promise.reject(new Error('silent'))),
+    () =>
+      Promise.resolve(responses.shift()).then((response) => response ?? Promise.reject(new Error('silent'))),
     () => nowMs,
   );
   t.deepEqual((await traffic.of('g0'))?.get('orders'), {
@@ -65,7 +66,7 @@ test('rates need two responses, so the first one and a silent leader give none',
     groups: [{ group: 'billing', lag: 100, outRate: undefined }],
   });
   await traffic.of('g0');
-  t.is(answers.length, 2, 'an answer serves all pages for a while');
+  t.is(responses.length, 2, 'all pages share a cached response');
   nowMs = 5000;
   t.deepEqual((await traffic.of('g0'))?.get('orders'), {
     stored: 900,
@@ -110,19 +111,19 @@ test('elections, lost brokers and new members are noted, newest first', (t) => {
     brokers: [broker('a'), broker('b')],
     topics: new Map(),
   };
-  let tell: (view: ClusterView) => void = () => t.fail();
+  let notify: (view: ClusterView) => void = () => t.fail();
   const first: ClusterView = { clusterName: 'c', groups: [group] };
   const events = new ClusterEvents({
     view: () => first,
     onViewChange(listener) {
-      tell = listener;
-      return () => (tell = () => undefined);
+      notify = listener;
+      return () => (notify = () => undefined);
     },
     now: () => 7,
   });
   t.deepEqual(events.newest, []);
-  tell({ ...first, groups: [{ ...group, leader: undefined, brokers: [broker('a', false), broker('b')] }] });
-  tell({ ...first, groups: [{ ...group, leader: 'b', term: 2, brokers: [broker('b'), broker('c')] }] });
+  notify({ ...first, groups: [{ ...group, leader: undefined, brokers: [broker('a', false), broker('b')] }] });
+  notify({ ...first, groups: [{ ...group, leader: 'b', term: 2, brokers: [broker('b'), broker('c')] }] });
   t.deepEqual(
     events.newest.map(({ kind, text }) => `${kind}: ${text}`),
     [
@@ -156,7 +157,7 @@ test('a slow leader keeps its last numbers until it misses three polls in a row'
   isBusy = false;
   t.is(await stored(), 7);
   isBusy = true;
-  t.is(await stored(), 7, 'it counts anew');
+  t.is(await stored(), 7, 'the count restarts');
 });
 
 test('a topic that is new in a broker group has a rate from the second response on', async (t) => {

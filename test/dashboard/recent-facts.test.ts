@@ -27,8 +27,8 @@ test('a slow leader is not an outage until it misses three polls in a row', asyn
   using broker = new OnlyBroker({ addresses: ['127.0.0.1:1'] });
   let isBusy = true;
   let nowMs = 0;
-  const ask: QueryBroker = (_address, question) => (isBusy ? Promise.resolve(undefined) : question(broker));
-  const reader = new FactsReader(ask, () => nowMs);
+  const queryBroker: QueryBroker = (_address, query) => (isBusy ? Promise.resolve(undefined) : query(broker));
+  const reader = new FactsReader(queryBroker, () => nowMs);
   const found = async (view = known): Promise<readonly string[]> =>
     innerFindings(await reader.of(view)).map(({ level, what }) => `${level}: ${what}`);
   t.deepEqual(await found(), ['warning: "a" is responding slowly, so its status is not shown']);

@@ -29,7 +29,7 @@ test('while no leader responds, pages keep their data and forms, and explain why
     /<h1>billing<\/h1>[^]*has not responded, so the existence of this consumer group cannot be determined/,
   );
   t.regex(search, /name="key" value="k1"[^]*None of the cluster\S+ addresses responded in time\./);
-  for (const text of texts) t.false(text.includes(gateway.address), 'no text of a connection');
+  for (const text of texts) t.false(text.includes(gateway.address), 'no connection error text');
 });
 
 test('a failed search shows the reason below its form', async (t) => {
@@ -148,10 +148,10 @@ test('a change with an unknown effect keeps its form and explains why', async (t
   gateway.backend.addTopic('orders');
   await using pages = await startDashboard(gateway);
   const read = async (path: string): Promise<string> => (await pages.get(path)).text();
-  const unclear = await read('/groups/billing/reset?topic=orders&to=soon');
-  t.regex(unclear, /name="topic" value="orders"[^]*name="to" value="soon"/);
-  t.regex(unclear, /&quot;soon&quot; is not a valid position/);
-  t.notRegex(unclear, /cannot be previewed/);
+  const invalid = await read('/groups/billing/reset?topic=orders&to=soon');
+  t.regex(invalid, /name="topic" value="orders"[^]*name="to" value="soon"/);
+  t.regex(invalid, /&quot;soon&quot; is not a valid position/);
+  t.notRegex(invalid, /cannot be previewed/);
   await read('/topics/orders');
   await gateway[Symbol.asyncDispose]();
   const paths = ['/groups/billing/reset?topic=orders&to=1h', '/groups/billing/redrive'];
@@ -211,7 +211,7 @@ test('an open message stays on the page when its leader stops responding', async
   t.regex(
     form,
     /data-live[^]*The message cannot be looked up right now[^]*no leader[^]*Next: /,
-    'it comes by itself when there is an answer',
+    'it appears automatically once the cluster responds',
   );
 });
 

@@ -3,7 +3,7 @@ import { done, refused } from '../../src/errors/outcome.ts';
 import { startGateway } from '../gateway/harness.ts';
 import { startDashboard, wordsOf } from './support.ts';
 
-test('settings that routes leave out are shown as the leader tells them, and a change leaves them alone', async (t) => {
+test('settings that routes omit are shown as the leader reports them, and a change preserves them', async (t) => {
   await using gateway = await startGateway();
   const { backend } = gateway;
   const config = {
@@ -24,7 +24,7 @@ test('settings that routes leave out are shown as the leader tells them, and a c
   t.deepEqual(plan.match(/(?<=type="hidden" )[^>]*/g), ['name="maxSendRate" value="0"']);
 });
 
-test('settings that no leader tells are unknown, and the form proposes none', async (t) => {
+test('settings that no leader reports are unknown, and the form proposes none', async (t) => {
   await using gateway = await startGateway();
   gateway.backend.addTopic('orders');
   gateway.backend.describeTopic = () => Promise.resolve(refused('NO_LEADER', 'no leader'));

@@ -2,7 +2,7 @@ import { inspect } from 'node:util';
 import test from 'ava';
 import { FlotillaError } from '../../src/errors/flotilla-error.ts';
 
-test('what Node.js prints of an error that nobody catches names the next step, and nothing that is empty', (t) => {
+test('the output of Node.js for an uncaught error names the next step and has no empty fields', (t) => {
   const shown = (error: Error): string => inspect(error, { customInspect: false });
   t.regex(
     shown(new FlotillaError('TOPIC_NOT_FOUND', 'no topic t')),

@@ -12,7 +12,7 @@ const after = 150;
 const senders = 6;
 
 /** The tests in this file share one failover. The leader is killed when every running test has reached its midpoint. */
-class Death {
+class LeaderKill {
   readonly over: Promise<void>;
   #waits = 0;
   #kill = (): void => undefined;
@@ -40,12 +40,12 @@ class Death {
     await this.over;
   }
 }
-const death = new Death();
+const leaderKill = new LeaderKill();
 
 async function surviveDeath(t: ExecutionContext, traffic: FailoverTraffic): Promise<void> {
   t.timeout(300_000);
   await within(60_000, () => traffic.stored.size >= before, 'traffic before the death');
-  await death.midway();
+  await leaderKill.midway();
   const atDeath = traffic.stored.size;
   await within(60_000, () => traffic.stored.size >= atDeath + after, 'traffic after the death');
   await traffic.finish();
@@ -68,7 +68,7 @@ const bodyOf = (sender: number, number: number): { body: Buffer } => ({
 });
 
 test('failover: no normal message is lost or redelivered after its ack', async (t) => {
-  death.join();
+  leaderKill.join();
   const plan = await planOf(
     'normal',
     (sender, number) => message('normal', bodyOf(sender, number)),
@@ -80,12 +80,12 @@ test('failover: no normal message is lost or redelivered after its ack', async (
   t.is(
     ends.reduce((sum, end) => sum + end, 0),
     traffic.stored.size,
-    'repeated sends are stored once',
+    'retried sends are stored once',
   );
 });
 
 test('failover: message groups keep their order, and no message is lost or redelivered after its ack', async (t) => {
-  death.join();
+  leaderKill.join();
   const make = (sender: number, number: number): ReturnType<Plan['make']> =>
     fifoMessage('fifo', `group-${sender}`, `${sender} ${number}`);
   const traffic = new FailoverTraffic(await planOf('fifo', make, 'FIFO'));
@@ -112,19 +112,19 @@ test('failover: message groups keep their order, and no message is lost or redel
 });
 
 test('failover: each delayed message is delivered once and not before its time', async (t) => {
-  death.join();
+  leaderKill.join();
   const due = new Map<string, number>();
   const make = (sender: number, number: number): ReturnType<Plan['make']> => {
     const dueMs = Date.now() + 1500;
-    const made = message('delay', {
+    const created = message('delay', {
       ...bodyOf(sender, number),
       systemProperties: {
         messageType: 'DELAY',
         deliveryTimestamp: { seconds: Math.floor(dueMs / 1000), nanos: (dueMs % 1000) * 1_000_000 },
       },
     });
-    due.set(idOf(made), dueMs);
-    return made;
+    due.set(idOf(created), dueMs);
+    return created;
   };
   const traffic = new FailoverTraffic(await planOf('delay', make, 'DELAY'));
   const early: string[] = [];

@@ -72,12 +72,12 @@ test.serial('a new front shares the client port with gRPC, with and without TLS'
   await new Promise((resolve) => plain.write('AU', resolve));
   const secure = session(t, connectTls({ host: 'localhost', port, ca: authority.cert }));
   t.is(await secure(`AUTH root ${secretKey}`), 'OK ');
-  const ask = session(t, plain);
-  t.is(await ask(`TH root ${secretKey}`), 'OK ');
+  const request = session(t, plain);
+  t.is(await request(`TH root ${secretKey}`), 'OK ');
   t.is(await secure('SEND orders hello world'), 'OK 0');
-  const [, handle, ...body] = (await ask('RECV orders billing')).split(' ');
+  const [, handle, ...body] = (await request('RECV orders billing')).split(' ');
   t.deepEqual(body, ['hello', 'world']);
-  t.is(await ask(`ACK orders billing ${handle}`), 'OK ok');
+  t.is(await request(`ACK orders billing ${handle}`), 'OK ok');
   t.like((await flotilla.admin.group('billing')).queues, [{ lag: 0 }]);
   const [read] = await flotilla.reader('orders').pull({ queueId: 0, offset: 0 });
   t.is(read?.value.toString(), 'hello world');
@@ -86,16 +86,16 @@ test.serial('a new front shares the client port with gRPC, with and without TLS'
 test.serial('the gateway validates and authorizes the requests of a front that checks nothing', async (t) => {
   const { port, flotilla } = await start(t);
   await flotilla.admin.users.set({ name: 'alice', secretKey });
-  const ask = session(t, connectTcp(port, '127.0.0.1'));
-  t.regex(await ask('AUTH alice wrong'), /^ERR UNAUTHORIZED /);
-  t.is(await ask(`AUTH alice ${secretKey}`), 'OK ');
+  const call = session(t, connectTcp(port, '127.0.0.1'));
+  t.regex(await call('AUTH alice wrong'), /^ERR UNAUTHORIZED /);
+  t.is(await call(`AUTH alice ${secretKey}`), 'OK ');
   for (const request of ['SEND orders x', 'RECV orders billing', 'ACK orders billing handle'])
-    t.regex(await ask(request), /^ERR FORBIDDEN /);
+    t.regex(await call(request), /^ERR FORBIDDEN /);
   const rule = { resource: 'topic', match: 'exact', name: 'orders' } as const;
   await flotilla.admin.users.setRule('alice', { ...rule, effect: 'allow', actions: ['pub'] });
-  t.is(await ask('SEND orders x'), 'OK 0');
-  t.regex(await ask('SEND orders'), /^ERR INVALID_ARGUMENT .*body is empty/);
-  t.regex(await ask('SEND no/topic x'), /^ERR INVALID_ARGUMENT topic name/);
+  t.is(await call('SEND orders x'), 'OK 0');
+  t.regex(await call('SEND orders'), /^ERR INVALID_ARGUMENT .*body is empty/);
+  t.regex(await call('SEND no/topic x'), /^ERR INVALID_ARGUMENT topic name/);
   await flotilla.admin.users.setRule('alice', { ...rule, effect: 'deny', actions: ['pub'] });
-  t.regex(await ask('SEND orders x'), /^ERR FORBIDDEN /, 'a change of rights applies to open connections');
+  t.regex(await call('SEND orders x'), /^ERR FORBIDDEN /, 'a permission change applies to open connections');
 });

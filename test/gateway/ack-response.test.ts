@@ -15,8 +15,8 @@ const entry = fc.record({ messageId: fc.string(), receiptHandle: fc.string({ uni
 test('the acknowledgement response is encoded as the schema specifies', (t) => {
   assert(AckMessage !== undefined, 'the schema has the RPC');
   fc.assert(
-    fc.property(fc.record({ status, entries: fc.array(entry) }), (answer) => {
-      t.deepEqual(encodeAckResponse(answer), AckMessage.responseSerialize(answer));
+    fc.property(fc.record({ status, entries: fc.array(entry) }), (response) => {
+      t.deepEqual(encodeAckResponse(response), AckMessage.responseSerialize(response));
     }),
   );
   t.deepEqual(encodeAckResponse({ status: okStatus }), AckMessage.responseSerialize({ status: okStatus }));

@@ -79,8 +79,8 @@ test('Go: a retried call has every header twice', async (t) => {
     'x-mq-language': ['GO', 'GO'],
   };
   const path = '/apache.rocketmq.v2.MessagingService/Heartbeat';
-  const answer = await connection.call({ path, headers: twice, data: [grpcFrame(Buffer.alloc(0))] });
-  t.is(answer.grpc, 0);
+  const response = await connection.call({ path, headers: twice, data: [grpcFrame(Buffer.alloc(0))] });
+  t.is(response.grpc, 0);
   t.deepEqual(gateway.backend.alive, ['go-1']);
 });
 
@@ -210,8 +210,8 @@ test('Rust: a receive whose deadline is its polling time waits for less than tha
   gateway.backend.addTopic('orders');
   await call(gateway, 'SendMessage', { messages: [message('orders')] });
   await receive(gateway, { ...receiving, longPollingTimeout: { seconds: 10 } }, { deadlineMs: 10_000 });
-  const [asked] = gateway.backend.received;
-  t.true(asked !== undefined && asked.pollMs > 0 && asked.pollMs <= 9500);
+  const [request] = gateway.backend.received;
+  t.true(request !== undefined && request.pollMs > 0 && request.pollMs <= 9500);
 });
 
 test('Go: a receive without a polling time waits, and returns before its deadline', async (t) => {
@@ -278,10 +278,10 @@ test('Node: its unusual verification response and unknown commands do not affect
   stream.write({ status: { code: 'NOT_IMPLEMENTED' }, verifyMessageCommand: { nonce: 'n' } });
   stream.write({});
   stream.write({ threadStackTrace: { nonce: 'n' } });
-  const answer = next(stream);
+  const response = next(stream);
   stream.write({ settings: { clientType: 'PRODUCER', publishing: { topics: [] } } });
   // Python needs a status along with the settings, and Java needs the right case.
-  t.like(await answer, { status: { code: 'OK' }, settings: { pubSub: 'publishing' } });
+  t.like(await response, { status: { code: 'OK' }, settings: { pubSub: 'publishing' } });
   await ended(stream);
 });
 
@@ -289,10 +289,10 @@ test('Python: settings of a push consumer have a polling time in whole seconds a
   await using gateway = await startGateway();
   gateway.backend.addTopic('orders');
   const stream = openTelemetry(gateway, headers({ 'x-mq-language': 'PYTHON' }));
-  const answer = next(stream);
+  const response = next(stream);
   const subscriptions = [{ topic, expression: { type: 'TAG' as const, expression: '*' } }];
   stream.write({ settings: { clientType: 'PUSH_CONSUMER', subscription: { group, subscriptions } } });
-  t.like((await answer).settings?.subscription, {
+  t.like((await response).settings?.subscription, {
     longPollingTimeout: { seconds: 20, nanos: 0 },
     receiveBatchSize: 32,
   });

@@ -120,7 +120,7 @@ const letters: readonly Row<ForwardMessageToDeadLetterQueueRequest>[] = [
   ['no handle', { receiptHandle: '' }, dead, 'INTERNAL_SERVER_ERROR'],
   ['a handle that is none', { receiptHandle: 'h' }, dead, 'INTERNAL_SERVER_ERROR'],
   [
-    'no message id, and attempts that can not be',
+    'no message id, and impossible attempt counts',
     { messageId: '', deliveryAttempt: -1, maxDeliveryAttempts: -1 },
     'OK',
   ],
@@ -150,13 +150,13 @@ async function hold(gateway: TestGateway): Promise<string> {
 test('ReceiveMessage: every parameter matches the RocketMQ proxy, or differs for a reason', async (t) => {
   await using gateway = await startWithTopics();
   for (const [what, change, code] of receives) {
-    const [answer] = await receive(gateway, { ...good.receive, ...good.noWait, ...change });
-    t.is(answer?.status?.code, code, what);
+    const [response] = await receive(gateway, { ...good.receive, ...good.noWait, ...change });
+    t.is(response?.status?.code, code, what);
   }
   // The RocketMQ proxy refuses a deadline within 5 s with ILLEGAL_POLLING_TIME.
   const waits = { longPollingTimeout: { seconds: 20 } };
-  const [hurried] = await receive(gateway, { ...good.receive, ...waits }, { deadlineMs: 1000 });
-  t.is(hurried?.status?.code, nothing);
+  const [shortDeadline] = await receive(gateway, { ...good.receive, ...waits }, { deadlineMs: 1000 });
+  t.is(shortDeadline?.status?.code, nothing);
   const [anonymous] = await receive(gateway, good.receive, { metadata: headers({ 'x-mq-client-id': '' }) });
   t.is(anonymous?.status?.code, 'CLIENT_ID_REQUIRED');
   t.deepEqual(gateway.errors, []);
@@ -184,12 +184,12 @@ test('ChangeInvisibleDuration: every parameter matches the RocketMQ proxy, or di
   const receiptHandle = await hold(gateway);
   for (const [what, change, code] of changes) {
     const request = { group, topic, receiptHandle, messageId: 'm', ...change };
-    const answer = await call(gateway, 'ChangeInvisibleDuration', request);
-    t.is(answer.status?.code, code, what);
-    if (code === dead) t.regex(answer.status?.message ?? '', /^INVALID_RECEIPT_HANDLE: /);
+    const response = await call(gateway, 'ChangeInvisibleDuration', request);
+    t.is(response.status?.code, code, what);
+    if (code === dead) t.regex(response.status?.message ?? '', /^INVALID_RECEIPT_HANDLE: /);
     // Java and Go continue with the handle from the response, even if the request was refused.
-    if (code === 'OK') t.notRegex(answer.receiptHandle, new RegExp(`^(${receiptHandle})?$`));
-    else t.is(answer.receiptHandle, request.receiptHandle, what);
+    if (code === 'OK') t.notRegex(response.receiptHandle, new RegExp(`^(${receiptHandle})?$`));
+    else t.is(response.receiptHandle, request.receiptHandle, what);
   }
 });
 

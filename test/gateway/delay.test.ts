@@ -28,10 +28,10 @@ function delayed(seconds: number, nanos = 0): ReturnType<typeof message> {
 test('a delayed send returns a recall handle, and the message keeps its delivery time', async (t) => {
   await using gateway = await delayGateway();
   const sent = [delayed(60, 7_999_999), delayed(60)];
-  const answer = await call(gateway, 'SendMessage', { messages: sent });
-  t.is(answer.status?.code, 'OK');
+  const response = await call(gateway, 'SendMessage', { messages: sent });
+  t.is(response.status?.code, 'OK');
   t.deepEqual(
-    answer.entries.map(({ status, messageId, recallHandle }) => [status?.code, messageId, recallHandle]),
+    response.entries.map(({ status, messageId, recallHandle }) => [status?.code, messageId, recallHandle]),
     sent.map((one) => ['OK', idOf(one), `1.${Buffer.from(`later\0${idOf(one)}`).toString('base64url')}`]),
   );
   const [record] = gateway.backend.storedIn('later');
@@ -92,10 +92,10 @@ test('a delivery time beyond the limit is refused; the limit can be set', async 
     code: 'ILLEGAL_DELIVERY_TIME',
     message: 'the delivery time is more than 40d in the future',
   };
-  const answer = await call(gateway, 'SendMessage', { messages: [delayed(40 * day + 10)] });
-  t.deepEqual(answer.status as unknown, refusal);
-  t.deepEqual(answer.entries[0]?.status as unknown, refusal);
-  t.is(answer.entries[0]?.recallHandle, '');
+  const response = await call(gateway, 'SendMessage', { messages: [delayed(40 * day + 10)] });
+  t.deepEqual(response.status as unknown, refusal);
+  t.deepEqual(response.entries[0]?.status as unknown, refusal);
+  t.is(response.entries[0]?.recallHandle, '');
 
   await using strict = await delayGateway({ delayMsMax: 90_000 });
   t.is((await call(strict, 'SendMessage', { messages: [delayed(80)] })).status?.code, 'OK');
@@ -109,15 +109,15 @@ test('a delivery time beyond the limit is refused; the limit can be set', async 
 test('a failed send has no recall handle', async (t) => {
   await using gateway = await delayGateway();
   gateway.backend.failures.set('send', unknown('lost'));
-  const answer = await call(gateway, 'SendMessage', { messages: [delayed(60)] });
-  t.is(answer.entries[0]?.recallHandle, '');
+  const response = await call(gateway, 'SendMessage', { messages: [delayed(60)] });
+  t.is(response.entries[0]?.recallHandle, '');
 });
 
 test('RecallMessage identifies the message by its dedup key and returns its id', async (t) => {
   await using gateway = await delayGateway();
   const sent = delayed(60);
-  const answer = await call(gateway, 'SendMessage', { messages: [sent] });
-  const recallHandle = answer.entries[0]?.recallHandle ?? '';
+  const response = await call(gateway, 'SendMessage', { messages: [sent] });
+  const recallHandle = response.entries[0]?.recallHandle ?? '';
   const recalled = await call(gateway, 'RecallMessage', { topic: { name: 'later' }, recallHandle });
   t.deepEqual(recalled as unknown, { status: { code: 'OK', message: 'OK' }, messageId: idOf(sent) });
   const [record] = gateway.backend.storedIn('later');
@@ -129,8 +129,8 @@ test('a recall handle includes the namespace of its topic', async (t) => {
   await using gateway = await delayGateway();
   gateway.backend.addTopic('ns%later', { type: 'DELAY' });
   const metadata = headers({ 'x-mq-namespace': 'ns' });
-  const answer = await call(gateway, 'SendMessage', { messages: [delayed(60)] }, { metadata });
-  const recallHandle = answer.entries[0]?.recallHandle ?? '';
+  const response = await call(gateway, 'SendMessage', { messages: [delayed(60)] }, { metadata });
+  const recallHandle = response.entries[0]?.recallHandle ?? '';
   t.is(parseMessageHandle(recallHandle)?.topic, 'ns%later');
   const request = { topic: { name: 'later' }, recallHandle };
   t.is((await call(gateway, 'RecallMessage', request, { metadata })).status?.code, 'OK');
@@ -155,8 +155,11 @@ for (const recallHandle of [
 ])
   test(`a malformed handle is refused at the edge: ${recallHandle.slice(0, 20)}`, async (t) => {
     await using gateway = await delayGateway();
-    const answer = await call(gateway, 'RecallMessage', { topic: { name: 'later' }, recallHandle });
-    t.deepEqual(answer.status as unknown, { code: 'BAD_REQUEST', message: 'the recall handle is malformed' });
+    const response = await call(gateway, 'RecallMessage', { topic: { name: 'later' }, recallHandle });
+    t.deepEqual(response.status as unknown, {
+      code: 'BAD_REQUEST',
+      message: 'the recall handle is malformed',
+    });
     t.deepEqual(gateway.backend.recalls, []);
     t.deepEqual(gateway.errors, []);
   });
@@ -174,8 +177,8 @@ test('failed recalls return the matching error codes', async (t) => {
   ] as const;
   for (const [failure, status] of failures) {
     gateway.backend.failures.set('recall', failure);
-    const answer = await call(gateway, 'RecallMessage', { topic: { name: 'later' }, recallHandle: whole });
-    t.deepEqual(answer as unknown, { status, messageId: '' });
+    const response = await call(gateway, 'RecallMessage', { topic: { name: 'later' }, recallHandle: whole });
+    t.deepEqual(response as unknown, { status, messageId: '' });
   }
 });
 

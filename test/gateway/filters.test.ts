@@ -62,7 +62,7 @@ for (const [title, tags, expression, expected] of tagCases)
     t.is(await through(gateway, sent, { type: 'TAG', expression }), expected);
   });
 
-const goods: readonly Sent[] = [
+const products: readonly Sent[] = [
   { properties: { price: '5', regionId: 'hz' } },
   { properties: { price: '21', regionId: 'hz' } },
   { properties: { price: '30' } },
@@ -82,7 +82,7 @@ const sqlCases: Readonly<Record<string, string>> = {
 for (const [expression, expected] of Object.entries(sqlCases))
   test(`SQL filter: ${JSON.stringify(expression)}`, async (t) => {
     await using gateway = await startGateway();
-    t.is(await through(gateway, goods, { type: 'SQL', expression }), expected);
+    t.is(await through(gateway, products, { type: 'SQL', expression }), expected);
   });
 
 test('the official client filters with SQL', async (t) => {

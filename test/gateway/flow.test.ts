@@ -108,9 +108,9 @@ test('an exhausted quota is TOO_MANY_REQUESTS with the reason', async (t) => {
   gateway.backend.addTopic('orders');
   const reason = 'topic orders has a max-send-rate of 10 messages per second';
   gateway.backend.failures.set('send', refused('QUOTA_EXCEEDED', reason));
-  const answer = await call(gateway, 'SendMessage', { messages: [message('orders')] });
+  const response = await call(gateway, 'SendMessage', { messages: [message('orders')] });
   const status = { code: 'TOO_MANY_REQUESTS', message: `QUOTA_EXCEEDED: ${reason}` };
-  t.like(answer, { status, entries: [{ status }] });
+  t.like(response, { status, entries: [{ status }] });
 });
 
 test('a telemetry stream that is not read is paused and blocks no other client', async (t) => {

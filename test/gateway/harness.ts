@@ -162,7 +162,7 @@ interface Rpcs {
   SyncLiteSubscription: [object, unknown];
 }
 /** Long enough that only a hanging call exceeds it, even on a slow machine. */
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 
 export interface CallOptions {
   readonly metadata?: Metadata;
@@ -184,7 +184,7 @@ export function call<K extends keyof Rpcs>(
       method.responseDeserialize,
       request,
       options.metadata ?? headers(),
-      { deadline: Date.now() + (options.deadlineMs ?? patienceMs) },
+      { deadline: Date.now() + (options.deadlineMs ?? timeoutMs) },
       (error, response) => {
         if (error !== null || response === undefined) reject(error ?? new Error('no response'));
         else resolve(response);
@@ -242,7 +242,7 @@ export async function receive(
     method.responseDeserialize,
     request,
     options.metadata ?? headers(),
-    { deadline: Date.now() + (options.deadlineMs ?? patienceMs) },
+    { deadline: Date.now() + (options.deadlineMs ?? timeoutMs) },
   );
   const frames: ReceiveMessageResponse__Output[] = [];
   stream.on('data', (frame: ReceiveMessageResponse__Output) => frames.push(frame));

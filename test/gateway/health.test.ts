@@ -28,8 +28,8 @@ test('gRPC health reports the current status and every change, for the process a
   const client = new HealthClient(`127.0.0.1:${server.port}`, credentials.createInsecure());
   const check = (service: string): Promise<unknown> =>
     new Promise((resolve) => {
-      client['Check']?.({ service }, (error: { code: number } | null, answer?: { status: string }) =>
-        resolve(error?.code ?? answer?.status),
+      client['Check']?.({ service }, (error: { code: number } | null, response?: { status: string }) =>
+        resolve(error?.code ?? response?.status),
       );
     });
   const next = (stream: Readable): Promise<string> =>
@@ -46,7 +46,7 @@ test('gRPC health reports the current status and every change, for the process a
   const last = next(whole);
   const ended = Promise.all([once(whole, 'end'), once(unknown, 'end')]);
   await server.close();
-  t.is(await last, 'NOT_SERVING', 'who watches hears of the stop');
+  t.is(await last, 'NOT_SERVING', 'a watcher is notified of the shutdown');
   await ended;
   client.close();
 });

@@ -28,7 +28,7 @@ function leaderOf(
 test('the messages of a topic are at the leader of its broker group', (t) => {
   t.is(leaderOf(['g1']), 'g1-a');
   t.is(leaderOf([]), undefined);
-  t.is(leaderOf(['g1'], { drained: 'g1-a' }), undefined, 'clients are to leave it');
+  t.is(leaderOf(['g1'], { drained: 'g1-a' }), undefined, 'clients are directed away from it');
 });
 
 test('a shared topic has a main leader only if one broker group gets most of its messages', (t) => {

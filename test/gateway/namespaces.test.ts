@@ -10,7 +10,7 @@ import { seeds } from './edge/seeds.ts';
 import { call, headers, openTelemetry, receive, startGateway, type TestGateway } from './harness.ts';
 
 /** Each row has the namespace in the resource, the one in the header, and the effective one. */
-const ways: readonly (readonly [own: string, header: string, effective: string])[] = [
+const variants: readonly (readonly [own: string, header: string, effective: string])[] = [
   ['', '', ''],
   ['a', '', 'a'],
   ['', 'b', 'b'],
@@ -74,7 +74,7 @@ const rpcs: Record<string, Rpc> = {
   Telemetry: (gateway, { topic, group }, metadata) => {
     const stream = openTelemetry(gateway, metadata);
     stream.on('error', () => undefined);
-    const answered = new Promise<string | undefined>((resolve) => {
+    const responded = new Promise<string | undefined>((resolve) => {
       stream.once('data', (command: { status: { code: string } | null }) => {
         resolve(command.status?.code);
         stream.cancel();
@@ -82,16 +82,16 @@ const rpcs: Record<string, Rpc> = {
     });
     const subscriptions = [{ topic, expression: { type: 'TAG' as const, expression: '*' } }];
     stream.write({ settings: { clientType: 'PUSH_CONSUMER', subscription: { group, subscriptions } } });
-    return answered;
+    return responded;
   },
 };
 
 /** What each RPC asked the cluster for: `METHOD topic group`. */
 function recorded(gateway: TestGateway): string[] {
-  const asked: string[] = [];
+  const requests: string[] = [];
   const { backend } = gateway;
   const note = (method: string, { topic, group }: { topic: string; group?: string }): void => {
-    asked.push([method, topic, group].filter((part) => part !== undefined).join(' '));
+    requests.push([method, topic, group].filter((part) => part !== undefined).join(' '));
   };
   backend.lookupTopic = (topic) => {
     note('look up', { topic });
@@ -99,7 +99,7 @@ function recorded(gateway: TestGateway): string[] {
     return Promise.resolve(done(config));
   };
   backend.send = (request) => {
-    asked.push(`send ${request.topic}`);
+    requests.push(`send ${request.topic}`);
     return Promise.resolve(done({ queueIds: [0], queueOffsets: [0] }));
   };
   backend.receive = (request) => {
@@ -123,7 +123,7 @@ function recorded(gateway: TestGateway): string[] {
     note('recall', { topic: request.topic });
     return Promise.resolve(done(null));
   };
-  return asked;
+  return requests;
 }
 
 /** What the cluster is asked for, by RPC. */
@@ -150,11 +150,11 @@ for (const [rpc, make] of Object.entries(rpcs)) {
   test(`${rpc}: the resource namespace takes precedence over the header, and both are optional`, async (t) => {
     await using gateway = await startGateway();
     gateway.backend.topicsInView = false;
-    const asked = recorded(gateway);
-    for (const [own, header, effective] of ways) {
+    const requests = recorded(gateway);
+    for (const [own, header, effective] of variants) {
       const code = await make(gateway, names(own), headers({ 'x-mq-namespace': header }));
       t.is(code, 'OK', `${own} ${header}`);
-      t.deepEqual(asked.splice(0), expected(effective)[rpc], `${own} ${header}`);
+      t.deepEqual(requests.splice(0), expected(effective)[rpc], `${own} ${header}`);
     }
   });
 
@@ -164,7 +164,7 @@ for (const [rpc, make] of Object.entries(rpcs)) {
       gateway.backend.addTopic(inNamespace(namespace, 'orders'), { type: 'NORMAL' });
     const rules = ['allow topic a%orders pub sub', 'allow group a%billing sub'].map(rule);
     const user = addUser(gateway, 'tenant-a', ...rules);
-    for (const [own, header, effective] of ways) {
+    for (const [own, header, effective] of variants) {
       const code = await make(gateway, names(own), signedBy(user, new Date(), { 'x-mq-namespace': header }));
       t.is(code === 'FORBIDDEN', effective !== 'a', `${own} ${header} ${code}`);
     }
@@ -199,11 +199,11 @@ test('routes, assignments and settings echo names as the client wrote them', asy
 
 test('a recall handle of one namespace recalls nothing in another', async (t) => {
   await using gateway = await startGateway();
-  const asked = recorded(gateway);
+  const requests = recorded(gateway);
   const { topic } = names('a');
   const foreign = await call(gateway, 'RecallMessage', { topic, recallHandle: recallHandle('b%orders') });
   t.is(foreign.status?.code, 'BAD_REQUEST');
-  t.deepEqual(asked, []);
+  t.deepEqual(requests, []);
 });
 
 test('a group has the same dead-letter topic whether or not its name includes the namespace', async (t) => {

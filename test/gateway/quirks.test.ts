@@ -10,7 +10,7 @@ const growing: GroupSettings = {
 };
 const listed: GroupSettings = { ...growing, retry: { kind: 'list', delaysMs: [2500, 9000, 7000] } };
 
-const told = (settings: GroupSettings, language: string, version = '') =>
+const settingsFor = (settings: GroupSettings, language: string, version = '') =>
   retryFor(settings, quirksOf({ language, version, userAgent: '' }));
 const exponential = (initial: number, max: number) => ({
   maxAttempts: 5,
@@ -29,25 +29,25 @@ const list = (...ms: number[]) => ({
 
 test('most clients receive the retry policy unchanged', (t) => {
   for (const language of ['JAVA', 'GO', 'RUST', 'CPP', 'DOTNET', 'ELVISH', '']) {
-    t.deepEqual(told(growing, language), exponential(1500, 10_000), language);
-    t.deepEqual(told(listed, language), list(2500, 9000, 7000), language);
+    t.deepEqual(settingsFor(growing, language), exponential(1500, 10_000), language);
+    t.deepEqual(settingsFor(listed, language), list(2500, 9000, 7000), language);
   }
 });
 
 test('Python receives a list with one delay for each retry', (t) => {
-  t.deepEqual(told(growing, 'PYTHON'), list(1500, 3000, 6000, 10_000));
-  t.deepEqual(told({ ...growing, maxAttempts: 3 }, 'PYTHON').customizedBackoff?.next?.length, 2);
-  t.deepEqual(told({ ...growing, maxAttempts: 1 }, 'PYTHON').customizedBackoff?.next?.length, 1);
-  t.deepEqual(told(listed, 'PYTHON'), list(2500, 9000, 7000));
+  t.deepEqual(settingsFor(growing, 'PYTHON'), list(1500, 3000, 6000, 10_000));
+  t.deepEqual(settingsFor({ ...growing, maxAttempts: 3 }, 'PYTHON').customizedBackoff?.next?.length, 2);
+  t.deepEqual(settingsFor({ ...growing, maxAttempts: 1 }, 'PYTHON').customizedBackoff?.next?.length, 1);
+  t.deepEqual(settingsFor(listed, 'PYTHON'), list(2500, 9000, 7000));
 });
 
 test('Node.js receives growing delays in whole seconds, multiplied by 1,000 up to 1.0.8', (t) => {
-  t.deepEqual(told(growing, 'HTTP', '1.0.9'), exponential(2000, 10_000));
-  t.deepEqual(told(listed, 'HTTP', '1.1.0'), exponential(3000, 9000));
-  t.deepEqual(told(growing, 'HTTP', '1.0.8'), exponential(2_000_000, 10_000_000));
-  t.deepEqual(told(growing, 'HTTP', '0.9.12'), exponential(2_000_000, 10_000_000));
-  t.deepEqual(told(growing, 'HTTP', 'next'), exponential(2000, 10_000));
-  const { exponentialBackoff } = told(defaultGroupSettings, 'HTTP', '2.0.0');
+  t.deepEqual(settingsFor(growing, 'HTTP', '1.0.9'), exponential(2000, 10_000));
+  t.deepEqual(settingsFor(listed, 'HTTP', '1.1.0'), exponential(3000, 9000));
+  t.deepEqual(settingsFor(growing, 'HTTP', '1.0.8'), exponential(2_000_000, 10_000_000));
+  t.deepEqual(settingsFor(growing, 'HTTP', '0.9.12'), exponential(2_000_000, 10_000_000));
+  t.deepEqual(settingsFor(growing, 'HTTP', 'next'), exponential(2000, 10_000));
+  const { exponentialBackoff } = settingsFor(defaultGroupSettings, 'HTTP', '2.0.0');
   t.like(exponentialBackoff, { initial: { seconds: 5 }, max: { seconds: 7200 }, multiplier: 2 });
   t.deepEqual(quirksOf({ language: '', version: '1.0.0', userAgent: 'NODE_JS' }).retry, 'exponential');
 });
@@ -55,21 +55,21 @@ test('Node.js receives growing delays in whole seconds, multiplied by 1,000 up t
 test('a consumer gets the settings of its group and namespace, or defaults if there is no leader', async (t) => {
   await using gateway = await startGateway();
   gateway.backend.groups.apply({ kind: 'set', group: 'tenant%billing', settings: listed });
-  const ask = async (namespace: string): Promise<unknown> => {
+  const fetchPolicy = async (namespace: string): Promise<unknown> => {
     const stream = openTelemetry(gateway, headers({ 'x-mq-namespace': namespace }));
-    const answer = new Promise<{ settings?: { backoffPolicy?: object | null } | null }>((resolve) => {
+    const response = new Promise<{ settings?: { backoffPolicy?: object | null } | null }>((resolve) => {
       stream.once('data', resolve);
     });
     stream.write({
       settings: { clientType: 'PUSH_CONSUMER', subscription: { group: { name: 'billing' } } },
     });
-    const policy = (await answer).settings?.backoffPolicy;
+    const policy = (await response).settings?.backoffPolicy;
     stream.end();
     return policy;
   };
-  t.like(await ask('tenant'), list(2500, 9000, 7000));
-  t.like(await ask(''), { maxAttempts: 17 });
+  t.like(await fetchPolicy('tenant'), list(2500, 9000, 7000));
+  t.like(await fetchPolicy(''), { maxAttempts: 17 });
   gateway.backend.failures.set('groupSettings', { kind: 'refused', code: 'NO_LEADER', message: '' });
-  t.like(await ask('tenant'), { maxAttempts: 17 });
+  t.like(await fetchPolicy('tenant'), { maxAttempts: 17 });
   t.like((await call(gateway, 'Heartbeat', {})).status, { code: 'OK' });
 });

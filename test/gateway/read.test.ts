@@ -34,15 +34,15 @@ function read({ client }: TestGateway, change: Partial<ReadRequest> = {}): Promi
       encodeReadRequest({ ...request, ...change }),
       headers(),
       { deadline: Date.now() + 20_000 },
-      (error: ServiceError | null, answer) =>
-        resolve(error === null ? decodeReadResponse(answer ?? Buffer.alloc(0)) : (errorCodeOf(error) ?? '')),
+      (error: ServiceError | null, result) =>
+        resolve(error === null ? decodeReadResponse(result ?? Buffer.alloc(0)) : (errorCodeOf(error) ?? '')),
     );
   });
 }
 
-function answered(answer: ReadResponse | string): ReadResponse {
-  if (typeof answer === 'string') throw new Error(answer);
-  return answer;
+function expectResponse(result: ReadResponse | string): ReadResponse {
+  if (typeof result === 'string') throw new Error(result);
+  return result;
 }
 
 test('the encoding matches the schema', (t) => {
@@ -57,13 +57,13 @@ test('a reader gets the messages as they were sent, and waits for new ones', asy
   const send = () => call(gateway, 'SendMessage', { messages: [message('orders')] });
   await send();
   await send();
-  const first = answered(await read(gateway));
+  const first = expectResponse(await read(gateway));
   t.is(first.runs.length, 2);
   t.is(first.queues, 4);
   const waiting = read(gateway, { positions: first.positions, waitMs: 10_000 });
   await eventually(() => gateway.backend.parked > 0);
   await send();
-  t.is(answered(await waiting).runs.length, 1);
+  t.is(expectResponse(await waiting).runs.length, 1);
   t.is(await read(gateway, { topic: 'x' }), 'TOPIC_NOT_FOUND');
   t.is(await read(gateway, { tags: 'a', sql: 'a = 1' }), 'INVALID_ARGUMENT');
 });
@@ -72,7 +72,7 @@ test('what a client has read does not count as unread', async (t) => {
   await using gateway = await startGateway({ unreadBytesMax: 2000, unreadBytesPerConnectionMax: 2000 });
   gateway.backend.addTopic('orders');
   await call(gateway, 'SendMessage', { messages: [message('orders', { body: Buffer.alloc(900) })] });
-  for (let turn = 0; turn < 10; turn += 1) t.is(answered(await read(gateway)).runs.length, 1);
+  for (let turn = 0; turn < 10; turn += 1) t.is(expectResponse(await read(gateway)).runs.length, 1);
 });
 
 test('reading a topic requires permission to consume from it', async (t) => {

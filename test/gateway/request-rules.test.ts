@@ -7,14 +7,14 @@ import { call, receive, startGateway, type TestGateway } from './harness.ts';
 interface Named {
   readonly name: string;
 }
-type Answered = Promise<{ readonly code: Code__Output | undefined; readonly text: string | undefined }>;
+type StatusResult = Promise<{ readonly code: Code__Output | undefined; readonly text: string | undefined }>;
 /** A request of an RPC that names this group and this topic. */
-type Ask = (gateway: TestGateway, group: Named | null, topic: Named | null) => Answered;
+type RpcCall = (gateway: TestGateway, group: Named | null, topic: Named | null) => StatusResult;
 
 async function statusOf(
-  answer: Promise<{ status: { code: Code__Output; message: string } | null }>,
-): Answered {
-  const { status } = await answer;
+  response: Promise<{ status: { code: Code__Output; message: string } | null }>,
+): StatusResult {
+  const { status } = await response;
   return { code: status?.code, text: status?.message };
 }
 
@@ -25,7 +25,7 @@ const receiveOf = (group: Named | null, topic: Named | null): object => ({
   invisibleDuration: { seconds: 10 },
   longPollingTimeout: { seconds: 0 },
 });
-async function received(gateway: TestGateway, request: object): Answered {
+async function received(gateway: TestGateway, request: object): StatusResult {
   const frames = await receive(gateway, request);
   const [status, last] = frames;
   if (status?.content !== 'status' || last?.content !== 'deliveryTimestamp' || frames.length !== 2)
@@ -35,7 +35,7 @@ async function received(gateway: TestGateway, request: object): Answered {
 
 const receiptHandle = 'h';
 const entries = [{ messageId: 'm', receiptHandle }];
-const asks: Readonly<Record<string, Ask>> = {
+const calls: Readonly<Record<string, RpcCall>> = {
   QueryRoute: (gateway, _group, topic) => statusOf(call(gateway, 'QueryRoute', { topic })),
   QueryAssignment: (gateway, group, topic) => statusOf(call(gateway, 'QueryAssignment', { group, topic })),
   Heartbeat: (gateway, group) =>
@@ -56,18 +56,18 @@ const withGroup = ['QueryAssignment', 'Heartbeat', 'ReceiveMessage', 'AckMessage
   'ForwardMessageToDeadLetterQueue',
 ]);
 
-for (const [rpc, ask] of Object.entries(asks)) {
+for (const [rpc, invoke] of Object.entries(calls)) {
   if (rpc !== 'Heartbeat')
     test(`${rpc}: a topic name must be legal, at most 127 characters long and not reserved`, async (t) => {
       await using gateway = await startGateway();
       gateway.backend.addTopic('t'.repeat(127));
       const bad = ['', ' ', 'or ders', 'or.ders', 't'.repeat(128), ...systemTopics];
       for (const name of [null, ...bad.map((each) => ({ name: each }))]) {
-        const { code, text } = await ask(gateway, group, name);
+        const { code, text } = await invoke(gateway, group, name);
         t.is(code, 'ILLEGAL_TOPIC', name?.name);
         t.regex(text ?? '', /^topic name (is|has) /);
       }
-      t.not((await ask(gateway, group, { name: 't'.repeat(127) })).code, 'ILLEGAL_TOPIC');
+      t.not((await invoke(gateway, group, { name: 't'.repeat(127) })).code, 'ILLEGAL_TOPIC');
     });
   if (withGroup.includes(rpc))
     test(`${rpc}: a group name must be legal, at most 120 characters long and not reserved`, async (t) => {
@@ -75,12 +75,12 @@ for (const [rpc, ask] of Object.entries(asks)) {
       gateway.backend.addTopic('orders');
       const bad = ['', ' ', 'bill ing', 'bill.ing', 'g'.repeat(121), ...systemGroups];
       for (const name of [null, ...bad.map((each) => ({ name: each }))]) {
-        const { code, text } = await ask(gateway, name, topic);
+        const { code, text } = await invoke(gateway, name, topic);
         t.is(code, 'ILLEGAL_CONSUMER_GROUP', name?.name);
         t.regex(text ?? '', /^consumer group name (is|has) /);
       }
       for (const name of ['g'.repeat(120), 'default_consumer', 'XCID_RMQ_SYS_', 'aZ09%|_-'])
-        t.not((await ask(gateway, { name }, topic)).code, 'ILLEGAL_CONSUMER_GROUP', name);
+        t.not((await invoke(gateway, { name }, topic)).code, 'ILLEGAL_CONSUMER_GROUP', name);
     });
 }
 
@@ -98,7 +98,7 @@ for (const [rpc, code, bad] of [
       code === 'FORBIDDEN'
         ? "no readable queue: the topic's permission does not allow reading"
         : `topic ${bad} does not exist`;
-    t.deepEqual(await asks[rpc]?.(gateway, group, { name: bad }), { code, text });
+    t.deepEqual(await calls[rpc]?.(gateway, group, { name: bad }), { code, text });
   });
 
 const tooSmall = 'the invisibleTime is too small. min is';
@@ -194,13 +194,13 @@ test('ReceiveMessage: a batch size is never refused, and is between 1 and 32', a
 
 // RocketMQ refuses a polling time that does not fit before the deadline. Flotilla shortens the poll instead.
 test('ReceiveMessage: a polling time is never refused: at most 20 s, and over 500 ms before the deadline', (t) => {
-  const poll = (askedMs: number | undefined, remainingMs: number): number =>
+  const poll = (requestedMs: number | undefined, remainingMs: number): number =>
     pollTime(
       {
         longPollingTimeout:
-          askedMs === undefined
+          requestedMs === undefined
             ? null
-            : { seconds: Math.trunc(askedMs / 1000), nanos: (askedMs % 1000) * 1_000_000 },
+            : { seconds: Math.trunc(requestedMs / 1000), nanos: (requestedMs % 1000) * 1_000_000 },
       },
       remainingMs,
     );
@@ -239,7 +239,7 @@ test('ReceiveMessage: more parked polls than a client may have are refused', asy
 test('ChangeInvisibleDuration: the invisible time is 0 to 43,200,000 ms', async (t) => {
   await using gateway = await startGateway();
   gateway.backend.addTopic('orders');
-  const change = (invisibleDuration: { seconds?: number; nanos?: number } | null): Answered =>
+  const change = (invisibleDuration: { seconds?: number; nanos?: number } | null): StatusResult =>
     statusOf(call(gateway, 'ChangeInvisibleDuration', { group, topic, receiptHandle, invisibleDuration }));
   const code = 'ILLEGAL_INVISIBLE_TIME';
   t.deepEqual(await change({ nanos: -1_000_000 }), { code, text: `${tooSmall} 0` });

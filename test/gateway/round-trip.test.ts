@@ -13,8 +13,8 @@ test('a message sent comes back with every field a client relies on', async (t) 
     body: Buffer.from([0, 255, 1, 254]),
   });
   const before = Date.now();
-  const answer = await call(gateway, 'SendMessage', { messages: [sent] });
-  t.like(answer, {
+  const response = await call(gateway, 'SendMessage', { messages: [sent] });
+  t.like(response, {
     status: { code: 'OK' },
     entries: [
       { status: { code: 'OK' }, messageId: idOf(sent), transactionId: '', recallHandle: '', offset: 0 },
@@ -111,13 +111,13 @@ test('a batch is stored in order, with an entry per message', async (t) => {
   const messages = Array.from({ length: 5 }, (_, index) =>
     message('orders', { body: Buffer.from(`body ${index}`) }),
   );
-  const answer = await call(gateway, 'SendMessage', { messages });
+  const response = await call(gateway, 'SendMessage', { messages });
   t.deepEqual(
-    answer.entries.map((entry) => entry.messageId),
+    response.entries.map((entry) => entry.messageId),
     messages.map(idOf),
   );
   t.deepEqual(
-    answer.entries.map((entry) => entry.offset),
+    response.entries.map((entry) => entry.offset),
     [0, 0, 0, 0, 1],
   );
   const got = messagesOf(await receive(gateway, receiveRequest));
@@ -159,14 +159,14 @@ test('acknowledged messages do not come back, expired ones do with a higher atte
   }));
   if (!acked || !expired) return t.fail('two messages expected');
   gateway.backend.expire(expired.receiptHandle);
-  const answer = await call(gateway, 'AckMessage', {
+  const response = await call(gateway, 'AckMessage', {
     group: { name: 'billing' },
     topic: { name: 'orders' },
     entries: [acked, expired, { messageId: 'none', receiptHandle: '' }],
   });
-  t.is(answer.status?.code, 'MULTIPLE_RESULTS');
+  t.is(response.status?.code, 'MULTIPLE_RESULTS');
   t.deepEqual(
-    answer.entries.map((entry) => [entry.messageId, entry.receiptHandle, entry.status?.code]),
+    response.entries.map((entry) => [entry.messageId, entry.receiptHandle, entry.status?.code]),
     [
       [acked.messageId, acked.receiptHandle, 'OK'],
       [expired.messageId, expired.receiptHandle, 'INVALID_RECEIPT_HANDLE'],
@@ -249,8 +249,8 @@ test('a rejected message goes to the dead-letter topic of its namespace', async 
   const request = { group: { name: 'billing' }, topic: { name: 'orders' }, receiptHandle };
   const forward = async (change: object = {}): Promise<unknown> => {
     const all = { ...request, deliveryAttempt: 5, ...change };
-    const answer = await call(gateway, 'ForwardMessageToDeadLetterQueue', all, { metadata });
-    return answer.status?.code;
+    const response = await call(gateway, 'ForwardMessageToDeadLetterQueue', all, { metadata });
+    return response.status?.code;
   };
   t.is(await forward(), 'OK');
   t.deepEqual(gateway.backend.deadLetters, [
@@ -267,8 +267,8 @@ test('a FIFO message comes with its message group, and every receive of it has a
   await using gateway = await startGateway();
   gateway.backend.addTopic('orders', { type: 'FIFO' });
   const sent = message('orders', { systemProperties: { messageType: 'FIFO', messageGroup: 'customer-1' } });
-  const answer = await call(gateway, 'SendMessage', { messages: [sent] });
-  t.like(answer.status, { code: 'OK' });
+  const response = await call(gateway, 'SendMessage', { messages: [sent] });
+  t.like(response.status, { code: 'OK' });
   const [got, ...others] = messagesOf(await receive(gateway, receiveRequest));
   t.is(others.length, 0);
   t.like(got?.systemProperties, {

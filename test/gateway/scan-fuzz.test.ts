@@ -238,9 +238,9 @@ test('all protobuf encodings of a message give the same result', (t) => {
     fc.property(messages, choices, (object, choose) => {
       const prepared = prepareMessages([encodeSomehow(Message, object, choose)], options);
       if (!prepared.ok) throw new Error(prepared.rejected.message);
-      const plainly = encode(Message, object);
-      checkRecord(prepared.records, plainly);
-      checkSplice(prepared.records, plainly);
+      const referenceBytes = encode(Message, object);
+      checkRecord(prepared.records, referenceBytes);
+      checkSplice(prepared.records, referenceBytes);
       checkStoreReads(prepared.records, object.systemProperties);
     }),
     runs,

@@ -43,26 +43,26 @@ test('a client may have several streams to one address, and all are notified of 
 test('Rust: checks go to the newest stream of a client, and to the previous one when it ends', (t) => {
   const table = new SessionTable();
   const [first, second] = [fakeStream('host:8081'), fakeStream('host:8081')];
-  const asked = (): readonly number[] => {
+  const sendCheck = (): readonly number[] => {
     table.publishers.check('orders', query);
     return [first.given, second.given];
   };
   table.attach('client', first);
   table.publishes('client', first, ['orders']);
   table.attach('client', second);
-  t.deepEqual(asked(), [1, 0], 'the newer one has named no topics yet');
+  t.deepEqual(sendCheck(), [1, 0], 'the newer one has named no topics yet');
   table.publishes('client', second, ['orders']);
-  t.deepEqual(asked(), [1, 1]);
+  t.deepEqual(sendCheck(), [1, 1]);
   table.publishes('client', first, ['orders']);
-  t.deepEqual(asked(), [1, 2]);
+  t.deepEqual(sendCheck(), [1, 2]);
   const silent = fakeStream('host:8081');
   table.attach('client', silent);
   table.detach('client', second);
-  t.deepEqual(asked(), [2, 2], 'the newest has named no topics');
+  t.deepEqual(sendCheck(), [2, 2], 'the newest has named no topics');
   table.detach('client', silent);
-  t.deepEqual(asked(), [3, 2]);
+  t.deepEqual(sendCheck(), [3, 2]);
   table.detach('client', first);
-  t.deepEqual(asked(), [3, 2]);
+  t.deepEqual(sendCheck(), [3, 2]);
 });
 
 const subscriptionTo = (...names: string[]): TelemetryCommand => ({
@@ -81,23 +81,23 @@ test('consumers learn that a topic is FIFO even if only the leaders know the top
   gateway.backend.addTopic('payments', { type: 'FIFO' });
   const stream = openTelemetry(gateway);
   const end = endOf(stream);
-  const answers: (boolean | undefined)[] = [];
+  const results: (boolean | undefined)[] = [];
   const all = new Promise<void>((resolve) => {
     stream.on('data', ({ settings }: TelemetryCommand__Output) => {
-      if (answers.push(settings?.subscription?.fifo) === 4) gateway.backend.topicsInView = false;
-      if (answers.length === 8) resolve();
-      else if (answers.length === 4) ask();
+      if (results.push(settings?.subscription?.fifo) === 4) gateway.backend.topicsInView = false;
+      if (results.length === 8) resolve();
+      else if (results.length === 4) requestCheck();
     });
   });
-  const ask = (): void => {
+  const requestCheck = (): void => {
     stream.write(subscriptionTo('orders'));
     stream.write(subscriptionTo('payments'));
     stream.write(subscriptionTo('orders', 'payments'));
     stream.write(subscriptionTo('nowhere'));
   };
-  ask();
+  requestCheck();
   await all;
-  t.deepEqual(answers, [false, true, true, false, false, true, true, false]);
+  t.deepEqual(results, [false, true, true, false, false, true, true, false]);
   stream.end();
   t.is((await end).code, status.OK);
 });
@@ -128,7 +128,7 @@ test('a client counts as cut off if its stream breaks, but not after a clean end
   const newer = openTelemetry(gateway);
   await settle(newer);
   const newerEnd = endOf(newer);
-  t.deepEqual(cutOff, ['client-1'], 'it would not come again if the first one were good');
+  t.deepEqual(cutOff, ['client-1'], 'it would not be sent again if the first one were valid');
   await call(gateway, 'NotifyClientTermination', {});
   newer.cancel();
   await newerEnd;

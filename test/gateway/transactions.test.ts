@@ -34,8 +34,8 @@ function half(system: object = {}): ReturnType<typeof message> {
 /** Sends a transactional message and returns the ids needed to end its transaction. */
 async function begin(gateway: TestGateway): Promise<EndTransactionRequest & { transactionId: string }> {
   const sent = half();
-  const answer = await call(gateway, 'SendMessage', { messages: [sent] });
-  const { transactionId = '' } = answer.entries[0] ?? {};
+  const response = await call(gateway, 'SendMessage', { messages: [sent] });
+  const { transactionId = '' } = response.entries[0] ?? {};
   return { topic: { name: 'payments' }, messageId: idOf(sent), transactionId, resolution: 'COMMIT' };
 }
 
@@ -44,9 +44,9 @@ const query = { record: Buffer.alloc(0), transactionId: '', storeHost: '' };
 test('a transactional send returns a transaction id and no recall handle', async (t) => {
   await using gateway = await transactionGateway();
   const sent = [half({ orphanedTransactionRecoveryDuration: { seconds: 3, nanos: 7_000_000 } }), half()];
-  const answer = await call(gateway, 'SendMessage', { messages: sent });
+  const response = await call(gateway, 'SendMessage', { messages: sent });
   t.deepEqual(
-    answer.entries.map(({ status: one, messageId, transactionId, recallHandle }) => [
+    response.entries.map(({ status: one, messageId, transactionId, recallHandle }) => [
       one?.code,
       messageId,
       transactionId,
@@ -74,12 +74,12 @@ test('EndTransaction names the message by its dedup key', async (t) => {
   const idHash = messageView.idHash(gateway.backend.storedIn('payments')[0] ?? Buffer.alloc(0), 0);
   for (const resolution of ['COMMIT', 'ROLLBACK'] as const)
     for (const source of ['SOURCE_CLIENT', 'SOURCE_SERVER_CHECK', undefined] as const) {
-      const answer = await call(gateway, 'EndTransaction', {
+      const response = await call(gateway, 'EndTransaction', {
         ...request,
         resolution,
         ...(source === undefined ? {} : { source }),
       });
-      t.deepEqual(answer as unknown, { status: { code: 'OK', message: 'OK' } });
+      t.deepEqual(response as unknown, { status: { code: 'OK', message: 'OK' } });
     }
   t.deepEqual(gateway.backend.ends, [
     ...Array.from({ length: 3 }, () => ({ topic: 'payments', idHash, resolution: 'commit' as const })),
@@ -116,12 +116,12 @@ const badEnds: Record<string, [EndTransactionRequest, string]> = {
 for (const [title, [request, text]] of Object.entries(badEnds))
   test(`EndTransaction refuses at the edge: ${title}`, async (t) => {
     await using gateway = await transactionGateway();
-    const answer = await call(gateway, 'EndTransaction', {
+    const response = await call(gateway, 'EndTransaction', {
       topic: { name: 'payments' },
       resolution: 'COMMIT',
       ...request,
     });
-    t.deepEqual(answer.status as unknown, { code: 'INVALID_TRANSACTION_ID', message: text });
+    t.deepEqual(response.status as unknown, { code: 'INVALID_TRANSACTION_ID', message: text });
     t.deepEqual(gateway.backend.ends, []);
     t.deepEqual(gateway.errors, []);
   });
@@ -130,8 +130,8 @@ test('a transaction id includes the namespace of its topic', async (t) => {
   await using gateway = await transactionGateway();
   gateway.backend.addTopic('ns%payments', { type: 'TRANSACTION' });
   const metadata = headers({ 'x-mq-namespace': 'ns' });
-  const answer = await call(gateway, 'SendMessage', { messages: [half()] }, { metadata });
-  const transactionId = answer.entries[0]?.transactionId ?? '';
+  const response = await call(gateway, 'SendMessage', { messages: [half()] }, { metadata });
+  const transactionId = response.entries[0]?.transactionId ?? '';
   t.is(parseMessageHandle(transactionId)?.topic, 'ns%payments');
   const request = { topic: { name: 'payments' }, transactionId, resolution: 'COMMIT' } as const;
   t.is((await call(gateway, 'EndTransaction', request, { metadata })).status?.code, 'OK');
@@ -155,9 +155,9 @@ test('failed EndTransaction calls return the matching error codes', async (t) =>
     ],
     [unknown('text'), { code: 'MASTER_PERSISTENCE_TIMEOUT', message: 'MASTER_PERSISTENCE_TIMEOUT: text' }],
   ] as const;
-  for (const [failure, answered] of failures) {
+  for (const [failure, expected] of failures) {
     gateway.backend.failures.set('endTransaction', failure);
-    t.deepEqual((await call(gateway, 'EndTransaction', request)).status as unknown, answered);
+    t.deepEqual((await call(gateway, 'EndTransaction', request)).status as unknown, expected);
   }
 });
 
@@ -202,10 +202,10 @@ test('a check reaches a producer as a message with its transaction id, and is re
   const [command, ...others] = commands;
   t.deepEqual(others, []);
   t.is(command?.command, 'recoverOrphanedTransactionCommand');
-  const asked = command?.recoverOrphanedTransactionCommand;
-  t.is(asked?.transactionId, transactionId);
-  t.like(asked?.message, { topic: { name: 'payments' }, body: Buffer.from('hello') });
-  t.like(asked?.message?.systemProperties, {
+  const checkCommand = command?.recoverOrphanedTransactionCommand;
+  t.is(checkCommand?.transactionId, transactionId);
+  t.like(checkCommand?.message, { topic: { name: 'payments' }, body: Buffer.from('hello') });
+  t.like(checkCommand?.message?.systemProperties, {
     messageId,
     messageType: 'TRANSACTION',
     storeTimestamp: { seconds: 1_700_000_000, nanos: 123_000_000 },
@@ -217,7 +217,7 @@ test('a check reaches a producer as a message with its transaction id, and is re
     bodyEncoding: 'IDENTITY',
     bornHost: 'test-host',
   });
-  t.is(asked?.message?.systemProperties?.bodyDigest?.type, 'MD5');
+  t.is(checkCommand?.message?.systemProperties?.bodyDigest?.type, 'MD5');
   const { idHash } = messageRecord;
   t.deepEqual(gateway.backend.noted, [{ idHash: check.record.subarray(idHash, idHash + 16), checks: 4 }]);
   t.deepEqual(gateway.errors, []);

@@ -7,7 +7,7 @@ import { call, startGateway, type TestGateway } from './harness.ts';
 /** A request and its response, followed by the code in the RocketMQ 5 proxy's source if that differs. */
 type Row = readonly [
   what: string,
-  ask: (gateway: TestGateway) => Promise<{ status: { code: Code__Output } | null }>,
+  invoke: (gateway: TestGateway) => Promise<{ status: { code: Code__Output } | null }>,
   code: Code__Output,
   reference?: Code__Output,
 ];
@@ -30,14 +30,14 @@ const rows: readonly Row[] = [
     'TOPIC_NOT_FOUND',
   ],
   ['an assignment without endpoints', (to) => call(to, 'QueryAssignment', { topic, group }), 'OK'],
-  ['a heartbeat of nobody known', (to) => call(to, 'Heartbeat', {}), 'OK', 'UNRECOGNIZED_CLIENT_TYPE'],
+  ['a heartbeat from an unknown client', (to) => call(to, 'Heartbeat', {}), 'OK', 'UNRECOGNIZED_CLIENT_TYPE'],
   [
     'a heartbeat of a consumer of no group',
     (to) => call(to, 'Heartbeat', { clientType: 'PUSH_CONSUMER' }),
     'ILLEGAL_CONSUMER_GROUP',
   ],
   [
-    'a goodbye of nobody known',
+    'a termination notice from an unknown client',
     (to) => call(to, 'NotifyClientTermination', {}),
     'OK',
     'UNRECOGNIZED_CLIENT_TYPE',
@@ -78,7 +78,7 @@ const rows: readonly Row[] = [
 test('bad and missing parameters are handled as in the RocketMQ proxy, or differ for a reason', async (t) => {
   await using gateway = await startGateway();
   gateway.backend.addTopic('orders');
-  for (const [what, ask, code] of rows) t.is((await ask(gateway)).status?.code, code, what);
+  for (const [what, invoke, code] of rows) t.is((await invoke(gateway)).status?.code, code, what);
   t.deepEqual(gateway.errors, []);
 });
 

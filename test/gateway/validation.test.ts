@@ -110,8 +110,8 @@ for (const [title, good] of Object.entries(goodMessages))
     await using gateway = await startGateway();
     gateway.backend.addTopic('orders');
     gateway.backend.addTopic('priority', { type: 'PRIORITY' });
-    const answer = await call(gateway, 'SendMessage', { messages: [good] });
-    t.is(answer.status?.code, 'OK', answer.status?.message);
+    const response = await call(gateway, 'SendMessage', { messages: [good] });
+    t.is(response.status?.code, 'OK', response.status?.message);
   });
 
 const goodReceive = {
@@ -165,8 +165,8 @@ test('every request keeps its client alive', async (t) => {
 test('a termination with an illegal group name is refused and changes nothing', async (t) => {
   await using gateway = await startGateway();
   for (const name of [' ', 'g'.repeat(121), 'DEFAULT_CONSUMER']) {
-    const answer = await call(gateway, 'NotifyClientTermination', { group: { name } });
-    t.is(answer.status?.code, 'ILLEGAL_CONSUMER_GROUP');
+    const response = await call(gateway, 'NotifyClientTermination', { group: { name } });
+    t.is(response.status?.code, 'ILLEGAL_CONSUMER_GROUP');
   }
   t.deepEqual(gateway.backend.gone, []);
   for (const group of [null, { name: '' }, { name: 'billing' }])
@@ -191,7 +191,7 @@ test('every RPC demands a client id, and takes the first of a repeated header', 
     await call(gateway, 'ForwardMessageToDeadLetterQueue', { topic, group }, { metadata }),
     await call(gateway, 'RecallMessage', { topic }, { metadata }),
     ...(await receive(gateway, goodReceive, { metadata })).slice(0, 1),
-  ].map((answer) => answer.status);
+  ].map((response) => response.status);
   for (const status of codes)
     t.deepEqual(status, { code: 'CLIENT_ID_REQUIRED', message: 'client id cannot be empty' });
   const repeated = headers({ 'x-mq-client-id': 'twice' });

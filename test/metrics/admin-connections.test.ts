@@ -31,42 +31,42 @@ test('idle connections and partial requests do not block other clients', async (
 
 test('an active connection is kept when idle ones are evicted', async (t) => {
   await using http = await AdminHttp.listen('127.0.0.1:0', quiet);
-  const asking = await open(http);
+  const active = await open(http);
   const silent = [];
   for (let number = 0; number < 150; number += 1) {
     if (number % 20 === 0) {
-      asking.write('GET /livez HTTP/1.1\r\nhost: x\r\n\r\n');
-      await once(asking, 'data');
+      active.write('GET /livez HTTP/1.1\r\nhost: x\r\n\r\n');
+      await once(active, 'data');
     }
     silent.push(await open(http));
   }
-  t.false(asking.closed);
-  for (const socket of [asking, ...silent]) socket.destroy();
+  t.false(active.closed);
+  for (const socket of [active, ...silent]) socket.destroy();
 });
 
 test('a partial request soon gets a response and is closed, with or without other connections', async (t) => {
   await using http = await AdminHttp.listen('127.0.0.1:0', { ...quiet, headersTimeoutMs: 50 });
   const [silent, half] = [await open(http), await open(http, 'GET /livez HTTP/1.1\r\nhost:')];
-  const answer: string[] = [];
+  const response: string[] = [];
   silent.resume();
-  half.setEncoding('utf8').on('data', (chunk: string) => answer.push(chunk));
+  half.setEncoding('utf8').on('data', (chunk: string) => response.push(chunk));
   await Promise.all([once(silent, 'close'), once(half, 'close')]);
-  t.regex(answer.join(''), /^HTTP\/1\.1 408 /);
+  t.regex(response.join(''), /^HTTP\/1\.1 408 /);
 });
 
 test('requests share a connection, and HEAD reports the length of the response', async (t) => {
   await using http = await AdminHttp.listen('127.0.0.1:0', quiet);
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
-  const ask = (method: string): Promise<[number | undefined, string | undefined, boolean]> =>
+  const send = (method: string): Promise<[number | undefined, string | undefined, boolean]> =>
     new Promise((resolve) => {
-      const asked = request(`http://${http.address}/livez`, { agent, method }, (response) => {
+      const outgoing = request(`http://${http.address}/livez`, { agent, method }, (response) => {
         const { statusCode, headers } = response;
-        response.on('end', () => resolve([statusCode, headers['content-length'], asked.reusedSocket]));
+        response.on('end', () => resolve([statusCode, headers['content-length'], outgoing.reusedSocket]));
         response.resume();
       }).end();
     });
-  t.deepEqual(await ask('GET'), [200, '3', false]);
-  t.deepEqual(await ask('HEAD'), [200, '3', true]);
+  t.deepEqual(await send('GET'), [200, '3', false]);
+  t.deepEqual(await send('HEAD'), [200, '3', true]);
   agent.destroy();
 });
 

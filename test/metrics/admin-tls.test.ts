@@ -23,12 +23,12 @@ test('the admin port takes TLS and plaintext side by side', async (t) => {
   });
   const secured = (path: string): Promise<string> =>
     new Promise((resolve, reject) => {
-      const asked = request({ ...splitAddress(http.address), path, ca: authority.cert }, (response) => {
+      const outgoing = request({ ...splitAddress(http.address), path, ca: authority.cert }, (response) => {
         const chunks: Buffer[] = [];
         response.on('data', (chunk: Buffer) => chunks.push(chunk));
         response.on('end', () => resolve(Buffer.concat(chunks).toString()));
       });
-      asked.on('error', reject).end();
+      outgoing.on('error', reject).end();
     });
   for (let round = 0; round < 3; round++) {
     t.is(await secured('/livez'), 'ok\n');

@@ -33,7 +33,7 @@ test('the busiest items have their own series, and the sum is complete', (t) => 
 test('no series decreases when others become busier, and nothing is counted twice or lost', (t) => {
   const tallies = topics();
   let sent = 0;
-  const told = new Map<string, number>();
+  const reported = new Map<string, number>();
   let grown = 0;
   for (let round = 0; round < 60; round++) {
     // Each topic is the busiest for a while.
@@ -46,13 +46,13 @@ test('no series decreases when others become busier, and nothing is counted twic
     const now = shown(tallies);
     t.true(Object.keys(now).length <= 4);
     for (const [topic, count] of Object.entries(now)) {
-      const before = told.get(topic) ?? 0;
+      const before = reported.get(topic) ?? 0;
       t.true(count >= before, `${topic} went from ${before} to ${count}`);
       grown += count - before;
     }
     // A dropped series restarts at zero when it returns, as after a process restart.
-    told.clear();
-    for (const [topic, count] of Object.entries(now)) told.set(topic, count);
+    reported.clear();
+    for (const [topic, count] of Object.entries(now)) reported.set(topic, count);
   }
   t.is(grown, sent);
   t.deepEqual(Object.keys(shown(tallies)).toSorted(), ['(others)', 't2', 't5', 't8']);

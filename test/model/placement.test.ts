@@ -23,7 +23,7 @@ import { DecodeError, Reader, Writer } from '../../src/bytes/bytes.ts';
 
 const names = (count: number): string[] => Array.from({ length: count }, (_, at) => `g${at}`);
 const slices = Array.from({ length: sliceCount }, (_, slice) => slice);
-const nobody = (): boolean => false;
+const noGroup = (): boolean => false;
 
 function bytesOf(placement: Placement): Buffer {
   const writer = new Writer();
@@ -123,17 +123,17 @@ test('messages spread evenly over the slices', (t) => {
 test('while an owner is unavailable the others share its slices, and nothing else moves', (t) => {
   const placement = placed(names(4), 1);
   const isAway = (group: string): boolean => group === 'g1';
-  const takers = new Map<string, number>();
+  const newOwners = new Map<string, number>();
   for (const slice of slices) {
-    const [before, now] = [writeTargetOf(placement, slice, nobody), writeTargetOf(placement, slice, isAway)];
+    const [before, now] = [writeTargetOf(placement, slice, noGroup), writeTargetOf(placement, slice, isAway)];
     if (before !== 'g1') t.is(now, before);
-    else takers.set(now, (takers.get(now) ?? 0) + 1);
+    else newOwners.set(now, (newOwners.get(now) ?? 0) + 1);
   }
-  t.deepEqual(Object.fromEntries(takers), { g0: 10, g2: 10, g3: 10 });
+  t.deepEqual(Object.fromEntries(newOwners), { g0: 10, g2: 10, g3: 10 });
   t.is(
     writeTargetOf(placement, 0, () => true),
     'g0',
-    'nobody else is there either',
+    'no other group is available either',
   );
 });
 

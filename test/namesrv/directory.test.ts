@@ -56,7 +56,7 @@ function own(directory: ClusterDirectory): BrokerGroupInfo | undefined {
   return directory.view.groups.find(({ name }) => name === 'g0');
 }
 
-function living(directory: ClusterDirectory): string {
+function liveBrokers(directory: ClusterDirectory): string {
   const brokers = own(directory)?.brokers ?? [];
   return brokers
     .filter((each) => each.live)
@@ -69,7 +69,7 @@ test('without a NameServer, a broker uses its local view of its group and counts
   t.deepEqual(directory.view, { clusterName, groups: [] });
   directory.setLocal(local({ brokers: [broker('b2', false), broker('b1', true), broker('b0', false)] }));
   t.like(own(directory), { term: 5, leader: 'b1' });
-  t.is(living(directory), 'b0,b1');
+  t.is(liveBrokers(directory), 'b0,b1');
   t.deepEqual(
     own(directory)?.brokers.map(({ name }) => name),
     ['b0', 'b1', 'b2'],
@@ -108,7 +108,7 @@ test('the higher term determines the leader', (t) => {
   remote([remoteGroup({ term: 5, leader: 'b1' })]);
   t.like(own(directory), { term: 6, leader: 'b0' }, 'a NameServer that lags does not override');
   remote([remoteGroup({ term: 7, leader: 'b2' })]);
-  t.like(own(directory), { term: 7, leader: 'b2' }, 'a broker that was cut off believes the NameServer');
+  t.like(own(directory), { term: 7, leader: 'b2' }, 'a partitioned broker trusts the NameServer');
   directory.setLocal(local({ term: 7, leader: undefined }));
   t.is(own(directory)?.leader, 'b2', 'in one term there is one leader');
   directory.setLocal(local({ term: 8, leader: undefined }));
@@ -129,7 +129,7 @@ test('topics come from the leader, either through a NameServer or locally', (t) 
   t.deepEqual(
     [...(own(directory)?.topics.keys() ?? [])],
     ['z'],
-    'what comes back from a NameServer is older',
+    'the state that a NameServer returns is older',
   );
 });
 
@@ -137,12 +137,12 @@ test('a follower that the driver cannot reach and the NameServer removed is not 
   const { directory, remote } = fixture();
   directory.setLocal(local({ brokers: [broker('b0', true), broker('b1', true), broker('b2', false)] }));
   remote([remoteGroup()]);
-  t.is(living(directory), 'b0,b1,b2', 'the NameServer hears of it');
+  t.is(liveBrokers(directory), 'b0,b1,b2', 'the NameServer is notified');
   remote([remoteGroup({ brokers: [broker('b0', true), broker('b1', true)] })]);
-  t.is(living(directory), 'b0,b1');
+  t.is(liveBrokers(directory), 'b0,b1');
   t.is(own(directory)?.brokers.length, 3, 'it is still a member');
   remote([remoteGroup({ brokers: [] })]);
-  t.is(living(directory), 'b0,b1', 'the driver reaches b1, the broker itself lives');
+  t.is(liveBrokers(directory), 'b0,b1', 'the driver reaches b1, and the broker itself is alive');
 });
 
 test('while no NameServer responds, the last view is kept and local updates continue', (t) => {
@@ -150,14 +150,14 @@ test('while no NameServer responds, the last view is kept and local updates cont
   const groups = [remoteGroup(), remoteGroup({ name: 'g1', leader: 'c0', brokers: [broker('c0', true)] })];
   directory.setLocal(local());
   remote(groups);
-  t.is(living(directory), 'b0,b1,b2');
+  t.is(liveBrokers(directory), 'b0,b1,b2');
   remote(groups, false);
   t.like(directory.view.groups[1], { name: 'g1', leader: 'c0', brokers: [{ name: 'c0', live: true }] });
   directory.setLocal(
     local({ term: 6, leader: 'b2', brokers: [broker('b0', true), broker('b1', false), broker('b2', true)] }),
   );
   t.like(own(directory), { term: 6, leader: 'b2' });
-  t.is(living(directory), 'b0,b2', 'an old view does not keep the dead alive');
+  t.is(liveBrokers(directory), 'b0,b2', 'an old view does not keep the dead alive');
 });
 
 test('a broker group known from the local log is reported missing, with its last known topics', (t) => {

@@ -41,7 +41,7 @@ test('broker groups work together in a data format once all of them use it', (t)
   t.is(formatGap(view, ['g0'], newest), undefined);
   t.is(formatGap(view, ['g0', 'g1'], packs), undefined);
   t.regex(formatGap(view, ['g0', 'g1'], newest) ?? '', /"g1" does not use data format 6 yet.*--group g1$/);
-  t.regex(formatGap(view, ['g2'], packs) ?? '', /"g2" does not use data format 2/, 'it has told nothing');
+  t.regex(formatGap(view, ['g2'], packs) ?? '', /"g2" does not use data format 2/, 'it has reported nothing');
   t.regex(formatGap(view, ['g3'], packs) ?? '', /"g3" is unknown/);
 });
 
@@ -74,7 +74,10 @@ test('a data format does not count while any NameServer is too old to report it'
   const addresses = [server.address, old.address];
   await using registrar = new Registrar({ addresses, self: identity('b0'), state });
   await until('registered with both', () => registrar.registered === 2);
-  await until('the new one is told', () => server.registry.view.groups[0]?.format === dataFormats.first);
+  await until(
+    'the new NameServer is notified',
+    () => server.registry.view.groups[0]?.format === dataFormats.first,
+  );
   t.not(formatGap(server.registry.view, ['g0'], packs), undefined);
 });
 

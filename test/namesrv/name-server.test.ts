@@ -23,11 +23,11 @@ async function queryRoute(address: string, name: string): Promise<QueryRouteResp
     return await new Promise((resolve, reject) => {
       const { path, requestSerialize, responseDeserialize } = method;
       const request = { topic: { name }, endpoints };
-      const answered = (error: Error | null, response?: QueryRouteResponse__Output): void => {
+      const onResponse = (error: Error | null, response?: QueryRouteResponse__Output): void => {
         if (response === undefined) reject(error ?? new Error('no response'));
         else resolve(response);
       };
-      client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, metadata, answered);
+      client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, metadata, onResponse);
     });
   } finally {
     client.close();
@@ -49,12 +49,12 @@ test('a NameServer serves the view and the health of its process', async (t) => 
   );
   using client = new AdminClient({ addresses: [server.address] });
   const { groups, ...view } = server.registry.view;
-  const told = groups.map((group) => ({
+  const reported = groups.map((group) => ({
     members: [],
     ...group,
     brokers: group.brokers.map((broker) => ({ ...broker, drained: false })),
   }));
-  t.deepEqual(await client.clusterStatus(), { ...view, groups: told });
+  t.deepEqual(await client.clusterStatus(), { ...view, groups: reported });
 
   const get = async (path: string): Promise<{ status: number; text: string }> => {
     const response = await fetch(`http://${server.adminAddress ?? ''}${path}`);

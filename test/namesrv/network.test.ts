@@ -48,7 +48,7 @@ test('a partition removes the broker, and both ends recover automatically', asyn
   await until('the watcher notices', () => !client.state.reachable);
   t.is(client.state.view, view);
   broker.lead('b0', 2);
-  await until('the other NameServer goes on', () => other.registry.view.groups[0]?.term === 2);
+  await until('the other NameServer keeps working', () => other.registry.view.groups[0]?.term === 2);
 
   proxy.thaw();
   await until('registered again', () => registrar.registered === 2);

@@ -27,11 +27,11 @@ test('every response contains the version that the NameServer holds', async (t) 
   await using server = await startNameServer();
   using stream = new RawStream(server.address);
   stream.full(b0, 4, { state: leading, topics: [topic('x')] });
-  t.deepEqual(await stream.answer(1), { version: 4, sendFull: false });
+  t.deepEqual(await stream.response(1), { version: 4, sendFull: false });
   stream.heartbeat(4);
-  t.deepEqual(await stream.answer(2), { version: 4, sendFull: false });
+  t.deepEqual(await stream.response(2), { version: 4, sendFull: false });
   stream.send({ baseVersion: 4, version: 5, topics: [topic('y')], removedTopics: ['x'] });
-  t.deepEqual(await stream.answer(3), { version: 5, sendFull: false });
+  t.deepEqual(await stream.response(3), { version: 5, sendFull: false });
   t.deepEqual([...(group(server)?.topics.keys() ?? [])], ['y']);
   t.like(group(server), { term: 1, leader: 'b0' }, 'a delta without state leaves it as it was');
 });
@@ -40,14 +40,14 @@ test('an update that does not apply changes nothing and triggers a request for a
   await using server = await startNameServer();
   using stream = new RawStream(server.address);
   stream.heartbeat(3);
-  t.deepEqual(await stream.answer(1), { version: 0, sendFull: true }, 'nothing registered yet');
+  t.deepEqual(await stream.response(1), { version: 0, sendFull: true }, 'nothing registered yet');
   stream.full(b0, 4, { state: leading, topics: [topic('x')] });
-  await stream.answer(2);
+  await stream.response(2);
   stream.send({ baseVersion: 5, version: 6, removedTopics: ['x'] });
-  t.deepEqual(await stream.answer(3), { version: 0, sendFull: true }, 'a delta was lost');
+  t.deepEqual(await stream.response(3), { version: 0, sendFull: true }, 'a delta was lost');
   t.is(group(server)?.topics.size, 1);
   stream.full(b0, 6, { state: leading });
-  t.deepEqual(await stream.answer(4), { version: 6, sendFull: false });
+  t.deepEqual(await stream.response(4), { version: 6, sendFull: false });
   t.is(group(server)?.topics.size, 0);
 });
 
@@ -55,7 +55,7 @@ test('a broken stream removes the broker at once', async (t) => {
   await using server = await startNameServer();
   const stream = new RawStream(server.address);
   stream.full(b0, 1);
-  await stream.answer(1);
+  await stream.response(1);
   stream[Symbol.dispose]();
   await until('the broker is gone', () => server.registry.brokers === 0);
   t.deepEqual(group(server)?.brokers, []);
@@ -66,15 +66,15 @@ test('a stream that stays open but silent is removed within 2 s and may come bac
   using stream = new RawStream(server.address);
   const startMs = performance.now();
   stream.full(b0, 1, { topics: [topic('x')] });
-  await stream.answer(1);
+  await stream.response(1);
   await until('the silent broker is removed', () => server.registry.brokers === 0);
   const silentMs = performance.now() - startMs;
   t.true(silentMs > 1500, `removed after ${silentMs} ms: before the third heartbeat is overdue`);
   t.is(stream.error, undefined);
   stream.heartbeat(1);
-  t.deepEqual(await stream.answer(2), { version: 0, sendFull: true });
+  t.deepEqual(await stream.response(2), { version: 0, sendFull: true });
   stream.full(b0, 1, { topics: [topic('x')] });
-  t.deepEqual(await stream.answer(3), { version: 1, sendFull: false });
+  t.deepEqual(await stream.response(3), { version: 1, sendFull: false });
   t.is(server.registry.brokers, 1);
 });
 
@@ -82,15 +82,15 @@ test('the newest stream of a broker wins, and the end of an older one removes no
   await using server = await startNameServer();
   const old = new RawStream(server.address);
   old.full(b0, 7, { state: { ...leading, term: 2 } });
-  await old.answer(1);
+  await old.response(1);
   using fresh = new RawStream(server.address);
   fresh.full(b0, 1, { state: { ...leading, term: 3 } });
-  await fresh.answer(1);
+  await fresh.response(1);
   old.heartbeat(7);
-  t.deepEqual(await old.answer(2), { version: 0, sendFull: true });
+  t.deepEqual(await old.response(2), { version: 0, sendFull: true });
   old[Symbol.dispose]();
   fresh.heartbeat(1);
-  t.deepEqual(await fresh.answer(2), { version: 1, sendFull: false });
+  t.deepEqual(await fresh.response(2), { version: 1, sendFull: false });
   t.like(group(server), { term: 3, leader: 'b0' });
   t.is(server.registry.brokers, 1);
 });
@@ -116,7 +116,7 @@ test('half-closing deregisters and ends the stream', async (t) => {
   await using server = await startNameServer();
   using stream = new RawStream(server.address);
   stream.full(b0, 1);
-  await stream.answer(1);
+  await stream.response(1);
   stream.end();
   await until('the end', () => stream.ended);
   t.is(server.registry.brokers, 0);
@@ -138,9 +138,9 @@ test('10,000 topics register once in full; a change of one is a small message', 
   t.true(registerMethod.requestSerialize(delta).length < 64);
   using stream = new RawStream(server.address);
   stream.send(full);
-  t.deepEqual(await stream.answer(1), { version: 1, sendFull: false });
+  t.deepEqual(await stream.response(1), { version: 1, sendFull: false });
   stream.send(delta);
-  await stream.answer(2);
+  await stream.response(2);
   t.is(group(server)?.topics.size, 10_001);
 });
 
@@ -149,10 +149,10 @@ test('a stale leader on its own stream does not override the new one', async (t)
   using stale = new RawStream(server.address);
   using fresh = new RawStream(server.address);
   fresh.full(identity('b1'), 1, { state: { ...leading, term: 8, leader: 'b1' }, topics: [topic('new')] });
-  await fresh.answer(1);
+  await fresh.response(1);
   const { view } = server.registry;
   stale.full(b0, 1, { state: { ...leading, term: 7, leader: 'b0' }, topics: [topic('old')] });
-  await stale.answer(1);
+  await stale.response(1);
   t.like(group(server), { term: 8, leader: 'b1' });
   t.is(group(server)?.topics, view.groups[0]?.topics);
   server.registry.join(identity('b2'), report(8, 'b1'));

@@ -51,8 +51,8 @@ export class RawStream implements Disposable {
   }
 
   /** Returns the response to the n-th message, counting from 1. */
-  async answer(count: number): Promise<RegisterResponse | undefined> {
-    await until(`answer ${count}`, () => this.responses.length >= count);
+  async response(count: number): Promise<RegisterResponse | undefined> {
+    await until(`response ${count}`, () => this.responses.length >= count);
     return this.responses[count - 1];
   }
 

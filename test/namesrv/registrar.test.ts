@@ -36,7 +36,7 @@ test('a broker registers in full, then sends what changes', async (t) => {
 
   broker.drained = true;
   registrar.changed();
-  await until('clients are to use others', () => group(server)?.brokers[0]?.drained === true);
+  await until('clients are directed to other brokers', () => group(server)?.brokers[0]?.drained === true);
 
   broker.mode = 'draining';
   registrar.changed();
@@ -77,7 +77,7 @@ test('two NameServers know the broker independently', async (t) => {
   await first.close();
   broker.lead('b0', 3);
   registrar.changed();
-  await until('the other one goes on', () => group(second)?.leader === 'b0');
+  await until('the other one keeps working', () => group(second)?.leader === 'b0');
   await until('the loss is noticed', () => registrar.registered === 1);
   t.is(names(second), 'b0');
 });
@@ -120,7 +120,7 @@ test('a NameServer that lost track of the broker gets a full registration on the
   registry.leave(registry.join(identity('b0'), report(2, undefined)));
   await until('registered again', () => group(server)?.leader === 'b0');
   t.is(group(server)?.topics.size, 1);
-  t.is(registrar.registered, 1, 'the stream stood');
+  t.is(registrar.registered, 1, 'the stream stayed open');
   t.is(counts.at(-1), 1);
 });
 

@@ -116,7 +116,7 @@ test('silence of 1.5 s removes a broker, within 2 s', (t) => {
   t.deepEqual(names(group(registry)), ['b0', 'b1'], 'three missed heartbeats are not too many');
   pass(clock, registry, 500);
   t.deepEqual(names(group(registry)), ['b1']);
-  t.false(registry.seen(silent), 'the removed broker is told to register in full');
+  t.false(registry.seen(silent), 'the removed broker must register in full');
   t.is(registry.brokers, 1);
 });
 
@@ -159,7 +159,7 @@ test('a group that has left the cluster is removed as soon as all other groups r
   t.is(group(registry, 'g1'), undefined, 'also a new one of its name, which has learned that');
   registry.leave(registry.join(identity('d0', 'g2'), report(1, 'd0', { role: 'LEADER' })));
   pass(clock, registry, 250);
-  t.not(group(registry, 'g2'), undefined, 'nobody has heard of it yet, which is something else');
+  t.not(group(registry, 'g2'), undefined, 'a group that is not yet known is not treated as removed');
 });
 
 test('a group that other groups know stays listed until they report it gone', (t) => {
@@ -167,7 +167,11 @@ test('a group that other groups know stays listed until they report it gone', (t
   const registry = registryAt(clock);
   const known = { brokerGroups: ['g0', 'g1'] };
   const other = registry.join(identity('b0'), report(1, 'b0', { role: 'LEADER', ...known }));
-  t.like(group(registry, 'g1'), { leader: undefined, brokers: [], hasUnknownTopics: true }, 'never heard of');
+  t.like(
+    group(registry, 'g1'),
+    { leader: undefined, brokers: [], hasUnknownTopics: true },
+    'an unknown name',
+  );
   const lead = report(1, 'c0', { role: 'LEADER', topics: topics('x'), ...known });
   registry.leave(registry.join(identity('c0', 'g1'), lead));
   const wait = (ms: number): void => {
@@ -182,7 +186,7 @@ test('a group that other groups know stays listed until they report it gone', (t
 
   registry.leave(other);
   pass(clock, registry, 20_000);
-  t.is(group(registry, 'g1')?.topics.size, 1, 'whoever knows it restarts');
+  t.is(group(registry, 'g1')?.topics.size, 1, 'the process that knows it restarts');
   const back = registry.join(identity('b0'), report(2, 'b0', { role: 'LEADER', ...known }));
   pass(clock, registry, 500);
   t.is(group(registry, 'g1')?.topics.size, 1);
@@ -200,7 +204,7 @@ test('wrong clusters, empty names and too many brokers are refused', (t) => {
     message: /both addresses/,
   });
   registry.join(identity('b0'), report(1, undefined));
-  t.notThrows(() => registry.join(identity('b0'), report(2, undefined)), 'a known broker may come again');
+  t.notThrows(() => registry.join(identity('b0'), report(2, undefined)), 'a known broker may register again');
   t.throws(() => registry.join(identity('b1'), report(1, undefined)), {
     message: /limit of \d+ registered brokers/,
   });

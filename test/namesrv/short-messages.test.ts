@@ -30,11 +30,11 @@ function sharedTopic(name: string, version = 1): TopicConfig {
 /** A registry where each of these broker groups has a leader and the topic `clicks`. */
 function registryOf(versionIn: (group: string) => number): Registry {
   const registry = new Registry({ clusterName, silenceMs: 3_600_000 });
-  for (const group of names) tell(registry, group, versionIn(group));
+  for (const group of names) register(registry, group, versionIn(group));
   return registry;
 }
 
-function tell(registry: Registry, group: string, version: number, leader = `${group}-0`): void {
+function register(registry: Registry, group: string, version: number, leader = `${group}-0`): void {
   const topics = new Map([['clicks', sharedTopic('clicks', version)]]);
   registry.join(identity(`${group}-0`, group), report(1, leader, { role: 'LEADER', topics }));
 }
@@ -89,14 +89,14 @@ test('a short registration is refused until all of its placements are known', as
     topics: [encodeKnownTopic(sharedTopic('clicks'))],
   };
   stream.send(short);
-  t.deepEqual(await stream.answer(1), { version: 0, sendFull: true });
-  tell(server.registry, 'g0', 2);
+  t.deepEqual(await stream.response(1), { version: 0, sendFull: true });
+  register(server.registry, 'g0', 2);
   stream.send(short);
-  t.deepEqual(await stream.answer(2), { version: 0, sendFull: true }, 'it knows another version');
+  t.deepEqual(await stream.response(2), { version: 0, sendFull: true }, 'it knows another version');
   t.is(server.registry.view.groups.length, 1);
-  tell(server.registry, 'g0', 1);
+  register(server.registry, 'g0', 1);
   stream.send(short);
-  t.deepEqual(await stream.answer(3), { version: 5, sendFull: false });
+  t.deepEqual(await stream.response(3), { version: 5, sendFull: false });
   t.deepEqual(server.registry.view.groups[1]?.topics.get('clicks')?.placement, placed(names, 1));
 });
 
@@ -147,7 +147,7 @@ test('watchers get the same view from short and long messages', (t) => {
   const registry = registryOf((group) => (group === 'g3' ? 2 : 1));
   const views = [before, registry.view];
   registry.join(identity('g5-1', 'g5'), report(1, 'g5-0'));
-  tell(registry, 'g4', 2);
+  register(registry, 'g4', 2);
   views.push(registry.view);
   const bytes = [true, false].map((short) => {
     let seen = emptyView(clusterName);
@@ -172,31 +172,31 @@ test('placement updates from several broker groups are batched, but a new leader
   t.teardown(() => service.drain());
   const client = new Client(`127.0.0.1:${server.port}`, credentials.createInsecure());
   t.teardown(() => client.close());
-  const told: WatchResponse[] = [];
+  const updates: WatchResponse[] = [];
   let seen = emptyView(clusterName);
   const { path, requestSerialize, responseDeserialize } = watchMethod;
   const request = { cluster: clusterName, short: true };
   const call = client.makeServerStreamRequest(path, requestSerialize, responseDeserialize, request);
   call.on('data', (message: WatchResponse) => {
     seen = applyWatchMessage(seen, message);
-    if (message.groups.length + message.sharedTopics.length > 0) told.push(message);
+    if (message.groups.length + message.sharedTopics.length > 0) updates.push(message);
   });
   call.on('error', () => undefined);
-  await until('the whole view', () => told.length === 1);
+  await until('the whole view', () => updates.length === 1);
 
-  for (const group of names) tell(registry, group, 2);
+  for (const group of names) register(registry, group, 2);
   await until('the placement', () =>
     seen.groups.every(({ topics }) => topics.get('clicks')?.placement?.version === 2),
   );
-  t.is(told.length, 3, 'the first one, then all others');
+  t.is(updates.length, 3, 'the first one, then all others');
 
-  told.length = 1;
+  updates.length = 1;
   for (const leader of ['a', 'b', 'c']) {
     registry.join(identity(leader, 'g0'), report(1, undefined));
     registry.join(identity('g0-0', 'g0'), report(2, leader));
   }
-  await until('the last leader', () => told.at(-1)?.groups[0]?.leader === 'c');
-  const leaders = told.slice(1).flatMap(({ groups }) => groups.map(({ leader }) => leader));
+  await until('the last leader', () => updates.at(-1)?.groups[0]?.leader === 'c');
+  const leaders = updates.slice(1).flatMap(({ groups }) => groups.map(({ leader }) => leader));
   t.deepEqual(
     leaders.filter((leader) => ['a', 'b', 'c'].includes(leader)),
     ['a', 'b', 'c'],

@@ -30,19 +30,19 @@ test('a topic table behaves like a map under any changes', (t) => {
 });
 
 test('neither a change nor a diff scans all topics', (t) => {
-  let looks = 0;
+  let lookups = 0;
   const counted = (name: string): TopicConfig => ({
     ...topic(name),
     get name() {
-      looks += 1;
+      lookups += 1;
       return name;
     },
   });
   const names = Array.from({ length: 10_000 }, (_, at) => `topic-${at}`);
   const before = copyTopics(new Map(names.map((name) => [name, counted(name)])));
-  looks = 0;
+  lookups = 0;
   const after = applyTopicChanges(before, { topics: [topic('topic-7', 99)], removedTopics: ['topic-8'] });
   t.deepEqual(diffTopics(before, after), { topics: [topic('topic-7', 99)], removedTopics: ['topic-8'] });
   t.false(sameTopics(before, after));
-  t.true(looks < 1000, `${looks} looks`);
+  t.true(lookups < 1000, `${lookups} lookups`);
 });

@@ -53,10 +53,10 @@ for (const short of [true, false])
         random.chance(30) ? { ...config, placement: nextPlacement(config.placement, names, random) } : config,
       );
       for (const name of names) {
-        const dice = random.below(100);
-        if (dice < 5) groups.delete(name);
-        else if (dice < 10) groups.set(name, []);
-        else if (dice < 70)
+        const roll = random.below(100);
+        if (roll < 5) groups.delete(name);
+        else if (roll < 10) groups.set(name, []);
+        else if (roll < 70)
           groups.set(
             name,
             [...topics, topic(name)].filter(() => random.chance(90)),

@@ -75,7 +75,7 @@ test('a watcher fails over to the next NameServer and keeps its view while none 
 
   await first.close();
   broker.lead('b0', 2);
-  await until('the other NameServer answers', () => client.state.view.groups[0]?.term === 2);
+  await until('the other NameServer responds', () => client.state.view.groups[0]?.term === 2);
   t.true(reachability.every(Boolean), 'one dead NameServer is no outage');
 
   const { view } = client.state;
@@ -88,7 +88,7 @@ test('a watcher fails over to the next NameServer and keeps its view while none 
   t.is(
     client.state.view.groups[0]?.brokers.length,
     1,
-    'a NameServer without registrations takes nobody away',
+    'a NameServer without registrations removes no broker',
   );
   await until('registered again', () => again.registry.brokers === 1);
   broker.lead('b0', 3);
@@ -111,10 +111,10 @@ test('a newly started NameServer does not remove brokers that have not registere
   const b1 = again.registry.join(identity('b1'), report(4, undefined));
   const count = (): number | undefined => client.state.view.groups[0]?.brokers.length;
   again.registry.leave(b1);
-  await until('the broker that came and went is gone', () => count() === 1);
+  await until('the short-lived broker is removed', () => count() === 1);
   t.like(client.state.view.groups[0], { term: 4, leader: 'b0', brokers: [{ name: 'b0' }] });
   t.is(client.state.view.groups[0]?.topics.size, 1);
-  await until('in the end the NameServer is right', () => count() === 0);
+  await until("the view converges to the NameServer's", () => count() === 0);
 });
 
 test('a NameServer of another cluster is not trusted', async (t) => {

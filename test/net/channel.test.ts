@@ -17,8 +17,8 @@ async function echo(t: ExecutionContext, address: string, message: Buffer): Prom
   t.teardown(() => client.close());
   const { path, requestSerialize, responseDeserialize } = method;
   return new Promise((resolve, reject) => {
-    client.makeUnaryRequest(path, requestSerialize, responseDeserialize, message, (error, answer) => {
-      if (error === null) resolve(answer);
+    client.makeUnaryRequest(path, requestSerialize, responseDeserialize, message, (error, response) => {
+      if (error === null) resolve(response);
       else reject(error);
     });
   });
@@ -35,10 +35,10 @@ for (const [name, listen] of Object.entries(ports)) {
     const message = Buffer.alloc(4 << 20, 'flotilla');
     // Flow control makes the sender wait for the receiver, 64 times with a 64 KiB window.
     const turns = { server: 0, client: 0 };
-    let heard: 'server' | 'client' | undefined;
+    let lastReceiver: 'server' | 'client' | undefined;
     proxy.alter = (chunk, to) => {
-      if (to !== heard) turns[to]++;
-      heard = to;
+      if (to !== lastReceiver) turns[to]++;
+      lastReceiver = to;
       return chunk;
     };
     t.true((await echo(t, proxy.address, message))?.equals(message));

@@ -18,19 +18,19 @@ const definition: ServiceDefinition = {
   },
 };
 
-interface Answered {
+interface CallResult {
   readonly whole: Promise<boolean>;
   readonly call: ServerWritableStream<Buffer, Buffer>;
 }
 
 /** A server that answers one call with these messages, and a client that has made the call. */
-async function answerWith(
+async function respondWith(
   messages: (gone: AbortController) => Iterable<Buffer>,
   { below = true }: { below?: boolean } = {},
 ) {
   const gone = new AbortController();
-  let settle: (answered: Answered) => void = () => undefined;
-  const answered = new Promise<Answered>((resolve) => (settle = resolve));
+  let settle: (result: CallResult) => void = () => undefined;
+  const completed = new Promise<CallResult>((resolve) => (settle = resolve));
   const list = (call: ServerWritableStream<Buffer, Buffer>): void => {
     call.once('cancelled', () => gone.abort());
     if (!below) Object.defineProperty(call, 'call', { value: wrapped(Reflect.get(call, 'call')) });
@@ -45,7 +45,7 @@ async function answerWith(
   const stream = client.makeServerStreamRequest(path, bytes, bytes, Buffer.alloc(0));
   return {
     stream,
-    answered,
+    completed,
     async [Symbol.asyncDispose](): Promise<void> {
       client.close();
       await server[Symbol.asyncDispose]();
@@ -71,13 +71,17 @@ const sizes = [0, 1, 100, 200_000, 100_000, 4 * 1024 * 1024 - 100, 3, 300_000];
 for (const below of [true, false])
   test(`messages of all sizes arrive whole and in order${below ? '' : ', also where grpc-js hides the stream'}`, async (t) => {
     const messages = sizes.map((size, index) => Buffer.alloc(size, index));
-    await using rig = await answerWith(() => messages, { below });
+    await using rig = await respondWith(() => messages, { below });
     const received: Buffer[] = [];
     rig.stream.on('data', (message: Buffer) => received.push(message));
     await once(rig.stream, 'end');
-    const { whole, call } = await rig.answered;
+    const { whole, call } = await rig.completed;
     t.true(await whole);
-    t.is(streamBelow(call) !== undefined, below, 'the installed grpc-js has the stream where we look for it');
+    t.is(
+      streamBelow(call) !== undefined,
+      below,
+      'the installed grpc-js has the stream at the expected property',
+    );
     t.deepEqual(
       received.map((message) => message.length),
       sizes,
@@ -86,13 +90,13 @@ for (const below of [true, false])
   });
 
 test('a client that disconnects between two pieces misses the rest, and the server notices', async (t) => {
-  let made = 0;
-  await using rig = await answerWith(function* () {
-    for (; made < 1000; made += 1) yield Buffer.alloc(200_000);
+  let createdCount = 0;
+  await using rig = await respondWith(function* () {
+    for (; createdCount < 1000; createdCount += 1) yield Buffer.alloc(200_000);
   });
   rig.stream.on('error', () => undefined);
   rig.stream.once('data', () => rig.stream.cancel());
-  const { whole } = await rig.answered;
+  const { whole } = await rig.completed;
   t.false(await whole);
-  t.true(made < 1000, 'what nobody reads is not even made');
+  t.true(createdCount < 1000, 'unread messages are not created');
 });

@@ -186,12 +186,12 @@ test('with client certificates, only callers signed by the trusted authority can
   const refused = /UNAVAILABLE|ECONNRESET|socket/;
   t.regex(String(await new Echo(t, port, trusting()).send(frame)), refused);
   const stranger = testAuthority('test authority').issue('stranger');
-  const strange = credentials.createSsl(
+  const untrustedCredentials = credentials.createSsl(
     Buffer.from(authority.cert),
     Buffer.from(stranger.key),
     Buffer.from(stranger.cert),
   );
-  t.regex(String(await new Echo(t, port, strange).send(frame)), refused);
+  t.regex(String(await new Echo(t, port, untrustedCredentials).send(frame)), refused);
   const { files } = await open(t, writeIdentity(dir, 'peer', authority.issue('peer'), authority));
   t.deepEqual(await new Echo(t, port, files.channelCredentials()).send(frame), frame);
 });

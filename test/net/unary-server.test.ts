@@ -34,49 +34,52 @@ async function startService(t: ExecutionContext, handle: UnaryHandler<unknown, u
 }
 
 /** Returns the server's whole response, without timestamps. */
-async function answerTo(
+async function responseTo(
   stream: ClientHttp2Stream,
   ...data: readonly Buffer[]
 ): Promise<Record<string, unknown>> {
-  const answer: Record<string, unknown> = {};
+  const response: Record<string, unknown> = {};
   const chunks: Buffer[] = [];
   for (const event of ['response', 'trailers'])
-    stream.on(event, (head: object) => Object.assign(answer, head));
+    stream.on(event, (head: object) => Object.assign(response, head));
   stream.on('data', (chunk: Buffer) => chunks.push(chunk));
   for (const bytes of data) stream.write(bytes);
   stream.end();
   await once(stream, 'close');
-  return { ...answer, date: undefined, body: Buffer.concat(chunks).toString() };
+  return { ...response, date: undefined, body: Buffer.concat(chunks).toString() };
 }
 
 const echo: UnaryHandler<unknown, unknown> = (call, respond) => respond(null, call.request);
 
 test('ordinary calls bypass grpc-js and get the same responses as with it', async (t) => {
-  const isOfGrpc: boolean[] = [];
+  const isGrpcJs: boolean[] = [];
   const { open } = await startService(t, (call, respond) => {
-    isOfGrpc.push(call instanceof EventEmitter);
+    isGrpcJs.push(call instanceof EventEmitter);
     if (call.metadata.get('x-fails')[0] === 'yes') respond({ code: status.INTERNAL, details: 'it fails' });
     else echo(call, respond);
   });
   for (const [fails, code] of Object.entries({ no: status.OK, yes: status.INTERNAL })) {
-    const own = await answerTo(open({ 'x-fails': fails }), grpcFrame(request));
+    const own = await responseTo(open({ 'x-fails': fails }), grpcFrame(request));
     const packed = grpcFrame(gzipSync(request), { flag: 1 });
-    t.deepEqual(own, await answerTo(open({ 'x-fails': fails, 'grpc-encoding': 'gzip' }), packed));
+    t.deepEqual(own, await responseTo(open({ 'x-fails': fails, 'grpc-encoding': 'gzip' }), packed));
     t.like(own, { 'grpc-status': String(code) });
   }
-  t.deepEqual(isOfGrpc, [false, true, false, true]);
+  t.deepEqual(isGrpcJs, [false, true, false, true]);
 });
 
 test('a request is one message up to the size limit, however it is fragmented', async (t) => {
   const { open } = await startService(t, echo);
   const [ok, unimplemented] = [{ 'grpc-status': '0' }, { 'grpc-status': String(status.UNIMPLEMENTED) }];
   const largest = grpcFrame(Buffer.alloc(messageBytesMax));
-  t.like(await answerTo(open(), largest.subarray(0, 2), largest.subarray(2, 100), largest.subarray(100)), ok);
-  t.like(await answerTo(open(), grpcFrame(Buffer.alloc(0))), ok);
-  t.like(await answerTo(open()), unimplemented);
-  t.like(await answerTo(open(), largest.subarray(0, 100)), unimplemented);
-  t.like(await answerTo(open(), grpcFrame(request), grpcFrame(request)), unimplemented);
-  t.like(await answerTo(open(), grpcFrame(Buffer.alloc(messageBytesMax + 1))), {
+  t.like(
+    await responseTo(open(), largest.subarray(0, 2), largest.subarray(2, 100), largest.subarray(100)),
+    ok,
+  );
+  t.like(await responseTo(open(), grpcFrame(Buffer.alloc(0))), ok);
+  t.like(await responseTo(open()), unimplemented);
+  t.like(await responseTo(open(), largest.subarray(0, 100)), unimplemented);
+  t.like(await responseTo(open(), grpcFrame(request), grpcFrame(request)), unimplemented);
+  t.like(await responseTo(open(), grpcFrame(Buffer.alloc(messageBytesMax + 1))), {
     'grpc-status': String(status.RESOURCE_EXHAUSTED),
   });
 });
@@ -88,10 +91,10 @@ test('a handler sees the deadline, however far away it is', async (t) => {
     echo(call, respond);
   });
   for (const timeout of ['20S', '500000m', '90000H'])
-    await answerTo(open({ 'grpc-timeout': timeout }), grpcFrame(request));
-  await answerTo(open(), grpcFrame(request));
+    await responseTo(open({ 'grpc-timeout': timeout }), grpcFrame(request));
+  await responseTo(open(), grpcFrame(request));
   t.deepEqual(remaining, [2, 50, 90_000 * 360, Infinity]);
-  t.like(await answerTo(open({ 'grpc-timeout': 'soon' }), grpcFrame(request)), {
+  t.like(await responseTo(open({ 'grpc-timeout': 'soon' }), grpcFrame(request)), {
     'grpc-status': String(status.INTERNAL),
   });
 });
@@ -121,10 +124,10 @@ test('a stopping server lets calls in flight finish', async (t) => {
     calls.emit('arrived');
   });
   const arrived = once(calls, 'arrived');
-  const answer = answerTo(open(), grpcFrame(request));
+  const response = responseTo(open(), grpcFrame(request));
   await arrived;
   const closed = server.close(10_000);
   calls.emit('go on');
-  t.like(await answer, { 'grpc-status': '0' });
+  t.like(await response, { 'grpc-status': '0' });
   await closed;
 });

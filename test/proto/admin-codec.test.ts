@@ -39,13 +39,13 @@ const options = { longs: Number, enums: String, defaults: true };
 test('admin API messages are encoded and decoded according to their schemas', (t) => {
   for (const name of Object.keys(adminMessages)) {
     const type = schemas.lookupType(`flotilla.v1.${name}`);
-    const isAlike = fc.property(messagesOf(type), (message) => {
+    const isEquivalent = fc.property(messagesOf(type), (message) => {
       const bytes = Buffer.from(type.encode(type.fromObject(message)).finish());
       const expected = type.toObject(type.decode(bytes), options);
       t.deepEqual({ ...decodeMessage(name, new Reader(bytes)) }, expected, name);
       t.deepEqual(type.toObject(type.decode(encodeMessage(name, message)), options), expected, name);
     });
-    fc.assert(isAlike, { numRuns: 50 });
+    fc.assert(isEquivalent, { numRuns: 50 });
   }
 });
 

@@ -11,7 +11,7 @@ test('blocks are counted in the unit that Node reports, not in the preferred I/O
   t.is(blockBytes(counts, '/nowhere'), 4096);
 });
 
-onLinux('where Node does not tell the unit of blocks, df does', (t) => {
+onLinux('df supplies the block size where Node does not report it', (t) => {
   const { bsize, blocks, bavail } = statfsSync(tmpdir());
   t.is(blockBytes({ bsize: bsize * 256, blocks, bavail }, tmpdir()), bsize);
 });
@@ -22,8 +22,8 @@ test('if no unit is reported, the preferred I/O size is used, which is correct o
 
 onLinux('the used share is that of df, also where much is reserved for the administrator', (t) => {
   const table = execFileSync('df', ['-P', '-k', tmpdir()], { encoding: 'utf8' });
-  const told = Number(/ (\d+)% /.exec(table)?.[1]);
+  const reported = Number(/ (\d+)% /.exec(table)?.[1]);
   const { freeBytes, totalBytes } = fileSystemSpace(tmpdir());
   const used = 100 * (1 - freeBytes / totalBytes);
-  t.true(Math.abs(told - used) <= 1.5, `df says ${told} %, and here ${used} % are used`);
+  t.true(Math.abs(reported - used) <= 1.5, `df reports ${reported} %, and here ${used} % are used`);
 });

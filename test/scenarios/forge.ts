@@ -1,6 +1,6 @@
 import { assert } from '../../src/errors/flotilla-error.ts';
 import type { Message } from '../../src/raft/core/types.ts';
-import * as made from '../raft/core/messages.ts';
+import * as messages from '../raft/core/messages.ts';
 
 /** Arguments of a command: words, some of which name the value that follows them. */
 class Words {
@@ -45,12 +45,12 @@ type Maker = (link: string, term: number, w: Words) => Message;
 const voteReq =
   (pre: boolean): Maker =>
   (link, term, w) =>
-    made.voteReq(link, term, { last: w.position('last') ?? [0, 0], pre, transfer: w.has('transfer') });
+    messages.voteReq(link, term, { last: w.position('last') ?? [0, 0], pre, transfer: w.has('transfer') });
 
 const voteResp =
   (pre: boolean): Maker =>
   (link, term, w) =>
-    made.voteResp(link, term, { granted: w.has('yes'), pre });
+    messages.voteResp(link, term, { granted: w.has('yes'), pre });
 
 const makers: ReadonlyMap<string, Maker> = new Map<string, Maker>([
   ['preVoteReq', voteReq(true)],
@@ -61,22 +61,22 @@ const makers: ReadonlyMap<string, Maker> = new Map<string, Maker>([
     'append',
     (link, term, w) => {
       const prev = w.position('prev') ?? [0, 0];
-      return made.append(link, term, { prev, terms: w.list('terms'), commit: w.number('commit') });
+      return messages.append(link, term, { prev, terms: w.list('terms'), commit: w.number('commit') });
     },
   ],
   [
     'appendResp',
     (link, term, w) => {
       const no = { prev: w.number('no'), hint: w.position('hint') ?? [0, 0], busy: w.has('busy') } as const;
-      return w.has('ok') ? made.accepted(link, term, w.number('ok')) : made.rejected(link, term, no);
+      return w.has('ok') ? messages.accepted(link, term, w.number('ok')) : messages.rejected(link, term, no);
     },
   ],
-  ['heartbeat', (link, term, w) => made.heartbeat(link, term, w.number('commit'))],
+  ['heartbeat', (link, term, w) => messages.heartbeat(link, term, w.number('commit'))],
   [
     'heartbeatResp',
-    (link, term, w) => made.heartbeatResp(link, term, { readId: w.number('read'), busy: w.has('busy') }),
+    (link, term, w) => messages.heartbeatResp(link, term, { readId: w.number('read'), busy: w.has('busy') }),
   ],
-  ['timeoutNow', (link, term, w) => made.timeoutNow(link, term, w.number('last'))],
+  ['timeoutNow', (link, term, w) => messages.timeoutNow(link, term, w.number('last'))],
 ]);
 
 /** A message that no node sent, written as the trace prints messages: `b>a append t4 prev 2/1 terms 1,3 commit 2`. */

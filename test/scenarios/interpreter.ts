@@ -64,7 +64,7 @@ export class Interpreter {
     return this.#w.node(id ?? '');
   }
 
-  #say(text: string): void {
+  #record(text: string): void {
     this.#trace.push({ text, outcome: true });
   }
 
@@ -169,15 +169,15 @@ export class Interpreter {
 
   /** Time passes for this node until it asks for votes. */
   #timeout(node: SimNode): void {
-    const asked = (): boolean =>
+    const hasPreCampaigned = (): boolean =>
       this.#trace.some(({ text }) => text.startsWith(`${node.id} is preCandidate`));
     const again = node.status.role === 'preCandidate';
-    for (let i = 0; i < 60 && !asked(); i++) {
+    for (let i = 0; i < 60 && !hasPreCampaigned(); i++) {
       const sent = node.sent.length;
       this.#tick(node.id, 100);
       if (again && node.sent.length > sent) return;
     }
-    assert(asked(), `${node.id} does not campaign`);
+    assert(hasPreCampaigned(), `${node.id} does not campaign`);
   }
 
   /** Messages in the network: `[link] [kind] [position | last]`, with `*` for any node. */
@@ -187,7 +187,7 @@ export class Interpreter {
       (m) =>
         (from === '*' || m.from === from) && (to === '*' || m.to === to) && (kind === '*' || m.kind === kind),
     );
-    assert(found.length > 0, `no message ${link} ${kind} is on its way`);
+    assert(found.length > 0, `no message ${link} ${kind} is in flight`);
     if (which === undefined) return found;
     const one = which === 'last' ? found.at(-1) : found[natural(which) - 1];
     assert(one !== undefined, `there are only ${found.length} such messages`);
@@ -218,7 +218,7 @@ export class Interpreter {
     for (const word of values) {
       const [value, bytes] = word.split('=');
       const result = node.propose(value, bytes === undefined ? entryBytes : natural(bytes));
-      if (!result.ok) this.#say(`${node.id} refuses ${value}: ${result.reason}`);
+      if (!result.ok) this.#record(`${node.id} refuses ${value}: ${result.reason}`);
     }
   }
 
@@ -247,7 +247,7 @@ export class Interpreter {
 
   #configure(node: SimNode, members: readonly Member[]): void {
     const result = node.proposeConfig({ version: node.status.config.version + 1, members });
-    if (!result.ok) this.#say(`${node.id} refuses: ${result.reason}`);
+    if (!result.ok) this.#record(`${node.id} refuses: ${result.reason}`);
   }
 
   #restart(node: SimNode): void {
@@ -261,7 +261,7 @@ export class Interpreter {
       this.#execute(words);
     } catch (error) {
       if (!(error instanceof InvariantError) || !error.message.endsWith(`(${invariant})`)) throw error;
-      this.#say(error.message);
+      this.#record(error.message);
       return;
     }
     throw new Error(`${invariant} was not violated`);
@@ -291,13 +291,13 @@ export class Interpreter {
   /** `show`, `show a`, `show a>b`, `show net` */
   #show(words: readonly string[]): void {
     if (words[0] === 'net') {
-      for (const message of this.#w.network) this.#say(messageText(message));
+      for (const message of this.#w.network) this.#record(messageText(message));
       return;
     }
     const subjects = words.length > 0 ? words : this.#w.all.map((node) => node.id);
     for (const subject of subjects) {
       const fields = [...this.#fields(subject)].filter(([, value]) => value !== '-' && value !== '0');
-      this.#say(`${subject}: ${fields.map(([name, value]) => `${name} ${value}`).join(' ')}`);
+      this.#record(`${subject}: ${fields.map(([name, value]) => `${name} ${value}`).join(' ')}`);
     }
   }
 }

@@ -21,7 +21,7 @@ const allowOrders: AccessRule = {
   actions: ['pub', 'admin'],
 };
 const change = (world: World, wanted: AccessChange) =>
-  world.ask((reply) => world.session.access.change(wanted, reply));
+  world.request((reply) => world.session.access.change(wanted, reply));
 const read = (world: World, digest = '') =>
   world.value<AccessSnapshot>((reply) => world.session.access.read(digest, reply));
 
@@ -98,7 +98,7 @@ test('users and rules are bounded, and names are validated', async (t) => {
   t.is(await code({ kind: 'setRule', user: 'alice', rule: { ...allowOrders, actions: [] } }), 'done');
 });
 
-test('a reader with the current digest is told it is up to date, and every change alters the digest', async (t) => {
+test('a reader with the current digest gets an up-to-date response, and every change alters the digest', async (t) => {
   await using world = await World.open();
   const none = await read(world);
   t.deepEqual(none.users, []);

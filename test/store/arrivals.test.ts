@@ -27,7 +27,7 @@ function send(world: World, ...specs: readonly MessageSpec[]): void {
 /** Puts one draft into the log and applies it. */
 function round(world: World): void {
   const batch = world.propose();
-  assert(batch !== undefined, 'there is nothing for the log');
+  assert(batch !== undefined, 'there is no batch to propose');
   world.applyTo(batch.index);
 }
 
@@ -42,7 +42,7 @@ async function open(type: TopicConfig['type'] = 'NORMAL'): Promise<World> {
   });
   await world.settle();
   const [outcome] = await settled(world, receive(world));
-  assert(outcome?.kind === 'done', 'the first message did not come');
+  assert(outcome?.kind === 'done', 'the first message did not arrive');
   const entries = outcome.value.map(({ handle }) => ({ handle, messageId: '' }));
   const acked = { group: 'workers', topic: plain.name, entries };
   await world.value((reply) => world.session.acks.ack(acked, reply));
@@ -77,7 +77,7 @@ test('messages that were in flight before the receive arrived are not skipped', 
   await using world = await open();
   send(world, { id: 'a' });
   const earlier = world.propose();
-  assert(earlier !== undefined, 'there is nothing for the log');
+  assert(earlier !== undefined, 'there is no batch to propose');
   const parked = receive(world);
   await turn();
   send(world, { id: 'b' });
@@ -122,7 +122,7 @@ test('a receive keeps waiting if the log refuses the messages intended for it', 
   await turn();
   send(world, { id: 'a' });
   const draft = world.session.gather(1 << 20);
-  assert(draft !== undefined, 'nothing was gathered');
+  assert(draft !== undefined, 'no batch was accumulated');
   world.session.refused(draft, 'OVERLOADED', 'refused for a test');
   t.is(bodies(parked), undefined);
   send(world, { id: 'b' });
@@ -137,7 +137,7 @@ test('a cancelled receive leaves its messages to other receives', async (t) => {
   await turn();
   send(world, { id: 'a' });
   const batch = world.propose();
-  assert(batch !== undefined, 'there is nothing for the log');
+  assert(batch !== undefined, 'there is no batch to propose');
   giveUp();
   world.applyTo(batch.index);
   const parked = await settled(world, receive(world));

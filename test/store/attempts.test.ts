@@ -223,11 +223,11 @@ test('a group may retry a dead letter indefinitely, and dead-lettering it again 
   }
   const [got] = await lettersOf(world, 'workers');
   const request = { group: 'workers', topic: letters, handle: got?.handle ?? '', attempts: 4 };
-  t.like(await world.ask((reply) => world.session.deadLetters.giveUp(request, reply)), { kind: 'done' });
+  t.like(await world.request((reply) => world.session.deadLetters.giveUp(request, reply)), { kind: 'done' });
   t.like(
-    await world.ask((reply) => world.session.deadLetters.giveUp(request, reply)),
+    await world.request((reply) => world.session.deadLetters.giveUp(request, reply)),
     { kind: 'done' },
-    'a repeat',
+    'a retry',
   );
   world.nowMs += 29_999;
   t.deepEqual(await lettersOf(world, 'workers'), [], 'as long as the retry policy says for attempt 4');

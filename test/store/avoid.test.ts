@@ -13,16 +13,24 @@ import { plain, sendGroup, World } from './support.ts';
 const shared: TopicConfig = { ...plain, placement: placed(['g0', 'g1'], 7) };
 const elsewhere = { kind: 'refused', code: 'SEND_ELSEWHERE' } as const;
 
-const offerOf = (id: string): SendRequest => ({ ...sendGroup({ id }), placement: 7, isRedirectable: true });
+const redirectableOf = (id: string): SendRequest => ({
+  ...sendGroup({ id }),
+  placement: 7,
+  isRedirectable: true,
+});
 
 /** Returns the response to a redirectable send, for which the gateway knows other broker groups. */
-function offer(world: World, id: string, change: Partial<SendRequest> = {}): Promise<Outcome<SendResult>> {
-  return world.ask((reply) => send.run(world.session, { ...offerOf(id), ...change }, reply));
+function sendRedirectable(
+  world: World,
+  id: string,
+  change: Partial<SendRequest> = {},
+): Promise<Outcome<SendResult>> {
+  return world.request((reply) => send.run(world.session, { ...redirectableOf(id), ...change }, reply));
 }
 
 /** Commits a message with the given latency. */
 function commitIn(world: World, ms: number): void {
-  const sent = world.issue<SendResult>((reply) => send.run(world.session, offerOf(`in ${ms}`), reply));
+  const sent = world.issue<SendResult>((reply) => send.run(world.session, redirectableOf(`in ${ms}`), reply));
   const entry = world.propose();
   world.nowMs += ms;
   if (entry !== undefined) world.applyTo(entry.index);
@@ -54,11 +62,11 @@ test('a broker group is slow while a send waits for its commit, and for a while 
     avoidance.tick();
     return avoidance.isSlow;
   };
-  const answer = avoidance.timed(() => undefined);
+  const respond = avoidance.timed(() => undefined);
   t.false(isSlowAt(549));
   t.true(isSlowAt(550));
   nowMs = 1800;
-  answer({ kind: 'done', value: null });
+  respond({ kind: 'done', value: null });
   t.true(isSlowAt(6799));
   t.false(isSlowAt(6800));
   avoidance.timed(() => undefined);
@@ -70,54 +78,67 @@ test('a broker group is slow while a send waits for its commit, and for a while 
 test('a retry is routed the same way as the first attempt', async (t) => {
   await using world = await open();
   commitIn(world, 549);
-  t.like(await offer(world, 'a'), { kind: 'done' });
+  t.like(await sendRedirectable(world, 'a'), { kind: 'done' });
   commitIn(world, 550);
-  t.like(await offer(world, 'b'), elsewhere);
-  t.like(await offer(world, 'a'), { kind: 'done' }, 'what is stored here is answered here');
+  t.like(await sendRedirectable(world, 'b'), elsewhere);
+  t.like(await sendRedirectable(world, 'a'), { kind: 'done' }, 'a message stored here is acknowledged here');
   world.nowMs += 2000;
   world.session.tick();
-  t.like(await offer(world, 'c'), { kind: 'done' }, 'the time is over');
-  t.like(await offer(world, 'b'), elsewhere);
-  const asked = world.ask<SendResult>((reply) => queryDuplicate(world.session.sends, offerOf('b'), reply));
-  t.like(await asked, elsewhere, 'a new owner of the slice is told, too');
+  t.like(await sendRedirectable(world, 'c'), { kind: 'done' }, 'the period has expired');
+  t.like(await sendRedirectable(world, 'b'), elsewhere);
+  const lookup = world.request<SendResult>((reply) =>
+    queryDuplicate(world.session.sends, redirectableOf('b'), reply),
+  );
+  t.like(await lookup, elsewhere, 'a new owner of the slice is notified too');
   t.deepEqual(world.store.traffic.elsewhere, { slow: 1, disk: 0, overloaded: 0, repeated: 1 });
-  t.like(await offer(world, 'b', { isRedirectable: false }), { kind: 'done' }, 'nobody else wants it');
-  t.like(await offer(world, 'b'), { kind: 'done' });
+  t.like(
+    await sendRedirectable(world, 'b', { isRedirectable: false }),
+    { kind: 'done' },
+    'no other group accepts it',
+  );
+  t.like(await sendRedirectable(world, 'b'), { kind: 'done' });
 });
 
 test('a queued send is not stored if its retry was redirected', async (t) => {
   await using world = await open();
   const issue = (id: string): readonly Outcome<SendResult>[] =>
-    world.issue<SendResult>((reply) => send.run(world.session, offerOf(id), reply)).outcomes;
+    world.issue<SendResult>((reply) => send.run(world.session, redirectableOf(id), reply)).outcomes;
   issue('first');
   const entry = world.propose();
   const waiting = issue('a');
   world.nowMs += 550;
   world.session.tick();
-  t.like(await offer(world, 'a'), elsewhere);
+  t.like(await sendRedirectable(world, 'a'), elsewhere);
   if (entry !== undefined) world.applyTo(entry.index);
   await world.settle();
   t.like(waiting[0], elsewhere);
-  t.like(await offer(world, 'a', { isRedirectable: false }), { kind: 'done' }, 'nobody else wants it');
+  t.like(
+    await sendRedirectable(world, 'a', { isRedirectable: false }),
+    { kind: 'done' },
+    'no other group accepts it',
+  );
 });
 
-test('a retry is not told that nothing is stored while an earlier attempt waits for the log', async (t) => {
+test('a retry is not reported as not stored while an earlier attempt waits for the log', async (t) => {
   await using world = await open();
   const retry = (id: string): Outcome<SendResult> | undefined =>
-    world.issue<SendResult>((reply) => queryDuplicate(world.session.sends, offerOf(id), reply)).outcomes[0];
-  const waiting = world.issue<SendResult>((reply) => send.run(world.session, offerOf('a'), reply));
+    world.issue<SendResult>((reply) => queryDuplicate(world.session.sends, redirectableOf(id), reply))
+      .outcomes[0];
+  const waiting = world.issue<SendResult>((reply) => send.run(world.session, redirectableOf('a'), reply));
   t.like(retry('a'), { kind: 'refused', code: 'NO_LEADER' });
   t.deepEqual(retry('b'), { kind: 'done', value: { queueIds: [], queueOffsets: [] } });
   await world.settle();
   t.like(waiting.outcomes[0], { kind: 'done' });
-  t.false(world.session.sends.pending.mayHave(offerOf('a')));
-  const asked = world.ask<SendResult>((reply) => queryDuplicate(world.session.sends, offerOf('a'), reply));
-  t.deepEqual(await asked, waiting.outcomes[0]);
+  t.false(world.session.sends.pending.mayHave(redirectableOf('a')));
+  const lookup = world.request<SendResult>((reply) =>
+    queryDuplicate(world.session.sends, redirectableOf('a'), reply),
+  );
+  t.deepEqual(await lookup, waiting.outcomes[0]);
 });
 
 test('a send that is too short to hold a message is refused', async (t) => {
   await using world = await open();
-  t.like(await offer(world, 'a', { records: Buffer.alloc(8), isRedirectable: false }), {
+  t.like(await sendRedirectable(world, 'a', { records: Buffer.alloc(8), isRedirectable: false }), {
     code: 'INVALID_ARGUMENT',
   });
 });
@@ -125,39 +146,39 @@ test('a send that is too short to hold a message is refused', async (t) => {
 test('a redirected send is remembered for one minute and forgotten after two', async (t) => {
   await using world = await open();
   commitIn(world, 550);
-  for (const id of ['a', 'b']) t.like(await offer(world, id), elsewhere);
+  for (const id of ['a', 'b']) t.like(await sendRedirectable(world, id), elsewhere);
   for (let passedMs = 0; passedMs < rememberedMs; passedMs += 1000) {
     world.nowMs += 1000;
     world.session.tick();
   }
-  t.like(await offer(world, 'a'), elsewhere);
+  t.like(await sendRedirectable(world, 'a'), elsewhere);
   world.nowMs += rememberedMs;
   world.session.tick();
-  t.like(await offer(world, 'b'), { kind: 'done' });
-  t.like(await offer(world, 'a'), elsewhere, 'it was repeated a minute ago');
+  t.like(await sendRedirectable(world, 'b'), { kind: 'done' });
+  t.like(await sendRedirectable(world, 'a'), elsewhere, 'it was retried a minute ago');
   for (let minute = 0; minute < 2; minute++) {
     world.nowMs += rememberedMs;
     world.session.tick();
   }
-  t.like(await offer(world, 'a'), { kind: 'done' });
+  t.like(await sendRedirectable(world, 'a'), { kind: 'done' });
 });
 
 test('a new leader starts out accepting sends', async (t) => {
   await using world = await open();
   commitIn(world, 15_000);
-  t.like(await offer(world, 'a'), elsewhere);
+  t.like(await sendRedirectable(world, 'a'), elsewhere);
   world.elect();
-  t.like(await offer(world, 'a'), { kind: 'done' });
+  t.like(await sendRedirectable(world, 'a'), { kind: 'done' });
 });
 
 test('a full disk and a full queue also redirect sends', async (t) => {
   await using world = await open(shared, { maxPendingBytes: 1000 });
   world.session.diskFull = true;
-  t.like(await offer(world, 'a'), elsewhere);
-  t.like(await offer(world, 'a', { isRedirectable: false }), { code: 'DISK_FULL' });
+  t.like(await sendRedirectable(world, 'a'), elsewhere);
+  t.like(await sendRedirectable(world, 'a', { isRedirectable: false }), { code: 'DISK_FULL' });
   world.session.diskFull = false;
   const issue = (id: string): readonly Outcome<SendResult>[] =>
-    world.issue<SendResult>((reply) => send.run(world.session, offerOf(id), reply)).outcomes;
+    world.issue<SendResult>((reply) => send.run(world.session, redirectableOf(id), reply)).outcomes;
   const outcomes = Array.from({ length: 10 }, (_, at) => issue(`m${at}`));
   await world.settle();
   t.like(outcomes[0]?.[0], { kind: 'done' });
@@ -170,10 +191,10 @@ test('a full disk and a full queue also redirect sends', async (t) => {
 test('a send that only this broker group can take is accepted, however slow the group is', async (t) => {
   await using world = await open();
   commitIn(world, 550);
-  t.like(await offer(world, 'a', { isRedirectable: false }), { kind: 'done' });
-  t.like(await offer(world, 'b', { placement: 6 }), { code: 'SLICE_MOVED' });
+  t.like(await sendRedirectable(world, 'a', { isRedirectable: false }), { kind: 'done' });
+  t.like(await sendRedirectable(world, 'b', { placement: 6 }), { code: 'SLICE_MOVED' });
   const fifo: TopicConfig = { ...plain, name: 'fifo', type: 'FIFO' };
   await world.value((reply) => world.session.topics.create(fifo, reply));
   const records = sendGroup({ id: 'c', topic: 'fifo', type: 2, messageGroup: 'm' });
-  t.like(await offer(world, 'c', records), { kind: 'done' });
+  t.like(await sendRedirectable(world, 'c', records), { kind: 'done' });
 });

@@ -8,23 +8,23 @@ const { name } = plain;
 test('a queue accepts messages only at its owner, and only once its previous end is known', async (t) => {
   await using groups = await FifoGroups.open();
   t.is(await groups.send('g0', 'a'), 'done');
-  await groups.tell(['g1']);
+  await groups.announce(['g1']);
   t.is(await groups.send('g0', 'b'), 'SLICE_MOVED');
   t.is(await groups.send('g1', 'b'), 'SLICE_MOVED');
-  t.is(await groups.send('g0', 'a'), 'done', 'a repeat is known');
+  t.is(await groups.send('g0', 'a'), 'done', 'a duplicate is detected');
   const { session } = groups.at('g1');
-  const [question, ...others] = session.barriers.arriving(name);
+  const [query, ...others] = session.barriers.arriving(name);
   t.deepEqual(others, []);
-  t.like(question, { brokerGroup: 'g0', queueIds: [0] });
+  t.like(query, { brokerGroup: 'g0', queueIds: [0] });
   groups.at('g1').elect();
-  t.deepEqual(groups.at('g1').session.barriers.arriving(name), [question], 'a new leader goes on');
+  t.deepEqual(groups.at('g1').session.barriers.arriving(name), [query], 'a new leader continues');
 });
 
 test('a former owner reports nothing before it has ceded the queue', async (t) => {
   await using groups = await FifoGroups.open();
   const { session } = groups.at('g0');
-  const question = { brokerGroup: 'g0', topic: name, version: groups.placement.version + 1, queueIds: [0] };
-  const outcome = await groups.at('g0').ask((reply) => session.barriers.ends(question, reply));
+  const query = { brokerGroup: 'g0', topic: name, version: groups.placement.version + 1, queueIds: [0] };
+  const outcome = await groups.at('g0').request((reply) => session.barriers.ends(query, reply));
   t.like(outcome, { kind: 'refused', code: 'SLICE_MOVED' });
 });
 
@@ -38,12 +38,12 @@ test('no message passes an ordering barrier', async (t) => {
   t.deepEqual(await groups.receive('g1'), []);
   groups.at('g1').elect();
   t.is(held(), 1);
-  t.deepEqual(await groups.receive('g1'), [], 'the next leader asks again');
+  t.deepEqual(await groups.receive('g1'), [], 'the next leader queries again');
   t.deepEqual(await groups.receive('g0'), ['a1']);
   t.deepEqual(await groups.receive('g1'), ['a2']);
   t.is(held(), 0);
   await groups.send('g1', 'a3');
-  t.is(held(), 0, 'the gate is passed');
+  t.is(held(), 0, 'the ordering barrier is passed');
 });
 
 test('barriers carry over two moves, even through an owner that got no message', async (t) => {
@@ -67,7 +67,7 @@ test('retention opens a barrier', async (t) => {
   t.false(barriers()?.isEmpty);
   groups.at('g0').queues.kept.set(`${name}/0`, 1);
   t.deepEqual(await groups.receive('g1'), ['a2']);
-  t.true(barriers()?.isEmpty, 'nobody asks for it any more');
+  t.true(barriers()?.isEmpty, 'it is no longer queried');
 });
 
 test('another queue does not wait', async (t) => {
@@ -107,7 +107,7 @@ test('if queues were added before the move, the new owner also waits for message
   t.deepEqual(await groups.receive('g0'), ['a1']);
   t.deepEqual(await groups.receive('g1'), ['a2']);
   const { topicUpdates } = home.session;
-  t.like(await home.ask((reply) => topicUpdates.update({ name, queues: 3 }, reply)), {
+  t.like(await home.request((reply) => topicUpdates.update({ name, queues: 3 }, reply)), {
     code: 'INVALID_ARGUMENT',
   });
 });
@@ -140,7 +140,7 @@ test('a consumer group that starts over waits again', async (t) => {
   ] as const) {
     const world = groups.at(groupName);
     const reset = { group, topic: name, positions: [{ queueId, queueOffset: 0 }], dryRun: false };
-    await world.ask((reply) => world.session.resets.reset(reset, reply));
+    await world.request((reply) => world.session.resets.reset(reset, reply));
   }
   t.deepEqual(await groups.receive('g1'), []);
   t.deepEqual(await groups.receive('g0'), ['a1']);
@@ -155,7 +155,7 @@ test('the barriers of a permanently lost broker group are open', async (t) => {
   const { session, store } = groups.at('g1');
   t.deepEqual(await groups.receive('g1'), []);
   const record = { name: 'g0', deleted: true, mode: 'open', stamp: { ms: 1, brokerGroup: 'g1' } } as const;
-  await groups.at('g1').ask((reply) => session.brokerGroups.adopt(record, reply));
+  await groups.at('g1').request((reply) => session.brokerGroups.adopt(record, reply));
   t.deepEqual(store.state.brokerGroups.names, []);
   t.deepEqual(await groups.receive('g1'), ['a2']);
 });
@@ -164,7 +164,7 @@ test('barriers survive a restart, from the stored state and from the log', async
   await using groups = await FifoGroups.open(2);
   await groups.send('g0', 'a1', inQueue(0));
   await groups.share('g1');
-  await groups.tell(['g0', 'g1']);
+  await groups.announce(['g0', 'g1']);
   const world = groups.at('g0');
   const before = world.store.state.dump();
   t.is(world.store.state.topics.get(name)?.barriers.arriving.size, 1);
@@ -172,9 +172,9 @@ test('barriers survive a restart, from the stored state and from the log', async
   await using restarted = await world.reopened();
   t.is(restarted.state.dump(), before);
   const other = groups.at('g1');
-  const gated = other.store.state.dump();
+  const withBarrier = other.store.state.dump();
   t.false(other.store.state.topics.get(name)?.barriers.isEmpty);
   await other.store.checkpoint(other.store.appliedIndex);
   await using again = await other.reopened();
-  t.is(again.state.dump(), gated);
+  t.is(again.state.dump(), withBarrier);
 });

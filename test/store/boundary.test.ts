@@ -52,13 +52,13 @@ test('S11 a checkpoint waits for the states at the boundaries below it', async (
   await using world = await busyWorld();
   mkdirSync(`${world.dir}/commitlog`);
   let release = (): void => undefined;
-  const gate = new Promise<void>((resolve) => {
+  const blocker = new Promise<void>((resolve) => {
     release = resolve;
   });
   const disk = {
     ...systemDisk,
     syncDirectoryAsync: async (path: string) => {
-      await gate;
+      await blocker;
       await systemDisk.syncDirectoryAsync(path);
     },
   };
@@ -122,7 +122,7 @@ test('S20 the floor of the replicated state only rises, is stored, and readers l
 test('DISK_FULL refuses messages, while consumers and retention continue', async (t) => {
   await using world = await busyWorld();
   world.session.diskFull = true;
-  const refusal = await world.ask((reply) => world.session.sends.send(sendGroup({ id: 'late' }), reply));
+  const refusal = await world.request((reply) => world.session.sends.send(sendGroup({ id: 'late' }), reply));
   t.like(refusal, { kind: 'refused', code: 'DISK_FULL' });
   t.true(
     (
@@ -133,7 +133,10 @@ test('DISK_FULL refuses messages, while consumers and retention continue', async
   );
   await world.value((reply) => world.session.advanceFloor({ index: 3, position: 300 }, reply));
   world.session.diskFull = false;
-  t.is((await world.ask((reply) => world.session.sends.send(sendGroup({ id: 'late' }), reply))).kind, 'done');
+  t.is(
+    (await world.request((reply) => world.session.sends.send(sendGroup({ id: 'late' }), reply))).kind,
+    'done',
+  );
 });
 
 test('the floor ends the leases of dropped messages, and a group resumes at the floor', async (t) => {

@@ -23,7 +23,10 @@ test('sends beyond the cap on pending bytes are refused, and accepted again afte
   await world.settle();
   t.true(sends.every(({ outcomes }) => outcomes.length === 1));
   t.is(world.session.pendingBytes, 0);
-  t.is((await world.ask((reply) => world.session.sends.send(sendGroup({ id: 'late' }), reply))).kind, 'done');
+  t.is(
+    (await world.request((reply) => world.session.sends.send(sendGroup({ id: 'late' }), reply))).kind,
+    'done',
+  );
 });
 
 test('a group at its lease cap gets only redeliveries, or a refusal if there are none', async (t) => {
@@ -33,7 +36,7 @@ test('a group at its lease cap gets only redeliveries, or a refusal if there are
     world.session.sends.send(sendGroup(...[1, 2, 3, 4, 5].map((i) => ({ id: `m${i}` }))), reply),
   );
   const receive = () =>
-    world.ask<readonly Delivery[]>((reply) =>
+    world.request<readonly Delivery[]>((reply) =>
       world.session.receives.receive(receiveRequest({ pollMs: 1_000 }), reply),
     );
   const first = await receive();
@@ -74,7 +77,7 @@ test('a recreated topic continues its offsets, and old ids are not duplicates', 
   await world.value((reply) => world.session.topics.create(single, reply));
   await world.value((reply) => world.session.sends.send(sendGroup({ id: 'a' }), reply));
   await world.value((reply) => world.session.topics.delete(single.name, reply));
-  t.like(await world.ask((reply) => world.session.sends.send(sendGroup({ id: 'b' }), reply)), {
+  t.like(await world.request((reply) => world.session.sends.send(sendGroup({ id: 'b' }), reply)), {
     code: 'TOPIC_NOT_FOUND',
   });
   await world.value((reply) => world.session.topics.create(single, reply));
@@ -96,7 +99,7 @@ test('messages of one message group share a queue; a wrong type is refused', asy
     for (const queueId of sent.queueIds) queues.add(queueId);
   }
   t.is(queues.size, 1);
-  t.like(await world.ask((reply) => world.session.sends.send(sendGroup({ id: 'n' }), reply)), {
+  t.like(await world.request((reply) => world.session.sends.send(sendGroup({ id: 'n' }), reply)), {
     code: 'TOPIC_TYPE_MISMATCH',
   });
 });
@@ -181,11 +184,11 @@ test.serial('cost of a message on the leader (printed, not asserted)', async (t)
     records: Buffer.concat(Array.from({ length: 32 }, (__, i) => message({ id: `${g}.${i}`, body }))),
     count: 32,
   }));
-  let answers = 0;
+  let responseCount = 0;
   let spent = 0;
   for (const group of groups) {
     const start = performance.now();
-    world.session.sends.send(group, () => (answers += 1));
+    world.session.sends.send(group, () => (responseCount += 1));
     const draft = world.session.gather(1 << 20);
     spent += performance.now() - start;
     if (draft === undefined) continue;
@@ -196,14 +199,14 @@ test.serial('cost of a message on the leader (printed, not asserted)', async (t)
     world.session.applied(batch.index);
     spent += performance.now() - resumed;
   }
-  t.is(answers, groups.length);
+  t.is(responseCount, groups.length);
   t.log(`${((spent * 1000) / (groups.length * 32)).toFixed(2)} us per message for send and apply`);
 });
 
 test('a topic whose folder name would be too long is refused, because it could never be flushed', async (t) => {
   await using world = await World.open();
   const create = (name: string) =>
-    world.ask((reply) => world.session.topics.create({ ...single, name }, reply));
+    world.request((reply) => world.session.topics.create({ ...single, name }, reply));
   t.is((await create('%'.repeat(85))).kind, 'done');
   t.like(await create('%'.repeat(86)), { kind: 'refused', code: 'INVALID_ARGUMENT' });
   t.is((await create('|'.repeat(85))).kind, 'done');

@@ -64,7 +64,7 @@ test('every accepted message fits an entry as a dead letter, and several fit whe
   t.is(request('a', most).records.length, most);
   for (const id of ['a', 'b', 'c'])
     await world.value((reply) => world.session.sends.send(request(id, most), reply));
-  t.like(await world.ask((reply) => world.session.sends.send(request('d', most + 1), reply)), {
+  t.like(await world.request((reply) => world.session.sends.send(request('d', most + 1), reply)), {
     code: 'LIMIT_EXCEEDED',
   });
   for (const { handle } of [...(await take(world, { group })), ...(await take(world, { group }))]) {
@@ -117,7 +117,7 @@ test('messages that a receive found in an earlier incarnation of a topic are not
   world.log.gate = new Promise((resolve) => {
     release = resolve;
   });
-  const answer = world.issue<readonly Delivery[]>((reply) =>
+  const response = world.issue<readonly Delivery[]>((reply) =>
     world.session.receives.receive(receiveRequest(), reply),
   );
   await world.settle();
@@ -125,7 +125,7 @@ test('messages that a receive found in an earlier incarnation of a topic are not
   await world.value((reply) => world.session.topics.create({ ...plain, queues: 1 }, reply));
   release();
   await world.settle();
-  const [outcome] = answer.outcomes;
+  const [outcome] = response.outcomes;
   t.deepEqual(outcome?.kind === 'done' ? bodies(outcome.value) : outcome, []);
   t.is(world.store.state.topics.get(plain.name)?.progress('workers', 0)?.leases.size ?? 0, 0);
 });
@@ -140,7 +140,7 @@ test('messages of an earlier incarnation are not delivered from a queue that the
   world.log.gate = new Promise((resolve) => {
     release = resolve;
   });
-  const answer = world.issue<readonly Delivery[]>((reply) =>
+  const response = world.issue<readonly Delivery[]>((reply) =>
     world.session.receives.receive(receiveRequest(), reply),
   );
   await world.settle();
@@ -148,7 +148,7 @@ test('messages of an earlier incarnation are not delivered from a queue that the
   await world.value((reply) => world.session.topics.create({ ...plain, queues: 2 }, reply));
   release();
   await world.settle();
-  t.like(answer.outcomes, [{ kind: 'done', value: [] }]);
+  t.like(response.outcomes, [{ kind: 'done', value: [] }]);
   t.is(world.store.state.topics.get(plain.name)?.progress('workers', 1)?.leases.size ?? 0, 0);
 });
 
@@ -162,12 +162,12 @@ test('a group that is deleted while a receive is in flight starts over', async (
   await passTime(world, 120_000);
   const change = { kind: 'delete', group: 'workers' } as const;
   const deleted = world.issue<unknown>((reply) => world.session.consumerGroups.change(change, reply));
-  const answer = world.issue<readonly Delivery[]>((reply) =>
+  const response = world.issue<readonly Delivery[]>((reply) =>
     world.session.receives.receive(receiveRequest({ batchSize: 1 }), reply),
   );
   await world.settle();
   t.like(deleted.outcomes, [{ kind: 'done' }]);
-  t.like(answer.outcomes, [{ kind: 'done', value: [] }]);
+  t.like(response.outcomes, [{ kind: 'done', value: [] }]);
   t.deepEqual(bodies(await take(world)), ['a', 'b']);
 });
 

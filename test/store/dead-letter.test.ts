@@ -46,7 +46,7 @@ const idsOf = (deliveries: readonly Delivery[]): string[] =>
 
 function give(world: World, delivery: Delivery | undefined): Promise<Outcome<null>> {
   const handle = delivery?.handle ?? '';
-  return world.ask((reply) =>
+  return world.request((reply) =>
     world.session.deadLetters.giveUp({ group, topic: ordered.name, handle, attempts: 0 }, reply),
   );
 }
@@ -65,7 +65,7 @@ test('a dead letter is the message as it was sent, with its origin, and readable
   const [m0] = await receive(world);
   await give(world, m0);
   const [letter] = await deadLetters(world);
-  if (letter === undefined || m0 === undefined) return t.fail('no letter');
+  if (letter === undefined || m0 === undefined) return t.fail('no dead letter');
   const decode = (delivery: Delivery): Record<string, unknown> =>
     Message.toObject(Message.decode(spliceMessage(delivery, 'host:1')), { longs: Number, enums: String });
   const [before, after] = [decode(m0), decode(letter)];
@@ -186,7 +186,7 @@ test('what a redrive sends back is byte for byte what the producer sent', async 
   const step = { topic: letters, queueId: 0, from: 0, until: 1, max: 1, to: '', dryRun: false };
   t.like(await world.value((reply) => world.session.redrives.redrive(step, reply)), { moved: 1, skipped: 0 });
   const [back] = await receive(world);
-  if (back === undefined || m0 === undefined) return t.fail('nothing came back');
+  if (back === undefined || m0 === undefined) return t.fail('nothing was redelivered');
   t.deepEqual(messageView.message(back.record, 0), messageView.message(m0.record, 0));
   t.is(messageView.messageId(back.record, 0), 'm0');
   return t.notDeepEqual(messageView.idHash(back.record, 0), messageView.idHash(m0.record, 0));

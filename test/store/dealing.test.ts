@@ -21,12 +21,7 @@ interface Facts {
   readonly young?: readonly string[];
 }
 
-function situation({
-  groups = ['g0', 'g1', 'g2'],
-  closed = [],
-  away = [],
-  young = [],
-}: Facts = {}): Situation {
+function setup({ groups = ['g0', 'g1', 'g2'], closed = [], away = [], young = [] }: Facts = {}): Situation {
   const ready = groups.filter((group) => !closed.includes(group) && !away.includes(group));
   return {
     isClosed: (group) => closed.includes(group),
@@ -43,7 +38,7 @@ function shared(goal: readonly string[], groups: readonly string[]): TopicConfig
 
 /** Returns the groups that would get new messages, or undefined if nothing changes. */
 function ownersIn(config: TopicConfig, facts: Facts, home = 'g0'): readonly string[] | undefined {
-  const next = nextPlacement(config, home, situation(facts), 7);
+  const next = nextPlacement(config, home, setup(facts), 7);
   return next && ownersOf(next).toSorted();
 }
 
@@ -52,7 +47,7 @@ function after(
   facts: Facts,
   home = 'g0',
 ): TopicConfig & { readonly placement: Placement } {
-  const placement = nextPlacement(config, home, situation(facts), 7);
+  const placement = nextPlacement(config, home, setup(facts), 7);
   if (placement === undefined) throw new Error('nothing changes');
   return { ...config, placement: settled(placement) };
 }
@@ -64,8 +59,8 @@ test('a topic does not move while no broker group is drained', (t) => {
     shared(['g0', 'g1'], ['g0', 'g1']),
     shared(['2'], ['g0', 'g1']),
   ])
-    t.is(nextPlacement(config, 'g0', situation(), 7), undefined);
-  t.is(nextPlacement(shared(['all'], ['g0', 'g1', 'g2']), 'g0', situation(), 7), undefined);
+    t.is(nextPlacement(config, 'g0', setup(), 7), undefined);
+  t.is(nextPlacement(shared(['all'], ['g0', 'g1', 'g2']), 'g0', setup(), 7), undefined);
 });
 
 test('a drained broker group gives away its slices and no others, and gets them back', (t) => {
@@ -86,7 +81,7 @@ test('the home moves off a drained broker group, and the new home coordinates fr
   const drained = after(plain, { closed: ['g0'], groups: ['g0', 'g1'] });
   t.is(homeOf(drained.placement), 'g1');
   t.deepEqual(ownersOf(drained.placement), ['g1']);
-  t.is(nextPlacement(drained, 'g0', situation(), 9), undefined, 'it is not at home here any more');
+  t.is(nextPlacement(drained, 'g0', setup(), 9), undefined, 'this group is no longer its home');
   const back = after(drained, { groups: ['g0', 'g1'] }, 'g1');
   t.deepEqual([ownersOf(back.placement), homeOf(back.placement)], [['g0'], 'g1']);
   const idle = { ...plain, placement: settled(spread(placed(['g0', 'g1'], 1), ['g1'], 2)) };
@@ -135,7 +130,7 @@ test('nothing moves while a broker group of the topic is down, or during the coo
   t.is(ownersIn(config, { away: ['g1'] }), undefined, 'an outage moves nothing');
   t.is(ownersIn(config, { away: ['g2'], closed: ['g1'] }), undefined);
   t.is(ownersIn(config, { away: ['g1'], closed: ['g1'] }), undefined);
-  const moving = nextPlacement(config, 'g0', situation({ closed: ['g1'] }), 7);
+  const moving = nextPlacement(config, 'g0', setup({ closed: ['g1'] }), 7);
   t.is(ownersIn({ ...config, ...(moving && { placement: moving }) }, {}), undefined);
 });
 

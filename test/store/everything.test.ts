@@ -102,7 +102,7 @@ const anyStep = fc.oneof(
   {
     weight: 1,
     arbitrary: fc.record({
-      kind: fc.constant('hear' as const),
+      kind: fc.constant('groupRecord' as const),
       brokerGroup: fc.constantFrom('g1', 'g2'),
       deleted: fc.boolean(),
       mode: fc.constantFrom(...brokerGroupModes),
@@ -143,15 +143,15 @@ const lettersOf = (at: number): string => ['%DLQ%workers', '%DLQ%late', 'shop%%D
 const hashOf = (id: string, name: string): Buffer => messageView.idHash(message({ id, topic: name }), 0);
 
 /** Simulates clients that use all features at once. */
-class Everybody {
+class MixedClients {
   readonly world: World;
   readonly held: { readonly group: string; readonly topic: string; readonly handle: string }[] = [];
   readonly checks: TransactionCheck[] = [];
   readonly images: { readonly index: number; readonly image: Buffer }[] = [];
   /** Half and delayed messages, oldest first. */
   readonly waiting: { readonly name: string; readonly id: string }[] = [];
-  asked = 0;
-  answered = 0;
+  requests = 0;
+  responses = 0;
 
   constructor(world: World) {
     this.world = world;
@@ -159,9 +159,9 @@ class Everybody {
 
   /** A reply callback that is counted. */
   reply<T>(then: (value: T) => void = () => undefined): Reply<T> {
-    this.asked += 1;
+    this.requests += 1;
     return (outcome) => {
-      this.answered += 1;
+      this.responses += 1;
       if (outcome.kind === 'done') then(outcome.value);
     };
   }
@@ -235,7 +235,7 @@ class Everybody {
       const { queues, unconsumed, permission } = step;
       session.topicUpdates.update({ name: nameOf(step.topic), queues, unconsumed, permission }, this.reply());
     } else if ('exists' in step) this.#user(step);
-    else if ('brokerGroup' in step) this.#hear(step);
+    else if ('brokerGroup' in step) this.#applyGroupRecord(step);
     else if ('attempts' in step)
       this.#set(groupOf(step.group), { ...defaultGroupSettings, maxAttempts: step.attempts });
     else if ('group' in step)
@@ -253,7 +253,7 @@ class Everybody {
     this.world.session.access.change(change, this.reply());
   }
 
-  #hear({ brokerGroup: name, deleted, mode }: Of<'hear'>): void {
+  #applyGroupRecord({ brokerGroup: name, deleted, mode }: Of<'groupRecord'>): void {
     const stamp = { ms: this.world.nowMs, brokerGroup: 'g9' };
     this.world.session.brokerGroups.adopt(
       { name, deleted, mode: deleted ? 'open' : mode, stamp },
@@ -309,14 +309,20 @@ class Everybody {
     const { log, session } = this.world;
     const batch = log.batches[Math.floor(log.batches.length / 2)];
     if (batch === undefined) return;
-    session.storePendingAgain(batch.offset, this.#carried(batch));
-    this.asked += 1;
+    session.storePendingAgain(batch.offset, this.#rewriteCallback(batch));
+    this.requests += 1;
   }
 
-  #carried({ index, offset }: { readonly index: number; readonly offset: number }): (done: boolean) => void {
+  #rewriteCallback({
+    index,
+    offset,
+  }: {
+    readonly index: number;
+    readonly offset: number;
+  }): (done: boolean) => void {
     const { session } = this.world;
     return (done) => {
-      this.answered += 1;
+      this.responses += 1;
       if (done) session.advanceFloor({ index: index - 1, position: offset }, this.reply());
     };
   }
@@ -335,13 +341,12 @@ class Everybody {
 }
 
 /** Checks that a replica reaches the same state whether it starts from an image or from an empty state. */
-function checkReplicas({ world, images }: Everybody): void {
+function checkReplicas({ world, images }: MixedClients): void {
   for (const { index, image } of [...images, { index: 0, image: undefined }]) {
     const replica = new ReplicatedState(new NoQueues(), world.store.limits.dedupWindow);
     if (image !== undefined) decodeImage(image, replica);
     for (const batch of world.log.batches.slice(index)) replica.apply(batch);
-    if (replica.dump() !== world.store.state.dump())
-      throw new Error(`the replica from ${index} on is another one`);
+    if (replica.dump() !== world.store.state.dump()) throw new Error(`the replica from ${index} on differs`);
   }
 }
 
@@ -367,15 +372,15 @@ test('all features together: every way of building the state gives the same resu
         maxTransactionAgeMs: 60_000,
         dedupWindow: 32,
       });
-      const everybody = new Everybody(world);
-      await everybody.begin();
-      for (const one of steps) await everybody.run(one);
-      await everybody.settle();
+      const clients = new MixedClients(world);
+      await clients.begin();
+      for (const one of steps) await clients.run(one);
+      await clients.settle();
       const { state } = world.store;
-      checkReplicas(everybody);
-      await everybody.finish();
-      if (everybody.asked !== everybody.answered)
-        throw new Error(`${everybody.answered} answers to ${everybody.asked} requests`);
+      checkReplicas(clients);
+      await clients.finish();
+      if (clients.requests !== clients.responses)
+        throw new Error(`${clients.responses} responses to ${clients.requests} requests`);
       if (world.session.pendingBytes !== 0)
         throw new Error(`${world.session.pendingBytes} bytes are pending`);
       if (state.delays.size + state.transactions.messages.size > 0)
@@ -383,7 +388,7 @@ test('all features together: every way of building the state gives the same resu
       checkLeases(world);
       const last = state.dump();
       const reopened = await world.reopened();
-      if (reopened.state.dump() !== last) throw new Error('the state from the checkpoint is another one');
+      if (reopened.state.dump() !== last) throw new Error('the state from the checkpoint differs');
     }),
     { seed, numRuns: 60, endOnFailure: true },
   );

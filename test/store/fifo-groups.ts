@@ -52,14 +52,14 @@ export class FifoGroups implements AsyncDisposable {
 
   /** Shares the queues among these broker groups, and lets them take what they get. */
   async share(...wanted: readonly string[]): Promise<void> {
-    await this.tell(wanted);
+    await this.announce(wanted);
     await this.finish();
   }
 
   /** The home adds queues to the topic, and the other groups are notified. */
   async grow(queues: number, homeName = 'g0'): Promise<Outcome<TopicConfig>> {
     const home = this.at(homeName);
-    const outcome = await home.ask<TopicConfig>((reply) =>
+    const outcome = await home.request<TopicConfig>((reply) =>
       home.session.placements.grow({ name, queues }, reply),
     );
     if (outcome.kind !== 'done' || outcome.value.placement === undefined) return outcome;
@@ -73,19 +73,19 @@ export class FifoGroups implements AsyncDisposable {
   /** Lets the broker groups take the queues that they get, and ends the move. */
   async finish(): Promise<void> {
     for (const [groupName, world] of this.#worlds) {
-      for (const question of world.session.barriers.arriving(name)) {
-        const former = this.at(question.brokerGroup);
+      for (const query of world.session.barriers.arriving(name)) {
+        const former = this.at(query.brokerGroup);
         const ends = await former.value<readonly (readonly QueueEnd[])[]>((reply) =>
-          former.session.barriers.ends(question, reply),
+          former.session.barriers.ends(query, reply),
         );
-        await world.value((reply) => world.session.barriers.take(question, ends, reply));
+        await world.value((reply) => world.session.barriers.take(query, ends, reply));
       }
       if (this.placement.groups.includes(groupName)) await this.#place(world, settled(this.placement));
     }
     this.placement = settled(this.placement);
   }
 
-  async tell(wanted: readonly string[]): Promise<void> {
+  async announce(wanted: readonly string[]): Promise<void> {
     const { version } = this.placement;
     this.placement = spread(this.placement, wanted, version + 1, this.queues);
     for (const groupName of this.placement.groups) await this.#place(this.at(groupName), this.placement);
@@ -93,13 +93,13 @@ export class FifoGroups implements AsyncDisposable {
 
   async #place(world: World, placement: Placement): Promise<void> {
     const topic = { config: this.#config(placement), consumers: [group] };
-    await world.ask((reply) => world.session.placements.take(topic, reply));
+    await world.request((reply) => world.session.placements.take(topic, reply));
   }
 
   async send(groupName: string, id: string, messageGroup = 'a'): Promise<string> {
     const world = this.at(groupName);
     const request = { ...sendGroup({ id, type: 2, messageGroup }), placement: this.placement.version };
-    const outcome = await world.ask<SendResult>((reply) => world.session.sends.send(request, reply));
+    const outcome = await world.request<SendResult>((reply) => world.session.sends.send(request, reply));
     return outcome.kind === 'done' ? 'done' : outcome.kind === 'refused' ? outcome.code : 'unknown';
   }
 
@@ -107,7 +107,7 @@ export class FifoGroups implements AsyncDisposable {
   async receive(groupName: string): Promise<readonly string[]> {
     const early = await this.#receive(groupName);
     if (early.length > 0) return early;
-    await this.#askGates(groupName);
+    await this.#pollBarriers(groupName);
     return this.#receive(groupName);
   }
 
@@ -117,18 +117,18 @@ export class FifoGroups implements AsyncDisposable {
       world.session.receives.receive(receiveRequest({ group }), reply),
     );
     const entries = deliveries.map(({ handle }) => ({ handle, messageId: '' }));
-    await world.ask((reply) => world.session.acks.ack({ group, topic: name, entries }, reply));
+    await world.request((reply) => world.session.acks.ack({ group, topic: name, entries }, reply));
     return deliveries.map(({ record }) => bodyOf(record));
   }
 
-  async #askGates(groupName: string): Promise<void> {
+  async #pollBarriers(groupName: string): Promise<void> {
     const { session } = this.at(groupName);
-    for (const question of session.barriers.queries(name, group)) {
-      const former = this.at(question.brokerGroup);
-      const answers = await former.value<readonly BarrierResponse[]>((reply) =>
-        former.session.barriers.passed(question, reply),
+    for (const query of session.barriers.queries(name, group)) {
+      const former = this.at(query.brokerGroup);
+      const responses = await former.value<readonly BarrierResponse[]>((reply) =>
+        former.session.barriers.passed(query, reply),
       );
-      session.barriers.recordResponses(question, answers);
+      session.barriers.recordResponses(query, responses);
     }
     await this.at(groupName).settle();
   }

@@ -50,14 +50,14 @@ test('a new queue waits for earlier messages of its message groups in the old on
   await groups.send('g1', 'other 1', other);
   await groups.grow(4);
   t.is(await groups.send('g0', 'moves 2', moves), 'SLICE_MOVED', 'the new queue has yet to begin');
-  t.is(await groups.send('g0', 'moves 1', moves), 'done', 'a repeat is known');
+  t.is(await groups.send('g0', 'moves 1', moves), 'done', 'a duplicate is detected');
   await groups.finish();
   t.is(await groups.send('g0', 'moves 2', moves), 'done');
   await groups.send('g0', 'stays 1', stays);
   await groups.send('g1', 'also moves 1', alsoMoves);
   await groups.send('g1', 'other 2', other);
   t.deepEqual(await groups.receive('g1'), ['other 1', 'other 2']);
-  t.deepEqual(await groups.receive('g1'), ['also moves 1'], 'nobody has read anything of g0');
+  t.deepEqual(await groups.receive('g1'), ['also moves 1'], 'no consumer has read from g0');
   groups.at('g0').elect();
   t.deepEqual((await groups.receive('g0')).toSorted(), ['moves 1', 'stays 1']);
   t.deepEqual(await groups.receive('g0'), ['moves 2']);
@@ -105,7 +105,7 @@ test('an invalid or premature growth is refused', async (t) => {
   t.regex(await refusal(4, 'g1'), /CHANGE_PENDING .*moved to broker group g0/);
   t.like(await groups.grow(2), { kind: 'done', value: { queues: 2 } });
   await groups.grow(4);
-  t.like(await groups.grow(8), { code: 'CHANGE_PENDING' }, 'the last change is not over');
+  t.like(await groups.grow(8), { code: 'CHANGE_PENDING' }, 'the last change is still in progress');
 });
 
 test('a new queue accepts nothing until the placement that creates it is in the log', async (t) => {

@@ -59,7 +59,7 @@ class Model {
   readonly #sent = new Map<string, number>();
   readonly #acked = new Set<string>();
   /** Acknowledgements with a missing or uncertain response. A message that may not exist also counts as 1. */
-  readonly #asked = new Map<string, number>();
+  readonly #requested = new Map<string, number>();
   readonly #attempts = new Map<string, number>();
   readonly #held: Delivery[] = [];
   delivered = 0;
@@ -109,7 +109,7 @@ class Model {
     });
     this.world.session.sends.send(sendGroup(...specs), (outcome) => {
       // The message may never arrive, in which case nothing waits for it.
-      if (outcome.kind !== 'done') for (const { id } of specs) this.#asked.set(id, 1);
+      if (outcome.kind !== 'done') for (const { id } of specs) this.#requested.set(id, 1);
     });
   }
 
@@ -130,7 +130,7 @@ class Model {
   }
 
   /** Reads the dead letters that were added since the last call. */
-  #readLetters(): void {
+  #readDeadLetters(): void {
     const { store, queues, log } = this.world;
     const end = store.state.topics.get(letters)?.maxOffset(0) ?? 0;
     const units = queues.units(letters, 0, this.#dead.size, end - this.#dead.size);
@@ -148,14 +148,14 @@ class Model {
 
   /** Checks that no acknowledged message is also a dead letter. */
   checkLetters(): void {
-    this.#readLetters();
+    this.#readDeadLetters();
     for (const id of this.#dead)
       if (this.#acked.has(id)) throw new Error(`acknowledged ${id} is a dead letter`);
   }
 
   check(deliveries: readonly Delivery[]): void {
     const shown = new Set<string>();
-    this.#readLetters();
+    this.#readDeadLetters();
     for (const delivery of deliveries) {
       const id = bodyOf(delivery.record);
       const group = id.slice(0, 1);
@@ -163,10 +163,10 @@ class Model {
         const earlier = `${group}${number}`;
         if (!this.#maybeAcked(earlier) && !shown.has(earlier)) throw new Error(`${id} overtook ${earlier}`);
       }
-      if (this.#acked.has(id)) throw new Error(`acknowledged ${id} came back`);
-      if (shown.has(id)) throw new Error(`${id} twice in one answer`);
+      if (this.#acked.has(id)) throw new Error(`acknowledged ${id} was redelivered`);
+      if (shown.has(id)) throw new Error(`${id} twice in one response`);
       const attempts = this.#attempts.get(id) ?? 0;
-      if (this.#dead.has(id)) throw new Error(`the dead letter ${id} came back`);
+      if (this.#dead.has(id)) throw new Error(`the dead letter ${id} was redelivered`);
       if (delivery.attempt < Math.max(1, attempts) || delivery.attempt > this.#maxAttempts)
         throw new Error(`attempt ${delivery.attempt} of ${id}`);
       this.#attempts.set(id, delivery.attempt);
@@ -177,17 +177,17 @@ class Model {
   }
 
   #maybeAcked(id: string): boolean {
-    return this.#acked.has(id) || this.#dead.has(id) || (this.#asked.get(id) ?? 0) > 0;
+    return this.#acked.has(id) || this.#dead.has(id) || (this.#requested.get(id) ?? 0) > 0;
   }
 
   ack(delivery: Delivery | undefined): void {
     if (delivery === undefined) return;
     const id = bodyOf(delivery.record);
-    this.#asked.set(id, (this.#asked.get(id) ?? 0) + 1);
+    this.#requested.set(id, (this.#requested.get(id) ?? 0) + 1);
     const entries = [{ handle: delivery.handle, messageId: id }];
     this.world.session.acks.ack({ group: 'workers', topic: ordered.name, entries }, (outcome) => {
-      const isSure = outcome.kind !== 'unknown';
-      if (isSure) this.#asked.set(id, (this.#asked.get(id) ?? 1) - 1);
+      const isKnown = outcome.kind !== 'unknown';
+      if (isKnown) this.#requested.set(id, (this.#requested.get(id) ?? 1) - 1);
       if (outcome.kind === 'done' && outcome.value[0] === 'ok') this.#acked.add(id);
     });
   }
@@ -204,7 +204,7 @@ class Model {
   }
 
   /** When attempts are limited, every second message always fails. */
-  #isHopeless({ record }: Delivery): boolean {
+  #alwaysFails({ record }: Delivery): boolean {
     return this.#maxAttempts === 2 && Number(bodyOf(record).slice(1)) % 2 === 0;
   }
 
@@ -221,7 +221,8 @@ class Model {
         const id = bodyOf(record);
         const group = id.slice(0, 1);
         const number = Number(id.slice(1));
-        if (number < (next.get(group) ?? 0)) throw new Error(`${id} came late to a new consumer group`);
+        if (number < (next.get(group) ?? 0))
+          throw new Error(`${id} was delivered late to a new consumer group`);
         next.set(group, number + 1);
         const entries = [{ handle, messageId: id }];
         world.session.acks.ack({ group: 'auditors', topic: ordered.name, entries }, () => undefined);
@@ -230,7 +231,7 @@ class Model {
       idle = deliveries.length === 0 ? idle + 1 : 0;
     }
     for (const [group, count] of this.#sent)
-      if (!this.#asked.has(`${group}${count - 1}`) && next.get(group) !== count)
+      if (!this.#requested.has(`${group}${count - 1}`) && next.get(group) !== count)
         throw new Error(`a new consumer group misses messages of ${group}`);
   }
 
@@ -245,13 +246,13 @@ class Model {
         world.session.receives.receive(receiveRequest(), reply),
       );
       this.check(deliveries);
-      for (const delivery of deliveries) if (!this.#isHopeless(delivery)) this.ack(delivery);
+      for (const delivery of deliveries) if (!this.#alwaysFails(delivery)) this.ack(delivery);
       await world.settle();
       idle = deliveries.length === 0 ? idle + 1 : 0;
     }
     for (const [group, count] of this.#sent)
       for (let number = 0; number < count; number += 1)
-        if (!this.#maybeAcked(`${group}${number}`)) throw new Error(`${group}${number} never came`);
+        if (!this.#maybeAcked(`${group}${number}`)) throw new Error(`${group}${number} was never delivered`);
   }
 }
 
@@ -299,10 +300,10 @@ async function sameElsewhere(world: World): Promise<void> {
   const live = world.store.state.dump();
   await using other = await World.open();
   for (const batch of world.log.batches.slice(other.store.appliedIndex)) other.store.apply(batch);
-  if (other.store.state.dump() !== live) throw new Error('a replay makes another state');
+  if (other.store.state.dump() !== live) throw new Error('a replay produces a different state');
   const waiting = waitingOf(world.store.state);
   await using restarted = await world.reopened();
-  if (restarted.state.dump() !== live) throw new Error('a restart makes another state');
+  if (restarted.state.dump() !== live) throw new Error('a restart produces a different state');
   if (waitingOf(restarted.state) !== waiting) throw new Error('a restart counts others as waiting');
 }
 

@@ -142,10 +142,10 @@ test('a retry gets the messages of an attempt that was still in flight when it a
     world.issue<readonly Delivery[]>((reply) => world.session.receives.receive(request, reply)),
   );
   await world.settle();
-  const answers = both.flatMap(({ outcomes }) =>
+  const responses = both.flatMap(({ outcomes }) =>
     outcomes.map((outcome) => (outcome.kind === 'done' ? idsOf(outcome.value) : [])),
   );
-  t.deepEqual(answers, [
+  t.deepEqual(responses, [
     ['a0', 'a1'],
     ['a0', 'a1'],
   ]);
@@ -195,13 +195,13 @@ test('a retry gets the messages leased to its attempt after that attempt was can
   await using world = await open(['a0', 'b0']);
   const request = receiveRequest({ attemptId: 'x', pollMs: 1_000 });
   const giveUp = world.session.receives.receive(request, () => undefined);
-  const repeat = world.issue<readonly Delivery[]>((reply) => world.session.receives.receive(request, reply));
+  const retry = world.issue<readonly Delivery[]>((reply) => world.session.receives.receive(request, reply));
   await new Promise((resolve) => setImmediate(resolve));
-  t.not(world.propose(), undefined, 'the lease is on its way');
+  t.not(world.propose(), undefined, 'the lease is in flight');
   giveUp();
   world.applyTo(world.log.last);
   await world.settle();
-  const again = repeat.outcomes.flatMap((outcome) => (outcome.kind === 'done' ? outcome.value : []));
+  const again = retry.outcomes.flatMap((outcome) => (outcome.kind === 'done' ? outcome.value : []));
   t.deepEqual(idsOf(again), ['a0', 'b0']);
   t.deepEqual(attemptsOf(again), [1, 1]);
   t.deepEqual(idsOf(await receive(world, { clientId: 'c2' })), []);

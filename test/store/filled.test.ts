@@ -40,7 +40,7 @@ test('a receive is filled from several queues, in one entry of the log', async (
     Array.from({ length: 49 }, () => 'ok'),
   );
   world.nowMs += 10_000;
-  t.is((await receive(world)).length, 1, 'only the first one comes again');
+  t.is((await receive(world)).length, 1, 'only the first message is redelivered');
 });
 
 test('redeliveries also fill a receive', async (t) => {

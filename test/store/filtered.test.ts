@@ -54,7 +54,7 @@ test('messages for which the condition is false or unknown count as consumed, al
   t.deepEqual(await receive(world, { filter }), []);
   t.is(await committed(world), 6);
   world.elect();
-  t.deepEqual(await receive(world), [], 'what was skipped does not come back under another filter');
+  t.deepEqual(await receive(world), [], 'skipped messages are not delivered under another filter');
   await send(world, [{ id: 'g', properties: { price: '30', region: 'eu' } }]);
   t.deepEqual(bodies(await receive(world, { filter })), ['g']);
 });
@@ -97,7 +97,7 @@ async function progressOf(world: World, filter: FilterExpression): Promise<numbe
   }
   assert(parked.outcomes.length === 0, 'nothing is found');
   const [beginning, ...moved] = offsets;
-  assert(beginning === 0, 'the group begins before it looks at anything');
+  assert(beginning === 0, "the group's start offsets are set before its first read");
   return moved;
 }
 
@@ -136,7 +136,7 @@ test('a filter that reads large records saves its progress', async (t) => {
 
 test('a leader refuses a filter that it cannot compile', async (t) => {
   await using world = await open();
-  const outcome = await world.ask<readonly Delivery[]>((reply) =>
+  const outcome = await world.request<readonly Delivery[]>((reply) =>
     world.session.receives.receive(receiveRequest({ filter: sql('price >') }), reply),
   );
   t.like(outcome, { kind: 'refused', code: 'INVALID_ARGUMENT' });
@@ -176,7 +176,7 @@ test('clients of one consumer group with different filters are reported, once, w
     { topic: 'orders', filter: "sql TAGS = 'a'", clientId: 'c3' },
   ]);
   await poll('c3', tags('a || b'));
-  t.is(world.session.conflicts, 0, 'the one that differed changed its mind');
+  t.is(world.session.conflicts, 0, 'the client with the different filter changed it');
   t.is(conflicts.length, 1);
 });
 
@@ -194,7 +194,7 @@ test('filters of disconnected clients cause no conflict', async (t) => {
   world.nowMs += 50_000;
   world.session.clientAlive('new');
   world.nowMs += 20_000;
-  t.is(world.session.conflicts, 0, 'the other was not heard for a minute');
+  t.is(world.session.conflicts, 0, 'the other client was silent for a minute');
   await receive(world, { clientId: 'next', filter: tags('b') });
   t.is(conflicts.length, 1);
 });

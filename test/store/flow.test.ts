@@ -13,7 +13,7 @@ async function worldWith(limits: object, ...topics: TopicConfig[]): Promise<Worl
 let sent = 0;
 
 function send(world: World, count = 1, body = 'x', topic = plain.name): Promise<Outcome<SendResult>> {
-  return world.ask((reply) => world.session.sends.send(messages(count, body, topic), reply));
+  return world.request((reply) => world.session.sends.send(messages(count, body, topic), reply));
 }
 
 function messages(count: number, body: string, topic: string): ReturnType<typeof sendGroup> {

@@ -27,7 +27,7 @@ async function open(): Promise<World> {
   return world;
 }
 const change = (world: World, wanted: GroupChange) =>
-  world.ask<unknown>((reply) => world.session.consumerGroups.change(wanted, reply));
+  world.request<unknown>((reply) => world.session.consumerGroups.change(wanted, reply));
 const set = (world: World, group: string, settings: GroupSettings) =>
   change(world, { kind: 'set', group, settings });
 const settingsOf = (world: World, group: string) =>
@@ -138,7 +138,7 @@ test('a deleted consumer group starts over, and cannot be deleted while its clie
   t.like(await change(world, gone), { kind: 'refused', code: 'CHANGE_REFUSED' });
   world.nowMs += 60_001;
   t.like(await change(world, gone), { kind: 'done' });
-  const status = await world.ask((reply) => world.session.consumerGroups.describe('workers', reply));
+  const status = await world.request((reply) => world.session.consumerGroups.describe('workers', reply));
   t.like(status, { kind: 'refused', code: 'GROUP_NOT_FOUND' });
   await world.store.checkpoint(world.log.last);
   const live = world.store.state.dump();

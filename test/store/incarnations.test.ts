@@ -14,7 +14,7 @@ async function renew(world: World, config: TopicConfig): Promise<void> {
   await world.value((reply) => world.session.topics.create(config, reply));
 }
 const recall = (world: World, id: string): Promise<Outcome<null>> =>
-  world.ask((reply) => world.session.recalls.recall({ topic: later.name, idHash: idHashOf(id) }, reply));
+  world.request((reply) => world.session.recalls.recall({ topic: later.name, idHash: idHashOf(id) }, reply));
 const waiting: SendResult = { queueIds: [notInQueue], queueOffsets: [0] };
 
 test('a recalled message can be sent again only in the next incarnation of its topic', async (t) => {
@@ -23,14 +23,14 @@ test('a recalled message can be sent again only in the next incarnation of its t
   await sendDelayed(world, 'a', dueMs);
   t.deepEqual(await recall(world, 'a'), ok);
   await sendDelayed(world, 'a', dueMs);
-  t.is(world.store.state.delays.size, 0, 'a repeat in the same life');
+  t.is(world.store.state.delays.size, 0, 'a retry in the same incarnation');
   await renew(world, later);
   t.like(await recall(world, 'a'), { kind: 'refused', code: 'RECALL_INVALID' });
   t.deepEqual(await sendDelayed(world, 'a', dueMs), waiting);
   t.is(world.store.state.delays.size, 1);
 
   t.deepEqual(await recall(world, 'a'), ok);
-  t.deepEqual(await recall(world, 'a'), ok, 'a repeat in the second life');
+  t.deepEqual(await recall(world, 'a'), ok, 'a retry in the second incarnation');
   await sendDelayed(world, 'a', dueMs);
   t.is(world.store.state.delays.size, 0);
   await renew(world, { ...later, type: 'NORMAL' });

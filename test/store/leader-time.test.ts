@@ -19,7 +19,7 @@ class TwoClocks {
   }
 }
 
-const noLeap = (t: ExecutionContext) => (): void => t.fail('nothing leapt');
+const noLeap = (t: ExecutionContext) => (): void => t.fail('the clock did not jump');
 
 test('R46 leader time follows the wall clock', (t) => {
   const clocks = new TwoClocks();

@@ -6,7 +6,7 @@ import { bodyOf, plain, receiveRequest, sendGroup, World } from './support.ts';
 
 const { clientAliveMs, autoRenewMaxMs, afterGoodbyeMs, invisibleMaxMs, lostResponsesMs } = leaseLimits;
 const one = { ...plain, queues: 1 };
-const beatMs = 10_000;
+const heartbeatMs = 10_000;
 
 async function open(): Promise<World> {
   const world = await World.open();
@@ -29,10 +29,10 @@ const ack = (world: World, handle = '') =>
   );
 
 /** Sends the owner's heartbeats for `ms`. No other client gets the message meanwhile. */
-async function beat(world: World, ms: number): Promise<number> {
+async function sendHeartbeats(world: World, ms: number): Promise<number> {
   let leaks = 0;
-  for (let passed = 0; passed < ms; passed += beatMs) {
-    world.nowMs += beatMs;
+  for (let passed = 0; passed < ms; passed += heartbeatMs) {
+    world.nowMs += heartbeatMs;
     world.session.clientAlive('owner');
     world.session.tick();
     leaks += (await byOther(world)).length;
@@ -43,7 +43,7 @@ async function beat(world: World, ms: number): Promise<number> {
 test('an auto-renewed lease and its first handle stay valid while the client sends heartbeats', async (t) => {
   await using world = await open();
   const [got] = await push(world);
-  t.is(await beat(world, 4 * clientAliveMs), 0);
+  t.is(await sendHeartbeats(world, 4 * clientAliveMs), 0);
   t.deepEqual(await ack(world, got?.handle), ['ok']);
   t.deepEqual(await byOther(world), []);
 });
@@ -51,12 +51,12 @@ test('an auto-renewed lease and its first handle stay valid while the client sen
 test('after its client dies, a message is redelivered within the lease time, not before', async (t) => {
   await using world = await open();
   const [got] = await push(world);
-  t.is(await beat(world, 2 * clientAliveMs), 0);
+  t.is(await sendHeartbeats(world, 2 * clientAliveMs), 0);
   world.nowMs += clientAliveMs - 1;
   t.deepEqual(await byOther(world), []);
   world.nowMs += 1;
   t.deepEqual(await byOther(world), [2]);
-  t.deepEqual(await ack(world, got?.handle), ['invalid'], 'a dead handle');
+  t.deepEqual(await ack(world, got?.handle), ['invalid'], 'an expired handle');
 });
 
 test('a late ack counts as long as no other client has the message', async (t) => {
@@ -69,14 +69,14 @@ test('a late ack counts as long as no other client has the message', async (t) =
 test('renewals and the first handle survive leader changes, however late the next heartbeat is', async (t) => {
   await using world = await open();
   const [got] = await push(world);
-  t.is(await beat(world, 2 * clientAliveMs), 0);
+  t.is(await sendHeartbeats(world, 2 * clientAliveMs), 0);
   for (let i = 0; i < 3; i += 1) {
     world.elect();
     world.nowMs += clientAliveMs - 1;
     t.deepEqual(await byOther(world), []);
     world.session.clientAlive('owner');
   }
-  t.is(await beat(world, 2 * clientAliveMs), 0);
+  t.is(await sendHeartbeats(world, 2 * clientAliveMs), 0);
   t.deepEqual(await ack(world, got?.handle), ['ok']);
 });
 
@@ -85,18 +85,18 @@ test('a message leased just before a leader change is not hidden from a live cli
   await push(world);
   world.nowMs += 30_000;
   world.elect(30_000 - lostResponsesMs - 1);
-  t.is(await beat(world, 2 * clientAliveMs), 0, 'its answer had time enough to arrive');
+  t.is(await sendHeartbeats(world, 2 * clientAliveMs), 0, 'its response had enough time to arrive');
   await using late = await open();
   const [got] = await push(late);
   late.nowMs += 30_000;
   late.elect(30_000 - lostResponsesMs);
-  t.is(await beat(late, 10_000), 0);
+  t.is(await sendHeartbeats(late, 10_000), 0);
   // This leader never sent a response, but what it knew about the first leader must not be lost with it.
   late.elect();
-  t.is(await beat(late, 10_000), 0);
+  t.is(await sendHeartbeats(late, 10_000), 0);
   late.nowMs += 10_000;
   late.session.clientAlive('owner');
-  t.deepEqual(await ack(late, got?.handle), ['ok'], 'if the client has it, it is good');
+  t.deepEqual(await ack(late, got?.handle), ['ok'], 'the handle is valid if the client received it');
   t.deepEqual(await byOther(late), []);
 });
 
@@ -104,9 +104,9 @@ test('an unacknowledged message leased just before a leader change is redelivere
   await using world = await open();
   await push(world);
   world.elect();
-  t.is(await beat(world, 30_000), 0);
+  t.is(await sendHeartbeats(world, 30_000), 0);
   for (let i = 0; i < 2; i++) world.elect(60_000);
-  t.is(await beat(world, 20_000), 0);
+  t.is(await sendHeartbeats(world, 20_000), 0);
   world.nowMs += 10_000;
   world.session.clientAlive('owner');
   t.deepEqual(await byOther(world), [2]);
@@ -133,25 +133,25 @@ test('leases from before a connection broke are still renewed', async (t) => {
   await push(world);
   world.nowMs += 5_000;
   world.session.responsesLost(['owner'], 4_999);
-  t.is(await beat(world, 2 * clientAliveMs), 0);
+  t.is(await sendHeartbeats(world, 2 * clientAliveMs), 0);
 });
 
 test('when the clock of the leader jumps, clients get time for a heartbeat, and leases keep their length', async (t) => {
   for (const leapMs of [3_600_000, 10 * autoRenewMaxMs]) {
     await using world = await open();
     await push(world);
-    t.is(await beat(world, 2 * clientAliveMs), 0);
+    t.is(await sendHeartbeats(world, 2 * clientAliveMs), 0);
     world.nowMs += leapMs;
     world.session.timeLeapt(world.nowMs, leapMs);
     t.deepEqual(await byOther(world), []);
-    t.is(await beat(world, 2 * clientAliveMs), 0);
+    t.is(await sendHeartbeats(world, 2 * clientAliveMs), 0);
   }
 });
 
 test('a client that died with the leader loses its messages within one lease time under the next leader', async (t) => {
   await using world = await open();
   await push(world);
-  t.is(await beat(world, 2 * clientAliveMs), 0);
+  t.is(await sendHeartbeats(world, 2 * clientAliveMs), 0);
   world.elect();
   world.nowMs += clientAliveMs;
   t.deepEqual(await byOther(world), [2]);
@@ -169,7 +169,7 @@ test('after a goodbye the messages of a client are soon released, and a new clie
     again.map(({ attempt }) => attempt),
     [2],
   );
-  t.is(await beat(world, 2 * clientAliveMs), 0);
+  t.is(await sendHeartbeats(world, 2 * clientAliveMs), 0);
   t.deepEqual(await ack(world, again[0]?.handle), ['ok']);
 });
 
@@ -186,8 +186,8 @@ test('heartbeats of a new client do not renew what an old one of the same name h
 test('an auto-renewed lease and its handle have a maximum duration', async (t) => {
   await using world = await open();
   const [got] = await push(world);
-  t.is(await beat(world, autoRenewMaxMs - beatMs), 0);
-  world.nowMs += beatMs;
+  t.is(await sendHeartbeats(world, autoRenewMaxMs - heartbeatMs), 0);
+  world.nowMs += heartbeatMs;
   world.session.clientAlive('owner');
   t.deepEqual(await byOther(world), [2]);
   t.deepEqual(await ack(world, got?.handle), ['invalid']);
@@ -209,7 +209,7 @@ test('a nack from a push consumer hides the message for the requested time, even
     t.deepEqual(await byOther(world), ms === 0 ? [2] : []);
     world.nowMs += 1;
     t.deepEqual(await byOther(world), ms === 0 ? [] : [2]);
-    t.deepEqual(await ack(world, handle), ['invalid'], 'its time is over');
+    t.deepEqual(await ack(world, handle), ['invalid'], 'it has expired');
   }
 });
 
@@ -245,7 +245,7 @@ test('an invisible time that is negative or above the limit is refused', async (
   const change = { group: 'workers', topic: one.name, handle: got?.handle ?? '', operationId: '' };
   for (const invisibleMs of [-1, invisibleMaxMs + 1, 0.5])
     t.like(
-      await world.ask((reply) => world.session.acks.changeInvisible({ ...change, invisibleMs }, reply)),
+      await world.request((reply) => world.session.acks.changeInvisible({ ...change, invisibleMs }, reply)),
       {
         kind: 'refused',
         code: 'INVALID_ARGUMENT',
@@ -285,7 +285,7 @@ test('messages that were leased together are given back together, as the same de
   const lost = (): Promise<readonly number[]> =>
     world.value((reply) => world.session.giveBacks.giveBack(run, reply));
   t.deepEqual(await lost(), [1, 1, 3, 1], 'one was acknowledged, one never leased');
-  t.deepEqual(await lost(), [0, 4], 'a repeat finds nothing');
+  t.deepEqual(await lost(), [0, 4], 'a retry finds nothing');
   t.deepEqual(await ack(world, got[0]?.handle), ['invalid']);
   const next = async (): Promise<unknown[]> =>
     (await take(world, { batchSize: 9 })).map(({ attempt, record }) => [bodyOf(record), attempt]);
@@ -323,7 +323,7 @@ test('giving back a message while its topic is deleted does not recreate the con
   const [got] = await take(world);
   const run = { group: 'workers', topic: one.name, handle: got?.handle ?? '', count: 1, invisibleMs: 0 };
   world.issue((reply) => world.session.topics.delete(one.name, reply));
-  const outcome = await world.ask((reply) => world.session.giveBacks.giveBack(run, reply));
+  const outcome = await world.request((reply) => world.session.giveBacks.giveBack(run, reply));
   t.like(outcome, { kind: 'refused', code: 'RECEIPT_INVALID' });
 });
 

@@ -28,7 +28,7 @@ const requestOf = (change: Partial<ReadMessagesRequest> = {}): ReadMessagesReque
   ...change,
 });
 const read = (world: World, change: Partial<ReadMessagesRequest> = {}) =>
-  world.ask<ReadMessagesResult>((reply) => world.session.messageReads.read(requestOf(change), reply));
+  world.request<ReadMessagesResult>((reply) => world.session.messageReads.read(requestOf(change), reply));
 const shown = ({ records, positions }: ReadMessagesResult): unknown => [
   records.map((record) => bodyOf(record)),
   positions.map(({ queueOffset }) => queueOffset),

@@ -46,7 +46,7 @@ class Model {
   /** The expiry time of the active lease at each position. */
   readonly leased = new Map<string, { endMs: number; handle: string; attemptId: string }>();
   requests = 0;
-  answers = 0;
+  responses = 0;
 
   constructor(world: World) {
     this.world = world;
@@ -78,7 +78,7 @@ class Model {
     this.requests += 1;
     const specs = ids.map((id) => ({ id: `m${id}` }));
     this.world.session.sends.send(sendGroup(...specs), (outcome) => {
-      this.answers += 1;
+      this.responses += 1;
       if (outcome.kind === 'done') this.#sent(ids, outcome.value);
     });
   }
@@ -97,7 +97,7 @@ class Model {
     const attemptId = step.attempt === 0 ? '' : `c${step.client}.${step.attempt}`;
     const change = { clientId: `c${step.client}`, batchSize: step.batch, attemptId, pollMs: 1_000 };
     this.world.session.receives.receive(receiveRequest(change), (outcome) => {
-      this.answers += 1;
+      this.responses += 1;
       if (outcome.kind === 'done') for (const delivery of outcome.value) this.#delivered(delivery, attemptId);
     });
   }
@@ -105,10 +105,10 @@ class Model {
   #delivered(delivery: Delivery, attemptId: string): void {
     const { record, handle } = delivery;
     const place = `${messageView.queueId(record, 0)}/${messageView.queueOffset(record, 0)}`;
-    if (this.acked.has(place)) throw new Error(`acknowledged ${place} came back`);
+    if (this.acked.has(place)) throw new Error(`acknowledged ${place} was redelivered`);
     const other = this.leased.get(place);
-    const repeat = attemptId !== '' && other?.attemptId === attemptId;
-    if (other !== undefined && other.endMs > this.world.nowMs && !repeat) {
+    const isRetry = attemptId !== '' && other?.attemptId === attemptId;
+    if (other !== undefined && other.endMs > this.world.nowMs && !isRetry) {
       throw new Error(`two live leases of ${place}`);
     }
     this.leased.set(place, { endMs: parseHandle(handle)?.deadlineMs ?? 0, handle, attemptId });
@@ -123,7 +123,7 @@ class Model {
     const place = `${messageView.queueId(record, 0)}/${messageView.queueOffset(record, 0)}`;
     const request = { group: 'workers', topic: plain.name, entries: [{ handle, messageId: '' }] };
     this.world.session.acks.ack(request, (outcome) => {
-      this.answers += 1;
+      this.responses += 1;
       const ok = outcome.kind === 'done' && (outcome.value satisfies AckResult)[0] === 'ok';
       if (ok) this.acked.add(place);
     });
@@ -146,7 +146,7 @@ class Model {
         operationId: '',
       },
       () => {
-        this.answers += 1;
+        this.responses += 1;
       },
     );
   }
@@ -165,7 +165,8 @@ test('random client and leader activity preserves the consumer guarantees', asyn
       world.nowMs += 60_000;
       world.session.tick();
       await world.settle();
-      if (model.requests !== model.answers) throw new Error(`${model.requests} / ${model.answers} answers`);
+      if (model.requests !== model.responses)
+        throw new Error(`${model.requests} / ${model.responses} responses`);
       await sameElsewhere(world);
     }),
     { seed, numRuns: 60 },
@@ -178,7 +179,7 @@ async function sameElsewhere(world: World): Promise<void> {
   const live = world.store.state.dump();
   await using other = await World.open();
   for (const batch of world.log.batches.slice(other.store.appliedIndex)) other.store.apply(batch);
-  if (other.store.state.dump() !== live) throw new Error('a replay makes another state');
+  if (other.store.state.dump() !== live) throw new Error('a replay produces a different state');
   await using restarted = await world.reopened();
-  if (restarted.state.dump() !== live) throw new Error('a restart makes another state');
+  if (restarted.state.dump() !== live) throw new Error('a restart produces a different state');
 }

@@ -33,7 +33,7 @@ function packOf(firstNumber: number, ...messages: (string | PackedMessage)[]): B
 
 function sendPack(world: World, pack: Buffer): Promise<Outcome<SendResult>> {
   const group = { topic: plain.name, records: unassigned(pack), count: pack.readUInt32LE(60) };
-  return world.ask((reply) => world.session.sends.send(group, reply));
+  return world.request((reply) => world.session.sends.send(group, reply));
 }
 
 const at = (queueOffset: number): Outcome<SendResult> => ({
@@ -92,7 +92,7 @@ test('a receive takes as many messages of large packs as of small ones', async (
   await sendPack(world, packOf(0, ...Array.from({ length: 40 }, () => ({ body }))));
   t.is((await receive(world)).length, 32);
   world.nowMs += 10_000;
-  t.is((await receive(world)).length, 32, 'the same when they come again');
+  t.is((await receive(world)).length, 32, 'the same on redelivery');
 });
 
 test('queues whose packs have the same offsets are not mixed up', async (t) => {
@@ -112,16 +112,16 @@ test('a retried pack is stored once: in flight, later, and after a restart', asy
     );
   const first = issue();
   const batch = world.propose();
-  const repeat = issue();
+  const retry = issue();
   await world.settle();
-  t.deepEqual(repeat.outcomes, [], 'it waits for the first one');
+  t.deepEqual(retry.outcomes, [], 'it waits for the first one');
   if (batch !== undefined) world.applyTo(batch.index);
-  t.deepEqual([first.outcomes, repeat.outcomes], [[at(0)], [at(0)]]);
+  t.deepEqual([first.outcomes, retry.outcomes], [[at(0)], [at(0)]]);
   t.deepEqual(await sendPack(world, pack), at(0));
   t.deepEqual(
     await sendPack(world, packOf(0, 'a', 'B')),
     at(2),
-    'another pack of the same number is no repeat',
+    'another pack with the same number is not a duplicate',
   );
   world.elect();
   t.deepEqual(await sendPack(world, pack), at(0));
@@ -164,7 +164,7 @@ test('a pack is stored unless all of its messages were stored one by one before'
   await sendPack(world, packOf(0, 'a', 'b'));
   world.format = dataFormats.packs;
   t.deepEqual(await sendPack(world, packOf(0, 'a', 'b', 'c')), at(2));
-  t.deepEqual(bodies(await receive(world)), ['a', 'b', 'a', 'b', 'c'], 'a repeat, but nothing is lost');
+  t.deepEqual(bodies(await receive(world)), ['a', 'b', 'a', 'b', 'c'], 'a duplicate, but nothing is lost');
 });
 
 test('a pack is refused as a whole by topics of other types, and if its parts are inconsistent', async (t) => {
@@ -174,7 +174,7 @@ test('a pack is refused as a whole by topics of other types, and if its parts ar
   const cut = { topic: plain.name, records: pack.subarray(0, 100), count: 2 };
   for (const format of [dataFormats.packs, dataFormats.first]) {
     world.format = format;
-    const outcome = await world.ask<SendResult>((reply) => world.session.sends.send(cut, reply));
+    const outcome = await world.request<SendResult>((reply) => world.session.sends.send(cut, reply));
     t.like(outcome, { kind: 'refused', code: 'INVALID_ARGUMENT' });
   }
 });

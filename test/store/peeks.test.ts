@@ -32,7 +32,7 @@ const park = (world: World, count: number, change: Partial<ReceiveRequest> = {})
     ),
   );
 
-const answers = (peeks: readonly { readonly outcomes: readonly unknown[] }[]): number =>
+const responseCount = (peeks: readonly { readonly outcomes: readonly unknown[] }[]): number =>
   peeks.filter(({ outcomes }) => outcomes.length > 0).length;
 
 test('a peek reports whether messages are available, and leases nothing', async (t) => {
@@ -52,18 +52,18 @@ test('a message wakes one receiver, and another if the first does not receive it
   await peek(world);
   const peeks = park(world, 3);
   await send(world, { id: 'a' });
-  t.is(answers(peeks), 1);
+  t.is(responseCount(peeks), 1);
   world.session.tick();
-  t.is(answers(peeks), 1);
+  t.is(responseCount(peeks), 1);
   world.nowMs += 100;
   world.session.tick();
-  t.is(answers(peeks), 2);
+  t.is(responseCount(peeks), 2);
   await receive(world);
   world.nowMs += 100;
   world.session.tick();
-  t.is(answers(peeks), 2, 'nothing is left');
+  t.is(responseCount(peeks), 2, 'nothing is left');
   await send(world, { id: 'b' });
-  t.is(answers(peeks), 3);
+  t.is(responseCount(peeks), 3);
 });
 
 test('a peek with an attempt id reports where the messages of that attempt are', async (t) => {

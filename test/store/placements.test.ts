@@ -18,7 +18,7 @@ async function open(config: TopicConfig = plain): Promise<World> {
 }
 
 function take(world: World, placement: Placement, config: TopicConfig = plain): Promise<Outcome<null>> {
-  return world.ask((reply) =>
+  return world.request((reply) =>
     world.session.placements.take({ config: { ...config, placement }, consumers: [] }, reply),
   );
 }
@@ -26,7 +26,7 @@ function take(world: World, placement: Placement, config: TopicConfig = plain): 
 /** @param placement version by which the gateway has chosen this broker group */
 function send(world: World, spec: MessageSpec, placement?: number): Promise<Outcome<SendResult>> {
   const request = sendGroup(spec);
-  return world.ask((reply) =>
+  return world.request((reply) =>
     world.session.sends.send(placement === undefined ? request : { ...request, placement }, reply),
   );
 }
@@ -48,15 +48,15 @@ test('a ceded slice accepts no new messages and still detects duplicates', async
 
 test('a duplicate check at a former owner is final only under the new placement', async (t) => {
   await using world = await open();
-  const asked = (spec: MessageSpec) =>
-    world.ask<SendResult>((reply) =>
+  const lookUp = (spec: MessageSpec) =>
+    world.request<SendResult>((reply) =>
       queryDuplicate(world.session.sends, { ...sendGroup(spec), placement: both.version }, reply),
     );
   const first = await send(world, one);
-  t.like(await asked({ id: 'b' }), moved, 'it could still be stored here');
+  t.like(await lookUp({ id: 'b' }), moved, 'it could still be stored here');
   await take(world, both);
-  t.deepEqual(await asked(one), first);
-  t.deepEqual(await asked({ id: 'b' }), { kind: 'done', value: { queueIds: [], queueOffsets: [] } });
+  t.deepEqual(await lookUp(one), first);
+  t.deepEqual(await lookUp({ id: 'b' }), { kind: 'done', value: { queueIds: [], queueOffsets: [] } });
 });
 
 test('cede and sends of one batch are ordered', async (t) => {
@@ -68,14 +68,14 @@ test('cede and sends of one batch are ordered', async (t) => {
     session.placements.take({ config: { ...plain, placement }, consumers: [] }, reply),
   );
   const behind = world.issue<SendResult>((reply) => session.sends.send(sendGroup({ id: 'b' }), reply));
-  const repeat = world.issue<SendResult>((reply) => session.sends.send(sendGroup(one), reply));
+  const retry = world.issue<SendResult>((reply) => session.sends.send(sendGroup(one), reply));
   const last = world.log.last;
   await world.settle();
   t.is(world.log.last - last, 1, 'all were in one entry');
   t.like(before.outcomes[0], { kind: 'done' });
   t.like(cede.outcomes[0], { kind: 'done' });
   t.like(behind.outcomes[0], moved);
-  t.deepEqual(repeat.outcomes[0], before.outcomes[0]);
+  t.deepEqual(retry.outcomes[0], before.outcomes[0]);
 });
 
 test('a placement that is not logged changes nothing', async (t) => {
@@ -170,7 +170,7 @@ test('a placement that the broker group cannot take is refused', async (t) => {
   world.format = dataFormats.packs;
   t.like(await take(world, both), { code: 'CHANGE_PENDING' });
   const request = { topic: plain.name, candidates: ['g0', 'g1'], count: 2, goal: [], dryRun: false };
-  t.like(await world.ask((reply) => world.session.placements.spread(request, reply)), {
+  t.like(await world.request((reply) => world.session.placements.spread(request, reply)), {
     code: 'CHANGE_PENDING',
   });
   t.deepEqual(world.store.topics.get(plain.name), plain);
@@ -181,7 +181,7 @@ test('a different spread that selects the same broker groups is accepted even wh
   world.format = dataFormats.newest;
   const spreadTo = (goal: readonly string[], candidates: readonly string[] = ['g0', 'g1']) => {
     const order = { topic: plain.name, candidates, count: candidates.length, goal, dryRun: false };
-    return world.ask<TopicConfig>((reply) => world.session.placements.spread(order, reply));
+    return world.request<TopicConfig>((reply) => world.session.placements.spread(order, reply));
   };
   const placement = () => world.store.topics.get(plain.name)?.placement;
   t.like(await spreadTo(['all']), { kind: 'done' });

@@ -49,6 +49,6 @@ test('a high priority precedes older messages, even on redelivery', async (t) =>
 
 test('a message without the type of the topic is refused by the leader too', async (t) => {
   await using world = await openWith([]);
-  const outcome = await world.ask((reply) => world.session.sends.send(sendGroup({ id: 'a' }), reply));
+  const outcome = await world.request((reply) => world.session.sends.send(sendGroup({ id: 'a' }), reply));
   t.like(outcome, { kind: 'refused', code: 'TOPIC_TYPE_MISMATCH' });
 });

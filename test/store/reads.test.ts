@@ -6,10 +6,10 @@ import type { GroupStatus } from '../../src/model/groups.ts';
 import type { TopicConfig, TopicStatus } from '../../src/model/topics.ts';
 
 /** Holds leadership confirmations until the test completes them. */
-function holdQuestions(world: World): ((confirmed: boolean) => void)[] {
-  const questions: ((confirmed: boolean) => void)[] = [];
-  world.confirm = (reply) => questions.push(reply);
-  return questions;
+function holdConfirmations(world: World): ((confirmed: boolean) => void)[] {
+  const confirmations: ((confirmed: boolean) => void)[] = [];
+  world.confirm = (reply) => confirmations.push(reply);
+  return confirmations;
 }
 
 function ends(outcome: Outcome<TopicStatus> | undefined): readonly number[] {
@@ -19,21 +19,22 @@ function ends(outcome: Outcome<TopicStatus> | undefined): readonly number[] {
 test('R42 reads wait until leadership is confirmed, and show what is applied by then', async (t) => {
   await using world = await World.open();
   await world.value((reply) => world.session.topics.create({ ...plain, queues: 1 }, reply));
-  const questions = holdQuestions(world);
+  const confirmations = holdConfirmations(world);
   const read = world.issue<TopicStatus>((reply) => world.session.topics.describe(plain.name, reply));
   t.is(
-    (await world.ask<SendResult>((reply) => world.session.sends.send(sendGroup({ id: 'm' }), reply))).kind,
+    (await world.request<SendResult>((reply) => world.session.sends.send(sendGroup({ id: 'm' }), reply)))
+      .kind,
     'done',
   );
   t.deepEqual(read.outcomes, []);
-  questions[0]?.(true);
+  confirmations[0]?.(true);
   t.deepEqual(ends(read.outcomes[0]), [1]);
 });
 
 test('R42 every response based on applied state is a read: topics, groups, users, not found, already exists', async (t) => {
   await using world = await World.open();
   await world.value((reply) => world.session.topics.create(plain, reply));
-  const questions = holdQuestions(world);
+  const confirmations = holdConfirmations(world);
   const { session } = world;
   const missing = 'missing';
   const rule = { effect: 'allow', resource: 'topic', match: 'exact', name: 'a', actions: ['pub'] } as const;
@@ -51,8 +52,8 @@ test('R42 every response based on applied state is a read: topics, groups, users
     world.issue<unknown>((reply) => session.access.change({ kind: 'setRule', user: missing, rule }, reply)),
   ];
   t.true(reads.every(({ outcomes }) => outcomes.length === 0));
-  questions[0]?.(true);
-  questions[1]?.(true);
+  confirmations[0]?.(true);
+  confirmations[1]?.(true);
   t.deepEqual(
     reads.map(({ outcomes: [outcome] }) => (outcome?.kind === 'refused' ? outcome.code : outcome?.kind)),
     [
@@ -71,49 +72,49 @@ test('R42 every response based on applied state is a read: topics, groups, users
 
 test('R43 one confirmation runs at a time, and reads that arrive meanwhile share the next', async (t) => {
   await using world = await World.open();
-  const questions = holdQuestions(world);
+  const confirmations = holdConfirmations(world);
   const list = (): { outcomes: Outcome<readonly TopicConfig[]>[] } =>
     world.issue((reply) => world.session.topics.list(reply));
   const first = list();
   const later = [list(), list(), list()];
-  t.is(questions.length, 1);
-  questions[0]?.(true);
+  t.is(confirmations.length, 1);
+  confirmations[0]?.(true);
   t.is(first.outcomes.length, 1);
   t.deepEqual(
     later.flatMap(({ outcomes }) => outcomes),
     [],
-    'the question was asked before they came',
+    'the confirmation was requested before these reads arrived',
   );
-  t.is(questions.length, 2);
-  questions[1]?.(true);
+  t.is(confirmations.length, 2);
+  confirmations[1]?.(true);
   t.true(later.every(({ outcomes: [outcome] }) => outcome?.kind === 'done'));
-  t.is(questions.length, 2, 'nobody waits');
+  t.is(confirmations.length, 2, 'no read is waiting');
 });
 
 test('R44 a leader that is not confirmed, or that resigns, refuses the reads', async (t) => {
   await using world = await World.open();
-  const questions = holdQuestions(world);
+  const confirmations = holdConfirmations(world);
   const list = (): { outcomes: Outcome<readonly TopicConfig[]>[] } =>
     world.issue((reply) => world.session.topics.list(reply));
   const refused = [list()];
-  questions[0]?.(false);
+  confirmations[0]?.(false);
   t.like(refused[0]?.outcomes, [{ kind: 'refused', code: 'NOT_LEADER' }]);
   const open = [list(), list()];
   world.session.resign();
   for (const { outcomes } of open) t.like(outcomes, [{ kind: 'refused', code: 'NOT_LEADER' }]);
-  questions[1]?.(true);
+  confirmations[1]?.(true);
   t.deepEqual(
     open.map(({ outcomes }) => outcomes.length),
     [1, 1],
-    'told once',
+    'reported once',
   );
   t.like(list().outcomes, [{ kind: 'refused', code: 'NOT_LEADER' }]);
-  t.is(questions.length, 2);
+  t.is(confirmations.length, 2);
 });
 
 test('reads that wait are bounded in number and in time', async (t) => {
   await using world = await World.open({ maxWaitingReads: 2 });
-  const questions = holdQuestions(world);
+  const confirmations = holdConfirmations(world);
   const list = (): { outcomes: Outcome<readonly TopicConfig[]>[] } =>
     world.issue((reply) => world.session.topics.list(reply));
   const first = list();
@@ -131,10 +132,10 @@ test('reads that wait are bounded in number and in time', async (t) => {
   world.session.tick();
   t.like(second.outcomes, [{ kind: 'refused', code: 'NOT_LEADER' }]);
   // The late confirmation neither completes the reads twice nor blocks the next one.
-  questions[0]?.(true);
+  confirmations[0]?.(true);
   t.is(first.outcomes.length + second.outcomes.length, 2);
   const third = list();
-  questions[1]?.(true);
+  confirmations[1]?.(true);
   t.is(third.outcomes[0]?.kind, 'done');
 });
 

@@ -65,7 +65,7 @@ test('dead letters go back where they came from, as they were sent', async (t) =
   t.deepEqual(await redrive(world), { moved: 2, skipped: 0, next: 1000, problem: '' });
   t.deepEqual(await leftOf(world), [0]);
   const [a, b] = await take(world);
-  if (a === undefined || b === undefined) return t.fail('nothing came back');
+  if (a === undefined || b === undefined) return t.fail('nothing was redelivered');
   t.deepEqual([bodyOf(a.record), bodyOf(b.record)], ['a', 'b']);
   t.is(a.attempt, 1);
   t.is(messageView.messageId(a.record, 0), 'a');
@@ -102,7 +102,7 @@ test('dead letters of a deleted group are not redriven again', async (t) => {
   );
   t.deepEqual(await leftOf(world), [0]);
   t.deepEqual([...world.store.state.topics.consumers()], ['workers']);
-  t.deepEqual(bodies(await take(world)), ['a', 'a'], 'it begins anew on the topic itself');
+  t.deepEqual(bodies(await take(world)), ['a', 'a'], 'it starts again on the original topic');
 });
 
 test('a group that consumes from the latest still starts at its first dead letter', async (t) => {
@@ -153,12 +153,12 @@ test('dead letters that cannot be redriven stay, block no others, and can be red
   await fail(world);
   await world.value((reply) => world.session.topics.delete('gone', reply));
   const problem = 'topic gone does not exist in this broker group';
-  const look = { moved: 1, skipped: 1, next: 1000, problem };
-  t.deepEqual(await redrive(world, { dryRun: true }), look);
+  const expected = { moved: 1, skipped: 1, next: 1000, problem };
+  t.deepEqual(await redrive(world, { dryRun: true }), expected);
   t.deepEqual(await leftOf(world), [2]);
-  t.deepEqual(await redrive(world), look);
+  t.deepEqual(await redrive(world), expected);
   t.deepEqual(await leftOf(world), [1]);
-  t.deepEqual(await redrive(world), { ...look, moved: 0 });
+  t.deepEqual(await redrive(world), { ...expected, moved: 0 });
   world.elect();
   t.like(await redrive(world, { to: one.name }), { moved: 1, skipped: 0 });
   t.deepEqual(await leftOf(world), [0]);
@@ -190,12 +190,12 @@ test('a receive and a redrive never take the same dead letter', async (t) => {
     const got = world.issue<readonly Delivery[]>((reply) =>
       world.session.receives.receive(receiveRequest({ topic: letters }), reply),
     );
-    t.like(await world.ask((reply) => world.session.redrives.redrive(whole, reply)), {
+    t.like(await world.request((reply) => world.session.redrives.redrive(whole, reply)), {
       kind: 'refused',
       code: 'OVERLOADED',
     });
     t.is(got.outcomes.length, 1);
-    t.deepEqual(await take(world), [], 'nothing came back');
+    t.deepEqual(await take(world), [], 'nothing was redelivered');
     t.like(await redrive(world), { moved: 0, skipped });
   }
 });
@@ -204,12 +204,12 @@ test('a refused draft sends nothing back', async (t) => {
   await using world = await open();
   await send(world, { id: 'a' });
   await fail(world);
-  const answer = world.issue<RedriveResult>((reply) => world.session.redrives.redrive(whole, reply));
+  const response = world.issue<RedriveResult>((reply) => world.session.redrives.redrive(whole, reply));
   await new Promise((resolve) => setImmediate(resolve));
   const draft = world.session.gather(1 << 20);
   if (draft === undefined) return t.fail('no draft');
   world.session.refused(draft, 'NOT_LEADER', 'no');
-  t.like(answer.outcomes[0], { kind: 'refused', code: 'NOT_LEADER' });
+  t.like(response.outcomes[0], { kind: 'refused', code: 'NOT_LEADER' });
   t.deepEqual(await leftOf(world), [1]);
   t.like(await redrive(world), { moved: 1 });
   return t.deepEqual(bodies(await take(world)), ['a']);
@@ -219,12 +219,12 @@ test('a redrive is refused for other topics, on a full disk and into a topic of 
   await using world = await open();
   await send(world, { id: 'a' });
   await fail(world);
-  const ask = (change: Partial<RedriveRequest>) =>
-    world.ask((reply) => world.session.redrives.redrive({ ...whole, ...change }, reply));
-  t.like(await ask({ topic: one.name }), { kind: 'refused', code: 'INVALID_ARGUMENT' });
-  t.like(await ask({ topic: '%DLQ%nobody' }), { kind: 'refused', code: 'TOPIC_NOT_FOUND' });
+  const request = (change: Partial<RedriveRequest>) =>
+    world.request((reply) => world.session.redrives.redrive({ ...whole, ...change }, reply));
+  t.like(await request({ topic: one.name }), { kind: 'refused', code: 'INVALID_ARGUMENT' });
+  t.like(await request({ topic: '%DLQ%nobody' }), { kind: 'refused', code: 'TOPIC_NOT_FOUND' });
   world.session.diskFull = true;
-  t.like(await ask({}), { kind: 'refused', code: 'DISK_FULL' });
+  t.like(await request({}), { kind: 'refused', code: 'DISK_FULL' });
   world.session.diskFull = false;
   await world.value((reply) => world.session.topics.create({ ...one, name: 'fifo', type: 'FIFO' }, reply));
   const { problem, skipped } = await redrive(world, { to: 'fifo' });
@@ -236,13 +236,15 @@ test('a dead-letter topic has type NORMAL, and only the server writes to it, who
   await using world = await open();
   for (const name of [letters, 'tenant%%DLQ%workers']) {
     for (const type of ['FIFO', 'DELAY', 'TRANSACTION', 'PRIORITY'] as const)
-      t.like(await world.ask((reply) => world.session.topics.create({ ...one, name, type }, reply)), {
+      t.like(await world.request((reply) => world.session.topics.create({ ...one, name, type }, reply)), {
         kind: 'refused',
         code: 'INVALID_ARGUMENT',
       });
     await world.value((reply) => world.session.topics.create({ ...one, name, queues: 2 }, reply));
     t.like(
-      await world.ask((reply) => world.session.sends.send(sendGroup({ id: 'forged', topic: name }), reply)),
+      await world.request((reply) =>
+        world.session.sends.send(sendGroup({ id: 'forged', topic: name }), reply),
+      ),
       {
         kind: 'refused',
         code: 'TOPIC_FORBIDDEN',
@@ -308,7 +310,7 @@ test('each dead letter is redriven once across any leader changes', async (t) =>
         [left = 0] = await leftOf(world);
       }
       const back = (await take(world)).map(({ record }) => bodyOf(record)).toSorted();
-      if (back.join() !== ids.map(({ id }) => id).join()) throw new Error(`back came ${back.join()}`);
+      if (back.join() !== ids.map(({ id }) => id).join()) throw new Error(`redriven: ${back.join()}`);
     }),
     { seed, numRuns: 60 },
   );

@@ -52,7 +52,7 @@ test('a consumer group resumes at the reset position, backwards or forwards', as
   t.deepEqual(await reset(world, 5), [{ queueId: 0, before: 1, after: 5 }]);
   t.deepEqual(await bodies(world), ['m5']);
   world.nowMs += 60_000;
-  t.deepEqual(await bodies(world), ['m5'], 'what was skipped while it was held does not come again');
+  t.deepEqual(await bodies(world), ['m5'], 'a message skipped while leased is not redelivered');
 });
 
 test('a dry run returns the same result and changes nothing', async (t) => {
@@ -116,7 +116,7 @@ test('a reset revokes every lease, regardless of commands in flight', async (t) 
   const progress = world.store.state.topics.get(one.name)?.progress('workers', 0);
   t.is(progress?.leases.size, 0);
   t.is(progress?.committed, 6);
-  t.like(await world.ask((reply) => world.session.acks.changeInvisible(change, reply)), {
+  t.like(await world.request((reply) => world.session.acks.changeInvisible(change, reply)), {
     kind: 'refused',
     code: 'RECEIPT_INVALID',
   });
@@ -141,7 +141,7 @@ test('while a reset is in flight, no lease changes and no other reset starts', a
 
 test('a reset lets a running receive finish, and a waiting receive gets its messages at once', async (t) => {
   await using world = await open();
-  const atWork = world.issue((reply) => world.session.receives.receive(receiveRequest(), reply));
+  const inFlight = world.issue((reply) => world.session.receives.receive(receiveRequest(), reply));
   await new Promise((resolve) => setImmediate(resolve));
   const later = world.issue<readonly Delivery[]>((reply) =>
     world.session.receives.receive(receiveRequest({ pollMs: 5000 }), reply),
@@ -150,8 +150,8 @@ test('a reset lets a running receive finish, and a waiting receive gets its mess
   const request = { group: 'workers', topic: one.name, positions, dryRun: false };
   const moved = world.issue((reply) => world.session.resets.reset(request, reply));
   await world.settle();
-  t.like(atWork.outcomes[0], { kind: 'done' });
-  t.deepEqual(moved.outcomes, [], 'it looks again with the next tick');
+  t.like(inFlight.outcomes[0], { kind: 'done' });
+  t.deepEqual(moved.outcomes, [], 'it checks again on the next tick');
   world.session.tick();
   await world.settle();
   t.is(moved.outcomes[0]?.kind, 'done');
@@ -182,7 +182,9 @@ test('an invalid reset is refused with its reason', async (t) => {
     dryRun: false,
   };
   const refusal = async (change: Partial<GroupReset>): Promise<unknown> => {
-    const outcome = await world.ask((reply) => world.session.resets.reset({ ...request, ...change }, reply));
+    const outcome = await world.request((reply) =>
+      world.session.resets.reset({ ...request, ...change }, reply),
+    );
     return outcome.kind === 'refused' ? [outcome.code, outcome.message] : outcome;
   };
   t.deepEqual(await refusal({ topic: 'x' }), ['TOPIC_NOT_FOUND', 'topic x does not exist']);

@@ -10,7 +10,7 @@ async function openWith(config: TopicConfig = plain, options: object = {}): Prom
   return world;
 }
 const send = (world: World, ...messages: MessageSpec[]) =>
-  world.ask((reply) => world.session.sends.send(sendGroup(...messages), reply));
+  world.request((reply) => world.session.sends.send(sendGroup(...messages), reply));
 const receive = (world: World, change: Parameters<typeof receiveRequest>[0] = {}) =>
   world.value<readonly Delivery[]>((reply) => world.session.receives.receive(receiveRequest(change), reply));
 const ack = (world: World, deliveries: readonly { handle: string }[]) => {
@@ -33,7 +33,7 @@ test('a sent message is received once, and gone after its ack', async (t) => {
   );
   t.deepEqual(await receive(world), []);
   t.deepEqual(await ack(world, got), ['ok', 'ok']);
-  t.deepEqual(await ack(world, got), ['ok', 'ok'], 'a repeat of an ack is fine while the handle is');
+  t.deepEqual(await ack(world, got), ['ok', 'ok'], 'a retried ack succeeds while the handle is valid');
   world.nowMs += 10_000;
   t.deepEqual(await ack(world, got), ['invalid', 'invalid']);
   t.deepEqual(await receive(world), []);
@@ -133,7 +133,7 @@ test('changing the invisible time creates a new handle, and a retry returns the 
   await send(world, { id: 'a' });
   const [delivery] = await receive(world);
   const change = (handle: string, invisibleMs: number, operationId: string) =>
-    world.ask<string>((reply) =>
+    world.request<string>((reply) =>
       world.session.acks.changeInvisible(
         { group: 'workers', topic: plain.name, handle, invisibleMs, operationId },
         reply,
@@ -224,7 +224,7 @@ test('resigning completes every request: queued ones as refused, proposed ones a
     [proposed, waiting, parked].map(({ outcomes }) => outcomes.length),
     [1, 1, 1],
   );
-  t.like(await world.ask((reply) => world.session.sends.send(sendGroup({ id: 'c' }), reply)), {
+  t.like(await world.request((reply) => world.session.sends.send(sendGroup({ id: 'c' }), reply)), {
     code: 'NOT_LEADER',
   });
 });

@@ -37,7 +37,7 @@ test('the queues of a part have ids of their own, from the send to the acknowled
       [1024, 1],
     ],
   );
-  t.deepEqual(await send(world, 'b'), places[1], 'a repeat has the same place');
+  t.deepEqual(await send(world, 'b'), places[1], 'a retry returns the same position');
   const deliveries = await receive(world);
   t.deepEqual(deliveries.map(({ record }) => bodyOf(record)).toSorted(), ['a', 'b', 'c']);
   const entries = deliveries.map(({ handle, record }) => ({ handle, messageId: bodyOf(record) }));
@@ -105,16 +105,18 @@ test('changing settings keeps the placement, and a retried creation finds it', a
   );
   const again = { ...changed, placement: placed(['g1', 'g0'], 8) };
   t.deepEqual(await world.value((reply) => world.session.topics.create(again, reply)), changed);
-  const { placement: _, ...unsaid } = changed;
-  t.deepEqual(await world.value((reply) => world.session.topics.create(unsaid, reply)), changed);
+  const { placement: _, ...withoutPlacement } = changed;
+  t.deepEqual(await world.value((reply) => world.session.topics.create(withoutPlacement, reply)), changed);
   const others = { ...changed, placement: placed(['g0', 'g2'], 8) };
-  t.like(await world.ask((reply) => world.session.topics.create(others, reply)), { code: 'TOPIC_EXISTS' });
+  t.like(await world.request((reply) => world.session.topics.create(others, reply)), {
+    code: 'TOPIC_EXISTS',
+  });
 });
 
 test('a part that the broker group cannot host is refused', async (t) => {
   await using world = await World.open();
   const create = (config: TopicConfig) =>
-    world.ask<TopicConfig>((reply) => world.session.topics.create(config, reply));
+    world.request<TopicConfig>((reply) => world.session.topics.create(config, reply));
   world.format = dataFormats.packs;
   t.like(await create(shared), { kind: 'refused', code: 'CHANGE_PENDING' });
   world.format = dataFormats.spread;

@@ -102,10 +102,10 @@ test('clients and filters see no difference between messages of packs and single
           const group = { topic: plain.name, records, count: messages.length };
           await world.value((reply) => world.session.sends.send(group, reply));
         }
-        const answers = [];
+        const responses = [];
         for (const [index, filter] of filters.entries())
-          answers.push(await received(world, filter, `group-${index}`));
-        seen.push(answers);
+          responses.push(await received(world, filter, `group-${index}`));
+        seen.push(responses);
       }
       const [ofPacks, ofSingles] = seen;
       t.deepEqual(ofPacks, ofSingles);

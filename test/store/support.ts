@@ -326,17 +326,17 @@ export class World implements AsyncDisposable {
   }
 
   /** Issues a request, settles, and returns its outcome. Fails unless there is exactly one response. */
-  async ask<T>(request: (reply: Reply<T>) => unknown): Promise<Outcome<T>> {
-    const answer = this.issue(request);
+  async request<T>(request: (reply: Reply<T>) => unknown): Promise<Outcome<T>> {
+    const issued = this.issue(request);
     await this.settle();
-    assert(answer.outcomes.length === 1, `${answer.outcomes.length} answers`);
-    const [outcome] = answer.outcomes;
-    assert(outcome !== undefined, 'no answer');
+    assert(issued.outcomes.length === 1, `${issued.outcomes.length} responses`);
+    const [outcome] = issued.outcomes;
+    assert(outcome !== undefined, 'no response');
     return outcome;
   }
 
   async value<T>(request: (reply: Reply<T>) => unknown): Promise<T> {
-    const outcome = await this.ask(request);
+    const outcome = await this.request(request);
     assert(outcome.kind === 'done', `not done: ${JSON.stringify(outcome)}`);
     return outcome.value;
   }

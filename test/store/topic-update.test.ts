@@ -72,7 +72,7 @@ test('an existing topic with different quotas counts as a different topic', asyn
   const limited = { ...plain, maxSendRate: 5 };
   await using world = await worldWith(limited);
   const create = async (config: TopicConfig): Promise<string> =>
-    (await world.ask((reply) => world.session.topics.create(config, reply))).kind;
+    (await world.request((reply) => world.session.topics.create(config, reply))).kind;
   t.is(await create({ ...limited, unconsumed: 'keep', maxSendBytes: 0 }), 'done');
   for (const other of [plain, { ...limited, maxSendRate: 6 }, { ...limited, maxSendBytes: 1 }])
     t.is(await create(other), 'refused');
@@ -82,7 +82,9 @@ test('fewer queues, another type, non-numeric quotas and unknown topics are refu
   await using world = await worldWith(plain);
   const { name } = plain;
   const refusal = async (update: object): Promise<string> => {
-    const outcome = await world.ask((reply) => world.session.topicUpdates.update({ name, ...update }, reply));
+    const outcome = await world.request((reply) =>
+      world.session.topicUpdates.update({ name, ...update }, reply),
+    );
     return outcome.kind === 'refused' ? `${outcome.code} ${outcome.message}` : outcome.kind;
   };
   t.is(
@@ -220,8 +222,8 @@ test('growths are part of the state, also at boundaries, and are dropped with th
 
 test('a topic remembers a bounded number of growths, and a deleted one none', async (t) => {
   await using world = await worldWith(ordered);
-  const grow = (queues: number): ReturnType<typeof world.ask> =>
-    world.ask((reply) => world.session.topicUpdates.update({ name: plain.name, queues }, reply));
+  const grow = (queues: number): ReturnType<typeof world.request> =>
+    world.request((reply) => world.session.topicUpdates.update({ name: plain.name, queues }, reply));
   for (let queues = 2; queues <= 33; queues += 1) t.is((await grow(queues)).kind, 'done');
   t.like(await grow(34), { kind: 'refused', code: 'LIMIT_EXCEEDED' });
   t.is((await grow(33)).kind, 'done');

@@ -26,7 +26,7 @@ async function backlogs(world: World): Promise<ConsumerBacklog[]> {
 }
 
 /** Returns the scraped values of one counter, by label values. */
-function told<Field extends string>(tallies: Tallies<Field>, field: Field): Record<string, number> {
+function scraped<Field extends string>(tallies: Tallies<Field>, field: Field): Record<string, number> {
   tallies.settle(100);
   return Object.fromEntries(
     Array.from(tallies.samples(field), ([labels, count]) => [Object.values(labels).join(' '), count]),
@@ -39,13 +39,13 @@ test('messages are counted once, when they are stored', async (t) => {
   await send(world, 'a', 'b');
   const bytes = sendGroup({ id: 'a' }).records.length;
   await send(world, 'b', 'c');
-  t.deepEqual(told(topics, 'messages'), { orders: 3 });
-  t.deepEqual(told(topics, 'bytes'), { orders: 3 * bytes });
+  t.deepEqual(scraped(topics, 'messages'), { orders: 3 });
+  t.deepEqual(scraped(topics, 'bytes'), { orders: 3 * bytes });
   world.elect();
   await send(world, 'd');
-  t.deepEqual(told(topics, 'messages'), { orders: 4 });
+  t.deepEqual(scraped(topics, 'messages'), { orders: 4 });
   await world.value((reply) => world.session.topics.delete('orders', reply));
-  t.deepEqual(told(topics, 'messages'), {});
+  t.deepEqual(scraped(topics, 'messages'), {});
 });
 
 test('a delayed message counts when it is sent, not again when it enters its queue', async (t) => {
@@ -60,7 +60,7 @@ test('a delayed message counts when it is sent, not again when it enters its que
     world.store.state.topics.get(later.name)?.ends.reduce((sum, end) => sum + end),
     1,
   );
-  t.deepEqual(told(world.store.traffic.topics, 'messages'), { later: 1 });
+  t.deepEqual(scraped(world.store.traffic.topics, 'messages'), { later: 1 });
 });
 
 test('deliveries are counted per consumer group, with redeliveries and dead letters', async (t) => {
@@ -70,13 +70,13 @@ test('deliveries are counted per consumer group, with redeliveries and dead lett
   await receive(world, 2);
   world.nowMs += 20_000;
   const again = await receive(world);
-  t.deepEqual(told(consumers, 'messages'), { 'orders workers': 2 + again.length });
-  t.deepEqual(told(consumers, 'redelivered'), { 'orders workers': 2 });
+  t.deepEqual(scraped(consumers, 'messages'), { 'orders workers': 2 + again.length });
+  t.deepEqual(scraped(consumers, 'redelivered'), { 'orders workers': 2 });
   const request = { group: 'workers', topic: 'orders', handle: again[0]?.handle ?? '', attempts: 0 };
   await world.value((reply) => world.session.deadLetters.giveUp(request, reply));
-  t.deepEqual(told(consumers, 'deadLettered'), { 'orders workers': 1 });
+  t.deepEqual(scraped(consumers, 'deadLettered'), { 'orders workers': 1 });
   // No producer sent the dead letter.
-  t.deepEqual(told(topics, 'messages'), { orders: 3 });
+  t.deepEqual(scraped(topics, 'messages'), { orders: 3 });
 });
 
 test('the oldest message across all queues determines how far a group is behind', async (t) => {

@@ -51,7 +51,7 @@ export async function openPage(
     void dialog.dismiss();
   });
   page.on('request', (request) => {
-    if (!request.url().startsWith('http://127.0.0.1:')) faults.push(`asked for ${request.url()}`);
+    if (!request.url().startsWith('http://127.0.0.1:')) faults.push(`requested ${request.url()}`);
   });
   return { page, faults };
 }

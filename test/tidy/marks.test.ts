@@ -25,11 +25,11 @@ test('each mark outside the simulation is asserted by the test that the table na
 });
 
 test('the product requests each rare choice in exactly one place', (t) => {
-  const asked = product.flatMap(({ code }) =>
+  const used = product.flatMap(({ code }) =>
     [...code.matchAll(/\bbuggify\('(\w+)'\)/g)].map(([, name]) => name),
   );
   const byName = (a = '', b = ''): number => (a < b ? -1 : 1);
-  t.deepEqual(asked.toSorted(byName), rareChoices.toSorted(byName));
+  t.deepEqual(used.toSorted(byName), rareChoices.toSorted(byName));
 });
 
 test('only tests listen to marks and decide rare choices', (t) => {

@@ -87,9 +87,9 @@ test.serial('an empty NameServer view never leads to advice to delete data direc
   const { backend, run } = await start(t);
   const both = backend.shown;
   backend.shownLater = [];
-  const unsure = await run('cluster decommission g1 --yes --wait 2s');
-  t.is(unsure.code, 4, unsure.stderr);
-  t.regex(unsure.stderr, /broker group "g1" currently has no reachable leader/);
+  const leaderless = await run('cluster decommission g1 --yes --wait 2s');
+  t.is(leaderless.code, 4, leaderless.stderr);
+  t.regex(leaderless.stderr, /broker group "g1" currently has no reachable leader/);
   [backend.shown, backend.shownLater] = [both, [{ name: 'g0' }]];
   t.regex((await run('cluster decommission g1 --yes')).stderr, /"g1" has left the cluster/);
 });

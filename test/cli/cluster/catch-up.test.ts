@@ -7,10 +7,10 @@ test('a slowly starting broker is reported as unresponsive only once, even if it
   const silent = member('d', { alive: false, matchIndex: 0 });
   const seeded = member('d', { state: 'seed', matchIndex: 0 });
   const behind = member('d', { lagEntries: 5, lagBytes: 4096 });
-  const looks = [silent, silent, seeded, silent, behind, member('d', { alive: false }), silent];
+  const samples = [silent, silent, seeded, silent, behind, member('d', { alive: false }), silent];
   t.is(report.news(silent, 999), undefined, 'too soon');
   t.deepEqual(
-    looks.map((look, at) => report.news(look, 1000 * (at + 1))),
+    samples.map((sample, at) => report.news(sample, 1000 * (at + 1))),
     [
       'it does not respond at d:1: was it started with raft.join and an empty data directory?',
       undefined,

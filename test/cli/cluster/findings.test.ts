@@ -76,7 +76,7 @@ test('a removed broker is not a ready voter, even before it learns of its remova
   const members = group(voters);
   t.like(withRemoval(status('d'), members), { membership: 'removed', ready: false });
   t.like(withRemoval(status('b'), members), { membership: 'voter', ready: true });
-  t.like(withRemoval(status('d'), undefined), { membership: 'voter', ready: true }, 'nobody knows');
+  t.like(withRemoval(status('d'), undefined), { membership: 'voter', ready: true }, 'the state is unknown');
   t.like(withRemoval(status('d', { membership: 'none' }), members), { membership: 'none' }, 'it waits');
 });
 

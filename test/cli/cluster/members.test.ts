@@ -49,7 +49,7 @@ test.serial('the members of a group are shown, checked and changed from the comm
   t.regex((await run('health')).stdout, /4 voters tolerate no more failures than 3/);
 
   const leader = await leading();
-  t.like(await run('remove', leader), { code: 2, stdout: '' }, 'nobody to ask');
+  t.like(await run('remove', leader), { code: 2, stdout: '' }, 'there is no broker to query');
   const removal: unknown = JSON.parse((await run('remove', leader, '--dry-run', '--json')).stdout);
   t.like(removal, [{ action: 'transfer' }, { action: 'remove' }]);
   const plans: unknown = JSON.parse((await run('decommission', leader, '--dry-run', '--json')).stdout);
@@ -64,7 +64,7 @@ test.serial('the members of a group are shown, checked and changed from the comm
       t.is(refused.code, 1);
       t.regex(refused.stderr, /2 of 2 voters would be reachable.*--force[\s\S]*code {2}CHANGE_REFUSED/);
     }
-  t.notRegex((await run('members')).stdout, /drained/, 'what is refused changes nothing');
+  t.notRegex((await run('members')).stdout, /drained/, 'a refused request changes nothing');
 
   const back = cluster.brokers.find((broker) => broker.name === leader);
   await cluster.kill(leader);
@@ -81,8 +81,8 @@ test.serial('the members of a group are shown, checked and changed from the comm
   t.like(await run('health', '--wait', '20s'), { code: 0 });
 
   await cluster.kill(await leading());
-  const sick = await run('health', '--json');
-  t.is(sick.code, 4);
-  t.true(sick.stdout.includes('"next"'));
-  t.regex(sick.stderr, /code {2}CHECK_FAILED/);
+  const unhealthy = await run('health', '--json');
+  t.is(unhealthy.code, 4);
+  t.true(unhealthy.stdout.includes('"next"'));
+  t.regex(unhealthy.stderr, /code {2}CHECK_FAILED/);
 });

@@ -11,11 +11,11 @@ const place = (name: string, live = true): BrokerInfo => ({
   peerAddress: `${name}:2`,
   live,
 });
-const nobody = { count: 0, ids: [] };
+const noClients = { count: 0, ids: [] };
 const places = ['a', 'b', 'c'].map((name) => place(name));
 const idle = facts({
   group: { ...facts().group, brokers: places },
-  statuses: ['a', 'b', 'c'].map((name) => status(name, { clients: nobody })),
+  statuses: ['a', 'b', 'c'].map((name) => status(name, { clients: noClients })),
 });
 
 function found(broker: string, rest: Partial<BrokerGroupFacts> = {}): readonly string[] {
@@ -75,11 +75,13 @@ test('a drained broker is in no route, and the advice is to wait', (t) => {
 });
 
 test('active clients are counted, and an unreported count is not shown as zero', (t) => {
-  const say = (clients: { count: number; ids: readonly string[] } | undefined): readonly string[] =>
+  const findingsFor = (clients: { count: number; ids: readonly string[] } | undefined): readonly string[] =>
     found('b', { statuses: [status('b', { clients })] });
-  t.deepEqual(say({ count: 2, ids: ['x', 'y'] }), ['warning: clients that use it: 2 (x, y)']);
-  t.deepEqual(say({ count: 9, ids: ['x', 'y'] }), ['warning: clients that use it: 9 (x, y, ...)']);
-  t.deepEqual(say(undefined), ['warning: the number of its clients is unknown: it runs an older release']);
+  t.deepEqual(findingsFor({ count: 2, ids: ['x', 'y'] }), ['warning: clients that use it: 2 (x, y)']);
+  t.deepEqual(findingsFor({ count: 9, ids: ['x', 'y'] }), ['warning: clients that use it: 9 (x, y, ...)']);
+  t.deepEqual(findingsFor(undefined), [
+    'warning: the number of its clients is unknown: it runs an older release',
+  ]);
   t.deepEqual(found('b', { statuses: [] }), [
     'warning: the number of its clients is unknown: it does not respond',
   ]);
@@ -94,9 +96,9 @@ test('a broker is looked up in all broker groups', async (t) => {
     name,
     brokers: [place('a'), place(`${name}-b`)],
   }));
-  const ask = (without: string): Promise<unknown> => clusterFindings(groups, silent, { without });
-  await t.throwsAsync(ask('a'), { code: 'INVALID_ARGUMENT', message: /several broker groups.*g0, g1/ });
-  await t.throwsAsync(ask('g1-c'), { code: 'MEMBER_NOT_FOUND', message: /did you mean/i });
-  await t.throwsAsync(ask('g1'), { code: 'MEMBER_NOT_FOUND', message: /is a broker group.*a, g1-b/ });
-  t.like(await ask('g1-b'), [{ group: 'g1', level: 'critical' }]);
+  const check = (without: string): Promise<unknown> => clusterFindings(groups, silent, { without });
+  await t.throwsAsync(check('a'), { code: 'INVALID_ARGUMENT', message: /several broker groups.*g0, g1/ });
+  await t.throwsAsync(check('g1-c'), { code: 'MEMBER_NOT_FOUND', message: /did you mean/i });
+  await t.throwsAsync(check('g1'), { code: 'MEMBER_NOT_FOUND', message: /is a broker group.*a, g1-b/ });
+  t.like(await check('g1-b'), [{ group: 'g1', level: 'critical' }]);
 });

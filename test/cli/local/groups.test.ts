@@ -22,7 +22,7 @@ async function spreadOrders(t: ExecutionContext, namesrv: string): Promise<void>
   t.is(done.stdout, plan.stdout, 'the dry run changed nothing');
   t.is(done.code, 0, done.stderr);
   const again = await update('--spread', 'g0,g1');
-  t.deepEqual([again.code, again.stdout], [0, plan.stdout], 'a repeat shows the result');
+  t.deepEqual([again.code, again.stdout], [0, plan.stdout], 'a second run shows the result');
   const back = await update('--spread', 'g1');
   t.regex(back.stderr, /less than a minute ago; try again in \d+ s[^]*CHANGE_PENDING/);
   const mixed = await update('--spread', '--queues', '3');
@@ -32,11 +32,11 @@ async function spreadOrders(t: ExecutionContext, namesrv: string): Promise<void>
 
 /** The view of a process that has not yet learned the second broker group's data format. */
 class LateView extends FakeBackend {
-  looks = 0;
+  polls = 0;
   format: number = dataFormats.first;
 
   override get view(): ClusterView {
-    this.looks += 1;
+    this.polls += 1;
     const { clusterName, groups } = super.view;
     const known = groups.map((group) => ({ ...group, format: dataFormats.newest }));
     return {
@@ -56,8 +56,8 @@ test('a local cluster is ready once every process knows that all broker groups c
     isReady = true;
   });
   for (const backend of backends) {
-    const { looks } = backend;
-    await within(4000, () => backend.looks > looks + 2, 'it is asked again and again');
+    const { polls } = backend;
+    await within(4000, () => backend.polls > polls + 2, 'the backend is polled repeatedly');
     t.false(isReady);
     backend.format = dataFormats.newest;
   }
@@ -103,7 +103,7 @@ test('a local cluster of two broker groups spreads topics, and serves all of the
       ['g0, g1', 'in each of g0, g1'],
       ['g1', 'in g1'],
     ] as const) {
-      const made = await flotilla([
+      const created = await flotilla([
         'topic',
         'create',
         `on-${groups.length}`,
@@ -112,7 +112,7 @@ test('a local cluster of two broker groups spreads topics, and serves all of the
         '--namesrv',
         namesrv,
       ]);
-      t.true(made.stderr.includes(`8 queues ${where}, READ_WRITE`), made.stderr);
+      t.true(created.stderr.includes(`8 queues ${where}, READ_WRITE`), created.stderr);
     }
     await spreadOrders(t, namesrv);
     const plan = await flotilla(['cluster', 'decommission', 'broker-1', '--dry-run', '--namesrv', namesrv]);

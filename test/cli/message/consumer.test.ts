@@ -7,7 +7,7 @@ const unreachable = new FlotillaError('UNREACHABLE', 'nobody');
 /** A queue of messages. */
 class Fake {
   readonly queue: string[];
-  readonly asked: ReceiveOptions[] = [];
+  readonly requests: ReceiveOptions[] = [];
   readonly failures: FlotillaError[] = [];
   readonly written: string[] = [];
   readonly acknowledged: string[] = [];
@@ -25,7 +25,7 @@ class Fake {
 
   run(plan: Partial<ConsumePlan> = {}): Promise<void> {
     const receive = (options: ReceiveOptions = {}): Promise<readonly Delivery[]> => {
-      this.asked.push(options);
+      this.requests.push(options);
       const failure = this.failures.shift();
       if (failure !== undefined) return Promise.reject(failure);
       const names = this.queue.splice(0, Math.min(32, options.max ?? 32));

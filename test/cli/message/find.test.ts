@@ -57,8 +57,8 @@ test.serial('a message can be found by key, shown by id and traced', async (t) =
     ['stored', 'synced', 'delivered', 'acknowledged'],
   );
   t.is(steps[0]?.broker, 'broker-0');
-  const told = (await run('message', 'trace', id)).stdout;
-  t.regex(told, /delivered +orders +\d +0 +billing +attempt 1, client \S+, until /);
-  t.regex(told, /consumer group billing is done with it \(topic orders\)\n$/);
+  const traceOutput = (await run('message', 'trace', id)).stdout;
+  t.regex(traceOutput, /delivered +orders +\d +0 +billing +attempt 1, client \S+, until /);
+  t.regex(traceOutput, /consumer group billing is done with it \(topic orders\)\n$/);
   t.is((await run('message', 'trace', 'nothing')).code, 1);
 });

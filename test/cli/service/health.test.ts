@@ -33,8 +33,8 @@ test('a broker reports its recovery progress, and exits immediately if stopped d
   const until = async (path: string, wanted: RegExp): Promise<string> => {
     const deadline = performance.now() + 60_000;
     for (;;) {
-      const answer = await probe(path);
-      if (wanted.test(answer) || performance.now() > deadline) return answer;
+      const response = await probe(path);
+      if (wanted.test(response) || performance.now() > deadline) return response;
       await setTimeout(2);
     }
   };
@@ -62,7 +62,7 @@ test('a broker is SERVING over gRPC when it is ready, and not before', async (t)
   const dir = mkdtempSync(join(tmpdir(), 'flotilla-health-'));
   t.teardown(() => rmSync(dir, { recursive: true, force: true }));
   /** Collects a new broker's health responses until the expected one arrives. */
-  const answers = async (name: string, joins: boolean, wanted: string): Promise<string[]> => {
+  const probeResults = async (name: string, joins: boolean, wanted: string): Promise<string[]> => {
     const [listen, peerListen] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
     const members = [`${name}=${peerListen},${listen}`];
     const flags = {
@@ -86,7 +86,7 @@ test('a broker is SERVING over gRPC when it is ready, and not before', async (t)
     await broker.close();
     return seen;
   };
-  t.is((await answers('alone', false, 'SERVING')).at(-1), 'SERVING');
+  t.is((await probeResults('alone', false, 'SERVING')).at(-1), 'SERVING');
   // It waits to be added to a group.
-  t.deepEqual(await answers('joins', true, 'NOT_SERVING'), ['NOT_SERVING']);
+  t.deepEqual(await probeResults('joins', true, 'NOT_SERVING'), ['NOT_SERVING']);
 });

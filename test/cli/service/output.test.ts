@@ -71,15 +71,15 @@ async function isReady({ admin }: Pick<Running, 'admin'>): Promise<boolean> {
 }
 
 /** Checks that a service answers before and after more log lines, and stops with exit code 0. */
-async function works(t: ExecutionContext, process_: Running, trouble?: () => void): Promise<void> {
+async function works(t: ExecutionContext, process_: Running, fault?: () => void): Promise<void> {
   try {
     t.true(await until(() => isReady(process_)), 'it starts');
-    trouble?.();
+    fault?.();
     for (let line = 0; line < 3; line += 1) {
       process.kill(process_.pid, 'SIGHUP');
       await setTimeout(20);
     }
-    t.true(await isReady(process_), 'it goes on after log lines');
+    t.true(await isReady(process_), 'the process keeps running after it logs');
     process.kill(process_.pid, 'SIGTERM');
     t.true(await until(() => process_.code() !== undefined, 15_000), 'SIGTERM ends it');
     t.is(process_.code(), 0);
@@ -204,9 +204,9 @@ test.serial('a service writes its exit reason to stderr if stdout is blocked', a
 
 test.serial('a command that cannot write its output reports that and exits 1', (t) => {
   const full = openSync('/dev/full', 'w');
-  const told = spawnSync(process.execPath, [MAIN, 'errors', 'ls'], { stdio: ['ignore', full, 'pipe'] });
-  t.is(told.status, 1);
-  t.regex(told.stderr.toString(), /^error: cannot write the output\n {2}why {3}ENOSPC[^]*OUTPUT_FAILED/);
+  const result = spawnSync(process.execPath, [MAIN, 'errors', 'ls'], { stdio: ['ignore', full, 'pipe'] });
+  t.is(result.status, 1);
+  t.regex(result.stderr.toString(), /^error: cannot write the output\n {2}why {3}ENOSPC[^]*OUTPUT_FAILED/);
   const silent = spawnSync(process.execPath, [MAIN, 'errors', 'lss'], { stdio: ['ignore', full, full] });
   t.is(silent.status, 2, 'the exit code of wrong usage does not depend on stderr');
   closeSync(full);

@@ -56,12 +56,12 @@ test.serial('a service that is still starting can be stopped', async (t) => {
 test.serial('dev can be stopped while its cluster is starting, and leaves nothing', async (t) => {
   // These brokers wait to be added to a group, so the cluster never becomes ready.
   const dev = startFlotilla(['dev'], { TMPDIR: dir, FLOTILLA_RAFT__JOIN: 'true' });
-  const said: string[] = [];
-  dev.stderr.setEncoding('utf8').on('data', (text: string) => said.push(text));
+  const lines: string[] = [];
+  dev.stderr.setEncoding('utf8').on('data', (text: string) => lines.push(text));
   dev.stdout.once('data', () => dev.kill('SIGTERM')).resume();
   await once(dev, 'close');
   t.is(dev.exitCode, 0);
-  t.regex(said.join(''), /stopped while the cluster was starting/);
+  t.regex(lines.join(''), /stopped while the cluster was starting/);
   t.deepEqual(readdirSync(dir), ['pipe']);
 });
 

@@ -12,12 +12,12 @@ import { Gateway } from '../../../src/gateway/gateway.ts';
 
 interface Served {
   readonly client: BrokerGroupClient;
-  readonly asked: string[];
+  readonly requests: string[];
 }
 
 /** A broker group whose leader applies changes but loses the response to the first one. */
 async function serve(t: ExecutionContext): Promise<Served> {
-  const asked: string[] = [];
+  const requests: string[] = [];
   const group = { leader: 'a', members: new Set(['a', 'b']) };
   const members = (): GroupMembers => ({
     group: 'g0',
@@ -31,9 +31,9 @@ async function serve(t: ExecutionContext): Promise<Served> {
     format: 1,
     members: [],
   });
-  const answer = <T>(what: string, value: T): Promise<T> => {
-    asked.push(what);
-    if (asked.length === 1) proxy.cut();
+  const respond = <T>(what: string, value: T): Promise<T> => {
+    requests.push(what);
+    if (requests.length === 1) proxy.cut();
     return Promise.resolve(value);
   };
   const backend = new FakeBackend([]);
@@ -44,22 +44,22 @@ async function serve(t: ExecutionContext): Promise<Served> {
         members: {
           group: 'g0',
           members: () => done(members()),
-          add: () => answer('add', done(members())),
-          promote: () => answer('promote', done(members())),
-          setMode: () => answer('mode', done(members())),
-          finalizeUpgrade: () => answer('finalize', done(members())),
+          add: () => respond('add', done(members())),
+          promote: () => respond('promote', done(members())),
+          setMode: () => respond('mode', done(members())),
+          finalizeUpgrade: () => respond('finalize', done(members())),
           survivor: () => Promise.resolve(refused('INTERNAL', 'nobody asks')),
           recover: () => Promise.resolve(refused('INTERNAL', 'nobody asks')),
           remove: (name) => {
             const isMember = group.members.delete(name);
-            return answer(
+            return respond(
               'remove',
               isMember ? done(members()) : refused('MEMBER_NOT_FOUND', `"${name}" is no member`),
             );
           },
           transferLeader: (target) => {
             group.leader = target ?? (group.leader === 'a' ? 'b' : 'c');
-            return answer('transfer', done(group.leader));
+            return respond('transfer', done(group.leader));
           },
         },
       },
@@ -76,20 +76,20 @@ async function serve(t: ExecutionContext): Promise<Served> {
     await proxy[Symbol.asyncDispose]();
     server.forceShutdown();
   });
-  return { client, asked };
+  return { client, requests };
 }
 
 test('a removal succeeds if the member is gone after a lost response', async (t) => {
-  const { client, asked } = await serve(t);
+  const { client, requests } = await serve(t);
   t.is((await client.remove('b', { force: false })).group, 'g0');
-  t.deepEqual(asked, ['remove', 'remove']);
+  t.deepEqual(requests, ['remove', 'remove']);
   await t.throwsAsync(client.remove('b', { force: false }), { code: 'MEMBER_NOT_FOUND' });
 });
 
 test('a leadership transfer whose response was lost is not repeated', async (t) => {
-  const { client, asked } = await serve(t);
+  const { client, requests } = await serve(t);
   t.is(await client.transferLeader(undefined), 'b');
-  t.deepEqual(asked, ['transfer']);
+  t.deepEqual(requests, ['transfer']);
   const named = await serve(t);
   t.is(await named.client.transferLeader('b'), 'b');
 });

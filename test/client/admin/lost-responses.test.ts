@@ -13,7 +13,7 @@ interface Served {
   readonly proxy: Proxy;
   readonly admin: AdminClient;
   /** The calls that the cluster received. */
-  readonly asked: string[];
+  readonly requests: string[];
 }
 
 /** Starts a cluster with the topic `t` and a client. The first `lost` changes are applied, but their responses are lost. */
@@ -36,42 +36,42 @@ async function serve(
     await proxy[Symbol.asyncDispose]();
     await gateway[Symbol.asyncDispose]();
   });
-  const asked: string[] = [];
-  const answer = <T>(what: string, value: T): T => {
-    asked.push(what);
-    if (asked.length <= lost) proxy.cut();
+  const requests: string[] = [];
+  const respond = <T>(what: string, value: T): T => {
+    requests.push(what);
+    if (requests.length <= lost) proxy.cut();
     return value;
   };
   backend.addTopic('t');
   backend.deleteTopic = (name) => {
     const outcome = backend.topics.delete(name) ? done(null) : refused('TOPIC_NOT_FOUND', `no topic ${name}`);
-    return Promise.resolve(answer('delete', outcome));
+    return Promise.resolve(respond('delete', outcome));
   };
   const redrive = backend.redrive.bind(backend);
-  backend.redrive = (request) => answer('redrive', redrive(request));
+  backend.redrive = (request) => respond('redrive', redrive(request));
   const createTopic = backend.createTopic.bind(backend);
   backend.createTopic = (config) => {
     const isOther = backend.topics.has(config.name) && backend.topics.get(config.name)?.type !== config.type;
-    return answer(
+    return respond(
       'create',
       isOther ? Promise.resolve(refused('TOPIC_EXISTS', 'it differs')) : createTopic(config),
     );
   };
-  return { backend, proxy, admin, asked };
+  return { backend, proxy, admin, requests };
 }
 
 test('after a lost response, a topic that is gone counts as deleted', async (t) => {
-  const { admin, asked } = await serve(t, 1);
+  const { admin, requests } = await serve(t, 1);
   await admin.deleteTopic('t');
-  t.deepEqual(asked, ['delete', 'delete']);
+  t.deepEqual(requests, ['delete', 'delete']);
   await t.throwsAsync(admin.deleteTopic('t'), { code: 'TOPIC_NOT_FOUND' });
 });
 
 test('after a lost response, an identical topic counts as created', async (t) => {
-  const { admin, asked } = await serve(t, 2);
+  const { admin, requests } = await serve(t, 2);
   const config = { name: 'new', type: 'FIFO', queues: 3, permission: 'READ' } as const;
   t.deepEqual(await admin.createTopic(config), config);
-  t.is(asked.length, 3);
+  t.is(requests.length, 3);
 });
 
 test('after a lost response, a refusal does not prove that nothing happened', async (t) => {
@@ -90,7 +90,7 @@ test('after a lost response, a refusal does not prove that nothing happened', as
 });
 
 test('a redrive is never retried, and a lost response does not count as a refusal', async (t) => {
-  const { admin, asked } = await serve(t, 1);
+  const { admin, requests } = await serve(t, 1);
   const step = {
     topic: '%DLQ%c',
     brokerGroup: 'g0',
@@ -102,17 +102,17 @@ test('a redrive is never retried, and a lost response does not count as a refusa
     dryRun: false,
   };
   await t.throwsAsync(admin.redrive(step), { code: 'OUTCOME_UNKNOWN' });
-  t.deepEqual(asked, ['redrive']);
+  t.deepEqual(requests, ['redrive']);
   t.like(await admin.redrive(step), { moved: 1 });
 });
 
 test('a change is unknown if all its responses are lost, but not if it never arrived', async (t) => {
-  const { admin, asked } = await serve(t, Infinity, { timeoutMs: 8000 });
+  const { admin, requests } = await serve(t, Infinity, { timeoutMs: 8000 });
   await t.throwsAsync(admin.deleteTopic('t'), { code: 'OUTCOME_UNKNOWN' });
-  t.true(asked.length > 2, 'asked until the time was over');
+  t.true(requests.length > 2, 'retried until the timeout');
   const once = await serve(t, Infinity, { persistent: false });
   await t.throwsAsync(once.admin.deleteTopic('t'), { code: 'OUTCOME_UNKNOWN' });
-  t.is(once.asked.length, 2);
+  t.is(once.requests.length, 2);
   await once.proxy[Symbol.asyncDispose]();
   await t.throwsAsync(once.admin.deleteTopic('t'), { code: 'UNREACHABLE' });
 });
@@ -132,8 +132,8 @@ test.serial('a call survives a restart of the only reachable process', async (t)
     reasons.push(reason);
     server.bindAsync(address, ServerCredentials.createInsecure(), () => undefined);
   };
-  using hasty = new AdminClient({ addresses: [address], timeoutMs: 5000, onSilence: start });
-  await t.throwsAsync(hasty.listTopics(), { code: 'UNREACHABLE', message: /ECONNREFUSED/ });
+  using shortTimeout = new AdminClient({ addresses: [address], timeoutMs: 5000, onSilence: start });
+  await t.throwsAsync(shortTimeout.listTopics(), { code: 'UNREACHABLE', message: /ECONNREFUSED/ });
   using admin = new AdminClient({ addresses: [address], persistent: true, onSilence: start });
   t.is((await admin.listTopics()).length, 1);
   t.is(reasons.length, 1);

@@ -13,7 +13,7 @@ import type { RedriveRequest, RedriveResult } from '../../../src/model/dead-lett
 const queue = { group: 'g', topic: '%DLQ%g', brokerGroup: 'g0', queueId: 0, from: 10, end: 110, left: 100 };
 
 class Fake {
-  readonly asked: Placed<RedriveRequest>[] = [];
+  readonly requests: Placed<RedriveRequest>[] = [];
   readonly stop = new AbortController();
   readonly failures: FlotillaError[] = [];
   nowMs = 0;
@@ -21,9 +21,9 @@ class Fake {
   readonly world: RedriveWorld = {
     admin: {
       redrive: (request) => {
-        this.asked.push(request);
+        this.requests.push(request);
         const failure = this.failures.shift();
-        return failure === undefined ? Promise.resolve(this.#answer(request)) : Promise.reject(failure);
+        return failure === undefined ? Promise.resolve(this.#respond(request)) : Promise.reject(failure);
       },
     },
     signal: this.stop.signal,
@@ -36,7 +36,7 @@ class Fake {
     timeoutMs: 1000,
   };
 
-  #answer({ from, until, max }: Placed<RedriveRequest>): RedriveResult {
+  #respond({ from, until, max }: Placed<RedriveRequest>): RedriveResult {
     const next = Math.min(from + max, until);
     return { moved: next - from, skipped: 0, next, problem: '' };
   }
@@ -53,13 +53,13 @@ test('a redrive covers all messages that were there at its start, in steps', asy
   const fake = new Fake();
   t.like(await fake.run({ to: 'x', dryRun: true }), { moved: 100 });
   t.deepEqual(
-    fake.asked.map(({ from, until, max }) => [from, until, max]),
+    fake.requests.map(({ from, until, max }) => [from, until, max]),
     [
       [10, 110, 64],
       [74, 110, 64],
     ],
   );
-  t.like(fake.asked[0], { topic: '%DLQ%g', brokerGroup: 'g0', queueId: 0, to: 'x', dryRun: true });
+  t.like(fake.requests[0], { topic: '%DLQ%g', brokerGroup: 'g0', queueId: 0, to: 'x', dryRun: true });
   t.is(fake.seen, 2);
 });
 
@@ -68,7 +68,7 @@ test('the limit counts for all queues together', async (t) => {
   const counts = await fake.run({ queues: [{ ...queue, end: 20 }, queue], limit: 70 });
   t.is(counts.moved, 70);
   t.deepEqual(
-    fake.asked.map(({ max }) => max),
+    fake.requests.map(({ max }) => max),
     [64, 60],
   );
 });
@@ -77,7 +77,7 @@ test('the rate is kept', async (t) => {
   const fake = new Fake();
   t.is((await fake.run({ rate: 20 })).moved, 100);
   t.is(fake.nowMs, 5000);
-  t.true(fake.asked.every(({ max }) => max === 20));
+  t.true(fake.requests.every(({ max }) => max === 20));
 });
 
 test('Ctrl-C ends it after the current step', async (t) => {
@@ -91,18 +91,18 @@ test('it retries a step while the broker is busy, and reports a lost response', 
   const fake = new Fake();
   fake.failures.push(new FlotillaError('OVERLOADED', 'busy'), new FlotillaError('OUTCOME_UNKNOWN', 'lost'));
   t.deepEqual(await fake.run(), { moved: 100, skipped: 0, problem: '', unsure: true });
-  t.is(fake.asked.length, 4);
+  t.is(fake.requests.length, 4);
 });
 
 test('it gives up after a while', async (t) => {
   const fake = new Fake();
   for (let i = 0; i < 100; i += 1) fake.failures.push(new FlotillaError('OVERLOADED', 'busy'));
   await t.throwsAsync(fake.run(), { message: 'busy' });
-  t.is(fake.asked.length, 22);
+  t.is(fake.requests.length, 22);
   const other = new Fake();
   other.failures.push(new FlotillaError('NO_LEADER', 'nobody'));
   await t.throwsAsync(other.run(), { message: 'nobody' });
-  t.is(other.asked.length, 1);
+  t.is(other.requests.length, 1);
 });
 
 test('when it gives up after a lost response, the outcome is unknown', async (t) => {

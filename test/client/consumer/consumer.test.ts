@@ -178,7 +178,7 @@ test('a handler failure is reported to the hook or as a warning', async (t) => {
   await fill('bugs', 2);
   const addresses = cluster.brokers.map(({ clientAddress }) => clientAddress);
   const failures: unknown[] = [];
-  await using told = await connect({
+  await using hooked = await connect({
     addresses,
     hooks: { failed: ({ topic: name, attempt, error }) => failures.push([name, attempt, String(error)]) },
   });
@@ -192,7 +192,7 @@ test('a handler failure is reported to the hook or as a warning', async (t) => {
       throw bug;
     });
   };
-  await failing(told, 'told');
+  await failing(hooked, 'told');
   t.deepEqual(failures, [
     ['bugs', 1, 'Error: a bug'],
     ['bugs', 1, 'Error: a bug'],

@@ -4,7 +4,7 @@ import { connect, type Flotilla } from '../../../src/client/index.ts';
 import { LocalCluster } from '../../../src/local-cluster/local-cluster.ts';
 import { Proxy } from '../../support/proxy.ts';
 
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 const messages = 100;
 
 let cluster: LocalCluster;
@@ -34,19 +34,19 @@ async function connectThroughProxies(
   return { flotilla, leader, toLeader };
 }
 
-interface Scene {
+interface Fixture {
   readonly leader: string;
   readonly toLeader: Proxy;
 }
 
 interface Fault {
   /** Injects the fault that the consumer must survive. Resolves when the cluster has recovered. */
-  readonly strike: (scene: Scene) => Promise<void>;
-  readonly heal?: (scene: Scene) => Promise<void>;
+  readonly strike: (fixture: Fixture) => Promise<void>;
+  readonly heal?: (fixture: Fixture) => Promise<void>;
 }
 
 async function newLeader(old: string): Promise<void> {
-  while ((await cluster.leader({ timeoutMs: patienceMs })) === old) await delay(50);
+  while ((await cluster.leader({ timeoutMs: timeoutMs })) === old) await delay(50);
 }
 
 const faults: Record<string, Fault> = {
@@ -100,13 +100,13 @@ for (const [at, [name, { strike, heal }]] of Object.entries(faults).entries())
       const from = sent;
       sent += count;
       const sends = Array.from({ length: count }, (_, number) =>
-        sender.send(topic, String(from + number), { timeoutMs: patienceMs }),
+        sender.send(topic, String(from + number), { timeoutMs: timeoutMs }),
       );
       await Promise.all(sends);
     };
     let sent = 0;
     const all = async (): Promise<void> => {
-      for (const untilMs = Date.now() + patienceMs; got.size < sent && Date.now() < untilMs;) await delay(20);
+      for (const untilMs = Date.now() + timeoutMs; got.size < sent && Date.now() < untilMs;) await delay(20);
       t.is(got.size, sent);
     };
     await send(messages);
@@ -115,7 +115,7 @@ for (const [at, [name, { strike, heal }]] of Object.entries(faults).entries())
     const start = performance.now();
     await send(messages);
     await all();
-    t.log(`messages came ${Math.round(performance.now() - start)} ms after the cluster could work again`);
+    t.log(`messages arrived ${Math.round(performance.now() - start)} ms after the cluster could work again`);
     await heal?.({ leader, toLeader });
     await consumer.close();
     await running;

@@ -9,13 +9,14 @@ import { FakeBackend } from '../../support/fake-backend.ts';
 import { message } from '../../support/messages.ts';
 
 /** Gives a retried attempt the same messages, as real leaders do. On a slow machine, the move to the leader loses a response. */
-class RepeatingBackend extends FakeBackend {
-  readonly #answers = new Map<string | undefined, Outcome<readonly Delivery[]>>();
+class DeduplicatingBackend extends FakeBackend {
+  readonly #responses = new Map<string | undefined, Outcome<readonly Delivery[]>>();
 
   override async receive(request: ReceiveRequest, limits: CallLimits): Promise<Outcome<readonly Delivery[]>> {
-    const answer = this.#answers.get(request.attemptId) ?? (await super.receive(request, limits));
-    if (answer.kind === 'done' && answer.value.length > 0) this.#answers.set(request.attemptId, answer);
-    return answer;
+    const response = this.#responses.get(request.attemptId) ?? (await super.receive(request, limits));
+    if (response.kind === 'done' && response.value.length > 0)
+      this.#responses.set(request.attemptId, response);
+    return response;
   }
 }
 
@@ -51,7 +52,7 @@ async function consumeAt(server: TestGateway, servers: readonly TestGateway[] = 
 }
 
 test('a consumer moves to the leader without losing messages, and returns if the leader fails', async (t) => {
-  const backend = new RepeatingBackend([]);
+  const backend = new DeduplicatingBackend([]);
   backend.addTopic('orders', { queues: 1 });
   await using other = await startGateway({}, undefined, { backend, selfName: 'broker-1' });
   await using leader = await startGateway({}, undefined, { backend });
@@ -64,7 +65,7 @@ test('a consumer moves to the leader without losing messages, and returns if the
   t.is(consumer.connected.filter((address) => address === leader.address).length, 1);
 });
 
-test('a consumer stays where it is if the leader does not answer', async (t) => {
+test('a consumer stays where it is if the leader does not respond', async (t) => {
   const backend = new FakeBackend([]);
   backend.addTopic('orders', { queues: 1 });
   await using other = await startGateway({}, undefined, { backend, selfName: 'broker-1' });

@@ -155,10 +155,10 @@ export function contract(
       await refusal(flotilla.send('reminders', 'x', { delayMs: -5 })),
       /options\.delayMs: expected 0 or more milliseconds, not -5/,
     );
-    const circle: { self?: unknown } = {};
-    circle.self = circle;
+    const cyclic: { self?: unknown } = {};
+    cyclic.self = cyclic;
     t.regex(
-      await refusal(flotilla.send(topic('orders', json<object>()), circle)),
+      await refusal(flotilla.send(topic('orders', json<object>()), cyclic)),
       /^INVALID_ARGUMENT .*circular/,
     );
     t.throws(() => flotilla.consumer('orders', { group: 'a', filter: 'new && paid' }), {

@@ -6,28 +6,28 @@ import * as sdk from '../../../src/client/index.ts';
 import type { Flotilla } from '../../../src/client/index.ts';
 
 /** The values that a parameter accepts. All others must be refused. */
-type Takes = (value: unknown) => boolean;
+type Validator = (value: unknown) => boolean;
 
 /** A parameter, or a property of one. */
 interface Parameter {
   readonly what: string;
   readonly give: (value: unknown) => unknown;
-  readonly takes: Takes;
+  readonly takes: Validator;
 }
 
-const isText: Takes = (value) => typeof value === 'string';
-const isName: Takes = (value) => typeof value === 'string' && value !== '';
-const isBytes: Takes = (value) => value instanceof Uint8Array;
-const isFlag: Takes = (value) => typeof value === 'boolean';
-const isFunction: Takes = (value) => typeof value === 'function';
-const isObject: Takes = (value) => typeof value === 'object' && value !== null && !Array.isArray(value);
-const isAbsent: Takes = (value) => value === undefined;
-const isNothing: Takes = () => false;
-const isTime: Takes = (value) => typeof value === 'number' && value >= 0 && value < 2 ** 31;
-const isWhole: Takes = (value) => Number.isSafeInteger(value) && Number(value) >= 0;
-const isList: Takes = (value) => Array.isArray(value);
+const isText: Validator = (value) => typeof value === 'string';
+const isName: Validator = (value) => typeof value === 'string' && value !== '';
+const isBytes: Validator = (value) => value instanceof Uint8Array;
+const isFlag: Validator = (value) => typeof value === 'boolean';
+const isFunction: Validator = (value) => typeof value === 'function';
+const isObject: Validator = (value) => typeof value === 'object' && value !== null && !Array.isArray(value);
+const isAbsent: Validator = (value) => value === undefined;
+const isNothing: Validator = () => false;
+const isTime: Validator = (value) => typeof value === 'number' && value >= 0 && value < 2 ** 31;
+const isNonNegativeInteger: Validator = (value) => Number.isSafeInteger(value) && Number(value) >= 0;
+const isList: Validator = (value) => Array.isArray(value);
 const any =
-  (...all: readonly Takes[]): Takes =>
+  (...all: readonly Validator[]): Validator =>
   (value) =>
     all.some((takes) => takes(value));
 
@@ -53,8 +53,8 @@ function parameters(
     others = {},
   }: {
     readonly before?: readonly unknown[];
-    readonly takes: Takes;
-    readonly rest?: Readonly<Record<string, Takes>>;
+    readonly takes: Validator;
+    readonly rest?: Readonly<Record<string, Validator>>;
     readonly others?: object;
   },
 ): readonly Parameter[] {
@@ -72,7 +72,7 @@ function parameters(
   return [whole, ...parts];
 }
 
-const absentOr = (takes: Takes): Takes => any(isAbsent, takes);
+const absentOr = (takes: Validator): Validator => any(isAbsent, takes);
 const callRest = { timeoutMs: absentOr(isTime), signal: absentOr(isNothing) };
 const messageRest = {
   id: absentOr(isName),
@@ -82,7 +82,7 @@ const messageRest = {
   messageGroup: absentOr(isName),
   delayMs: absentOr((value) => typeof value === 'number' && value >= 0),
   deliverAt: absentOr(isDate),
-  priority: absentOr(isWhole),
+  priority: absentOr(isNonNegativeInteger),
 };
 const options = absentOr(isObject);
 const topic = any(isName, isObject);
@@ -126,8 +126,8 @@ function ofConsumers(flotilla: Flotilla): readonly Parameter[] {
       takes: isObject,
       rest: {
         filter,
-        concurrency: absentOr(isWhole),
-        prefetch: absentOr(isWhole),
+        concurrency: absentOr(isNonNegativeInteger),
+        prefetch: absentOr(isNonNegativeInteger),
         leaseMs: absentOr(isTime),
         unreadable: absentOr(isNothing),
         signal: absentOr(isNothing),
@@ -138,7 +138,7 @@ function ofConsumers(flotilla: Flotilla): readonly Parameter[] {
     ...parameters(consumer, 'run', { takes: isFunction }),
     ...parameters(consumer, 'receive', {
       takes: options,
-      rest: { ...callRest, max: absentOr(isWhole), waitMs: absentOr(isTime) },
+      rest: { ...callRest, max: absentOr(isNonNegativeInteger), waitMs: absentOr(isTime) },
     }),
     ...parameters(consumer, 'close', { takes: options, rest: { drainMs: absentOr(isTime) } }),
     ...parameters(flotilla, 'reader', { takes: topic }),
@@ -157,7 +157,7 @@ function ofConsumers(flotilla: Flotilla): readonly Parameter[] {
     ...parameters(reader, 'pull', {
       before: [{ queueId: 0, offset: 0 }],
       takes: options,
-      rest: { ...callRest, max: absentOr(isWhole), waitMs: absentOr(isTime) },
+      rest: { ...callRest, max: absentOr(isNonNegativeInteger), waitMs: absentOr(isTime) },
     }),
   ];
 }
@@ -173,11 +173,11 @@ function ofAdmin({ admin }: Flotilla): readonly Parameter[] {
   const rule = { effect: 'allow', resource: 'topic', match: 'exact', name: 'a' };
   const ofTopic = {
     type: absentOr(isNothing),
-    queues: absentOr(isWhole),
+    queues: absentOr(isNonNegativeInteger),
     permission: absentOr(isNothing),
     unconsumed: absentOr(isNothing),
-    maxSendRate: absentOr(isWhole),
-    maxSendBytes: absentOr(isWhole),
+    maxSendRate: absentOr(isNonNegativeInteger),
+    maxSendBytes: absentOr(isNonNegativeInteger),
     index: absentOr(isNothing),
   };
   return [
@@ -192,23 +192,28 @@ function ofAdmin({ admin }: Flotilla): readonly Parameter[] {
     ]),
     ...parameters(admin, 'createTopic', {
       takes: isNothing,
-      rest: { brokerGroups: absentOr(any(isWhole, isList)) },
+      rest: { brokerGroups: absentOr(any(isNonNegativeInteger, isList)) },
       others: { name: 'a' },
     }),
     ...parameters(admin, 'spreadTopic', {
       takes: isNothing,
-      rest: { name: isName, brokerGroups: any(isWhole, isList), dryRun: absentOr(isFlag) },
+      rest: { name: isName, brokerGroups: any(isNonNegativeInteger, isList), dryRun: absentOr(isFlag) },
       others: { name: 'a', brokerGroups: 'all' },
     }),
     ...parameters(admin, 'messages', {
       takes: isNothing,
-      rest: { id: absentOr(isText), from: absentOr(isDate), max: absentOr(isWhole), after: absentOr(isText) },
+      rest: {
+        id: absentOr(isText),
+        from: absentOr(isDate),
+        max: absentOr(isNonNegativeInteger),
+        after: absentOr(isText),
+      },
       others: { topic: 'a' },
     }),
     ...parameters(admin, 'updateGroup', {
       takes: isNothing,
       rest: {
-        maxAttempts: absentOr(isWhole),
+        maxAttempts: absentOr(isNonNegativeInteger),
         retry: absentOr((value) => Array.isArray(value) && value.length > 0),
         consumeFrom: absentOr(isNothing),
       },
@@ -223,8 +228,8 @@ function ofAdmin({ admin }: Flotilla): readonly Parameter[] {
     ...parameters(admin, 'redrive', {
       takes: isNothing,
       rest: {
-        max: absentOr(isWhole),
-        perSecond: absentOr(isWhole),
+        max: absentOr(isNonNegativeInteger),
+        perSecond: absentOr(isNonNegativeInteger),
         to: absentOr(isName),
         dryRun: absentOr(isFlag),
       },
@@ -235,7 +240,7 @@ function ofAdmin({ admin }: Flotilla): readonly Parameter[] {
       rest: { address: isName },
       others: { name: 'a' },
     }),
-    ...parameters(admin, 'members.finalizeUpgrade', { takes: isWhole }),
+    ...parameters(admin, 'members.finalizeUpgrade', { takes: isNonNegativeInteger }),
     ...parameters(admin, 'users.set', {
       takes: isNothing,
       rest: { secretKey: absentOr(isText), administrator: absentOr(isFlag), enabled: absentOr(isFlag) },
@@ -262,7 +267,7 @@ function ofFunctions(): readonly Parameter[] {
         tls: any(isAbsent, isFlag, isObject),
         namespace: absentOr(isText),
         wait: absentOr(isFlag),
-        bufferBytes: absentOr(isWhole),
+        bufferBytes: absentOr(isNonNegativeInteger),
         hooks: absentOr(isObject),
         ...callRest,
       },

@@ -96,7 +96,7 @@ class Scenario {
         ?.groups.get(group)
         ?.some((progress) => progress !== undefined && progress.leases.size > 0) === true,
       false,
-      'leases are left',
+      'some leases remain',
     );
   }
 

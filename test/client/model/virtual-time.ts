@@ -60,11 +60,11 @@ export class VirtualTime {
 
   /** Runs the event loop until the work has ended. */
   async drive<T>(work: Promise<T>): Promise<T> {
-    const state = { isOver: false };
-    const end = (): void => void (state.isOver = true);
+    const state = { isDone: false };
+    const end = (): void => void (state.isDone = true);
     work.then(end, end);
     await settle();
-    while (!state.isOver) {
+    while (!state.isDone) {
       if (this.#immediates.length === 0) this.nowMs = Math.max(this.nowMs, this.#timers[0]?.atMs ?? Infinity);
       if (this.nowMs === Infinity) throw new Error('the work waits, but no timer is left');
       await this.#runTimers(this.nowMs);

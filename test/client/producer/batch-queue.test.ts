@@ -7,7 +7,7 @@ import type { Places } from '../../../src/proto/produce-wire.ts';
 test('with two frames in flight, the next one accumulates unless the last was sent a while ago', async (t) => {
   const packs = new PackSeries('t');
   const left: number[] = [];
-  const answers: ((places: Places) => void)[] = [];
+  const responders: ((places: Places) => void)[] = [];
   let nowMs = 1000;
   let stored = 0;
   let leaders = 1;
@@ -19,7 +19,7 @@ test('with two frames in flight, the next one accumulates unless the last was se
     owners: () => undefined,
     send: ({ count }) => {
       left.push(count);
-      return new Promise((resolve) => answers.push(resolve));
+      return new Promise((resolve) => responders.push(resolve));
     },
     wake: () => batchQueue.flush(),
     nowMs: () => nowMs,
@@ -34,18 +34,18 @@ test('with two frames in flight, the next one accumulates unless the last was se
   t.deepEqual(left, [1, 1]);
   nowMs += 1;
   send(1);
-  t.deepEqual(left, [1, 1, 4], 'it leaves with all that it has gathered');
+  t.deepEqual(left, [1, 1, 4], 'the batch is sent with all accumulated messages');
   send(3);
-  for (const answer of answers.splice(0, 2)) answer({ queueIds: [0], queueOffsets: [0] });
+  for (const respond of responders.splice(0, 2)) respond({ queueIds: [0], queueOffsets: [0] });
   await Promise.resolve();
   await new Promise(setImmediate);
-  t.deepEqual(left, [1, 1, 4, 3], 'an answer makes room for the next one');
+  t.deepEqual(left, [1, 1, 4, 3], 'a response frees a slot for the next batch');
   t.is(stored, 2);
   for (let n = 0; n < 20; n += 1) {
     nowMs += 1;
     send(1);
   }
-  t.is(left.length, 2 + 8, 'no more than 8 are under way');
+  t.is(left.length, 2 + 8, 'at most 8 are in flight');
   leaders = 3;
   for (let n = 0; n < 20; n += 1) {
     nowMs += 1;

@@ -48,7 +48,7 @@ test('a pack with an unknown outcome is never retried as single messages', async
 
 /** A server that implements none of Flotilla's own RPCs. */
 async function otherServer(
-  answer: (messages: number) => Buffer,
+  respond: (messages: number) => Buffer,
 ): Promise<{ server: Server; address: string }> {
   const server = new Server();
   const path = '/apache.rocketmq.v2.MessagingService/SendMessage';
@@ -60,7 +60,7 @@ async function otherServer(
       reader.varint();
       reader.bytes();
     }
-    reply(null, answer(messages));
+    reply(null, respond(messages));
   };
   server.addService({ SendMessage }, { SendMessage: serve });
   const port = await listenLocally(server);
@@ -75,15 +75,15 @@ test('the client falls back to SendMessage if the server has no produce stream',
   const codes = [20000, 50001, 20000, 40402];
   const { server, address } = await otherServer((messages) => {
     const [code = 0] = codes.splice(0, 1);
-    const answer = new Writer().varint(0x0a).bytes(status(code, 'as told'));
+    const response = new Writer().varint(0x0a).bytes(status(code, 'as told'));
     for (let at = 0; at < messages; at += 1)
-      answer.varint(0x12).bytes(
+      response.varint(0x12).bytes(
         new Writer()
           .varint(0x20)
           .varint(5 + at)
           .finish(),
       );
-    return answer.finish();
+    return response.finish();
   });
   t.teardown(() => server.forceShutdown());
   const repeated: string[] = [];
@@ -102,9 +102,9 @@ test('a server without the produce stream gets FIFO and delayed messages one per
   const counts: number[] = [];
   const { server, address } = await otherServer((messages) => {
     counts.push(messages);
-    const answer = new Writer().varint(0x0a).bytes(status(20000, ''));
-    for (let at = 0; at < messages; at += 1) answer.varint(0x12).bytes(Buffer.alloc(0));
-    return answer.finish();
+    const response = new Writer().varint(0x0a).bytes(status(20000, ''));
+    for (let at = 0; at < messages; at += 1) response.varint(0x12).bytes(Buffer.alloc(0));
+    return response.finish();
   });
   t.teardown(() => server.forceShutdown());
   await using client = await connect({ addresses: address });

@@ -20,7 +20,7 @@ test('messages of a message group are stored in the order of the calls, also whe
   t.deepEqual(
     order.filter((n) => n % 2 === 1),
     [1, 3, 5, 7, 9, 11, 13, 15],
-    'what waits behind 17 is refused',
+    'messages queued behind 17 are refused',
   );
   t.deepEqual(
     ends.flatMap(({ status }, n) => (status === 'fulfilled' ? [n] : [])),
@@ -36,12 +36,12 @@ test('a FIFO topic has one frame in flight, and its message groups restart if th
   await until(() => server.leader.sends.length === 1, 'the first frame arrived');
   const behind = client.send('t', 'a2', { messageGroup: 'a' });
   const beside = client.send('t', 'b1', { messageGroup: 'b' });
-  server.leader.answerSend = () => refused('FORBIDDEN', 'no');
+  server.leader.onSend = () => refused('FORBIDDEN', 'no');
   server.leader.held = false;
   const ends = Promise.allSettled([first, behind, beside]);
   server.leader.release();
   t.is((await ends)[0].status, 'fulfilled');
   t.like((await ends)[1], { reason: { code: 'FORBIDDEN' } });
-  server.leader.answerSend = undefined;
+  server.leader.onSend = undefined;
   t.like(await client.send('t', 'a3', { messageGroup: 'a' }), { place: { queueId: 0 } });
 });

@@ -130,7 +130,7 @@ test('the outcome of a send is available as a value', async (t) => {
   t.like(await outcomeOf(client.send('t', 'hello')), { kind: 'done', value: { topic: 't' } });
   t.like(await outcomeOf(client.send('t', '')), { kind: 'refused', error: { code: 'INVALID_ARGUMENT' } });
   server.leader.held = true;
-  const unanswered = client.send('t', 'hello', { id: 'order-42', timeoutMs: 100 });
-  t.like(await outcomeOf(unanswered), { kind: 'unknown', error: { messageId: 'order-42' } });
+  const pending = client.send('t', 'hello', { id: 'order-42', timeoutMs: 100 });
+  t.like(await outcomeOf(pending), { kind: 'unknown', error: { messageId: 'order-42' } });
   await t.throwsAsync(outcomeOf(Promise.reject(new Error('other'))), { message: 'other' });
 });

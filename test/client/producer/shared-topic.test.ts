@@ -16,7 +16,7 @@ const ids = Array.from({ length: 30 }, (_, n) => `order-${n}`);
 interface Cluster {
   readonly client: Flotilla;
   /** For each message since the last reset, the broker group whose leader received it from the client. */
-  readonly came: string[];
+  readonly arrivals: string[];
   readonly servers: ReadonlyMap<string, Server>;
 }
 
@@ -25,18 +25,18 @@ async function start(t: ExecutionContext): Promise<Cluster> {
   const config = { ...topic('t'), placement: placed(names, 7) };
   const leaders = new Map(names.map((name) => [name as string, new FakeLeader(name)]));
   const view = new FakeView();
-  const came: string[] = [];
+  const arrivals: string[] = [];
   const servers = new Map<string, Server>();
   const groups = [];
   for (const [part, name] of names.entries()) {
     const leader = leaders.get(name);
     leader?.topics.set('t', config);
     if (leader !== undefined)
-      leader.answerSend = () => done({ queueIds: [firstQueueOf(part)], queueOffsets: [1] });
+      leader.onSend = () => done({ queueIds: [firstQueueOf(part)], queueOffsets: [1] });
     const router = view.router({ localLeader: (group) => leaders.get(group) });
     const forward = router.call.bind(router);
     router.call = (operation, request, limits) => {
-      came.push(name);
+      arrivals.push(name);
       return forward(operation, request, limits);
     };
     const { definition, implementation } = createProduceService(new Gateway({ backend: router }));
@@ -56,31 +56,31 @@ async function start(t: ExecutionContext): Promise<Cluster> {
   const addresses = groups.flatMap(({ brokers }) => brokers.map(({ clientAddress }) => clientAddress));
   const client = await connect({ addresses });
   t.teardown(() => client.close({ drainMs: 0 }));
-  return { client, came, servers };
+  return { client, arrivals, servers };
 }
 
 /** Sends each message separately. Returns which broker group received it from the client and which one stored it. */
-async function sendEach({ client, came }: Cluster): Promise<readonly (readonly [string, string])[]> {
-  came.length = 0;
+async function sendEach({ client, arrivals }: Cluster): Promise<readonly (readonly [string, string])[]> {
+  arrivals.length = 0;
   const owners: string[] = [];
   for (const id of ids) {
     const { place } = await client.send('t', 'order', { id });
     owners.push(names[partOfQueue(place?.queueId ?? 0)] ?? '');
   }
-  return owners.map((owner, at) => [came[at] ?? '', owner]);
+  return owners.map((owner, at) => [arrivals[at] ?? '', owner]);
 }
 
-const isStraight = ([server, owner]: readonly [string, string]): boolean => server === owner;
+const isDirect = ([server, owner]: readonly [string, string]): boolean => server === owner;
 
 test('messages of a shared topic go straight to the broker group that stores them, and around its leader when it is gone', async (t) => {
   const cluster = await start(t);
   const first = await sendEach(cluster);
-  t.false(first.every(isStraight), 'the client has yet to learn it');
+  t.false(first.every(isDirect), 'the client has yet to learn it');
   const owners = first.map(([, owner]) => owner);
   t.is(new Set(owners).size, names.length);
   // Connections to the leaders open meanwhile.
   let last = first;
-  for (let round = 0; round < 100 && !last.every(isStraight); round += 1) last = await sendEach(cluster);
+  for (let round = 0; round < 100 && !last.every(isDirect); round += 1) last = await sendEach(cluster);
   t.deepEqual(
     last,
     owners.map((owner) => [owner, owner]),
@@ -127,10 +127,10 @@ test('a broker group that is slower than the others gets fewer packs', (t) => {
     taken[owner] = (taken[owner] ?? 0) + 1;
     waiting[owner] = (waiting[owner] ?? 0) + 1;
     // For every pack sent, the fast group responds to two and the middle one to one. The slow group responds every fifth time.
-    for (const [leader, answers] of [2, n % 5 === 0 ? 1 : 0, 1].entries())
-      waiting[leader] = Math.max(0, (waiting[leader] ?? 0) - answers);
+    for (const [leader, responses] of [2, n % 5 === 0 ? 1 : 0, 1].entries())
+      waiting[leader] = Math.max(0, (waiting[leader] ?? 0) - responses);
   }
   const [fast = 0, slow = 0, middle = 0] = taken;
   t.true(slow < fast && slow < middle && slow > 0, taken.join());
-  t.true(Math.max(...waiting) <= 2, 'nobody has much to do while others have nothing');
+  t.true(Math.max(...waiting) <= 2, 'no group is overloaded while others are idle');
 });

@@ -21,7 +21,7 @@ test('message groups keep their order for any response order and any reported ow
   const [sent, stored]: [string[], string[]] = [[], []];
   const inFlight: { frame: Frame; store: () => void; refuse: (error: Error) => void }[] = [];
   let owners: readonly number[] | undefined;
-  let mostUnderWay = 0;
+  let maxInFlight = 0;
   const batchQueue = new BatchQueue({
     isOrdered: true,
     room: new BufferLimit(1 << 30),
@@ -31,7 +31,7 @@ test('message groups keep their order for any response order and any reported ow
     send: (frame) =>
       new Promise((resolve, reject) => {
         inFlight.push({ frame, store: () => resolve({ queueIds: [], queueOffsets: [] }), refuse: reject });
-        mostUnderWay = Math.max(mostUnderWay, inFlight.length);
+        maxInFlight = Math.max(maxInFlight, inFlight.length);
       }),
     wake: () => batchQueue.flush(),
     nowMs: () => 0,
@@ -45,7 +45,7 @@ test('message groups keep their order for any response order and any reported ow
     sent.push(id);
     return { topic: 't', id, messageGroup, body: 'x', bornMs: Date.now() };
   };
-  const answer = async (): Promise<void> => {
+  const respond = async (): Promise<void> => {
     for (const { frame, store, refuse } of inFlight.splice(random.below(inFlight.length || 1), 1))
       if (frame.count > 1 && !frame.isWhole && random.chance(20))
         refuse(new FlotillaError('LIMIT_EXCEEDED', 'halve it'));
@@ -53,15 +53,15 @@ test('message groups keep their order for any response order and any reported ow
     await new Promise(setImmediate);
   };
   for (let step = 0; step < 3000; step++) {
-    const dice = random.below(100);
-    if (dice < 3) owners = random.pick(placements);
-    else if (dice < 8) batchQueue.putWhole([message(), message()], callback, 600_000);
-    else if (dice < 65) batchQueue.put(message(), callback, 600_000);
-    else await answer();
+    const roll = random.below(100);
+    if (roll < 3) owners = random.pick(placements);
+    else if (roll < 8) batchQueue.putWhole([message(), message()], callback, 600_000);
+    else if (roll < 65) batchQueue.put(message(), callback, 600_000);
+    else await respond();
   }
-  while (inFlight.length > 0) await answer();
+  while (inFlight.length > 0) await respond();
   const byGroup = (ids: readonly string[]): string[] =>
     messageGroups.map((name) => ids.filter((id) => id.startsWith(name)).join());
   t.deepEqual(byGroup(stored), byGroup(sent));
-  t.is(mostUnderWay, 3, 'one for each broker group');
+  t.is(maxInFlight, 3, 'one for each broker group');
 });

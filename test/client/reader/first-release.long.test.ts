@@ -6,7 +6,7 @@ import { buildFirstRelease, hasFirstRelease } from '../../cluster/first-release.
 const withHistory = hasFirstRelease() ? test : test.skip;
 
 withHistory(
-  'a reader works with brokers that can not wait for messages, also when their leader dies',
+  'a reader works with brokers that cannot wait for messages, even when their leader dies',
   async (t) => {
     t.timeout(300_000);
     const program = buildFirstRelease();

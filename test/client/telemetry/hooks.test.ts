@@ -6,9 +6,15 @@ import { guarded } from '../../../src/client/telemetry/hooks.ts';
 import { warningsOf } from '../support.ts';
 
 test('each event goes to its hook and to its channel', (t) => {
-  const heard: unknown[] = [];
-  const hear = (event: unknown): void => void heard.push(event);
-  const hooks = guarded({ connected: hear, disconnected: hear, repeated: hear, failed: hear, lost: hear });
+  const hookEvents: unknown[] = [];
+  const record = (event: unknown): void => void hookEvents.push(event);
+  const hooks = guarded({
+    connected: record,
+    disconnected: record,
+    repeated: record,
+    failed: record,
+    lost: record,
+  });
   const events = {
     connected: { address: 'a:1' },
     disconnected: { address: 'a:1', reason: 'gone' },
@@ -16,9 +22,9 @@ test('each event goes to its hook and to its channel', (t) => {
     failed: { topic: 'orders', messageId: 'm', attempt: 1, error: new Error('no') },
     lost: { call: 'post', messageId: 'm', error: new FlotillaError('CLOSED', 'closed') },
   } as const;
-  const told: unknown[] = [];
+  const published: unknown[] = [];
   for (const name of Object.keys(events)) {
-    const listen = (event: unknown, from: string | symbol): void => void told.push([from, event]);
+    const listen = (event: unknown, from: string | symbol): void => void published.push([from, event]);
     subscribe(`flotilla:${name}`, listen);
     t.teardown(() => unsubscribe(`flotilla:${name}`, listen));
   }
@@ -27,9 +33,9 @@ test('each event goes to its hook and to its channel', (t) => {
   hooks.repeated?.(events.repeated);
   hooks.failed?.(events.failed);
   hooks.lost?.(events.lost);
-  t.deepEqual(heard, Object.values(events));
+  t.deepEqual(hookEvents, Object.values(events));
   t.deepEqual(
-    told,
+    published,
     Object.entries(events).map(([name, event]) => [`flotilla:${name}`, event]),
   );
 });
@@ -46,9 +52,9 @@ test.serial('a hook that throws causes a warning, and does not stop the client',
 
 test('without a hook, only the first loss of each kind and code warns, and redeliveries never do', async (t) => {
   const warnings: Error[] = [];
-  const hear = (warning: Error): void => void warnings.push(warning);
-  process.on('warning', hear);
-  t.teardown(() => process.off('warning', hear));
+  const record = (warning: Error): void => void warnings.push(warning);
+  process.on('warning', record);
+  t.teardown(() => process.off('warning', record));
   const { lost } = guarded();
   const missing = new FlotillaError('TOPIC_NOT_FOUND', 'no topic t');
   const late = new FlotillaError('OUTCOME_UNKNOWN', 'no answer in time');

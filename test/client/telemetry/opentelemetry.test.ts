@@ -97,7 +97,7 @@ test.serial('messages that are sent together carry the context of one span', asy
   t.is(all.attributes['messaging.batch.message_count'], 2);
   t.true(flotilla.post('batches', 'e'));
   const post = spanOf('post batches');
-  const carried = [
+  const propagated = [
     traceparentOf(batch),
     '00-own',
     traceparentOf(all),
@@ -113,7 +113,7 @@ test.serial('messages that are sent together carry the context of one span', asy
     }
   t.deepEqual(
     ['a', 'b', 'c', 'd', 'e'].map((value) => found.get(value)),
-    carried,
+    propagated,
   );
   const links = exporter
     .getFinishedSpans()

@@ -13,7 +13,7 @@ import (
 
 func (t *tour) receive() {
 	const form = "%s: tag %s, keys %q, properties %q, attempt %d"
-	var sent, came []string
+	var sent, arrived []string
 	for i := range 20 {
 		message := t.message("normal", "receive", strconv.Itoa(i))
 		message.SetKeys(fmt.Sprint("key ", i), "Schlüssel")
@@ -25,10 +25,10 @@ func (t *tour) receive() {
 	consumer := t.simple("receive", "normal", rmq.NewFilterExpression("receive"))
 	defer consumer.GracefulStop()
 	for _, view := range take(consumer, len(sent), 10*time.Second) {
-		came = append(came, fmt.Sprintf(form, view.GetBody(), *view.GetTag(), view.GetKeys(), view.GetProperties(),
+		arrived = append(arrived, fmt.Sprintf(form, view.GetBody(), *view.GetTag(), view.GetKeys(), view.GetProperties(),
 			view.GetDeliveryAttempt()))
 	}
-	compare(came, sent)
+	compare(arrived, sent)
 	staysAway(consumer)
 }
 
@@ -45,7 +45,7 @@ func (t *tour) invisible() {
 		fail("it did not come again")
 	}
 	if after, attempt := time.Since(changed), views[0].GetDeliveryAttempt(); after < 9*time.Second || attempt != 2 {
-		fail("it came after %v with attempt %d", after, attempt)
+		fail("it arrived after %v with attempt %d", after, attempt)
 	}
 	staysAway(consumer)
 }
@@ -60,7 +60,7 @@ func (t *tour) refused() {
 	check(consumer.Ack(background, late))
 	again := receive(consumer, 1)[0]
 	if again.GetDeliveryAttempt() != 2 {
-		fail("it came with attempt %d", again.GetDeliveryAttempt())
+		fail("it arrived with attempt %d", again.GetDeliveryAttempt())
 	}
 	refusal(consumer.ChangeInvisibleDuration(again, 13*time.Hour), v2.Code_ILLEGAL_INVISIBLE_TIME)
 	check(consumer.Ack(background, again))
@@ -77,21 +77,21 @@ func (t *tour) held() {
 	}
 	consumer := t.simple("held", "fifo", rmq.NewFilterExpression("held"))
 	defer consumer.GracefulStop()
-	var came, wanted []string
+	var arrived, wanted []string
 	for _, view := range receive(consumer, 3) {
-		came = append(came, string(view.GetBody()))
-		if len(came) > 1 {
+		arrived = append(arrived, string(view.GetBody()))
+		if len(arrived) > 1 {
 			check(consumer.Ack(background, view))
 		}
 	}
 	for _, view := range take(consumer, 18, 30*time.Second) {
-		came = append(came, string(view.GetBody()))
+		arrived = append(arrived, string(view.GetBody()))
 	}
 	for _, i := range []int{0, 1, 2, 0, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19} {
 		wanted = append(wanted, strconv.Itoa(i))
 	}
-	if !slices.Equal(came, wanted) {
-		fail("%q came", came)
+	if !slices.Equal(arrived, wanted) {
+		fail("%q arrived", arrived)
 	}
 }
 
@@ -125,7 +125,7 @@ func (t *tour) fifo() {
 	for view := range within(time.Minute, views) {
 		group := *view.GetMessageGroup()
 		if string(view.GetBody()) != strconv.Itoa(next[group]) {
-			fail("%s of %s came in the place of %d", view.GetBody(), group, next[group])
+			fail("%s of %s arrived in the place of %d", view.GetBody(), group, next[group])
 		}
 		if refuses(view) {
 			continue
@@ -135,7 +135,7 @@ func (t *tour) fifo() {
 			return
 		}
 	}
-	fail("only %d came", done)
+	fail("only %d arrived", done)
 }
 
 func (t *tour) delay() {
@@ -147,7 +147,7 @@ func (t *tour) delay() {
 	t.send(message)
 	views := take(consumer, 1, 15*time.Second)
 	if late := time.Since(due); len(views) == 0 || late < 0 || late > 5*time.Second {
-		fail("%d messages came %v after the time", len(views), late)
+		fail("%d messages arrived %v after the time", len(views), late)
 	}
 	fmt.Println("absent recall: the client can not recall a delayed message")
 }
@@ -178,7 +178,7 @@ func (t *tour) push() {
 			return
 		}
 	}
-	fail("%d came, the refused one with attempt %d", len(attempts), attempts["7"])
+	fail("%d arrived, the refused one with attempt %d", len(attempts), attempts["7"])
 }
 
 func (t *tour) failover() {

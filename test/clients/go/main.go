@@ -140,7 +140,7 @@ func receive(consumer rmq.SimpleConsumer, count int32) []*rmq.MessageView {
 		check(err)
 		return views
 	}
-	panic("nothing came")
+	panic("nothing arrived")
 }
 
 // refusal asserts that err has this code.
@@ -169,7 +169,7 @@ func take(consumer rmq.SimpleConsumer, count int, limit time.Duration) (taken []
 // staysAway asserts that nothing is redelivered. It waits longer than the invisible duration that take uses.
 func staysAway(consumer rmq.SimpleConsumer) {
 	for _, view := range take(consumer, 1, 12*time.Second) {
-		fail("%s came again after its ack", view.GetBody())
+		fail("%s was redelivered after its ack", view.GetBody())
 	}
 }
 
@@ -177,18 +177,18 @@ func staysAway(consumer rmq.SimpleConsumer) {
 func (t *tour) gets(wanted []string, group, topic string, filter *rmq.FilterExpression, limit time.Duration) {
 	consumer := t.simple(group, topic, filter)
 	defer consumer.GracefulStop()
-	var came []string
+	var arrived []string
 	for _, view := range take(consumer, len(wanted)+1, limit) {
-		came = append(came, string(view.GetBody()))
+		arrived = append(arrived, string(view.GetBody()))
 	}
-	compare(came, wanted)
+	compare(arrived, wanted)
 }
 
-func compare(came, wanted []string) {
-	slices.Sort(came)
+func compare(arrived, wanted []string) {
+	slices.Sort(arrived)
 	slices.Sort(wanted)
-	if !slices.Equal(came, wanted) {
-		fail("%q came, not %q", came, wanted)
+	if !slices.Equal(arrived, wanted) {
+		fail("%q arrived, not %q", arrived, wanted)
 	}
 }
 

@@ -144,7 +144,7 @@ public final class Tour {
                 producer.send(message("fifo", String.valueOf(n)).setTag("held").setMessageGroup("one").build());
             List<MessageView> three = consumer.receive(3, INVISIBLE);
             for (MessageView view : three) order.add(bodyOf(view));
-            check(order.equals(List.of("0", "1", "2")), "came first: " + order);
+            check(order.equals(List.of("0", "1", "2")), "arrived first: " + order);
             for (MessageView view : three.subList(1, 3)) consumer.ack(view);
             check(consumer.receive(3, INVISIBLE).isEmpty(), "something overtook the first");
             while (order.size() < 21) {
@@ -193,7 +193,7 @@ public final class Tour {
                 for (String group : List.of("red", "green", "blue"))
                     producer.send(message("fifo", String.valueOf(n)).setTag("fifo").setMessageGroup(group).build());
             }
-            within(60, () -> seen.values().stream().mapToInt(Collection::size).sum() >= 60, () -> "came: " + seen);
+            within(60, () -> seen.values().stream().mapToInt(Collection::size).sum() >= 60, () -> "arrived: " + seen);
         }
         check(seen.equals(Map.of("red", order, "green", order, "blue", order)), "order " + new TreeMap<>(seen));
     }
@@ -230,9 +230,9 @@ public final class Tour {
             producer.send(message("transaction", "rolled back").build(), rolledBack);
             rolledBack.rollback();
             producer.send(message("transaction", "open").build(), producer.beginTransaction());
-            List<MessageView> came = take(consumer, 2);
-            check(bodiesOf(came).equals(Set.of("committed", "open")), "came: " + bodiesOf(came));
-            for (MessageView view : came) consumer.ack(view);
+            List<MessageView> arrived = take(consumer, 2);
+            check(bodiesOf(arrived).equals(Set.of("committed", "open")), "arrived: " + bodiesOf(arrived));
+            for (MessageView view : arrived) consumer.ack(view);
             staysEmpty(consumer);
         }
     }
@@ -247,7 +247,7 @@ public final class Tour {
         try (Producer producer = producer("normal");
                 PushConsumer consumer = pushConsumer("push", "normal", new FilterExpression("push"), listener)) {
             for (int n = 0; n < 100; n += 1) producer.send(message("normal", String.valueOf(n)).setTag("push").build());
-            within(90, () -> attempts.size() == 100, () -> attempts.size() + " of 100 came");
+            within(90, () -> attempts.size() == 100, () -> attempts.size() + " of 100 arrived");
         }
         for (Map.Entry<String, Integer> each : attempts.entrySet())
             check(each.getValue() == (each.getKey().equals("50") ? 2 : 1), "attempts " + each);
@@ -294,9 +294,9 @@ public final class Tour {
      */
     private List<Integer> steady(String tag, int seconds, Map<Integer, String> lines) throws Exception {
         Set<String> acknowledged = new HashSet<>();
-        Set<String> came = ConcurrentHashMap.newKeySet();
+        Set<String> arrived = ConcurrentHashMap.newKeySet();
         MessageListener listener = view -> {
-            came.add(bodyOf(view));
+            arrived.add(bodyOf(view));
             return ConsumeResult.SUCCESS;
         };
         List<Integer> refused = new ArrayList<>();
@@ -317,9 +317,9 @@ public final class Tour {
                 Thread.sleep(20);
             }
             // Messages that a killed leader had just leased are redelivered after 60 s.
-            within(90, () -> came.containsAll(acknowledged), () -> {
+            within(90, () -> arrived.containsAll(acknowledged), () -> {
                 Set<String> lost = new HashSet<>(acknowledged);
-                lost.removeAll(came);
+                lost.removeAll(arrived);
                 return "acknowledged and did not come: " + lost;
             });
         }
@@ -358,7 +358,7 @@ public final class Tour {
         List<MessageView> views = new ArrayList<>();
         long deadlineMs = System.currentTimeMillis() + 60_000;
         while (views.size() < count) {
-            check(System.currentTimeMillis() < deadlineMs, "only " + bodiesOf(views) + " came");
+            check(System.currentTimeMillis() < deadlineMs, "only " + bodiesOf(views) + " arrived");
             views.addAll(consumer.receive(16, INVISIBLE));
         }
         return views;
@@ -378,7 +378,7 @@ public final class Tour {
         long endMs = System.currentTimeMillis() + 12_000;
         while (System.currentTimeMillis() < endMs) {
             List<MessageView> views = consumer.receive(16, INVISIBLE);
-            check(views.isEmpty(), "came again: " + bodiesOf(views));
+            check(views.isEmpty(), "was redelivered: " + bodiesOf(views));
         }
     }
 

@@ -52,15 +52,15 @@ const lateMs = 75_000;
 /** Tracks acknowledged and received messages, each identified as `topic number`. */
 class Ledger {
   readonly #missing = new Set<string>();
-  readonly #came = new Set<string>();
+  readonly #received = new Set<string>();
   readonly #newest = new Map<number, number>();
   readonly errors: string[] = [];
 
   stored(message: string): void {
-    if (!this.#came.has(message)) this.#missing.add(message);
+    if (!this.#received.has(message)) this.#missing.add(message);
   }
   take(message: string): void {
-    this.#came.add(message);
+    this.#received.add(message);
     this.#missing.delete(message);
   }
   /** Numbers increase within a message group, so a redelivery must arrive before the group's next message. */
@@ -99,11 +99,11 @@ class Pauses {
   }
   print(): void {
     for (const [key, longest] of this.#longest)
-      say(`longest sends after ${key}, each ${windowMs / 1000} s: ${longest.join(', ')} ms`);
+      print(`longest sends after ${key}, each ${windowMs / 1000} s: ${longest.join(', ')} ms`);
   }
 }
 
-function say(line: string): void {
+function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
@@ -143,7 +143,7 @@ async function steady(client: Client, name: string, tag: string, { seconds, line
     if (second === warmUpSeconds) pauses.begin('the warm-up');
     if (line !== undefined) {
       pauses.begin(line);
-      say(line);
+      print(line);
     }
     sending.push(send('normal', { topic: normal, tag, body: String(n) }));
     if (n % fifoEvery === 0) sending.push(sendInOrder(n / fifoEvery));
@@ -155,7 +155,7 @@ async function steady(client: Client, name: string, tag: string, { seconds, line
   while (ledger.missing.length > 0 && performance.now() < deadline) await sleep(100);
   const { errors, missing } = ledger;
   if (errors.length > 0) throw new Error(`${errors.length} errors: ${errors[0]}`);
-  if (missing.length > 0) throw new Error(`acknowledged, but did not come: ${missing.join()}`);
+  if (missing.length > 0) throw new Error(`acknowledged, but not delivered: ${missing.join()}`);
 }
 
 /** Runs the cases named on the command line, then exits the process. */
@@ -167,10 +167,10 @@ export async function tour(start: (endpoints: string, name: string) => Promise<C
     if (chosen.length > 0 && !chosen.includes(tag)) continue;
     try {
       await steady(client, name, tag, plan);
-      say(`ok ${tag}`);
+      print(`ok ${tag}`);
     } catch (error) {
       good = false;
-      say(`failed ${tag}: ${error instanceof Error ? error.message : String(error)}`);
+      print(`failed ${tag}: ${error instanceof Error ? error.message : String(error)}`);
     }
   }
   // The official client keeps sockets and timers open.

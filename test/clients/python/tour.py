@@ -118,10 +118,10 @@ class Listener(MessageListener):
 
 class Committer(TransactionChecker):
     def __init__(self):
-        self.asked: list[Message] = []
+        self.checked: list[Message] = []
 
     def check(self, message: Message) -> TransactionResolution:
-        self.asked.append(message)
+        self.checked.append(message)
         return TransactionResolution.COMMIT
 
 
@@ -143,13 +143,13 @@ def receive():
             made.add_property("colour", "grün")
             sender.send(made)
             sent.append(content(made))
-        came = list(islice(acknowledged(consumer, 20), 20))
-        contents = sorted(map(content, came))
+        arrived = list(islice(acknowledged(consumer, 20), 20))
+        contents = sorted(map(content, arrived))
         assert contents == sorted(sent), f"not what was sent: {contents}"
-        attempts = {each.delivery_attempt for each in came}
+        attempts = {each.delivery_attempt for each in arrived}
         assert attempts == {1}, f"attempts {attempts}"
         again = bodies(arriving(consumer, 12))
-        assert not again, f"acknowledged, but came again: {again}"
+        assert not again, f"acknowledged, but was redelivered: {again}"
 
 
 def invisible():
@@ -165,9 +165,9 @@ def invisible():
         second = next(acknowledged(consumer, 30), None)
         waited = time.monotonic() - changed
         assert second, "did not come again"
-        assert waited >= 9, f"came again after {waited:.1f} s"
+        assert waited >= 9, f"was redelivered after {waited:.1f} s"
         assert second.delivery_attempt == 2, f"attempt {second.delivery_attempt}"
-        assert not list(arriving(consumer, 12)), "acknowledged, but came again"
+        assert not list(arriving(consumer, 12)), "acknowledged, but was redelivered"
 
 
 def refused():
@@ -193,7 +193,7 @@ def refused():
         fails(too_large, consumer.change_invisible_duration, again, 13 * 3600)
         consumer.ack(again)
         fails("the invisibleTime is too small", consumer.receive, 1, 9)
-        assert not list(arriving(consumer, 12)), "acknowledged, but came again"
+        assert not list(arriving(consumer, 12)), "acknowledged, but was redelivered"
 
 
 def held():
@@ -204,9 +204,9 @@ def held():
         wait_until(lambda: first.extend(consumer.receive(3, 10)) or first, 20)
         for each in first[1:]:
             consumer.ack(each)
-        came = bodies(first) + bodies(islice(acknowledged(consumer, 30), 18))
+        arrived = bodies(first) + bodies(islice(acknowledged(consumer, 30), 18))
     wanted = [str(number) for number in [0, 1, 2, 0, *range(3, 20)]]
-    assert came == wanted, f"came: {came}"
+    assert arrived == wanted, f"arrived: {arrived}"
 
 
 def filter():
@@ -235,8 +235,8 @@ def fifo():
         wait_until(lambda: len(listener.messages) >= 61, 60)
     groups["b"].insert(5, "b 5")
     for group, wanted in groups.items():
-        came = bodies(each for each in listener.messages if each.message_group == group)
-        assert came == wanted, f"came: {came}"
+        arrived = bodies(each for each in listener.messages if each.message_group == group)
+        assert arrived == wanted, f"arrived: {arrived}"
 
 
 def delay():
@@ -245,10 +245,10 @@ def delay():
         sender.send(message(DELAY, "kept", delivery_timestamp=due))
         receipt = sender.send(message(DELAY, "recalled", delivery_timestamp=due))
         sender.recall_message(DELAY, receipt.recall_handle)
-        came = list(acknowledged(consumer, 15))
-    assert bodies(came) == ["kept"], f"came: {bodies(came)}"
-    late = came[0].decode_message_timestamp / 1000 - due
-    assert 0 <= late <= 5, f"came {late:.1f} s after it was due"
+        arrived = list(acknowledged(consumer, 15))
+    assert bodies(arrived) == ["kept"], f"arrived: {bodies(arrived)}"
+    late = arrived[0].decode_message_timestamp / 1000 - due
+    assert 0 <= late <= 5, f"arrived {late:.1f} s after it was due"
 
 
 def transaction():
@@ -265,10 +265,10 @@ def transaction():
         sender.send(message(TRANSACTION, "committed"), committed)
         rolled_back.rollback()
         committed.commit()
-        came = sorted(bodies(acknowledged(consumer, 25)))
-    assert came == ["committed", "left open"], f"came: {came}"
-    asked = bodies(checker.asked)
-    assert asked == ["left open"], f"asked for: {asked}"
+        arrived = sorted(bodies(acknowledged(consumer, 25)))
+    assert arrived == ["committed", "left open"], f"arrived: {arrived}"
+    checked = bodies(checker.checked)
+    assert checked == ["left open"], f"checked: {checked}"
 
 
 def push():
@@ -280,9 +280,9 @@ def push():
         for number in range(100):
             sender.send(message(NORMAL, str(number), tag="push"))
         wait_until(lambda: len(listener.messages) >= 101, 60)
-    came = sorted((int(each.body), each.delivery_attempt) for each in listener.messages)
+    arrived = sorted((int(each.body), each.delivery_attempt) for each in listener.messages)
     wanted = sorted([(number, 1) for number in range(100)] + [(50, 2)])
-    assert came == wanted, f"came, with their attempts: {came}"
+    assert arrived == wanted, f"arrived, with their attempts: {arrived}"
 
 
 def steady(tag: str, count: int, lines: dict[int, str]) -> list[int]:

@@ -67,24 +67,24 @@ function refuses<K extends UnaryRpc>(
   rpc: K,
   good: Messages[K][0],
   rows: readonly Row<Messages[K][0]>[],
-  check: (t: ExecutionContext, request: Messages[K][0], answer: Messages[K][1]) => void = () => undefined,
+  check: (t: ExecutionContext, request: Messages[K][0], response: Messages[K][1]) => void = () => undefined,
 ): void {
   for (const [rule, code, requests, text] of rows)
     test.serial(`${rpc}: ${rule}`, async (t) => {
       const clients = await Promise.all(places.map((place) => raw().client(t, place)));
       for (const [at, request] of requests.entries())
         for (const client of requests.length > 3 ? clients.slice(at % 3, (at % 3) + 1) : clients) {
-          const answer = await client.call(rpc, request);
-          t.is(answer.status?.code, code, `request ${at}: ${answer.status?.message ?? ''}`);
-          t.regex(answer.status?.message ?? '', text ?? /./);
-          check(t, request, answer);
+          const response = await client.call(rpc, request);
+          t.is(response.status?.code, code, `request ${at}: ${response.status?.message ?? ''}`);
+          t.regex(response.status?.message ?? '', text ?? /./);
+          check(t, request, response);
         }
     });
   test.serial(`${rpc}: a missing or blank client id is refused`, async (t) => {
     const client = await raw().client(t, 'follower');
     for (const id of ['', ' ']) {
-      const answer = await client.call(rpc, good, { headers: { 'x-mq-client-id': id } });
-      t.deepEqual(answer.status, { code: 'CLIENT_ID_REQUIRED', message: 'client id cannot be empty' });
+      const response = await client.call(rpc, good, { headers: { 'x-mq-client-id': id } });
+      t.deepEqual(response.status, { code: 'CLIENT_ID_REQUIRED', message: 'client id cannot be empty' });
     }
   });
 }
@@ -96,7 +96,7 @@ refuses(
     topicRow((bad) => ({ topic: bad })),
     ['the topic exists', 'TOPIC_NOT_FOUND', [{ topic: { name: 'nowhere' } }, { topic: { name: 'Orders' } }]],
   ],
-  (t, _request, answer) => t.deepEqual(answer.messageQueues, []),
+  (t, _request, response) => t.deepEqual(response.messageQueues, []),
 );
 
 refuses(
@@ -116,7 +116,7 @@ refuses(
       /no readable queue/,
     ],
   ],
-  (t, _request, answer) => t.deepEqual(answer.assignments, []),
+  (t, _request, response) => t.deepEqual(response.assignments, []),
 );
 
 refuses('Heartbeat', { clientType: 'PRODUCER' }, [
@@ -131,12 +131,12 @@ refuses('Heartbeat', { clientType: 'PRODUCER' }, [
 test.serial('Heartbeat: an unknown client type is refused', async (t) => {
   const client = await raw().client(t, 'follower');
   // clientType = 99, which the generated types cannot express.
-  const answer = await client.callPath(
+  const response = await client.callPath(
     '/apache.rocketmq.v2.MessagingService/Heartbeat',
     Buffer.from([0x10, 99]),
   );
   // status { code = 40015 }
-  t.is(answer.subarray(2, 6).toString('hex'), '08cfb802');
+  t.is(response.subarray(2, 6).toString('hex'), '08cfb802');
 });
 test.serial('Heartbeat: a producer needs no group, type, settings or stream', async (t) => {
   for (const place of places) {
@@ -188,10 +188,10 @@ refuses(
       [{ topic: { name: 'nowhere' }, group, entries: [{ messageId: 'a', receiptHandle: 'h' }] }],
     ],
   ],
-  (t, request, answer) =>
+  (t, request, response) =>
     t.deepEqual(
-      answer.entries.map((entry) => [entry.messageId, entry.receiptHandle, entry.status?.code]),
-      (request.entries ?? []).map((entry) => [entry.messageId, entry.receiptHandle, answer.status?.code]),
+      response.entries.map((entry) => [entry.messageId, entry.receiptHandle, entry.status?.code]),
+      (request.entries ?? []).map((entry) => [entry.messageId, entry.receiptHandle, response.status?.code]),
     ),
 );
 
@@ -226,7 +226,7 @@ refuses(
     ],
     ['the topic exists', 'INVALID_RECEIPT_HANDLE', [{ ...change, topic: { name: 'nowhere' } }]],
   ],
-  (t, request, answer) => t.is(answer.receiptHandle, request.receiptHandle ?? ''),
+  (t, request, response) => t.is(response.receiptHandle, request.receiptHandle ?? ''),
 );
 
 const receive = (overrides: ReceiveMessageRequest): ReceiveMessageRequest =>

@@ -226,7 +226,7 @@ test.serial('SendMessage: refused messages are stored nowhere', async (t) => {
   t.deepEqual(
     (await raw().admin.listTopics()).map((topic) => topic.name).sort(),
     Object.keys(topics).sort(),
-    'no topic came into being',
+    'no topic was created',
   );
   const client = await raw().client(t, 'follower');
   const receive = await client
@@ -266,9 +266,9 @@ for (const [title, make] of Object.entries(accepted))
     const topic = sent.topic?.name ?? '';
     const [producer, consumer] = [await raw().client(t, 'follower'), await raw().client(t, 'leader')];
     const [before = 0] = await raw().offsets(topic);
-    const answer = await producer.call('SendMessage', { messages: [sent] });
-    t.is(answer.status?.code, 'OK', answer.status?.message);
-    t.is(answer.entries[0]?.offset, before);
+    const response = await producer.call('SendMessage', { messages: [sent] });
+    t.is(response.status?.code, 'OK', response.status?.message);
+    t.is(response.entries[0]?.offset, before);
     t.deepEqual(await raw().offsets(topic), [before + 1]);
     const { message: got, system: properties } = onlyMessage(
       await consumer.receive(receiveOf(topic, 'billing', { batchSize: 1 })).done(),

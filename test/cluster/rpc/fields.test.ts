@@ -56,7 +56,7 @@ for (const [from, to] of routes)
       },
     });
     const before = Date.now();
-    const answer = await send(producer, sent);
+    const response = await send(producer, sent);
     const stored = Date.now();
     const receive = await receiveAtOnce(
       t,
@@ -106,7 +106,7 @@ for (const [from, to] of routes)
 
     const deliveredMs = millis(receive.frames.at(-1)?.deliveryTimestamp);
     t.true(deliveredMs >= stored && deliveredMs <= Date.now(), 'the time of delivery');
-    t.deepEqual(answer.entries as object[], [
+    t.deepEqual(response.entries as object[], [
       {
         status: { code: 'OK', message: 'OK' },
         messageId: idOf(sent),
@@ -115,7 +115,7 @@ for (const [from, to] of routes)
         recallHandle: '',
       },
     ]);
-    t.is(answer.status?.code, 'OK');
+    t.is(response.status?.code, 'OK');
   });
 
 test.serial('the server sets some fields that a message lacks, and leaves the others absent', async (t) => {
@@ -207,9 +207,9 @@ test.serial(
     const topic = await raw().topic('frames', { queues: 1 });
     const [producer, consumer] = [await raw().client(t, 'follower'), await raw().client(t, 'namesrv')];
     const sent = Array.from({ length: 40 }, (_, at) => message(topic, { body: Buffer.from(`body ${at}`) }));
-    const answer = await send(producer, ...sent);
+    const response = await send(producer, ...sent);
     t.deepEqual(
-      answer.entries.map((entry) => [entry.messageId, entry.offset, entry.status?.code]),
+      response.entries.map((entry) => [entry.messageId, entry.offset, entry.status?.code]),
       sent.map((each, at) => [idOf(each), at, 'OK']),
     );
     const bodies: string[] = [];
@@ -287,6 +287,6 @@ test.serial(
       ],
     );
     const repeated = await client.call('AckMessage', { ...names, entries: entries.slice(1, 2) });
-    t.is(repeated.status?.code, 'OK', 'an ack may be repeated while the handle has not expired');
+    t.is(repeated.status?.code, 'OK', 'an ack can be retried until the handle expires');
   },
 );

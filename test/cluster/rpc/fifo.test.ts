@@ -116,7 +116,7 @@ test.serial('a quota holds at every broker and does not affect other topics', as
   const clients = await Promise.all(places.map((place) => raw().client(t, place)));
   const statusOf = async (client: RawClient, topic: string): Promise<Status__Output> => {
     const { status } = await client.call('SendMessage', { messages: [message(topic)] });
-    if (!status) throw new Error('an answer without a status');
+    if (!status) throw new Error('a response without a status');
     return status;
   };
   const refusals: Status__Output[] = [];

@@ -99,10 +99,10 @@ async function sendUntilStored(
   const deadline = performance.now() + 60_000;
   for (let attempt = 0; performance.now() < deadline; attempt += 1) {
     const client = clients[attempt % clients.length];
-    const answer = await client
+    const response = await client
       ?.call('SendMessage', { messages: [sent] }, { deadlineMs: 3000 })
       .catch(() => undefined);
-    if (answer?.status?.code === 'OK') return sent.systemProperties?.messageId ?? '';
+    if (response?.status?.code === 'OK') return sent.systemProperties?.messageId ?? '';
     await delay(50);
   }
   t.fail('not stored within 60 s');
@@ -202,7 +202,7 @@ test.serial(
       await more('without a NameServer');
       for (const broker of cluster.brokers) {
         using client = new RawClient(broker.clientAddress, 'newcomer');
-        t.deepEqual(await brokersInRoute(client, topic), names, 'brokers tell routes by themselves');
+        t.deepEqual(await brokersInRoute(client, topic), names, 'brokers serve routes without a NameServer');
       }
 
       const leader = await cluster.leader();
@@ -214,7 +214,7 @@ test.serial(
         await within(
           60_000,
           async () => (await brokersInRoute(client, topic)).join() === survivors.join(),
-          `${broker.name} tells only the survivors`,
+          `${broker.name} lists only the survivors`,
         );
       }
       await raw().freshTopic('made-in-the-outage');
@@ -229,7 +229,7 @@ test.serial(
       await within(
         60_000,
         async () => (await brokersInRoute(client, 'made-in-the-outage')).join() === names.join(),
-        'the broker that came back tells all three',
+        'the restarted broker lists all three',
       );
     } finally {
       await traffic.stop();
@@ -246,7 +246,7 @@ test.serial(
     await within(
       60_000,
       async () => (await brokersInRoute(client, 'made-in-the-outage')).join() === names.join(),
-      'the NameServer that came back knows all of it',
+      'the restarted NameServer has the full state',
     );
   },
 );
@@ -257,9 +257,9 @@ test.serial('a legal message that fits no segment is refused, and no broker exit
   await cluster.createTopic({ name: 'orders', queues: 1 });
   const [broker] = cluster.brokers;
   using client = new RawClient(broker?.clientAddress ?? '');
-  const answer = await client.call('SendMessage', {
+  const response = await client.call('SendMessage', {
     messages: [message('orders', { body: Buffer.alloc(4 << 20, 1) })],
   });
-  t.is(answer.status?.code, 'PAYLOAD_TOO_LARGE', answer.status?.message);
+  t.is(response.status?.code, 'PAYLOAD_TOO_LARGE', response.status?.message);
   t.true(cluster.brokers.every(({ running }) => running));
 });

@@ -17,14 +17,14 @@ const long = { longPollingTimeout: { seconds: 20 } };
 
 async function send(t: ExecutionContext, place: EntryPoint, topic: string, body = 'x'): Promise<void> {
   const client = await raw().client(t, place);
-  const answer = await client.call('SendMessage', {
+  const response = await client.call('SendMessage', {
     messages: [message(topic, { body: Buffer.from(body) })],
   });
-  t.is(answer.status?.code, 'OK');
+  t.is(response.status?.code, 'OK');
 }
 
 /** Checks that another client of the group gets these messages immediately, without waiting for the leases to expire. */
-async function comesAtOnce(
+async function arrivesImmediately(
   t: ExecutionContext,
   place: EntryPoint,
   wanted: { topic: string; bodies: readonly string[] },
@@ -54,20 +54,23 @@ for (const place of places)
       const poll = async (overrides: Parameters<typeof receiveOf>[2], deadlineMs: number): Promise<Receive> =>
         client.receive(receiveOf(topic, 'billing', overrides), { deadlineMs }).done();
       // Run the polls concurrently, because they only wait.
-      const [asked, atDeadline, unasked, none, auto] = await Promise.all([
+      const [requested, atDeadline, unspecified, none, auto] = await Promise.all([
         poll({ longPollingTimeout: { seconds: 2, nanos: 500_000_000 } }, 30_000),
         poll({ longPollingTimeout: { seconds: 3 } }, 3000),
         poll({ longPollingTimeout: null }, 4000),
         poll({ longPollingTimeout: { seconds: 0 } }, 30_000),
         poll({ longPollingTimeout: { seconds: 2 }, autoRenew: true, attemptId: 'one' }, 30_000),
       ]);
-      for (const receive of [asked, atDeadline, unasked, none, auto]) assertEmpty(t, receive);
-      t.true(asked.tookMs >= 2500 - slackMs && asked.tookMs < 2500 + atOnceMs, `took ${asked.tookMs} ms`);
+      for (const receive of [requested, atDeadline, unspecified, none, auto]) assertEmpty(t, receive);
+      t.true(
+        requested.tookMs >= 2500 - slackMs && requested.tookMs < 2500 + atOnceMs,
+        `took ${requested.tookMs} ms`,
+      );
       t.true(auto.tookMs >= 2000 - slackMs && auto.tookMs < 2000 + atOnceMs, `took ${auto.tookMs} ms`);
       t.true(none.tookMs < atOnceMs, `took ${none.tookMs} ms`);
       // The response is sent shortly before the call's deadline.
       t.true(atDeadline.tookMs >= 2000 && atDeadline.tookMs < 3000, `took ${atDeadline.tookMs} ms`);
-      t.true(unasked.tookMs >= 2000 && unasked.tookMs < 4000, `took ${unasked.tookMs} ms`);
+      t.true(unspecified.tookMs >= 2000 && unspecified.tookMs < 4000, `took ${unspecified.tookMs} ms`);
     },
   );
 
@@ -167,15 +170,15 @@ const disconnects: Record<string, (address: string, topic: string) => Promise<vo
     await poll.status;
   },
 };
-for (const [what, depart] of Object.entries(disconnects))
+for (const [what, disconnect] of Object.entries(disconnects))
   for (const place of places)
     test.serial(`a client that ${what} while it polls the ${place} takes no message with it`, async (t) => {
       const topic = await raw().topic(`gone-${what.replaceAll(' ', '-')}-${place}`, { queues: 1 });
       for (let round = 0; round < 3; round += 1) {
-        await depart(await raw().address(place), topic);
+        await disconnect(await raw().address(place), topic);
         await delay(200); // for the cancellation to reach the leader
         await send(t, 'leader', topic, `round ${round}`);
-        await comesAtOnce(t, 'follower', { topic, bodies: [`round ${round}`] });
+        await arrivesImmediately(t, 'follower', { topic, bodies: [`round ${round}`] });
       }
     });
 
@@ -198,7 +201,7 @@ async function stopsReading(t: ExecutionContext, topic: string, count: number): 
   proxy.cut();
   await poll.status;
   t.deepEqual(poll.messages, []);
-  await comesAtOnce(t, 'leader', { topic, bodies });
+  await arrivesImmediately(t, 'leader', { topic, bodies });
 }
 
 test.serial('32 messages held back by a broken connection go to another client', async (t) => {
@@ -229,6 +232,6 @@ for (const place of ['leader', 'namesrv'] as const)
       await delay(100);
       for (const name of followers) await cluster.kill(name, 'SIGCONT');
       t.deepEqual(poll.frames, []);
-      await comesAtOnce(t, 'leader', { topic, bodies: ['precious'] });
+      await arrivesImmediately(t, 'leader', { topic, bodies: ['precious'] });
     },
   );

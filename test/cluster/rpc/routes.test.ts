@@ -76,7 +76,7 @@ for (const { type, permission, queues } of kinds)
           place,
         );
       }
-      for (let repeat = 0; repeat < 3; repeat += 1) {
+      for (let round = 0; round < 3; round += 1) {
         routeBytes.push(await client.bytes('QueryRoute', { topic: { name } }));
         assignmentBytes.push(await client.bytes('QueryAssignment', { topic: { name }, group }));
       }
@@ -89,7 +89,7 @@ for (const { type, permission, queues } of kinds)
 test.serial('every consumer of a group learns of all brokers', async (t) => {
   const name = await raw().topic('shared');
   const [one, two] = [await raw().client(t, 'leader'), await raw().client(t, 'namesrv')];
-  const answers = [
+  const responses = [
     await one.bytes('QueryAssignment', { topic: { name }, group }),
     await two.bytes('QueryAssignment', { topic: { name }, group }),
     await two.bytes('QueryAssignment', { topic: { name }, group: { name: 'auditor' } }),
@@ -99,7 +99,7 @@ test.serial('every consumer of a group learns of all brokers', async (t) => {
       endpoints: { scheme: 'DOMAIN_NAME', addresses: [{ host: 'example.org', port: 1 }] },
     }),
   ];
-  for (const answer of answers) t.true(answer.equals(answers[0] ?? Buffer.alloc(0)));
+  for (const response of responses) t.true(response.equals(responses[0] ?? Buffer.alloc(0)));
 });
 
 test.serial('responses name a topic as the client wrote it, however it gives the namespace', async (t) => {
@@ -123,12 +123,12 @@ test.serial(
     const clients = await Promise.all(places.map((place) => raw().client(t, place)));
     for (let round = 0; round < 5; round += 1) {
       const name = await raw().freshTopic(`fresh-${round}`, { queues: 2 });
-      const answers = await Promise.all(
+      const responses = await Promise.all(
         clients.map((client) => client.call('QueryRoute', { topic: { name } })),
       );
-      for (const answer of answers) {
-        t.is(answer.status?.code, 'OK');
-        t.is(answer.messageQueues.length, 6);
+      for (const response of responses) {
+        t.is(response.status?.code, 'OK');
+        t.is(response.messageQueues.length, 6);
       }
     }
     const name = 'fresh-0';
@@ -142,10 +142,10 @@ test.serial(
   },
 );
 
-test.serial('an unknown topic is answered with TOPIC_NOT_FOUND and no queues', async (t) => {
+test.serial('an unknown topic returns TOPIC_NOT_FOUND and no queues', async (t) => {
   for (const place of places) {
     const client = await raw().client(t, place);
-    for (let repeat = 0; repeat < 2; repeat += 1) {
+    for (let round = 0; round < 2; round += 1) {
       const routed = await client.call('QueryRoute', { topic: { name: 'nowhere' } });
       t.is(routed.status?.code, 'TOPIC_NOT_FOUND');
       t.deepEqual(routed.messageQueues, []);
@@ -200,7 +200,7 @@ async function routeOf(host: string): Promise<readonly MessageQueue__Output[]> {
   }
 }
 
-for (const [host, scheme, told] of [
+for (const [host, scheme, advertised] of [
   ['localhost', 'DOMAIN_NAME', 'localhost'],
   ['[::1]', 'IPv6', '::1'],
 ] as const)
@@ -211,7 +211,7 @@ for (const [host, scheme, told] of [
     t.is(endpoints?.scheme, scheme);
     t.deepEqual(
       endpoints?.addresses.map((address) => address.host),
-      [told],
+      [advertised],
     );
     t.true((endpoints?.addresses[0]?.port ?? 0) > 0);
   });
@@ -227,7 +227,7 @@ for (const rpc of unserved)
       t.is(
         (await client.call('Heartbeat', {})).status?.code,
         'OK',
-        'the connection is good for the next call',
+        'the connection is usable for the next call',
       );
     }
   });

@@ -58,7 +58,7 @@ const echoed = {
   _backoffPolicy: 'backoffPolicy',
   metric: { on: false },
 };
-const consumerAnswer = (clientType: string, longPollingTimeout: object): object => ({
+const consumerResponse = (clientType: string, longPollingTimeout: object): object => ({
   ...echoed,
   clientType,
   pubSub: 'subscription',
@@ -79,7 +79,7 @@ const consumerAnswer = (clientType: string, longPollingTimeout: object): object 
     _longPollingTimeout: 'longPollingTimeout',
   },
 });
-const answers: Record<string, [asked: Settings, answered: object]> = {
+const cases: Record<string, [requested: Settings, expected: object]> = {
   producer: [
     producerSettings,
     {
@@ -102,29 +102,29 @@ const answers: Record<string, [asked: Settings, answered: object]> = {
       },
     },
   ],
-  'push consumer': [pushSettings, consumerAnswer('PUSH_CONSUMER', { seconds: 20, nanos: 0 })],
-  'simple consumer': [simpleSettings, consumerAnswer('SIMPLE_CONSUMER', { seconds: 33, nanos: 5_000_000 })],
+  'push consumer': [pushSettings, consumerResponse('PUSH_CONSUMER', { seconds: 20, nanos: 0 })],
+  'simple consumer': [simpleSettings, consumerResponse('SIMPLE_CONSUMER', { seconds: 33, nanos: 5_000_000 })],
 };
 
 /** Sends settings and takes the one command that answers them. */
 async function exchange(stream: Telemetry, settings: Settings): Promise<Settings__Output> {
   const before = stream.commands.length;
   stream.send({ settings });
-  const answer = await stream.next();
-  if (answer.status?.code !== 'OK' || answer.command !== 'settings' || !answer.settings)
-    throw new Error(`not the answer to settings: ${JSON.stringify(answer)}`);
-  if (stream.commands.length !== before + 1) throw new Error('more than one answer');
-  return answer.settings;
+  const response = await stream.next();
+  if (response.status?.code !== 'OK' || response.command !== 'settings' || !response.settings)
+    throw new Error(`not a settings response: ${JSON.stringify(response)}`);
+  if (stream.commands.length !== before + 1) throw new Error('more than one response');
+  return response.settings;
 }
 
-for (const [kind, [asked, answered]] of Object.entries(answers))
-  test.serial(`the settings of a ${kind} are answered each time`, async (t) => {
+for (const [kind, [requested, expected]] of Object.entries(cases))
+  test.serial(`the settings of a ${kind} get a response each time`, async (t) => {
     for (const place of places) {
       const client = await raw().client(t, place);
       const stream = client.telemetry();
       for (let round = 0; round < 2; round += 1) {
-        const answer = await exchange(stream, asked);
-        t.deepEqual(answer as object, answered, place);
+        const response = await exchange(stream, requested);
+        t.deepEqual(response as object, expected, place);
       }
       stream.end();
       const { code } = await soon(stream.ended, 10_000, 'the end of the stream');
@@ -134,27 +134,27 @@ for (const [kind, [asked, answered]] of Object.entries(answers))
 
 test.serial('a push consumer polls for 20 s whatever it asks for', async (t) => {
   const client = await raw().client(t, 'follower');
-  const answer = await exchange(client.telemetry(), {
+  const response = await exchange(client.telemetry(), {
     ...pushSettings,
     subscription: { group, subscriptions, longPollingTimeout: { seconds: 45, nanos: 500_000_000 } },
   });
-  t.deepEqual(answer.subscription?.longPollingTimeout, { seconds: 20, nanos: 0 });
+  t.deepEqual(response.subscription?.longPollingTimeout, { seconds: 20, nanos: 0 });
 });
 
 test.serial('a simple consumer that names no polling time gets 20 s', async (t) => {
   const client = await raw().client(t, 'follower');
-  const answer = await exchange(client.telemetry(), {
+  const response = await exchange(client.telemetry(), {
     ...simpleSettings,
     subscription: { group, subscriptions },
   });
-  t.deepEqual(answer.subscription?.longPollingTimeout, { seconds: 20, nanos: 0 });
+  t.deepEqual(response.subscription?.longPollingTimeout, { seconds: 20, nanos: 0 });
 });
 
 test.serial("the retry policy has the form that the client's language understands", async (t) => {
   const client = await raw().client(t, 'follower');
   for (const language of ['JAVA', 'GO', 'PYTHON', 'RUST', 'CPP', 'DOTNET', 'ELVISH']) {
-    const answer = await exchange(client.telemetry({ 'x-mq-language': language }), pushSettings);
-    t.is(answer.backoffPolicy?.strategy, 'customizedBackoff', language);
+    const response = await exchange(client.telemetry({ 'x-mq-language': language }), pushSettings);
+    t.is(response.backoffPolicy?.strategy, 'customizedBackoff', language);
   }
   // The Node.js client reads only whole seconds. Up to 1.0.8 it treats them as milliseconds.
   for (const [version, scale] of [
@@ -162,11 +162,11 @@ test.serial("the retry policy has the form that the client's language understand
     ['1.1.0', 1],
   ] as const) {
     const stream = client.telemetry({ 'x-mq-language': 'HTTP', 'x-mq-client-version': version });
-    const answer = await exchange(stream, {
+    const response = await exchange(stream, {
       ...pushSettings,
       userAgent: { ...common.userAgent, language: 'NODE_JS' },
     });
-    t.deepEqual<object | null | undefined, object>(answer.backoffPolicy, {
+    t.deepEqual<object | null | undefined, object>(response.backoffPolicy, {
       maxAttempts: 17,
       exponentialBackoff: {
         initial: { seconds: 5 * scale, nanos: 0 },

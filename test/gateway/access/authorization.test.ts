@@ -17,11 +17,11 @@ const topic = { name: 'orders' };
 const orderHandle = `1.${Buffer.from('orders\0m').toString('base64url')}`;
 
 /** Calls every client RPC with these headers. Returns each response code, or the message of the gRPC error. */
-async function everyAnswer(gateway: TestGateway, metadata: Metadata): Promise<Map<string, string>> {
+async function allResponseCodes(gateway: TestGateway, metadata: Metadata): Promise<Map<string, string>> {
   const entries = [{ messageId: 'm', receiptHandle: 'h' }];
   const invisibleDuration = { seconds: 20 };
   const given = { metadata };
-  const answers = {
+  const responses = {
     QueryRoute: call(gateway, 'QueryRoute', { topic }, given),
     QueryAssignment: call(gateway, 'QueryAssignment', { topic, group }, given),
     Heartbeat: call(gateway, 'Heartbeat', { group, clientType: 'SIMPLE_CONSUMER' }, given),
@@ -49,15 +49,16 @@ async function everyAnswer(gateway: TestGateway, metadata: Metadata): Promise<Ma
     ),
   };
   const codes = new Map<string, string>();
-  for (const [rpc, answer] of Object.entries(answers)) codes.set(rpc, (await answer).status?.code ?? 'none');
+  for (const [rpc, response] of Object.entries(responses))
+    codes.set(rpc, (await response).status?.code ?? 'none');
   const receiving = { group, messageQueue: { topic }, batchSize: 1, invisibleDuration: { seconds: 20 } };
   const [first] = await receive(gateway, { ...receiving, longPollingTimeout: { nanos: 1 } }, given);
   codes.set('ReceiveMessage', first?.status?.code ?? 'none');
-  codes.set('Telemetry', await telemetryAnswer(gateway, metadata));
+  codes.set('Telemetry', await telemetryCode(gateway, metadata));
   return codes;
 }
 
-function telemetryAnswer(gateway: TestGateway, metadata: Metadata): Promise<string> {
+function telemetryCode(gateway: TestGateway, metadata: Metadata): Promise<string> {
   const stream = openTelemetry(gateway, metadata);
   return new Promise((resolve) => {
     stream.once('data', (command: { status: { code: string } | null }) => {
@@ -96,7 +97,7 @@ test('every RPC rejects unsigned and wrongly signed requests before it does any 
     'too new': signedBy(alice, new Date(now.getTime() + 15 * 60 * minuteMs + minuteMs)),
   };
   for (const [what, metadata] of Object.entries(bad)) {
-    for (const [rpc, code] of await everyAnswer(gateway, metadata))
+    for (const [rpc, code] of await allResponseCodes(gateway, metadata))
       t.is(code, 'UNAUTHORIZED', `${what}: ${rpc}`);
   }
   t.is(gateway.backend.storedIn('orders').length, 0);
@@ -120,7 +121,7 @@ test('every RPC accepts signed, authorized callers in every header format', asyn
     signedBy(root, now),
   ];
   for (const metadata of forms) {
-    for (const [rpc, code] of await everyAnswer(gateway, metadata))
+    for (const [rpc, code] of await allResponseCodes(gateway, metadata))
       t.false(['UNAUTHORIZED', 'FORBIDDEN', 'none'].includes(code), `${rpc}: ${code}`);
   }
 });
@@ -128,7 +129,7 @@ test('every RPC accepts signed, authorized callers in every header format', asyn
 test('a caller without permissions gets FORBIDDEN from every RPC', async (t) => {
   const gateway = await guarded(t);
   const bob = addUser(gateway, 'bob');
-  for (const [rpc, code] of await everyAnswer(gateway, signedBy(bob))) t.is(code, 'FORBIDDEN', rpc);
+  for (const [rpc, code] of await allResponseCodes(gateway, signedBy(bob))) t.is(code, 'FORBIDDEN', rpc);
   t.is(gateway.backend.storedIn('orders').length, 0);
   t.deepEqual(gateway.backend.received, []);
 });
@@ -137,7 +138,7 @@ test('each RPC requires its own permissions', async (t) => {
   const gateway = await guarded(t);
   const allowed = async (...rules: string[]): Promise<string[]> => {
     const user = addUser(gateway, 'carol', ...rules.map(rule));
-    const codes = await everyAnswer(gateway, signedBy(user));
+    const codes = await allResponseCodes(gateway, signedBy(user));
     return [...codes].flatMap(([rpc, code]) => (code === 'FORBIDDEN' ? [] : [rpc]));
   };
   const publishing = ['QueryRoute', 'SendMessage', 'RecallMessage', 'EndTransaction'];
@@ -165,7 +166,7 @@ test('each RPC requires its own permissions', async (t) => {
 test('telemetry settings require permissions on the resources that they name', async (t) => {
   const gateway = await guarded(t);
   const user = addUser(gateway, 'dave', rule('allow topic orders pub'));
-  const answer = (topics: { name: string }[]): Promise<string> => {
+  const codeFor = (topics: { name: string }[]): Promise<string> => {
     const stream = openTelemetry(gateway, signedBy(user));
     stream.on('error', () => undefined);
     return new Promise((resolve) => {
@@ -176,16 +177,16 @@ test('telemetry settings require permissions on the resources that they name', a
       stream.write({ settings: { clientType: 'PRODUCER', publishing: { topics } } });
     });
   };
-  t.is(await answer([topic]), 'OK');
-  t.is(await answer([topic, { name: 'other' }]), 'FORBIDDEN');
+  t.is(await codeFor([topic]), 'OK');
+  t.is(await codeFor([topic, { name: 'other' }]), 'FORBIDDEN');
 });
 
 test('a user who is disabled or whose secret changed is rejected immediately', async (t) => {
   const gateway = await guarded(t);
   const alice = addUser(gateway, 'alice', ...allowEverything);
   const route = async (): Promise<string> => {
-    const answer = await call(gateway, 'QueryRoute', { topic }, { metadata: signedBy(alice) });
-    return String(answer.status?.code);
+    const response = await call(gateway, 'QueryRoute', { topic }, { metadata: signedBy(alice) });
+    return String(response.status?.code);
   };
   t.is(await route(), 'OK');
   const { access } = gateway.backend;
@@ -229,8 +230,8 @@ test('errors and logs never show secrets or signatures', async (t) => {
   const wrong = signedBy(keys('alice', 'another secret of alice'));
   const texts: string[] = [];
   for (const metadata of [wrong, signedBy(alice), headers()]) {
-    const answer = await call(gateway, 'QueryRoute', { topic }, { metadata });
-    texts.push(answer.status?.message ?? '');
+    const response = await call(gateway, 'QueryRoute', { topic }, { metadata });
+    texts.push(response.status?.message ?? '');
   }
   const shown = JSON.stringify([texts, gateway.logged, gateway.errors]);
   t.regex(texts[0] ?? '', /^UNAUTHORIZED: the signature does not match/);
@@ -331,9 +332,9 @@ test('a search and a trace show only messages of topics that the caller may read
   );
   await t.throwsAsync(search('secrets'), { code: 'FORBIDDEN' });
   await t.throwsAsync(admin.traceMessage('m', 'secrets'), { code: 'FORBIDDEN' });
-  using nobody = adminOf(gateway, keys('mallory'));
-  await t.throwsAsync(nobody.searchMessages(wanted), { code: 'UNAUTHORIZED' });
-  await t.throwsAsync(nobody.traceMessage('m', ''), { code: 'UNAUTHORIZED' });
+  using unknownUser = adminOf(gateway, keys('mallory'));
+  await t.throwsAsync(unknownUser.searchMessages(wanted), { code: 'UNAUTHORIZED' });
+  await t.throwsAsync(unknownUser.traceMessage('m', ''), { code: 'UNAUTHORIZED' });
 });
 
 test('changing a consumer group or redriving its dead letters requires admin permission', async (t) => {

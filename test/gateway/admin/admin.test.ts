@@ -223,35 +223,35 @@ const survivor: Survivor = {
   obstacle: 'its disk failed',
 };
 
-function memberService(asked: unknown[]): MemberService {
-  const answer = (...request: readonly unknown[]) => {
-    asked.push(request);
+function memberService(requests: unknown[]): MemberService {
+  const respond = (...request: readonly unknown[]) => {
+    requests.push(request);
     return Promise.resolve(done(groupMembers));
   };
   return {
     group: 'g0',
     members: () => done(groupMembers),
     transferLeader: async (target) => {
-      asked.push(target);
+      requests.push(target);
       return target === 'x' ? unknown('not yet') : done(target ?? 'best');
     },
-    add: async (member) => answer('add', member),
+    add: async (member) => respond('add', member),
     promote: async (name) =>
-      name === 'b' ? answer('promote', name) : refused('CHANGE_PENDING', 'it is still catching up'),
-    remove: async (name, options) => answer('remove', name, options),
-    setMode: async (name, mode) => answer('mode', name, mode),
-    finalizeUpgrade: async (format) => answer('finalize', format),
+      name === 'b' ? respond('promote', name) : refused('CHANGE_PENDING', 'it is still catching up'),
+    remove: async (name, options) => respond('remove', name, options),
+    setMode: async (name, mode) => respond('mode', name, mode),
+    finalizeUpgrade: async (format) => respond('finalize', format),
     survivor: () => Promise.resolve(done(survivor)),
     recover: () => {
-      asked.push('recover');
+      requests.push('recover');
       return Promise.resolve(done({ ...survivor, newestMs: undefined, obstacle: undefined }));
     },
   };
 }
 
 test('members are listed and changed, with all details known to the leader', async (t) => {
-  const asked: unknown[] = [];
-  const admin = client(t, await serve(t, replica, memberService(asked)));
+  const requests: unknown[] = [];
+  const admin = client(t, await serve(t, replica, memberService(requests)));
   t.deepEqual(await admin.groupMembers('g0'), groupMembers);
   t.deepEqual(await admin.addMember('g0', { name: 'b', address: 'h:1' }), groupMembers);
   t.deepEqual(await admin.promoteMember('g0', 'b'), groupMembers);
@@ -260,7 +260,7 @@ test('members are listed and changed, with all details known to the leader', asy
   t.deepEqual(await admin.finalizeUpgrade('g0', 2), groupMembers);
   t.is(await admin.transferLeader('g0', undefined), 'best');
   t.is(await admin.transferLeader('g0', 'c'), 'c');
-  t.deepEqual(asked, [
+  t.deepEqual(requests, [
     ['add', { name: 'b', address: 'h:1' }],
     ['promote', 'b'],
     ['remove', 'b', { force: true }],
@@ -272,12 +272,12 @@ test('members are listed and changed, with all details known to the leader', asy
 });
 
 test('a broker reports its remaining data, and recovers alone only on request', async (t) => {
-  const asked: unknown[] = [];
-  const admin = client(t, await serve(t, replica, memberService(asked)));
+  const requests: unknown[] = [];
+  const admin = client(t, await serve(t, replica, memberService(requests)));
   t.deepEqual(await admin.survivor('g0'), survivor);
-  t.deepEqual(asked, []);
+  t.deepEqual(requests, []);
   t.like(await admin.recoverGroup('g0'), { broker: 'c', newestMs: undefined, obstacle: undefined });
-  t.deepEqual(asked, ['recover']);
+  t.deepEqual(requests, ['recover']);
 });
 
 test('a log is described and read by its broker group only', async (t) => {
@@ -292,8 +292,8 @@ test('a log is described and read by its broker group only', async (t) => {
 });
 
 test('a refused membership change reports the reason', async (t) => {
-  const asked: unknown[] = [];
-  const admin = client(t, await serve(t, replica, memberService(asked)));
+  const requests: unknown[] = [];
+  const admin = client(t, await serve(t, replica, memberService(requests)));
   await t.throwsAsync(admin.promoteMember('g0', 'c'), { code: 'CHANGE_PENDING', message: /catching up/ });
   await t.throwsAsync(admin.transferLeader('g0', 'x'), { code: 'OUTCOME_UNKNOWN' });
   await t.throwsAsync(admin.groupMembers('g1'), { code: 'INVALID_ARGUMENT', message: /group "g0"/ });
@@ -301,7 +301,7 @@ test('a refused membership change reports the reason', async (t) => {
   await t.throwsAsync(admin.addMember('g0', { name: 'b', address: 'h' }), { code: 'INVALID_ARGUMENT' });
   await t.throwsAsync(client(t, await serve(t)).groupMembers('g0'), { code: 'INVALID_ARGUMENT' });
   const follower: MemberService = {
-    ...memberService(asked),
+    ...memberService(requests),
     members: () => refused('NOT_LEADER', '"b" does not lead group "g0"; "a" does'),
   };
   const away = client(t, await serve(t, replica, follower));

@@ -9,10 +9,10 @@ test('a broker group can be drained right after another one has joined', async (
   const gateway = groups.gateway();
   const first = groups.world('g0');
   const joined = { name: 'g1', deleted: false, mode: 'open', stamp: unversioned } as const;
-  const answers: string[] = [];
+  const results: string[] = [];
   const call: typeof gateway.call = async (operation, request) => {
-    const outcome = await groups.ask(gateway, operation, request);
-    answers.push(outcome.kind);
+    const outcome = await groups.request(gateway, operation, request);
+    results.push(outcome.kind);
     await first.value((reply) => first.session.brokerGroups.adopt(joined, reply));
     return outcome;
   };
@@ -21,5 +21,5 @@ test('a broker group can be drained right after another one has joined', async (
   t.like(await drain('g0'), { kind: 'done' });
   groups.show();
   t.like(await drain('g1'), { code: 'CHANGE_REFUSED' });
-  t.deepEqual(answers, ['refused', 'done', 'refused']);
+  t.deepEqual(results, ['refused', 'done', 'refused']);
 });

@@ -10,9 +10,9 @@ const { name } = plain;
 const limits = { deadlineMs: Infinity, signal: new AbortController().signal };
 
 async function change(groups: TopicGroups, update: TopicUpdate): Promise<Outcome<TopicConfig>> {
-  const answer = { isThere: false };
-  const changing = changeTopic(groups.gateway(), update, limits).finally(() => (answer.isThere = true));
-  await groups.until(() => answer.isThere);
+  const state = { isDone: false };
+  const changing = changeTopic(groups.gateway(), update, limits).finally(() => (state.isDone = true));
+  await groups.until(() => state.isDone);
   return changing;
 }
 
@@ -26,7 +26,7 @@ function settingsIn(groups: TopicGroups): readonly string[] {
 test('one request adds queues to a shared FIFO topic and changes its settings', async (t) => {
   const fifo: TopicConfig = { ...plain, type: 'FIFO', queues: 2, placement: placed(['g0', 'g1'], 7, 2) };
   await using groups = await TopicGroups.with(fifo);
-  using _keeper = groups.reconciler('g0');
+  using _reconciler = groups.reconciler('g0');
   t.like(await change(groups, { name, queues: 3, permission: 'READ' }), { code: 'INVALID_ARGUMENT' });
   t.deepEqual(settingsIn(groups), ['2 READ_WRITE', '2 READ_WRITE'], 'nothing of it is done');
   t.like(await change(groups, { name, queues: 6, permission: 'READ' }), {

@@ -74,24 +74,28 @@ test('a mode can be set only for a known broker group, once all groups support m
 test('a topic is created as soon as newly started broker groups report their data format', async (t) => {
   let view = viewOf({}, { format: dataFormats.first });
   setTimeout(() => (view = viewOf({}, {})), 100);
-  const look = () => wantedPlacement(topic, ['all'], view);
-  const placement = await onceReady(look, within(60_000));
+  const check = () => wantedPlacement(topic, ['all'], view);
+  const placement = await onceReady(check, within(60_000));
   t.is(placement.kind === 'done' && placement.value?.groups.length, 2);
   view = viewOf({}, { format: dataFormats.first });
-  t.like(await onceReady(look, within(200)), { code: 'CHANGE_PENDING' }, 'the caller gets an answer in time');
+  t.like(
+    await onceReady(check, within(200)),
+    { code: 'CHANGE_PENDING' },
+    'the caller gets a response in time',
+  );
 });
 
 test('a topic for the only broker group that has started so far goes to no other', async (t) => {
   const format = dataFormats.first;
   let view = viewOf({ format });
-  const look = (isLast: boolean) => wantedPlacement(topic, ['g0'], view, isLast);
-  const creation = onceReady(look, within(60_000));
+  const check = (isLast: boolean) => wantedPlacement(topic, ['g0'], view, isLast);
+  const creation = onceReady(check, within(60_000));
   view = viewOf({}, {});
   t.like(await creation, { value: { groups: ['g0'] } });
   view = viewOf({ format });
-  t.deepEqual(await onceReady(look, within(200)), { kind: 'done', value: undefined }, 'an old one gets it');
+  t.deepEqual(await onceReady(check, within(200)), { kind: 'done', value: undefined }, 'an old one gets it');
   view = viewOf({ format, leader: undefined });
-  t.like(await onceReady(look, within(200)), { code: 'NO_LEADER' });
+  t.like(await onceReady(check, within(200)), { code: 'NO_LEADER' });
 });
 
 test('selecting the broker groups that share an existing topic', (t) => {

@@ -50,7 +50,7 @@ test('many settlements of one request are one operation', async (t) => {
     stream.settled,
     settlements.map(({ sequence }) => ({ sequence, outcome })),
   );
-  t.is(stream.answers, 1);
+  t.is(stream.responseCount, 1);
 });
 
 test('a client gets no more messages than it granted', async (t) => {
@@ -109,7 +109,7 @@ test('a stopping consumer receives and settles all messages in flight, then leav
   await store(gateway, 5);
   for (const run of runs) t.like(await stream.settle('giveBack', run), { kind: 'done' });
   await delay(100);
-  t.is(stream.deliveries.length, 5, 'nothing comes after the stop');
+  t.is(stream.deliveries.length, 5, 'nothing is delivered after the stop');
   stream.halfClose();
   t.is(await stream.ended(), '');
   t.deepEqual(gateway.backend.cutOff, []);
@@ -123,9 +123,9 @@ test('a client still receives the responses to its last settlements', async (t) 
   using stream = TestStream.open(gateway.client);
   const [first] = await stream.messages(1);
   assert(first !== undefined);
-  const answer = stream.settle('acknowledge', first.run);
+  const response = stream.settle('acknowledge', first.run);
   stream.halfClose();
-  t.like(await answer, { kind: 'done' });
+  t.like(await response, { kind: 'done' });
   t.is(await stream.ended(), '');
 });
 
@@ -283,9 +283,9 @@ test('a stream ends with a clear code for a malformed request or a missing clien
   using broken = new TestStream(gateway.client);
   broken.sendBytes(Buffer.from([0x0a, 99]));
   t.is(await broken.ended(), 'INVALID_ARGUMENT');
-  using nobody = new TestStream(gateway.client, headers({ 'x-mq-client-id': '' }));
-  nobody.send({ open: rightOpen });
-  t.is(await nobody.ended(), 'INVALID_ARGUMENT');
+  using anonymous = new TestStream(gateway.client, headers({ 'x-mq-client-id': '' }));
+  anonymous.send({ open: rightOpen });
+  t.is(await anonymous.ended(), 'INVALID_ARGUMENT');
 });
 
 test('invalid settlements are refused individually', async (t) => {

@@ -16,7 +16,7 @@ const single: TopicConfig = { ...plain, type: 'FIFO', queues: 1 };
 const shared: TopicConfig = { ...single, queues: 2, placement: placed(['g0', 'g1'], 7, 2) };
 /** Message groups of `shared`, by the broker group that owns their queue. */
 const accountIn = { g0: 'a', g1: 'b' } as const;
-const patienceMs = 15_000;
+const timeoutMs = 15_000;
 
 async function open(t: ExecutionContext, topic: TopicConfig): Promise<TopicGroups> {
   const groups = await TopicGroups.with(topic, topic.placement?.groups ?? ['g0']);
@@ -77,7 +77,7 @@ function resume(t: ExecutionContext, backend: ClusterBackend, bytes = 2 ** 25): 
 
 /** Runs the leaders until the condition holds or the test has waited long enough. */
 async function runUntil(groups: TopicGroups, condition: () => boolean): Promise<void> {
-  const endMs = performance.now() + patienceMs;
+  const endMs = performance.now() + timeoutMs;
   await groups.until(() => condition() || performance.now() > endMs);
 }
 

@@ -24,7 +24,7 @@ export class TestStream implements Disposable {
   readonly deliveries: DeliveredRun[] = [];
   readonly settled: Settled[] = [];
   /** Responses to settlements. */
-  answers = 0;
+  responseCount = 0;
   /** Empty responses, which serve as keepalives. */
   signs = 0;
   stopped = false;
@@ -79,9 +79,9 @@ export class TestStream implements Disposable {
       ...change,
     };
     this.send({ settlements: [settlement] });
-    const answer = (): Settled | undefined => this.settled.find((one) => one.sequence === sequence);
-    await eventually(() => answer() !== undefined);
-    return answer()?.outcome ?? { kind: 'unknown', message: '' };
+    const findResponse = (): Settled | undefined => this.settled.find((one) => one.sequence === sequence);
+    await eventually(() => findResponse() !== undefined);
+    return findResponse()?.outcome ?? { kind: 'unknown', message: '' };
   }
 
   /** Returns the first `count` messages received, each with its run. */
@@ -117,7 +117,7 @@ export class TestStream implements Disposable {
     if (leader !== '') this.leaders.push(leader);
     this.deliveries.push(...deliveries);
     this.settled.push(...settled);
-    if (settled.length > 0) this.answers += 1;
+    if (settled.length > 0) this.responseCount += 1;
     this.stopped ||= stopped;
   }
 }

@@ -13,10 +13,10 @@ import { grpcFrame, RawConnection } from './raw-call.ts';
 import { rpcsOf, type Rpc } from './requests.ts';
 import { unserved } from './judge.ts';
 
-const Answer = z.object({ status: z.object({ code: z.string() }) });
+const StatusResponse = z.object({ status: z.object({ code: z.string() }) });
 
-function decodedStatus(rpc: Rpc, bytes: Buffer = Buffer.alloc(0)): z.infer<typeof Answer> {
-  return Answer.parse(rpc.response.toObject(rpc.response.decode(bytes), { enums: String }));
+function decodedStatus(rpc: Rpc, bytes: Buffer = Buffer.alloc(0)): z.infer<typeof StatusResponse> {
+  return StatusResponse.parse(rpc.response.toObject(rpc.response.decode(bytes), { enums: String }));
 }
 
 const notProtobuf = Buffer.from([0xff, 0xfe]);
@@ -27,9 +27,13 @@ for (const rpc of rpcsOf('apache.rocketmq.v2.MessagingService'))
       await using gateway = await startGateway();
       using connection = await RawConnection.open(gateway.address);
       const sent = { 'x-mq-client-id': 'a' };
-      const answer = await connection.call({ path: rpc.path, headers: sent, data: [grpcFrame(notProtobuf)] });
-      t.is(answer.grpc, status.OK);
-      const { status: body } = decodedStatus(rpc, answer.messages[0]);
+      const response = await connection.call({
+        path: rpc.path,
+        headers: sent,
+        data: [grpcFrame(notProtobuf)],
+      });
+      t.is(response.grpc, status.OK);
+      const { status: body } = decodedStatus(rpc, response.messages[0]);
       t.is(body.code, rpc.name === 'SendMessage' ? 'MESSAGE_CORRUPTED' : 'BAD_REQUEST');
     });
 
@@ -45,8 +49,8 @@ test('streams and admin calls refuse a malformed request with INVALID_ARGUMENT',
   ];
   for (const path of paths) {
     const sent = { 'x-mq-client-id': 'a' };
-    const answer = await connection.call({ path, headers: sent, data: [grpcFrame(notProtobuf)] });
-    t.is(answer.grpc, status.INVALID_ARGUMENT, path);
+    const response = await connection.call({ path, headers: sent, data: [grpcFrame(notProtobuf)] });
+    t.is(response.grpc, status.INVALID_ARGUMENT, path);
   }
 });
 
@@ -111,20 +115,20 @@ const subscriptionTo = (topics: number): object => ({
   },
 });
 
-test('settings with many unknown topics are answered as quickly as those with one', async (t) => {
+test('settings with many unknown topics get a response as quickly as those with one', async (t) => {
   await using gateway = await startGateway();
-  let asked = 0;
+  let requestCount = 0;
   gateway.backend.lookupTopic = async () => {
-    asked += 1;
+    requestCount += 1;
     await delay(300);
     return done(undefined);
   };
   const stream = openTelemetry(gateway);
-  let isAnswered = false;
-  stream.once('data', () => (isAnswered = true));
+  let hasResponded = false;
+  stream.once('data', () => (hasResponded = true));
   stream.write(subscriptionTo(1000));
-  await eventually(() => isAnswered);
-  t.true(asked > 1 && asked < 20);
+  await eventually(() => hasResponded);
+  t.true(requestCount > 1 && requestCount < 20);
   stream.end();
   stream.resume();
   await once(stream, 'end');
@@ -139,8 +143,8 @@ test('an unexpected store failure ends only the affected produce stream', async 
   const [rpc] = rpcsOf('flotilla.v1.Produce');
   if (rpc === undefined) return t.fail('no RPC');
   const bytes = Buffer.from(rpc.request.encode(rpc.request.fromObject({ messages: [wire] })).finish());
-  const answer = await connection.call({ path: rpc.path, data: [grpcFrame(bytes)] });
-  t.is(answer.grpc, status.INTERNAL);
+  const response = await connection.call({ path: rpc.path, data: [grpcFrame(bytes)] });
+  t.is(response.grpc, status.INTERNAL);
   t.is(gateway.errors.length, 1);
   gateway.backend.send = send;
   const stored = await call(gateway, 'SendMessage', { messages: [message('orders')] });

@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { message } from '../../support/messages.ts';
 import { call, receive, startGateway, type TestGateway } from '../harness.ts';
 import { faultOf } from './judge.ts';
-import { grpcFrame, RawConnections, type RawAnswer } from './raw-call.ts';
+import { grpcFrame, RawConnections, type RawResponse } from './raw-call.ts';
 import { requestBytes, rpcsOf, type Rpc } from './requests.ts';
 import { seeds } from './seeds.ts';
 
@@ -31,8 +31,8 @@ async function gatewayWithTopics(): Promise<TestGateway> {
   return gateway;
 }
 
-function check(rpc: Rpc, answer: RawAnswer, gateway: TestGateway): void {
-  const fault = faultOf(rpc, answer) ?? (gateway.errors.length > 0 ? 'an unforeseen error' : undefined);
+function check(rpc: Rpc, response: RawResponse, gateway: TestGateway): void {
+  const fault = faultOf(rpc, response) ?? (gateway.errors.length > 0 ? 'an unforeseen error' : undefined);
   if (fault !== undefined) throw new Error(`${rpc.name}: ${fault} ${JSON.stringify(gateway.errors)}`);
 }
 
@@ -40,8 +40,8 @@ function check(rpc: Rpc, answer: RawAnswer, gateway: TestGateway): void {
 async function goodClient(gateway: TestGateway): Promise<string | undefined> {
   // Fuzzing may have deleted it.
   gateway.backend.addTopic('orders');
-  const answer = await call(gateway, 'SendMessage', { messages: [message('orders')] });
-  return answer.status?.code;
+  const response = await call(gateway, 'SendMessage', { messages: [message('orders')] });
+  return response.status?.code;
 }
 
 for (const rpc of all)

@@ -7,7 +7,7 @@ import { message } from '../../support/messages.ts';
 import { root, signedBy, startGuarded } from '../access/support.ts';
 import { call, startGateway } from '../harness.ts';
 import { faultOf } from './judge.ts';
-import { grpcFrame, RawConnections, type RawAnswer } from './raw-call.ts';
+import { grpcFrame, RawConnections, type RawResponse } from './raw-call.ts';
 import { encode, rpcsOf, type Rpc } from './requests.ts';
 import { seeds } from './seeds.ts';
 
@@ -69,7 +69,7 @@ const headers = fc
   .map((entries): Record<string, string | readonly string[]> => ({ ...entries }));
 
 /** Whether the response comes from the gRPC transport, regardless of the RPC. */
-function isTransports({ http, grpc, details, reset }: RawAnswer): boolean {
+function isTransports({ http, grpc, details, reset }: RawResponse): boolean {
   const text = decodeURIComponent(details);
   const own =
     grpc === status.INTERNAL && /^(Invalid grpc-timeout|Failed to decompress)/.test(text)
@@ -90,11 +90,11 @@ for (const [title, start] of Object.entries({ 'an open port': startGateway, 'a g
         const bytes = encode(rpc.request, seeds[rpc.name] ?? {});
         const data = [packed ? grpcFrame(gzipSync(bytes), { flag: 1 }) : grpcFrame(bytes)];
         const given = { 'grpc-timeout': '700m', ...sent };
-        const answer = await connections.call({ path: rpc.path, headers: given, data });
-        kinds.add(answer.grpc);
-        const isUnsigned = title === 'a guarded port' && answer.grpc === status.UNAUTHENTICATED;
-        if (isUnsigned || isTransports(answer)) return;
-        const fault = faultOf(rpc, answer) ?? (gateway.errors.length > 0 ? 'unforeseen' : undefined);
+        const response = await connections.call({ path: rpc.path, headers: given, data });
+        kinds.add(response.grpc);
+        const isUnsigned = title === 'a guarded port' && response.grpc === status.UNAUTHENTICATED;
+        if (isUnsigned || isTransports(response)) return;
+        const fault = faultOf(rpc, response) ?? (gateway.errors.length > 0 ? 'unforeseen' : undefined);
         if (fault !== undefined) throw new Error(`${rpc.name}: ${fault}`);
       }),
       { seed, numRuns: 300 * factor, includeErrorInReport: true },
@@ -103,8 +103,8 @@ for (const [title, start] of Object.entries({ 'an open port': startGateway, 'a g
     gateway.backend.addTopic('orders');
     const metadata = title === 'a guarded port' ? signedBy(root) : undefined;
     const messages = [message('orders')];
-    const answer = await call(gateway, 'SendMessage', { messages }, metadata && { metadata });
-    t.is(answer.status?.code, 'OK');
+    const result = await call(gateway, 'SendMessage', { messages }, metadata && { metadata });
+    t.is(result.status?.code, 'OK');
   });
 
 /** Exceeds the request size limit once it is decompressed. */
@@ -137,8 +137,8 @@ test.serial('any sequence of request frames gets a typed response', async (t) =>
       async (rpc, frame, encoding) => {
         const data = frame(encode(rpc.request, seeds[rpc.name] ?? {}));
         const sent = { 'x-mq-client-id': 'fuzz', 'grpc-timeout': '700m', 'grpc-encoding': encoding };
-        const answer = await connections.call({ path: rpc.path, headers: sent, data });
-        const fault = isTransports(answer) ? undefined : faultOf(rpc, answer);
+        const response = await connections.call({ path: rpc.path, headers: sent, data });
+        const fault = isTransports(response) ? undefined : faultOf(rpc, response);
         if (fault !== undefined) throw new Error(`${rpc.name}: ${fault}`);
       },
     ),

@@ -3,7 +3,7 @@ import { connect, constants, type ClientHttp2Session, type ClientHttp2Stream } f
 import { errorCodeTrailer } from '../../../src/proto/error-trailer.ts';
 
 /** The result of one call as it appeared on the wire. */
-export interface RawAnswer {
+export interface RawResponse {
   /** The HTTP status, or undefined if the stream was reset before any header. */
   readonly http: number | undefined;
   /** The gRPC status, or undefined if none arrived. */
@@ -24,7 +24,7 @@ export interface RawCall {
 }
 
 /** The longest that a call may take before it counts as hanging. */
-const patienceMs = 15_000;
+const timeoutMs = 15_000;
 
 /** A gRPC message frame: compressed flag, length, bytes. */
 export function grpcFrame(
@@ -78,12 +78,12 @@ export class RawConnection implements Disposable {
   }
 
   /** Makes a call and half-closes the stream. */
-  call(request: RawCall): Promise<RawAnswer> {
+  call(request: RawCall): Promise<RawResponse> {
     const stream = this.open(request);
-    const answer = answerOf(stream, request.path);
+    const response = responseOf(stream, request.path);
     for (const bytes of request.data) stream.write(bytes);
     stream.end();
-    return answer;
+    return response;
   }
 
   [Symbol.dispose](): void {
@@ -98,7 +98,7 @@ function copied(headers: NonNullable<RawCall['headers']>): Record<string, string
 }
 
 /** Waits for the end of a stream. */
-export function answerOf(stream: ClientHttp2Stream, what: string): Promise<RawAnswer> {
+export function responseOf(stream: ClientHttp2Stream, what: string): Promise<RawResponse> {
   return new Promise((resolve, reject) => {
     const heads: Record<string, unknown>[] = [];
     const chunks: Buffer[] = [];
@@ -107,8 +107,8 @@ export function answerOf(stream: ClientHttp2Stream, what: string): Promise<RawAn
     stream.on('data', (chunk: Buffer) => chunks.push(chunk));
     const timer = setTimeout(() => {
       stream.close(constants.NGHTTP2_CANCEL);
-      reject(new Error(`no end of ${what} within ${patienceMs} ms`));
-    }, patienceMs);
+      reject(new Error(`no end of ${what} within ${timeoutMs} ms`));
+    }, timeoutMs);
     stream.once('close', () => {
       clearTimeout(timer);
       const all = Object.fromEntries(heads.flatMap((head) => Object.entries(head)));
@@ -153,7 +153,7 @@ export class RawConnections implements Disposable {
     this.#address = address;
   }
 
-  async call(request: RawCall): Promise<RawAnswer> {
+  async call(request: RawCall): Promise<RawResponse> {
     if (this.#current?.usable !== true || this.#calls >= callsPerConnection) {
       this.#current?.[Symbol.dispose]();
       this.#current = await RawConnection.open(this.#address);

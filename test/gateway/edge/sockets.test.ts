@@ -13,7 +13,7 @@ import { testAuthority, writeIdentity } from '../../support/certificates.ts';
 import { message } from '../../support/messages.ts';
 import { call, headers, openTelemetry, startGateway, type TestGateway } from '../harness.ts';
 import { eventually } from '../wait.ts';
-import { answerOf, grpcFrame, RawConnection } from './raw-call.ts';
+import { responseOf, grpcFrame, RawConnection } from './raw-call.ts';
 import { encode, rpcsOf } from './requests.ts';
 import { seeds } from './seeds.ts';
 
@@ -161,7 +161,7 @@ test.serial('streams that are reset at any moment leave nothing behind', async (
           path,
           headers: { ...usual, 'content-type': contentTypes[(round + at) % 5] ?? '' },
         });
-        const ended = answerOf(stream, path);
+        const ended = responseOf(stream, path);
         const body = grpcFrame(bytes);
         // When to reset: 0 immediately, 1 in the middle of the request, 2 after it, 3 and 4 progressively later.
         if (moment > 0) stream.write(moment === 1 ? body.subarray(0, 4) : body);

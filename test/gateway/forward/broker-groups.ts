@@ -34,8 +34,8 @@ export class BrokerGroups {
   }
 
   /** Removes the group's leader or gives it a new one. */
-  setLeader(name: string, isThere: boolean): void {
-    if (isThere) this.#leaderless.delete(name);
+  setLeader(name: string, isPresent: boolean): void {
+    if (isPresent) this.#leaderless.delete(name);
     else this.#leaderless.add(name);
     for (const listener of this.#listeners) listener();
   }
@@ -111,13 +111,13 @@ export class BrokerGroups {
   }
 
   /** Runs the leaders until the response arrives. */
-  async answer<T>(call: Promise<T>): Promise<T> {
-    const state = { isOver: false };
+  async complete<T>(call: Promise<T>): Promise<T> {
+    const state = { isDone: false };
     const end = (): void => {
-      state.isOver = true;
+      state.isDone = true;
     };
     call.then(end, end);
-    while (!state.isOver) await this.settle();
+    while (!state.isDone) await this.settle();
     return call;
   }
 }

@@ -6,7 +6,7 @@ import { dataFormats } from '../../../src/model/data-formats.ts';
 import { systemClock, type Clock } from '../../../src/runtime/clock.ts';
 import { encodeImage } from '../../../src/store/state-image.ts';
 import { plain, type World } from '../../store/support.ts';
-import { openAcquainted, setMode, type TopicGroups } from './topic-groups.ts';
+import { openJoinedGroups, setMode, type TopicGroups } from './topic-groups.ts';
 
 const hourMs = 3_600_000;
 /** Each leader lasts this long, which is much shorter than a cooldown. */
@@ -27,7 +27,7 @@ class Home {
   }
 
   static async open(t: ExecutionContext): Promise<Home> {
-    const home = new Home(await openAcquainted(t, plain, 'g0', 'g1'));
+    const home = new Home(await openJoinedGroups(t, plain, 'g0', 'g1'));
     t.teardown(() => home.#reconciler?.[Symbol.dispose]());
     await home.spreadTo('g0', 'g1');
     return home;
@@ -70,7 +70,10 @@ class Home {
     this.#reconciler = new PlacementReconciler({
       clock,
       group: 'g0',
-      backend: { view: gateway.view, call: (operation, request) => groups.ask(gateway, operation, request) },
+      backend: {
+        view: gateway.view,
+        call: (operation, request) => groups.request(gateway, operation, request),
+      },
     });
     this.#reconciler.lead(world.session);
     await this.#finishRound();

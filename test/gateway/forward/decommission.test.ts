@@ -6,11 +6,11 @@ import { describeTopic } from '../../../src/gateway/operations/topics.ts';
 import { askFormerMs, homeOf, placed } from '../../../src/model/placement.ts';
 import { messageView } from '../../../src/model/message/message-record.ts';
 import { message, plain, sendGroup } from '../../store/support.ts';
-import { openAcquainted, setMode, specs, type TopicGroups } from './topic-groups.ts';
+import { openJoinedGroups, setMode, specs, type TopicGroups } from './topic-groups.ts';
 
 function lead(t: ExecutionContext, groups: TopicGroups, ...names: readonly string[]): void {
   for (const name of names)
-    for (const reconciler of [groups.reconciler(name), groups.carrier(name)])
+    for (const reconciler of [groups.reconciler(name), groups.migrator(name)])
       t.teardown(() => reconciler[Symbol.dispose]());
 }
 
@@ -24,7 +24,7 @@ async function later(groups: TopicGroups, so: () => boolean): Promise<void> {
 }
 
 test('a leaving broker group migrates its pending work, so no other group needs to query it', async (t) => {
-  const groups = await openAcquainted(t, { ...plain, type: 'DELAY' }, 'g0', 'g1');
+  const groups = await openJoinedGroups(t, { ...plain, type: 'DELAY' }, 'g0', 'g1');
   const gateway = groups.gateway();
   const delayed = specs(30).map((spec) => ({ ...spec, type: 3, deliveryMs: Date.now() + 3_600_000 }));
   await groups.value(gateway, send, sendGroup(...delayed));
@@ -53,7 +53,7 @@ test('a leaving broker group migrates its pending work, so no other group needs 
 });
 
 test('a leaving broker group that is reopened in time gets its topic back', async (t) => {
-  const groups = await openAcquainted(t, plain, 'g0', 'g1');
+  const groups = await openJoinedGroups(t, plain, 'g0', 'g1');
   const holder = groups.world('g0').store.topics.has(plain.name) ? 'g0' : 'g1';
   const placementOf = () => groups.world(holder).store.topics.get(plain.name)?.placement;
   lead(t, groups, 'g0', 'g1');
@@ -69,7 +69,7 @@ test('a leaving broker group that is reopened in time gets its topic back', asyn
 
 test('if the home of a topic is permanently lost, another group takes over', async (t) => {
   const names = ['g0', 'g1', 'g2'];
-  const groups = await openAcquainted(t, { ...plain, placement: placed(names, 7) }, ...names);
+  const groups = await openJoinedGroups(t, { ...plain, placement: placed(names, 7) }, ...names);
   groups.worlds.get('g0')?.session.resign();
   groups.leaderless.add('g0');
   groups.show();

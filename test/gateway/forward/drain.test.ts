@@ -5,7 +5,7 @@ import { receive } from '../../../src/gateway/operations/receive.ts';
 import { createTopic } from '../../../src/gateway/operations/topics.ts';
 import { askFormerMs, homeOf, ownersOf, placed, type Placement } from '../../../src/model/placement.ts';
 import { plain, receiveRequest } from '../../store/support.ts';
-import { openAcquainted, partsOf, sendAll, setMode, specs, type TopicGroups } from './topic-groups.ts';
+import { openJoinedGroups, partsOf, sendAll, setMode, specs, type TopicGroups } from './topic-groups.ts';
 
 function lead(t: ExecutionContext, groups: TopicGroups, ...names: readonly string[]): void {
   for (const name of names) {
@@ -33,14 +33,14 @@ async function later(groups: TopicGroups, so: (placement: Placement) => boolean)
 }
 
 test('draining and undraining a broker group moves its topic and home, and detects duplicates', async (t) => {
-  const groups = await openAcquainted(t, plain, 'g0', 'g1');
+  const groups = await openJoinedGroups(t, plain, 'g0', 'g1');
   const gateway = groups.gateway();
   const before = await sendAll(groups, gateway, specs(20));
   lead(t, groups, 'g0', 'g1');
   await setMode(groups, 'g0', 'draining');
   await groups.until(() => ownersOf(placementIn(groups, 'g0')).join() === 'g1');
   t.is(homeOf(placementIn(groups, 'g0')), 'g1');
-  t.deepEqual(await sendAll(groups, gateway, specs(20)), before, 'repeats are not stored again');
+  t.deepEqual(await sendAll(groups, gateway, specs(20)), before, 'duplicates are not stored');
   t.deepEqual(partsOf(await sendAll(groups, gateway, specs(20, 'drained'))), new Set([1]));
 
   await later(groups, ({ formerOwners }) => formerOwners.length === 0);
@@ -51,10 +51,10 @@ test('draining and undraining a broker group moves its topic and home, and detec
 });
 
 test('the new home learns of the move although the old leader was lost right after deciding it', async (t) => {
-  const groups = await openAcquainted(t, plain, 'g0', 'g1');
+  const groups = await openJoinedGroups(t, plain, 'g0', 'g1');
   await setMode(groups, 'g0', 'draining');
   const { session } = groups.world('g0');
-  const situation = {
+  const setup = {
     isClosed: (name: string) => name === 'g0',
     isAway: () => false,
     isGone: () => false,
@@ -63,7 +63,7 @@ test('the new home learns of the move although the old leader was lost right aft
   };
   const placedTopic = await groups
     .world('g0')
-    .value<unknown>((reply) => session.placements.rebalance(plain, situation, reply));
+    .value<unknown>((reply) => session.placements.rebalance(plain, setup, reply));
   t.not(placedTopic, undefined);
   t.false(groups.world('g1').store.topics.has(plain.name));
   groups.world('g0').elect();
@@ -75,7 +75,7 @@ test('the new home learns of the move although the old leader was lost right aft
 });
 
 test('new topics avoid a drained broker group', async (t) => {
-  const groups = await openAcquainted(t, plain, 'g0', 'g1');
+  const groups = await openJoinedGroups(t, plain, 'g0', 'g1');
   await setMode(groups, 'g1', 'draining');
   for (const name of ['a', 'b']) {
     await groups.value(groups.gateway(), createTopic, { ...plain, name });
@@ -86,7 +86,7 @@ test('new topics avoid a drained broker group', async (t) => {
 
 test('a joining broker group gets its share of an all-groups topic after the cooldown', async (t) => {
   const shared = { ...plain, placement: { ...placed(['g0', 'g1'], 7), goal: ['all'] } };
-  const groups = await openAcquainted(t, shared, 'g0', 'g1', 'g2');
+  const groups = await openJoinedGroups(t, shared, 'g0', 'g1', 'g2');
   lead(t, groups, 'g0', 'g1', 'g2');
   for (let turn = 0; turn < 200; turn++) await groups.settle();
   t.false(groups.world('g2').store.topics.has(plain.name));
@@ -100,7 +100,7 @@ for (const [kind, topic] of [
   ['several', { ...plain, placement: placed(['g0', 'g1'], 7) }],
 ] as const)
   test(`a receive parked at ${kind} ends when another group gets the topic, so the next one goes there`, async (t) => {
-    const groups = await openAcquainted(t, topic, 'g0', 'g1', 'g2');
+    const groups = await openJoinedGroups(t, topic, 'g0', 'g1', 'g2');
     const world = groups.world('g0');
     const parkedAfter = (ms: number): number => {
       world.nowMs += ms;
@@ -119,7 +119,7 @@ for (const [kind, topic] of [
     t.is(parkedAfter(0), 0);
     const second = wait();
     await park();
-    t.is(parkedAfter(3000), 0, 'its gateway may not have heard of it yet');
+    t.is(parkedAfter(3000), 0, 'its gateway may not know about it yet');
     const third = wait();
     await park();
     t.is(parkedAfter(5000), 1, 'later ones wait as long as they want');

@@ -66,9 +66,9 @@ test('a broker group that has left the cluster is not queried for redirected sen
   groups.worlds.delete('g2');
   groups.show();
   slowDown(groups, 'g1');
-  const offer = { ...sendGroup({ id: 'm0' }), placement: before.version, isRedirectable: true };
+  const redirectable = { ...sendGroup({ id: 'm0' }), placement: before.version, isRedirectable: true };
   const slow = groups.world('g1');
-  t.like(await slow.ask((reply) => slow.session.redirects.sendOrRedirect(offer, reply)), {
+  t.like(await slow.request((reply) => slow.session.redirects.sendOrRedirect(redirectable, reply)), {
     code: 'SEND_ELSEWHERE',
   });
   const config = { ...shared, placement: spread(before, ['g0'], 8) };
@@ -102,9 +102,9 @@ function begin(
 }
 
 async function settled<T>(groups: TopicGroups, calls: readonly Promise<T>[]): Promise<readonly T[]> {
-  const state = { isOver: false };
-  const all = Promise.all(calls).finally(() => (state.isOver = true));
-  await groups.until(() => state.isOver);
+  const state = { isDone: false };
+  const all = Promise.all(calls).finally(() => (state.isDone = true));
+  await groups.until(() => state.isDone);
   return all;
 }
 
@@ -138,7 +138,7 @@ test('a send that begins when a broker group loses its majority is stored by ano
   const late = await settled(groups, others);
   t.true(
     late.every(({ kind }) => kind === 'done'),
-    'what may be a repeat has waited for its broker group',
+    'a possible duplicate waited for its broker group',
   );
   t.deepEqual(
     partsOf(late.flatMap((outcome) => (outcome.kind === 'done' ? [outcome.value] : []))),

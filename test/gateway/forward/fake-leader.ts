@@ -46,7 +46,7 @@ export class FakeLeader implements BrokerGroupLeader {
   deletions = 0;
   held = false;
   /** If set, responds to sends instead of storing them. */
-  answerSend: (() => Outcome<api.SendResult>) | undefined;
+  onSend: (() => Outcome<api.SendResult>) | undefined;
   readonly #heldReplies: (() => void)[] = [];
   readonly #parked = new Set<(outcome: Outcome<readonly api.Delivery[]>) => void>();
 
@@ -80,28 +80,28 @@ export class FakeLeader implements BrokerGroupLeader {
   send(group: api.SendRequest, reply: api.Reply<api.SendResult>): void {
     const config = this.topics.get(group.topic);
     const problem = config === undefined ? undefined : checkMessages(group, new TopicState(config));
-    if (problem !== undefined) return this.#answer(reply, problem);
+    if (problem !== undefined) return this.#respond(reply, problem);
     this.sends.push(group);
     const queueIds = Array.from({ length: group.count }, () => 0);
     const queueOffsets = queueIds.map((_zero, at) => this.sends.length * 100 + at);
-    this.#answer(reply, this.answerSend?.() ?? done({ queueIds, queueOffsets }));
+    this.#respond(reply, this.onSend?.() ?? done({ queueIds, queueOffsets }));
   }
 
   receive(request: api.ReceiveRequest, reply: api.Reply<readonly api.Delivery[]>): () => void {
     this.receives.push(request);
-    const answer = (outcome: Outcome<readonly api.Delivery[]>): void => {
-      if (this.#parked.delete(answer)) reply(outcome);
+    const respond = (outcome: Outcome<readonly api.Delivery[]>): void => {
+      if (this.#parked.delete(respond)) reply(outcome);
     };
-    this.#parked.add(answer);
-    if (request.pollMs === 0) this.#answer(answer, done([delivery(request.topic)]));
+    this.#parked.add(respond);
+    if (request.pollMs === 0) this.#respond(respond, done([delivery(request.topic)]));
     return () => {
       this.cancelled += 1;
-      answer(done([]));
+      respond(done([]));
     };
   }
 
   peek(_request: api.ReceiveRequest, reply: api.Reply<api.PeekResult>): void {
-    this.#answer(
+    this.#respond(
       reply,
       this.#peeks ? done({ has: 'messages', queueId: 0 }) : refused('UNSUPPORTED', 'older'),
     );
@@ -109,7 +109,7 @@ export class FakeLeader implements BrokerGroupLeader {
 
   /** Delivers a message to every parked poll. */
   deliver(topicName: string): void {
-    for (const answer of this.#parked) answer(done([delivery(topicName)]));
+    for (const respond of this.#parked) respond(done([delivery(topicName)]));
   }
 
   ack(
@@ -121,7 +121,7 @@ export class FakeLeader implements BrokerGroupLeader {
     const results = request.entries.map(({ handle }) =>
       handle === 'dead' || !isOurs(handle) ? 'invalid' : 'ok',
     );
-    this.#answer(reply, done(results));
+    this.#respond(reply, done(results));
   }
 
   changeInvisible(
@@ -129,84 +129,84 @@ export class FakeLeader implements BrokerGroupLeader {
     reply: api.Reply<string>,
   ): void {
     this.changes.push(request);
-    this.#answer(reply, done(`${request.handle}+`));
+    this.#respond(reply, done(`${request.handle}+`));
   }
 
   giveBackLeases(request: api.GiveBackRequest, reply: api.Reply<readonly number[]>): void {
     this.changes.push({ ...request, operationId: '' });
-    this.#answer(reply, done([]));
+    this.#respond(reply, done([]));
   }
 
   readonly deadLetters: api.DeadLetterRequest[] = [];
   deadLetter(request: api.DeadLetterRequest, reply: api.Reply<null>): void {
     this.deadLetters.push(request);
-    this.#answer(reply, done(null));
+    this.#respond(reply, done(null));
   }
 
   recall(request: api.RecallRequest, reply: api.Reply<null>): void {
     this.recalls.push(request);
-    this.#answer(reply, done(null));
+    this.#respond(reply, done(null));
   }
 
   readonly ends: api.EndTransactionRequest[] = [];
   endTransaction(request: api.EndTransactionRequest, reply: api.Reply<null>): void {
     this.ends.push(request);
-    this.#answer(reply, done(null));
+    this.#respond(reply, done(null));
   }
 
   readonly checkPolls: api.PollChecksRequest[] = [];
   pollChecks(request: api.PollChecksRequest, reply: api.Reply<readonly api.TransactionCheck[]>): () => void {
     this.checkPolls.push(request);
-    this.#answer(reply, done([]));
+    this.#respond(reply, done([]));
     return () => undefined;
   }
 
   readonly noted: api.CheckedEntry[] = [];
   noteChecks({ entries }: { readonly entries: readonly api.CheckedEntry[] }, reply: api.Reply<null>): void {
     this.noted.push(...entries);
-    this.#answer(reply, done(null));
+    this.#respond(reply, done(null));
   }
 
   createTopic(config: TopicConfig, reply: api.Reply<TopicConfig>): void {
     this.topics.set(config.name, config);
-    this.#answer(reply, done(config));
+    this.#respond(reply, done(config));
   }
 
   updateTopic(update: TopicUpdate, reply: api.Reply<TopicConfig>): void {
     this.updates.push(update);
     const config = this.topics.get(update.name);
-    if (config === undefined) return this.#answer(reply, refused('TOPIC_NOT_FOUND', update.name));
+    if (config === undefined) return this.#respond(reply, refused('TOPIC_NOT_FOUND', update.name));
     const changed = changedTopic(config, update);
     this.topics.set(update.name, changed);
-    this.#answer(reply, done(changed));
+    this.#respond(reply, done(changed));
   }
 
   deleteTopic(name: string, reply: api.Reply<null>): void {
     this.deletions += 1;
     const existed = this.topics.delete(name);
-    this.#answer(reply, existed ? done(null) : refused('TOPIC_NOT_FOUND', name));
+    this.#respond(reply, existed ? done(null) : refused('TOPIC_NOT_FOUND', name));
   }
 
   describeTopic(name: string, reply: api.Reply<TopicStatus>): void {
     const config = this.topics.get(name);
-    if (config === undefined) this.#answer(reply, refused('TOPIC_NOT_FOUND', name));
+    if (config === undefined) this.#respond(reply, refused('TOPIC_NOT_FOUND', name));
     else
-      this.#answer(
+      this.#respond(
         reply,
         done({ config, pending: 7, expired: 3, queues: [{ queueId: 0, minOffset: 0, maxOffset: 2 ** 40 }] }),
       );
   }
 
   listTopics(_nothing: null, reply: api.Reply<readonly TopicConfig[]>): void {
-    this.#answer(reply, done([...this.topics.values()]));
+    this.#respond(reply, done([...this.topics.values()]));
   }
 
   describeGroup(group: string, reply: api.Reply<GroupStatus>): void {
     const side = { topic: 't', filter: 'sql a > 1', clientId: 'c1' };
     const queue = { topic: 't', queueId: 1, committedOffset: 2, maxOffset: 300, lag: 200, leased: 4 };
-    if (group === 'nobody') this.#answer(reply, refused('GROUP_NOT_FOUND', group));
+    if (group === 'nobody') this.#respond(reply, refused('GROUP_NOT_FOUND', group));
     else
-      this.#answer(
+      this.#respond(
         reply,
         done({ group, settings: this.groups.settings(group), queues: [queue], subscriptions: [side] }),
       );
@@ -214,34 +214,34 @@ export class FakeLeader implements BrokerGroupLeader {
 
   topicTotals(_group: string, reply: api.Reply<readonly TopicTotal[]>): void {
     const groups = [{ group: 'c', lag: 2 }];
-    this.#answer(
+    this.#respond(
       reply,
       done([...this.topics.keys()].map((name) => ({ name, sent: 2 ** 40, stored: 5, groups }))),
     );
   }
 
   groupSettings(group: string, reply: api.Reply<GroupSettings>): void {
-    this.#answer(reply, done(this.groups.settings(group)));
+    this.#respond(reply, done(this.groups.settings(group)));
   }
 
   changeGroup(change: GroupChange, reply: api.Reply<null>): void {
     this.groups.apply(change);
-    this.#answer(reply, done(null));
+    this.#respond(reply, done(null));
   }
 
   listGroups(_nothing: null, reply: api.Reply<readonly GroupSummary[]>): void {
     const group = { group: 'c', configured: true, topics: 1, lag: 2 ** 40, leased: 2, lagMs: 2 ** 33 };
-    this.#answer(reply, done([group]));
+    this.#respond(reply, done([group]));
   }
 
   listDeadLetters(_nothing: null, reply: api.Reply<readonly DeadLetterQueue[]>): void {
     const queue = { brokerGroup: 'g0', group: 'c', topic: '%DLQ%c', queueId: 0, from: 3, end: 7, left: 4 };
-    this.#answer(reply, done([queue]));
+    this.#respond(reply, done([queue]));
   }
 
   redrive(request: RedriveRequest, reply: api.Reply<RedriveResult>): void {
     this.redrives.push(request);
-    this.#answer(reply, done({ moved: 2, skipped: 1, next: 6, problem: 'no topic' }));
+    this.#respond(reply, done({ moved: 2, skipped: 1, next: 6, problem: 'no topic' }));
   }
 
   readonly searches: unknown[] = [];
@@ -255,24 +255,24 @@ export class FakeLeader implements BrokerGroupLeader {
       .slice(0, wanted.max)
       .map(({ position, record: bytes }) => ({ record: bytes, next: { position: position + 1, passed: 0 } }));
     const next = left.length > found.length ? found.at(-1)?.next : undefined;
-    this.#answer(reply, done({ found, next }));
+    this.#respond(reply, done({ found, next }));
   }
 
   trace: MessageTrace = { steps: [], consumption: [], gaps: [] };
   traceMessage(_request: unknown, reply: api.Reply<MessageTrace>): void {
-    this.#answer(reply, done(this.trace));
+    this.#respond(reply, done(this.trace));
   }
 
   changeAccess(change: AccessChange, reply: api.Reply<null>): void {
     const known = this.access.users.has(change.user);
     this.access.apply(change);
     const missing = !known && change.kind.endsWith('Rule');
-    this.#answer(reply, missing ? refused('USER_NOT_FOUND', change.user) : done(null));
+    this.#respond(reply, missing ? refused('USER_NOT_FOUND', change.user) : done(null));
   }
 
   readAccess(knownDigest: string, reply: api.Reply<api.AccessSnapshot>): void {
     const { digest, users } = this.access;
-    this.#answer(reply, done({ digest, users: digest === knownDigest ? undefined : [...users.values()] }));
+    this.#respond(reply, done({ digest, users: digest === knownDigest ? undefined : [...users.values()] }));
   }
 
   clientAlive(clientId: string): void {
@@ -283,16 +283,16 @@ export class FakeLeader implements BrokerGroupLeader {
     this.gone.push(clientId);
   }
 
-  readonly doubted: string[] = [];
+  readonly suspected: string[] = [];
   clientCutOff(clientId: string, reply: api.Reply<null>): void {
-    this.doubted.push(clientId);
-    this.#answer(reply, done(null));
+    this.suspected.push(clientId);
+    this.#respond(reply, done(null));
   }
   responsesLost(clientIds: Iterable<string>): void {
-    this.doubted.push(...clientIds);
+    this.suspected.push(...clientIds);
   }
 
-  #answer<T>(reply: api.Reply<T>, outcome: Outcome<T>): void {
+  #respond<T>(reply: api.Reply<T>, outcome: Outcome<T>): void {
     if (this.held) this.#heldReplies.push(() => reply(outcome));
     else reply(outcome);
   }

@@ -41,10 +41,10 @@ test('a dead letter whose queue has moved is always redriven to the current owne
   const order = { topic: fifo.name, candidates: ['g1'], count: 1, goal: [], dryRun: false };
   await groups.value(gateway, spreadTopic, order);
   groups.show();
-  t.like(await sendBack('g0'), { moved: 0, skipped: 1 }, 'nobody brings it');
-  const carriers = ['g0', 'g1'].map((name) => groups.carrier(name));
+  t.like(await sendBack('g0'), { moved: 0, skipped: 1 }, 'no migrator moves it');
+  const migrators = ['g0', 'g1'].map((name) => groups.migrator(name));
   t.teardown(() => {
-    for (const carrier of carriers) carrier[Symbol.dispose]();
+    for (const migrator of migrators) migrator[Symbol.dispose]();
   });
   t.deepEqual(await sendBack('g0'), { moved: 1, skipped: 0, next: 9, problem: '' });
   t.deepEqual(ends(), [1, 1], 'newer messages of its message group go there, too');
@@ -61,7 +61,7 @@ test('a broker group refuses a message from another group for a queue that it do
   const outcomes: string[] = [];
   for (const world of groups.worlds.values()) {
     const request = { ...sendGroup(inOrder('a')), placement: 7 };
-    const outcome = await world.ask((reply) => world.session.migrations.take(request, reply));
+    const outcome = await world.request((reply) => world.session.migrations.take(request, reply));
     outcomes.push(outcome.kind === 'refused' ? outcome.code : outcome.kind);
   }
   t.deepEqual(outcomes.toSorted(), ['SLICE_MOVED', 'done']);

@@ -63,7 +63,7 @@ test('a shared FIFO topic keeps each message group in one queue and delivers it 
 test('messages of one request that belong to different broker groups are refused', async (t) => {
   await using groups = await TopicGroups.with(shared);
   const request = sendGroup(...messageGroups.map((messageGroup) => inOrder(messageGroup, 0)));
-  const outcome = await groups.ask(groups.gateway(), send, request);
+  const outcome = await groups.request(groups.gateway(), send, request);
   t.like(outcome, { kind: 'refused', code: 'INVALID_ARGUMENT' });
   t.regex(outcome.kind === 'refused' ? outcome.message : '', /different broker groups/);
   for (const { store } of groups.worlds.values())
@@ -74,9 +74,9 @@ test('independent messages go to their own broker groups, and the response keeps
   await using groups = await TopicGroups.with(shared);
   const gateway = groups.gateway();
   const specs = messageGroups.map((messageGroup) => inOrder(messageGroup, 0));
-  const answer = { isThere: false };
-  const sending = sendApart(gateway, sendGroup(...specs), limits).finally(() => (answer.isThere = true));
-  await groups.until(() => answer.isThere);
+  const state = { isDone: false };
+  const sending = sendApart(gateway, sendGroup(...specs), limits).finally(() => (state.isDone = true));
+  await groups.until(() => state.isDone);
   const outcome = await sending;
   const single = await sendAll(groups, gateway, specs);
   t.deepEqual(outcome, {
@@ -95,7 +95,9 @@ test('a FIFO topic has no fallback group', async (t) => {
   groups.skippedMs += 60_000;
   const gateway = groups.gateway();
   const outcomes = await Promise.all(
-    messageGroups.map((messageGroup) => groups.ask(gateway, send, sendGroup(inOrder(messageGroup, 0)), 300)),
+    messageGroups.map((messageGroup) =>
+      groups.request(gateway, send, sendGroup(inOrder(messageGroup, 0)), 300),
+    ),
   );
   const kinds = new Set(
     outcomes.map((outcome) => (outcome.kind === 'refused' ? outcome.code : outcome.kind)),
@@ -112,7 +114,7 @@ test('the other broker groups take over the queues of a permanently lost one', a
   const record = { name: 'g1', deleted: true, mode: 'open', stamp: { ms: 1, brokerGroup: 'g0' } } as const;
   await left.value<null>((reply) => left.session.brokerGroups.adopt(record, reply));
   groups.show();
-  using _keeper = groups.reconciler('g0');
+  using _reconciler = groups.reconciler('g0');
   const order = { topic: fifo.name, candidates: ['g0'], count: 1, goal: [], dryRun: false };
   await groups.value(groups.gateway(), spreadTopic, order);
   await groups.until(() => left.store.state.topics.get(fifo.name)?.barriers.arriving.size === 0);
@@ -132,25 +134,25 @@ test('the other broker groups take over the queues of a permanently lost one', a
 test('queues move even if the former owner takes seconds to report their end offsets', async (t) => {
   await using groups = await TopicGroups.with(shared);
   const gateway = groups.gateway();
-  const questions = { answered: 0, tooShort: 0 };
+  const queries = { served: 0, tooShort: 0 };
   const slow: Pick<Router, 'view' | 'call'> = {
     view: gateway.view,
     call(operation, request, within) {
       if (operation.name !== queueEnds.name) return gateway.call(operation, request, within);
-      const isAnswered = within.deadlineMs - performance.now() > 3000;
-      questions[isAnswered ? 'answered' : 'tooShort'] += 1;
-      return isAnswered
+      const isServed = within.deadlineMs - performance.now() > 3000;
+      queries[isServed ? 'served' : 'tooShort'] += 1;
+      return isServed
         ? gateway.call(operation, request, within)
         : Promise.resolve(refused('NO_LEADER', 'no answer in time'));
     },
   };
-  using _keeper = groups.reconciler(home, slow);
+  using _reconciler = groups.reconciler(home, slow);
   const order = { topic: fifo.name, candidates: [home], count: 1, goal: [], dryRun: false };
   await groups.value(gateway, spreadTopic, order);
   const { barriers } = groups.world(home).store.state.topics.get(fifo.name) ?? {};
-  await groups.until(() => barriers?.arriving.size === 0 || questions.tooShort > 3);
-  t.is(questions.tooShort, 0);
-  t.true(questions.answered > 0);
+  await groups.until(() => barriers?.arriving.size === 0 || queries.tooShort > 3);
+  t.is(queries.tooShort, 0);
+  t.true(queries.served > 0);
 });
 
 /** Producers and consumers that keep running while queues move and leaders change. */
@@ -183,19 +185,19 @@ class FifoMoves implements Disposable {
   }
 
   async step(): Promise<void> {
-    const dice = this.#random.below(100);
-    if (dice < 50) this.#send(this.#random.pick(messageGroups));
-    else if (dice < 80) this.#begin(this.#consume());
-    else if (dice < 86) this.#replace(this.#random.pick(names));
-    else if (dice < 90) this.#groups.show();
-    else if (dice < 95) this.#begin(this.#spread());
-    else if (dice < 96) this.#begin(this.#grow());
-    else await this.rest();
+    const roll = this.#random.below(100);
+    if (roll < 50) this.#send(this.#random.pick(messageGroups));
+    else if (roll < 80) this.#begin(this.#consume());
+    else if (roll < 86) this.#replace(this.#random.pick(names));
+    else if (roll < 90) this.#groups.show();
+    else if (roll < 95) this.#begin(this.#spread());
+    else if (roll < 96) this.#begin(this.#grow());
+    else await this.quiesce();
     if (this.#random.chance(33)) await this.#groups.settle();
   }
 
   /** Runs until no request is in flight and no queue is moving. Orphaned leases expire. */
-  async rest(): Promise<void> {
+  async quiesce(): Promise<void> {
     await this.#groups.until(() => this.#open.size === 0);
     const { store } = this.#groups.world(home);
     while ((store.topics.get(fifo.name)?.placement?.formerOwners.length ?? 0) > 0) {
@@ -211,7 +213,7 @@ class FifoMoves implements Disposable {
   async consumeAll(): Promise<void> {
     for (let turn = 0; turn < 500 && this.consumed < this.stored; turn++) {
       this.#begin(this.#consume());
-      await this.rest();
+      await this.quiesce();
     }
   }
 
@@ -233,8 +235,8 @@ class FifoMoves implements Disposable {
       if (places.size > 1 || outcome.kind !== 'done')
         this.wrong.push(`${spec.id} is at ${[...places].join()}`);
     };
-    const repeats = this.#random.chance(30) ? [once(), once()] : [once()];
-    this.#begin(Promise.all(repeats).then(() => void (sent.stored += 1)));
+    const attempts = this.#random.chance(30) ? [once(), once()] : [once()];
+    this.#begin(Promise.all(attempts).then(() => void (sent.stored += 1)));
   }
 
   async #consume(): Promise<void> {
@@ -286,10 +288,10 @@ test('message groups keep their order across retries, queue moves and leader cha
   await using groups = await TopicGroups.with(fifo, names);
   using moves = new FifoMoves(groups, new RunRandom(seed));
   for (let step = 0; step < 800; step++) await moves.step();
-  await moves.rest();
+  await moves.quiesce();
   await moves.consumeAll();
   t.deepEqual(moves.wrong, []);
-  t.is(moves.consumed, moves.stored, 'every message comes');
+  t.is(moves.consumed, moves.stored, 'every message is delivered');
   const placement = groups.world(home).store.topics.get(fifo.name)?.placement;
   if (placement !== undefined) t.is(slicesIn(placement.owners), moves.queues);
   t.log(`${moves.stored} messages, ${moves.moves} moves, ${moves.queues} queues`);

@@ -60,13 +60,13 @@ test('messages for a gateway that does not read its replies are given back, not 
   send.request.write(last.writer, sendOf('t', 'x'));
   packer.end(last);
   session.frame(packer.take() ?? Buffer.alloc(0));
-  await until(() => gateway.paused, 'the answer to the send was written and blocks');
+  await until(() => gateway.paused, 'the send response was written and blocks the stream');
   leader.deliver('t');
   t.true(leader.changes.length > 0 && leader.changes.length < polls, `${leader.changes.length} given back`);
   t.true(leader.changes.every(({ invisibleMs }) => invisibleMs === 0));
   gateway.lazy = false;
   session.drained();
-  await until(() => gateway.replies().size === polls + 1, 'all are answered');
+  await until(() => gateway.replies().size === polls + 1, 'all calls have a response');
   const refusedOnes = [...gateway.replies().values()].filter((code) => code === replyCode.refused);
   t.is(refusedOnes.length, leader.changes.length, 'each is refused');
 });

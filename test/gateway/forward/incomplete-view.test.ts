@@ -45,7 +45,7 @@ for (const isProvisional of [true, false])
 
     hideG1(groups, { isProvisional });
     const restarted = groups.gateway();
-    t.like(await groups.ask(restarted, send, sendGroup(ofG1), deadlineMs), { code: 'NO_LEADER' });
+    t.like(await groups.request(restarted, send, sendGroup(ofG1), deadlineMs), { code: 'NO_LEADER' });
     discoverG1(groups);
     t.deepEqual(await groups.value(restarted, send, sendGroup(ofG1)), first);
   });
@@ -59,7 +59,7 @@ test('a gateway with a provisional view does not skip the former owner of a slic
 
   hideG1(groups, { isProvisional: true });
   const restarted = groups.gateway();
-  t.like(await groups.ask(restarted, send, sendGroup(ofG1), deadlineMs), { code: 'NO_LEADER' });
+  t.like(await groups.request(restarted, send, sendGroup(ofG1), deadlineMs), { code: 'NO_LEADER' });
   discoverG1(groups);
   t.deepEqual(await groups.value(restarted, send, sendGroup(ofG1)), first);
 });
@@ -70,7 +70,7 @@ test('a retried topic creation does not succeed until the undiscovered broker gr
   hideG1(groups, { isProvisional: false });
   const gateway = groups.gateway();
   for (let attempt = 0; attempt < 2; attempt++)
-    t.like(await groups.ask(gateway, createTopic, topic, deadlineMs), { kind: 'unknown' });
+    t.like(await groups.request(gateway, createTopic, topic, deadlineMs), { kind: 'unknown' });
   discoverG1(groups);
   await groups.value(gateway, createTopic, topic);
   t.true(groups.world('g1').store.topics.has(topic.name));
@@ -79,7 +79,7 @@ test('a retried topic creation does not succeed until the undiscovered broker gr
 test('a topic deletion does not succeed without the undiscovered broker group', async (t) => {
   const groups = await open(t, both);
   hideG1(groups, { isProvisional: false });
-  t.like(await groups.ask(groups.gateway(), deleteTopic, plain.name, deadlineMs), { code: 'NO_LEADER' });
+  t.like(await groups.request(groups.gateway(), deleteTopic, plain.name, deadlineMs), { code: 'NO_LEADER' });
   t.true(groups.world('g0').store.topics.has(plain.name));
 });
 
@@ -87,8 +87,8 @@ test('a gateway with a provisional view does not deny a topic of another broker 
   const groups = await open(t, placed(['g1'], 7));
   hideG1(groups, { isProvisional: true });
   const restarted = groups.gateway();
-  t.like(await groups.ask(restarted, describeTopic, plain.name, deadlineMs), { code: 'NO_LEADER' });
-  const waiting = groups.ask(restarted, describeTopic, plain.name);
+  t.like(await groups.request(restarted, describeTopic, plain.name, deadlineMs), { code: 'NO_LEADER' });
+  const waiting = groups.request(restarted, describeTopic, plain.name);
   discoverG1(groups);
   t.like(await waiting, { kind: 'done' });
 });

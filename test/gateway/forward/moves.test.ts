@@ -36,22 +36,22 @@ class Moves {
   }
 
   async step(): Promise<void> {
-    const dice = this.#random.below(100);
-    if (dice < 40 || (dice < 80 && this.#recent.length === 0)) this.#send(`m${this.places.size}`);
-    else if (dice < 80) this.#send(this.#random.pick(this.#recent));
-    else if (dice < 86) this.#replace(this.#random.pick(groupNames));
-    else if (dice < 90) this.#groups.show();
-    else if (dice < 93) this.#gateways.push(this.#groups.gateway());
-    else if (dice < 98) this.#spread();
-    else await this.rest();
+    const roll = this.#random.below(100);
+    if (roll < 40 || (roll < 80 && this.#recent.length === 0)) this.#send(`m${this.places.size}`);
+    else if (roll < 80) this.#send(this.#random.pick(this.#recent));
+    else if (roll < 86) this.#replace(this.#random.pick(groupNames));
+    else if (roll < 90) this.#groups.show();
+    else if (roll < 93) this.#gateways.push(this.#groups.gateway());
+    else if (roll < 98) this.#spread();
+    else await this.quiesce();
     if (this.#random.chance(33)) await this.#groups.settle();
   }
 
   /** Runs until no slice is moving. */
-  async rest(): Promise<void> {
-    const open = { isOver: false };
-    const all = Promise.all(this.#open).finally(() => (open.isOver = true));
-    await this.#groups.until(() => open.isOver);
+  async quiesce(): Promise<void> {
+    const open = { isDone: false };
+    const all = Promise.all(this.#open).finally(() => (open.isDone = true));
+    await this.#groups.until(() => open.isDone);
     await all;
     this.#open = [];
     const { store } = this.#groups.world(home);
@@ -111,7 +111,7 @@ test('each message is stored once across retries, slice moves and leader changes
   await using groups = await TopicGroups.with(plain, groupNames);
   using moves = new Moves(groups, new RunRandom(seed));
   for (let step = 0; step < 1000; step++) await moves.step();
-  await moves.rest();
+  await moves.quiesce();
   const wrong = [...moves.places].filter(
     ([, places]) => places.size !== 1 || !/^\d+:\d+$/.test([...places].join()),
   );

@@ -34,19 +34,19 @@ function world(...led: readonly string[]) {
   });
   const missing: string[] = [];
   /** Makes the request and advances the clock. */
-  const ask = async <Req, Res>(
+  const call = async <Req, Res>(
     operation: Operation<Req, Res>,
     request: Req,
     { passMs = 0, isPartial = true } = {},
   ): Promise<Outcome<Res>> => {
-    const asked = router.call(operation, request, {
+    const pending = router.call(operation, request, {
       deadlineMs: clock.monotonicMs() + 9000,
       signal: new AbortController().signal,
       onMissing: isPartial ? (names) => void missing.push(...names) : undefined,
     });
     await turn();
     clock.advance(passMs);
-    return asked;
+    return pending;
   };
   return {
     clock,
@@ -54,31 +54,31 @@ function world(...led: readonly string[]) {
     info,
     leaders,
     missing,
-    ask,
+    call,
     [Symbol.asyncDispose]: () => router[Symbol.asyncDispose](),
   };
 }
 
 test('a request waits out an election, then names the group that has no leader', async (t) => {
   await using cluster = world('g0');
-  const { clock, missing, ask } = cluster;
-  let isOver = false;
-  const listing = ask(listTopics, null, { passMs: 4900 }).finally(() => (isOver = true));
+  const { clock, missing, call } = cluster;
+  let isDone = false;
+  const listing = call(listTopics, null, { passMs: 4900 }).finally(() => (isDone = true));
   await turn();
   await turn();
   t.is(clock.monotonicMs(), 4900);
-  t.false(isOver);
+  t.false(isDone);
   clock.advance(200);
   t.deepEqual(await listing, { kind: 'done', value: [topic('of-g0')] });
   t.deepEqual(missing, ['g1']);
-  t.like(await ask(listTopics, null, { passMs: 300 }), { kind: 'done' });
+  t.like(await call(listTopics, null, { passMs: 300 }), { kind: 'done' });
   t.deepEqual(missing, ['g1', 'g1'], 'at once, as it has had none for long');
 });
 
 test('a caller that does not accept partial results gets a full result or an error', async (t) => {
   await using cluster = world('g0');
   cluster.clock.advance(60_000);
-  const outcome = await cluster.ask(listGroups, null, { passMs: 9100, isPartial: false });
+  const outcome = await cluster.call(listGroups, null, { passMs: 9100, isPartial: false });
   t.like(outcome, { kind: 'refused', code: 'NO_LEADER' });
 });
 
@@ -86,32 +86,32 @@ test('an unknown resource may exist in a group that does not respond', async (t)
   for (const led of [['g0'], []]) {
     await using cluster = world(...led);
     cluster.clock.advance(60_000);
-    const outcome = await cluster.ask(describeGroup, 'nobody', { passMs: 300 });
+    const outcome = await cluster.call(describeGroup, 'nobody', { passMs: 300 });
     t.like(outcome, { kind: 'refused', code: 'NO_LEADER' });
     t.deepEqual(cluster.missing, []);
   }
   await using whole = world('g0', 'g1');
-  t.like(await whole.ask(describeGroup, 'nobody'), { kind: 'refused', code: 'GROUP_NOT_FOUND' });
+  t.like(await whole.call(describeGroup, 'nobody'), { kind: 'refused', code: 'GROUP_NOT_FOUND' });
 });
 
 test('a shared topic is described without unavailable groups if the caller allows it', async (t) => {
   await using cluster = world('g0');
-  const { clock, view, info, leaders, missing, ask } = cluster;
+  const { clock, view, info, leaders, missing, call } = cluster;
   const both = { ...topic('both'), placement: placed(['g0', 'g1'], 1) };
   for (const leader of leaders.values()) leader.topics.set('both', both);
   view.set(...['g0', 'g1'].map((name) => ({ ...info(name), topics: new Map([['both', both]]) })));
   clock.advance(60_000);
-  const whole = await ask(describeTopic, 'both', { passMs: 9100, isPartial: false });
+  const whole = await call(describeTopic, 'both', { passMs: 9100, isPartial: false });
   t.like(whole, { kind: 'refused', code: 'NO_LEADER' });
   t.deepEqual(missing, []);
-  t.like(await ask(describeTopic, 'both'), { kind: 'done', value: { queues: [{ queueId: 0 }] } });
+  t.like(await call(describeTopic, 'both'), { kind: 'done', value: { queues: [{ queueId: 0 }] } });
   t.deepEqual(missing, ['g1']);
   view.set(
     ...['g0', 'g1'].map((name) => ({ ...info(name), leader: undefined, topics: new Map([['both', both]]) })),
   );
   clock.advance(60_000);
-  t.like(await ask(describeTopic, 'both', { passMs: 9100 }), { kind: 'refused', code: 'NO_LEADER' });
-  t.deepEqual(missing, ['g1'], 'nobody is left to tell anything');
+  t.like(await call(describeTopic, 'both', { passMs: 9100 }), { kind: 'refused', code: 'NO_LEADER' });
+  t.deepEqual(missing, ['g1'], 'no group is left to respond');
 });
 
 test('a message search does not wait long for a broker group that is down', async (t) => {
@@ -119,30 +119,34 @@ test('a message search does not wait long for a broker group that is down', asyn
   cluster.clock.advance(60_000);
   const wanted = { topic: 't', messageId: 'i', key: '', tag: '', fromMs: 0, toMs: 0, max: 1 };
   const search = { brokerGroup: 'g1', wanted, from: { position: 0, passed: 0 } };
-  const outcome = await cluster.ask(searchMessages, search, { passMs: 300 });
+  const outcome = await cluster.call(searchMessages, search, { passMs: 300 });
   t.like(outcome, { kind: 'refused', code: 'NO_LEADER' });
 });
 
 test('while a broker group is down, topics can be created, but none that it has', async (t) => {
   await using cluster = world('g0');
-  const { clock, leaders, ask } = cluster;
+  const { clock, leaders, call } = cluster;
   clock.advance(60_000);
-  t.like(await ask(createTopic, topic('new'), { passMs: 300 }), { kind: 'done' });
+  t.like(await call(createTopic, topic('new'), { passMs: 300 }), { kind: 'done' });
   t.true(leaders.get('g0')?.topics.has('new'));
-  const looked = ask(describeTopic, 'latest', { passMs: 9100 });
-  t.like(await looked, { kind: 'refused', code: 'NO_LEADER' }, 'it may have got one before it was heard of');
-  const taken = await ask(createTopic, topic('known-in-g1'), { passMs: 9100 });
+  const described = call(describeTopic, 'latest', { passMs: 9100 });
+  t.like(
+    await described,
+    { kind: 'refused', code: 'NO_LEADER' },
+    'it may have received one before it was discovered',
+  );
+  const taken = await call(createTopic, topic('known-in-g1'), { passMs: 9100 });
   t.like(taken, { kind: 'refused', code: 'NO_LEADER' });
   t.false(leaders.get('g0')?.topics.has('known-in-g1'));
 });
 
 test('a new topic avoids a broker group whose outage has outlasted the wait', async (t) => {
   await using cluster = world('g0');
-  const { clock, view, info, leaders, ask } = cluster;
+  const { clock, view, info, leaders, call } = cluster;
   view.set(info('g0'), { ...info('g1'), topics: new Map() });
   clock.advance(5100);
   t.like(
-    await ask(createTopic, topic('new'), { passMs: 300 }),
+    await call(createTopic, topic('new'), { passMs: 300 }),
     { kind: 'done' },
     'though g1 has fewer topics',
   );
@@ -151,10 +155,10 @@ test('a new topic avoids a broker group whose outage has outlasted the wait', as
 
 test('no topic is created while the topics of an unavailable broker group are unknown', async (t) => {
   await using cluster = world('g0');
-  const { clock, view, info, leaders, ask } = cluster;
+  const { clock, view, info, leaders, call } = cluster;
   view.set(info('g0'), { ...info('g1'), topics: new Map(), hasUnknownTopics: true });
   clock.advance(60_000);
-  const outcome = await ask(createTopic, topic('new'), { passMs: 300 });
+  const outcome = await call(createTopic, topic('new'), { passMs: 300 });
   t.like(outcome, { kind: 'refused', code: 'NO_LEADER' });
   t.regex(
     outcome.kind === 'refused' ? outcome.message : '',
@@ -162,5 +166,5 @@ test('no topic is created while the topics of an unavailable broker group are un
   );
   t.false(leaders.get('g0')?.topics.has('new'));
   view.set(info('g0'));
-  t.like(await ask(createTopic, topic('new')), { kind: 'done' }, 'the group is forgotten');
+  t.like(await call(createTopic, topic('new')), { kind: 'done' }, 'the group is forgotten');
 });

@@ -92,9 +92,9 @@ class Two implements AsyncDisposable {
 
   /** Runs the leaders and returns the received bodies. */
   async bodies(received: Received): Promise<readonly string[]> {
-    const state = { isOver: false };
-    void received.finally(() => (state.isOver = true));
-    while (!state.isOver) await this.work();
+    const state = { isDone: false };
+    void received.finally(() => (state.isDone = true));
+    while (!state.isDone) await this.work();
     const outcome = await received;
     if (outcome.kind !== 'done') throw new Error(outcome.message);
     return outcome.value.map(({ record }) => bodyOf(record));
@@ -199,23 +199,23 @@ test('a consumer group is initialized in all broker groups before its first resp
     [['peek', 'receive'], ['peek']],
   );
   t.deepEqual(await two.bodies(two.receive({ batchSize: 1 })), ['b']);
-  const asked = two.leaders[1]?.names.length;
+  const peeked = two.leaders[1]?.names.length;
   t.deepEqual(await two.bodies(two.receive({ batchSize: 1 })), ['c']);
-  t.is(two.leaders[1]?.names.length, asked, 'it has begun, and it is the turn of the other');
+  t.is(two.leaders[1]?.names.length, peeked, 'it has started, and the other group is next');
 });
 
 test('a consumer group is initialized again in all broker groups if the topic is recreated', async (t) => {
   await using two = await Two.open();
-  const looked: number[] = [];
+  const peekCounts: number[] = [];
   for (const version of [1, 1, 1, 2]) {
     two.createdAt(version);
-    await two.send(0, { id: `${looked.length}` });
-    await two.send(1, { id: `${looked.length}` });
+    await two.send(0, { id: `${peekCounts.length}` });
+    await two.send(1, { id: `${peekCounts.length}` });
     const before = two.leaders.map(({ names }) => names.length);
     await two.bodies(two.receive({ batchSize: 1 }));
-    looked.push(two.leaders.filter(({ names }, at) => names.length > (before[at] ?? 0)).length);
+    peekCounts.push(two.leaders.filter(({ names }, at) => names.length > (before[at] ?? 0)).length);
   }
-  t.deepEqual(looked, [2, 1, 1, 2]);
+  t.deepEqual(peekCounts, [2, 1, 1, 2]);
 });
 
 test('a consumer group that began while a broker group was down gets all that is stored there afterwards', async (t) => {
@@ -321,9 +321,9 @@ function fakes(
 test('a leader that does not support peeks gets a long-polling receive', async (t) => {
   const { router, leaders } = fakes(t, [0, 1]);
   const received = router.call(receive, receiveRequest({ pollMs: 9000 }), within(10_000));
-  const asked = (): FakeLeader | undefined => leaders.find(({ receives }) => receives.length > 0);
-  await until(() => asked() !== undefined, 'the receive waits at a leader');
-  t.true((asked()?.receives[0]?.pollMs ?? 0) > 5000);
-  asked()?.deliver(plain.name);
+  const polledLeader = (): FakeLeader | undefined => leaders.find(({ receives }) => receives.length > 0);
+  await until(() => polledLeader() !== undefined, 'the receive waits at a leader');
+  t.true((polledLeader()?.receives[0]?.pollMs ?? 0) > 5000);
+  polledLeader()?.deliver(plain.name);
   t.like(await received, { kind: 'done', value: [{ handle: 'h' }] });
 });

@@ -174,7 +174,7 @@ test('a broken stream gives an unknown outcome, and the call is retried at the n
 
 test('a retry at another leader sends unassigned records', async (t) => {
   const first = new FakeLeader();
-  first.answerSend = () => {
+  first.onSend = () => {
     first.sends[0]?.records.fill(0xee, 8, 12); // the leader assigned a queue
     return unknown('resigned');
   };
@@ -236,16 +236,16 @@ test('new requests to a stopped leader move to the next leader', async (t) => {
 
 test('an unknown outcome is never reported as a refusal', async (t) => {
   const { a, router } = await world(t);
-  const answers = [unknown('lost'), refused('OVERLOADED', 'full')];
+  const responses = [unknown('lost'), refused('OVERLOADED', 'full')];
   if (a.leader !== undefined)
-    a.leader.answerSend = () => answers.shift() ?? refused('INTERNAL', 'asked too often');
+    a.leader.onSend = () => responses.shift() ?? refused('INTERNAL', 'asked too often');
   t.like(await router.call(send, sendOf('t', 'x'), within(20_000)), { kind: 'unknown' });
   t.is(a.leader?.sends.length, 2);
 });
 
 test('a final refusal is passed on at once', async (t) => {
   const { a, router } = await world(t);
-  if (a.leader !== undefined) a.leader.answerSend = () => refused('TOPIC_FORBIDDEN', 'read only');
+  if (a.leader !== undefined) a.leader.onSend = () => refused('TOPIC_FORBIDDEN', 'read only');
   const outcome = await router.call(send, sendOf('t', 'x'), within(20_000));
   t.deepEqual(outcome, refused('TOPIC_FORBIDDEN', 'read only'));
 });
@@ -257,7 +257,7 @@ test('a caller that disconnects cancels its parked poll at the leader', async (t
   await until(() => a.leader?.receives.length === 1, 'the poll is parked');
   caller.abort();
   t.not((await receiving).kind, 'done');
-  await until(() => a.leader?.cancelled === 1, 'the leader gave up the poll');
+  await until(() => a.leader?.cancelled === 1, 'the leader cancelled the poll');
   t.is(router.pending, 0);
 });
 
@@ -371,7 +371,7 @@ test('heartbeats of clients reach all leaders, and many at once count once', asy
   router.clientGone('c2');
   router.clientCutOff('c3');
   await until(() => a.leader?.gone.length === 1 && a.leader.alive.length === 1, 'both notices arrived');
-  t.like(a.leader, { alive: ['c1'], gone: ['c2'], doubted: ['c3'] });
+  t.like(a.leader, { alive: ['c1'], gone: ['c2'], suspected: ['c3'] });
 });
 
 test('closing settles everything', async (t) => {

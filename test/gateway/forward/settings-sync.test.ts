@@ -37,9 +37,9 @@ test('two concurrent changes to one user leave all broker groups consistent', as
   const [slow, quick] = [groups.gateway(t, 'g1'), groups.gateway(t)];
   const first = slow.router.call(changeAccess, alice(true), limits());
   await groups.settle();
-  t.is((await groups.answer(quick.router.call(changeAccess, alice(false), limits()))).kind, 'done');
+  t.is((await groups.complete(quick.router.call(changeAccess, alice(false), limits()))).kind, 'done');
   slow.arrive();
-  t.is((await groups.answer(first)).kind, 'done');
+  t.is((await groups.complete(first)).kind, 'done');
   const enabled = [...groups.worlds.values()].map(
     ({ store }) => store.state.access.users.get('alice')?.enabled,
   );
@@ -52,10 +52,10 @@ test('a change counts though an earlier one came from a leader whose clock is ah
   const { router } = groups.gateway(t);
   groups.world('g1').nowMs += 3_600_000;
   groups.setLeader('g0', false);
-  t.is((await groups.answer(router.call(changeAccess, alice(true), limits()))).kind, 'done');
+  t.is((await groups.complete(router.call(changeAccess, alice(true), limits()))).kind, 'done');
   groups.setLeader('g0', true);
   await groups.catchUp(t, 'g0');
-  t.is((await groups.answer(router.call(changeAccess, alice(false), limits()))).kind, 'done');
+  t.is((await groups.complete(router.call(changeAccess, alice(false), limits()))).kind, 'done');
   for (const { store } of groups.worlds.values()) t.false(store.state.access.users.get('alice')?.enabled);
 });
 
@@ -63,9 +63,9 @@ test('a joining broker group syncs all users and settings before it serves reads
   const old = await BrokerGroups.open(t, 'g0', 'g1');
   const { router } = old.gateway(t);
   for (const change of [alice(true), { kind: 'setRule', user: 'alice', rule: deny } as const])
-    t.is((await old.answer(router.call(changeAccess, change, limits()))).kind, 'done');
+    t.is((await old.complete(router.call(changeAccess, change, limits()))).kind, 'done');
   const set = { kind: 'set', group: 'billing', settings } as const;
-  t.is((await old.answer(router.call(changeGroup, set, limits()))).kind, 'done');
+  t.is((await old.complete(router.call(changeGroup, set, limits()))).kind, 'done');
 
   const groups = await old.with(t, 'g2');
   const joining = groups.world('g2');
@@ -89,7 +89,7 @@ test('broker groups remember each other until an operator declares one gone', as
     ['g0', 'g1'],
   ]);
   groups.setLeader('g1', false);
-  t.is((await groups.answer(router.call(forgetBrokerGroup, 'g1', limits()))).kind, 'done');
+  t.is((await groups.complete(router.call(forgetBrokerGroup, 'g1', limits()))).kind, 'done');
   await groups.catchUp(t, 'g0');
   t.deepEqual(known()[0], ['g0'], 'though its last broker is still shown');
   groups.setLeader('g1', true);
@@ -113,7 +113,7 @@ test('a decision about a broker group holds even if the group is announcing itse
     new Promise((resolve) => session.brokerGroups.adopt({ ...modeOf('g1', 'draining'), stamp }, resolve)),
     new Promise((resolve) => session.brokerGroups.announce(resolve)),
   ]);
-  await groups.answer(written);
+  await groups.complete(written);
   t.is(store.state.brokerGroups.modeOf('g1'), 'draining');
 });
 
@@ -123,7 +123,7 @@ test('all broker groups know the mode of each, also one that was away', async (t
   for (const name of ['g0', 'g1', 'g2', 'g0', 'g1']) await groups.catchUp(t, name);
   const modes = () => [...groups.worlds.values()].map(({ store }) => store.state.brokerGroups.modeOf('g1'));
   const set = (mode: BrokerGroupMode) =>
-    groups.answer(router.call(setBrokerGroupMode, modeOf('g1', mode), limits()));
+    groups.complete(router.call(setBrokerGroupMode, modeOf('g1', mode), limits()));
   groups.setLeader('g2', false);
   t.is((await set('draining')).kind, 'done');
   t.deepEqual(modes(), ['draining', 'draining', 'open']);
@@ -138,19 +138,19 @@ test('all broker groups know the mode of each, also one that was away', async (t
   t.is((await set('open')).kind, 'done');
   t.deepEqual(modes(), ['open', 'open', 'open']);
   for (const world of groups.worlds.values()) world.format = dataFormats.spread;
-  t.like(await set('leaving'), { kind: 'refused', code: 'CHANGE_PENDING' }, 'older programs can not read it');
+  t.like(await set('leaving'), { kind: 'refused', code: 'CHANGE_PENDING' }, 'older versions cannot read it');
 });
 
 test('one broker group stays open', async (t) => {
   const groups = await BrokerGroups.open(t, 'g0', 'g1');
   const { router } = groups.gateway(t);
   const drain = (name: string) =>
-    groups.answer(router.call(setBrokerGroupMode, modeOf(name, 'draining'), limits()));
+    groups.complete(router.call(setBrokerGroupMode, modeOf(name, 'draining'), limits()));
   t.like(await drain('g0'), { kind: 'refused', code: 'CHANGE_REFUSED' }, 'no other one is known yet');
   for (const name of ['g0', 'g1', 'g0']) await groups.catchUp(t, name);
   t.like(await drain('g0'), { kind: 'done' });
   t.like(await drain('g1'), { kind: 'refused', code: 'CHANGE_REFUSED' });
-  t.like(await drain('g0'), { kind: 'done' }, 'a repeat is done');
+  t.like(await drain('g0'), { kind: 'done' }, 'a retry succeeds');
 });
 
 test('concurrent requests drain only one of the last two open broker groups', async (t) => {
@@ -162,20 +162,20 @@ test('concurrent requests drain only one of the last two open broker groups', as
     );
   const drain = (name: string) =>
     groups.gateway(t).router.call(setBrokerGroupMode, modeOf(name, 'draining'), limits());
-  const [first, second] = await groups.answer(Promise.all([drain('g0'), drain('g1')]));
+  const [first, second] = await groups.complete(Promise.all([drain('g0'), drain('g1')]));
   t.like(first, { kind: 'done' });
   t.like(second, { kind: 'refused', code: 'CHANGE_REFUSED' }, 'one leader decided both');
   t.like(
-    await groups.answer(groups.gateway(t).router.call(setBrokerGroupMode, modeOf('g0', 'open'), limits())),
+    await groups.complete(groups.gateway(t).router.call(setBrokerGroupMode, modeOf('g0', 'open'), limits())),
     { kind: 'done' },
   );
 
   // Each gateway sees another leader.
   groups.setLeader('g1', false);
-  t.like(await groups.answer(drain('g1')), { kind: 'done' });
+  t.like(await groups.complete(drain('g1')), { kind: 'done' });
   groups.setLeader('g1', true);
   groups.setLeader('g0', false);
-  t.like(await groups.answer(drain('g0')), { kind: 'done' });
+  t.like(await groups.complete(drain('g0')), { kind: 'done' });
   groups.setLeader('g0', true);
   t.deepEqual(modes(), [
     ['open', 'draining'],
@@ -184,7 +184,7 @@ test('concurrent requests drain only one of the last two open broker groups', as
   for (const name of ['g0', 'g1', 'g0']) await groups.catchUp(t, name);
   const [both = [], same] = modes();
   t.deepEqual(both, same);
-  t.deepEqual(both.toSorted(), ['draining', 'open'], 'what was decided last is taken back');
+  t.deepEqual(both.toSorted(), ['draining', 'open'], 'the latest decision is reverted');
 });
 
 test('a retired broker group is not reported missing when it stops, and does not reopen by itself', async (t) => {
@@ -193,7 +193,7 @@ test('a retired broker group is not reported missing when it stops, and does not
   for (const name of ['g0', 'g1', 'g0']) await groups.catchUp(t, name);
   const { brokerGroups } = groups.world('g0').store.state;
   t.deepEqual(brokerGroups.names, ['g0', 'g1']);
-  await groups.answer(router.call(setBrokerGroupMode, modeOf('g1', 'retired'), limits()));
+  await groups.complete(router.call(setBrokerGroupMode, modeOf('g1', 'retired'), limits()));
   t.deepEqual(brokerGroups.names, ['g0']);
   for (const name of ['g1', 'g0']) await groups.catchUp(t, name);
   t.deepEqual([brokerGroups.names, brokerGroups.modeOf('g1')], [['g0'], 'retired']);
@@ -228,24 +228,24 @@ test('a change does not wait for a group without a leader, whose next leader fet
   const groups = await BrokerGroups.open(t, 'g0', 'g1', 'g2');
   const { router } = groups.gateway(t);
   const back = groups.world('g1');
-  await groups.answer(router.call(changeAccess, alice(true), limits()));
+  await groups.complete(router.call(changeAccess, alice(true), limits()));
   groups.setLeader('g1', false);
-  t.is((await groups.answer(router.call(changeAccess, alice(false), limits()))).kind, 'done');
+  t.is((await groups.complete(router.call(changeAccess, alice(false), limits()))).kind, 'done');
   t.true(back.store.state.access.users.get('alice')?.enabled);
   back.elect();
   groups.setLeader('g1', true);
   await groups.catchUp(t, 'g1');
   t.false(back.store.state.access.users.get('alice')?.enabled);
   groups.setLeader('g0', false);
-  const read = await groups.answer(router.call(readAccess, '', limits()));
-  t.like(read, { kind: 'done', value: { users: [{ enabled: false }] } }, 'another group answers');
+  const read = await groups.complete(router.call(readAccess, '', limits()));
+  t.like(read, { kind: 'done', value: { users: [{ enabled: false }] } }, 'another group responds');
   groups.setLeader('g0', true);
 
   const slow = groups.gateway(t, 'g2');
   const deletion = slow.router.call(changeAccess, { kind: 'deleteUser', user: 'alice' }, limits());
   await groups.settle();
   groups.setLeader('g2', false);
-  t.is((await groups.answer(deletion)).kind, 'done', 'its leader is lost during the change');
+  t.is((await groups.complete(deletion)).kind, 'done', 'its leader is lost during the change');
   groups.setLeader('g2', true);
   await groups.catchUp(t, 'g2');
   for (const world of groups.worlds.values()) t.is(world.store.state.access.users.size, 0);
@@ -255,7 +255,7 @@ test('a group that missed a consumer group deletion drops its progress, unless c
   const groups = await BrokerGroups.open(t, 'g0', 'g1', 'g2');
   const { router } = groups.gateway(t);
   const set = { kind: 'set', group: 'workers', settings } as const;
-  t.is((await groups.answer(router.call(changeGroup, set, limits()))).kind, 'done');
+  t.is((await groups.complete(router.call(changeGroup, set, limits()))).kind, 'done');
   for (const name of ['g1', 'g2']) {
     const world = groups.world(name);
     await world.value((reply) => world.session.topics.create(plain, reply));
@@ -264,7 +264,7 @@ test('a group that missed a consumer group deletion drops its progress, unless c
     groups.setLeader(name, false);
   }
   t.is(
-    (await groups.answer(router.call(changeGroup, { kind: 'delete', group: 'workers' }, limits()))).kind,
+    (await groups.complete(router.call(changeGroup, { kind: 'delete', group: 'workers' }, limits()))).kind,
     'done',
   );
   // A new leader has not seen any client yet.
@@ -276,11 +276,12 @@ test('a group that missed a consumer group deletion drops its progress, unless c
   const consumed = (name: string) => groups.world(name).store.state.topics.topicsOf('workers').length;
   t.deepEqual([consumed('g1'), consumed('g2')], [0, 1]);
   const read = router.call(groupSettings, 'workers', limits());
-  t.deepEqual(await groups.answer(read), { kind: 'done', value: defaultGroupSettings });
+  t.deepEqual(await groups.complete(read), { kind: 'done', value: defaultGroupSettings });
   t.deepEqual(sumsOf(groups.world('g1')), sumsOf(groups.world('g2')));
 
-  const again = () => groups.answer(router.call(changeGroup, { kind: 'delete', group: 'workers' }, limits()));
-  t.like(await again(), { kind: 'unknown' }, 'its clients are at work in one group');
+  const again = () =>
+    groups.complete(router.call(changeGroup, { kind: 'delete', group: 'workers' }, limits()));
+  t.like(await again(), { kind: 'unknown' }, 'its clients are active in one group');
   groups.world('g2').elect();
   t.like(await again(), { kind: 'done' });
   t.deepEqual([consumed('g1'), consumed('g2')], [0, 0]);
@@ -291,9 +292,9 @@ test('groups with an older data format keep the previous behavior', async (t) =>
   const old = groups.world('g0');
   old.format = dataFormats.packs;
   const { router } = groups.gateway(t);
-  t.is((await groups.answer(router.call(changeAccess, alice(true), limits()))).kind, 'done');
+  t.is((await groups.complete(router.call(changeAccess, alice(true), limits()))).kind, 'done');
   const set = { kind: 'set', group: 'billing', settings } as const;
-  t.is((await groups.answer(router.call(changeGroup, set, limits()))).kind, 'done');
+  t.is((await groups.complete(router.call(changeGroup, set, limits()))).kind, 'done');
   for (const world of groups.worlds.values()) t.deepEqual(recordsOf(world), recordsOf(old));
   const stamps = [...groups.worlds.values()].map(({ store: { state } }) => [
     state.access.records.get('alice')?.stamp.brokerGroup,
@@ -304,7 +305,7 @@ test('groups with an older data format keep the previous behavior', async (t) =>
     ['g1', 'g1'],
     ['g1', 'g1'],
   ]);
-  const adopted = await old.ask((reply) =>
+  const adopted = await old.request((reply) =>
     old.session.consumerGroups.change({ ...set, stamp: { ms: 1, brokerGroup: 'g1' } }, reply),
   );
   t.like(adopted, { kind: 'refused', code: 'UNSUPPORTED' });
@@ -356,7 +357,7 @@ test('all broker groups converge despite leader changes and failed requests', as
     await groups.settle();
   }
   for (const arrive of late) arrive();
-  await groups.answer(Promise.all(calls));
+  await groups.complete(Promise.all(calls));
   for (const name of names) groups.setLeader(name, true);
   for (const name of [...names, ...names]) await groups.catchUp(t, name);
   for (const name of names) t.deepEqual(sumsOf(groups.world(name)), sumsOf(groups.world('g0')), name);

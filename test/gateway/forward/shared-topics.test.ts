@@ -64,7 +64,7 @@ test('consumers get messages from all groups, and progress is reported and reset
     queues.map(({ queueId }) => [queueId, 0]),
   );
   for (const wrong of [[], [{ queueId: 9999, queueOffset: 0 }]])
-    t.like(await groups.ask(gateway, resetGroup, { ...reset, positions: wrong }), {
+    t.like(await groups.request(gateway, resetGroup, { ...reset, positions: wrong }), {
       kind: 'refused',
       code: 'INVALID_ARGUMENT',
     });
@@ -117,12 +117,12 @@ test('settings change in all groups, and a deletion leaves nothing', async (t) =
     t.deepEqual(store.topics.get(name), { ...shared, queues: 3 });
   // One group has no leader, so only the other applies the change. A retry completes it.
   groups.leaderless.add('g0');
-  t.like(await groups.ask(gateway, deleteTopic, name, 1500), { kind: 'unknown' });
+  t.like(await groups.request(gateway, deleteTopic, name, 1500), { kind: 'unknown' });
   groups.leaderless.clear();
-  t.like(await groups.ask(gateway, deleteTopic, name), { kind: 'done' });
+  t.like(await groups.request(gateway, deleteTopic, name), { kind: 'done' });
   for (const { store } of groups.worlds.values()) t.is(store.topics.size, 0);
   groups.show();
-  t.like(await groups.ask(gateway, deleteTopic, name), { kind: 'refused', code: 'TOPIC_NOT_FOUND' });
+  t.like(await groups.request(gateway, deleteTopic, name), { kind: 'refused', code: 'TOPIC_NOT_FOUND' });
 });
 
 test('a topic can be changed and deleted although one of its broker groups is permanently lost', async (t) => {
@@ -153,7 +153,7 @@ test('once a broker group is declared lost, the others serve the topic immediate
       20,
     );
     const read = (queueIds: readonly number[]) =>
-      groups.ask(gateway, readMessages, {
+      groups.request(gateway, readMessages, {
         topic: plain.name,
         filter: { kind: 'tag', expression: '*' },
         positions: queueIds.map((queueId) => ({ queueId, queueOffset: 0 })),
@@ -165,7 +165,7 @@ test('once a broker group is declared lost, the others serve the topic immediate
     t.is(found.kind === 'done' && found.value.records.length, 20);
     t.like(await read([gone === 'g0' ? 0 : 1024]), { kind: 'refused', code: 'INVALID_ARGUMENT' });
     const unknown = { topic: plain.name, idHash: idHashOf({ id: 'nobody' }) };
-    t.like(await groups.ask(gateway, recall, unknown), { kind: 'refused', code: 'RECALL_INVALID' });
+    t.like(await groups.request(gateway, recall, unknown), { kind: 'refused', code: 'RECALL_INVALID' });
   }
 });
 
@@ -173,7 +173,7 @@ test('creating an existing topic in other broker groups reports where it is', as
   await using groups = await TopicGroups.open();
   for (const group of names) {
     const wanted = { ...plain, placement: placed([group], 8) };
-    t.deepEqual(await groups.ask(groups.gateway(), createTopic, wanted), {
+    t.deepEqual(await groups.request(groups.gateway(), createTopic, wanted), {
       kind: 'refused',
       code: 'TOPIC_EXISTS',
       message: 'topic orders already exists in broker group g0, g1',
@@ -186,7 +186,7 @@ test('a retry completes an interrupted creation', async (t) => {
   const gateway = groups.gateway();
   const wanted = { ...shared, name: 'later' };
   groups.leaderless.add('g1');
-  t.not((await groups.ask(gateway, createTopic, wanted, 300)).kind, 'done');
+  t.not((await groups.request(gateway, createTopic, wanted, 300)).kind, 'done');
   groups.leaderless.clear();
   const again = { ...wanted, placement: placed(names, 8) };
   const created = await groups.value(gateway, createTopic, again);
@@ -199,7 +199,7 @@ test('after 10 s without a leader others take the messages of a group, and no so
   groups.leaderless.add('g1');
   groups.show();
   const outcomes = await Promise.all(
-    specs(20).map((spec) => groups.ask(gateway, send, sendGroup(spec), 1000)),
+    specs(20).map((spec) => groups.request(gateway, send, sendGroup(spec), 1000)),
   );
   t.true(outcomes.some((outcome) => outcome.kind === 'refused' && outcome.code === 'NO_LEADER'));
   t.true(outcomes.some(({ kind }) => kind === 'done'));
@@ -208,7 +208,11 @@ test('after 10 s without a leader others take the messages of a group, and no so
   t.deepEqual(partsOf(taken), new Set([0]));
   groups.leaderless.clear();
   groups.show();
-  t.deepEqual(await sendAll(groups, gateway, specs(20)), taken, 'a repeat after the return is known');
+  t.deepEqual(
+    await sendAll(groups, gateway, specs(20)),
+    taken,
+    'a duplicate is detected after the move back',
+  );
   const fresh = Array.from({ length: 20 }, (_, at) => ({ id: `fresh${at}` }));
   t.deepEqual(partsOf(await sendAll(groups, gateway, fresh)), new Set([0, 1]));
 });
@@ -222,9 +226,9 @@ test('a delayed message can be recalled in whichever broker group holds it', asy
   for (const spec of delayed)
     t.is(await groups.value(gateway, recall, { topic: plain.name, idHash: idHashOf(spec) }), null);
   const unknown = { topic: plain.name, idHash: idHashOf({ id: 'nobody' }) };
-  t.like(await groups.ask(gateway, recall, unknown), { kind: 'refused', code: 'RECALL_INVALID' });
+  t.like(await groups.request(gateway, recall, unknown), { kind: 'refused', code: 'RECALL_INVALID' });
   groups.leaderless.add('g1');
-  t.like(await groups.ask(gateway, recall, unknown, 300), { kind: 'refused', code: 'NO_LEADER' });
+  t.like(await groups.request(gateway, recall, unknown, 300), { kind: 'refused', code: 'NO_LEADER' });
 });
 
 test('a transaction ends wherever its message is', async (t) => {

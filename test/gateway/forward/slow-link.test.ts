@@ -26,7 +26,7 @@ test('large requests and responses report progress', async (t) => {
   const channel = systemPlatform(credentials.createInsecure()).dial(`127.0.0.1:${server.port}`);
   t.teardown(() => channel.close());
   let moves = 0;
-  const answer = await new Promise<Buffer | string>((resolve) => {
+  const response = await new Promise<Buffer | string>((resolve) => {
     const stream = channel.open({
       opened: () => void stream.write(frame),
       moved: () => moves++,
@@ -35,7 +35,7 @@ test('large requests and responses report progress', async (t) => {
       ended: resolve,
     });
   });
-  t.true(Buffer.isBuffer(answer) && answer.equals(frame));
+  t.true(Buffer.isBuffer(response) && response.equals(frame));
   t.is(moves, 8, 'four pieces there, four pieces back');
 });
 

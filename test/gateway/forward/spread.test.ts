@@ -30,10 +30,10 @@ test('after a spread, duplicates are detected and a gateway with a stale view fi
   const gateway = groups.gateway();
   const before = await sendAll(groups, gateway, specs(40));
   t.deepEqual(partsOf(before), new Set([0]));
-  using _keeper = groups.reconciler('g0');
+  using _reconciler = groups.reconciler('g0');
   const config = await spread(groups);
   // The view still shows a topic of one broker group.
-  t.deepEqual(await sendAll(groups, gateway, specs(40)), before, 'repeats are not stored again');
+  t.deepEqual(await sendAll(groups, gateway, specs(40)), before, 'duplicates are not stored');
   const fresh = await sendAll(groups, gateway, specs(40, 'fresh'));
   t.deepEqual(partsOf(fresh), new Set([0, 1]));
   t.deepEqual(await sendAll(groups, groups.gateway(), specs(40, 'fresh')), fresh);
@@ -52,7 +52,7 @@ test('a message waits until its new broker group knows the topic', async (t) => 
   const sending = sendAll(groups, gateway, specs(20));
   for (let round = 0; round < 20; round++) await groups.settle();
   t.is(groups.world('g1').store.topics.size, 0);
-  using _keeper = groups.reconciler('g0');
+  using _reconciler = groups.reconciler('g0');
   t.deepEqual(partsOf(await sending), new Set([0, 1]));
   t.true(isKnownBy(groups, 'g1', config)());
 });
@@ -64,9 +64,9 @@ test('a new broker group learns from the NameServers what the home could not sen
   groups.show();
   const gateway = groups.gateway();
   groups.skippedMs += awayAfterMs;
-  using _keeper = groups.reconciler('g1');
+  using _reconciler = groups.reconciler('g1');
   const outcomes = await Promise.all(
-    specs(20).map((spec) => groups.ask(gateway, send, sendGroup(spec), 5000)),
+    specs(20).map((spec) => groups.request(gateway, send, sendGroup(spec), 5000)),
   );
   t.deepEqual(new Set(outcomes.map(({ kind }) => kind)), new Set(['done']));
   t.deepEqual(placementIn(groups, 'g1'), config.placement);
@@ -75,7 +75,7 @@ test('a new broker group learns from the NameServers what the home could not sen
 /** A minute after the move, resends the messages that were stored before it. */
 async function followed(t: ExecutionContext, groups: TopicGroups, config: TopicConfig): Promise<void> {
   await groups.until(isKnownBy(groups, 'g1', config));
-  t.true((placementIn(groups, 'g0')?.formerOwners.length ?? 0) > 0, 'former owners are asked');
+  t.true((placementIn(groups, 'g0')?.formerOwners.length ?? 0) > 0, 'former owners are queried');
   // The cooldown begins when the home's leader learns that all groups have the placement.
   while (placementIn(groups, 'g0')?.formerOwners.length !== 0) {
     groups.skippedMs += askFormerMs;
@@ -88,9 +88,12 @@ test('after the cooldown, former owners are no longer queried and the topic can 
   await using groups = await TopicGroups.with(plain);
   const config = await spread(groups);
   const back = { ...overBoth, candidates: ['g0'], count: 1 };
-  t.like(await groups.ask(groups.gateway(), spreadTopic, back), { kind: 'refused', code: 'CHANGE_PENDING' });
-  t.deepEqual(await spread(groups), config, 'a repeat is done');
-  using _keeper = groups.reconciler('g0');
+  t.like(await groups.request(groups.gateway(), spreadTopic, back), {
+    kind: 'refused',
+    code: 'CHANGE_PENDING',
+  });
+  t.deepEqual(await spread(groups), config, 'a retry succeeds');
+  using _reconciler = groups.reconciler('g0');
   await followed(t, groups, config);
   const fresh = await sendAll(groups, groups.gateway(), specs(20));
   t.deepEqual(partsOf(fresh), new Set([0, 1]));
@@ -102,7 +105,7 @@ test('after the cooldown, former owners are no longer queried and the topic can 
 
 test('a move finishes without a leaderless broker group, which catches up later', async (t) => {
   await using groups = await TopicGroups.with(plain);
-  using _keeper = groups.reconciler('g0');
+  using _reconciler = groups.reconciler('g0');
   await groups.until(isKnownBy(groups, 'g1', await spread(groups)));
   for (let turn = 0; turn < 50; turn++) await groups.settle();
   groups.leaderless.add('g1');
@@ -123,11 +126,11 @@ test('a new leader resumes a move after any step', async (t) => {
   const config = await spread(groups);
   groups.world('g0').elect();
   {
-    using _keeper = groups.reconciler('g0');
+    using _reconciler = groups.reconciler('g0');
     await groups.until(isKnownBy(groups, 'g1', config));
   }
   groups.world('g0').elect();
-  using _keeper = groups.reconciler('g0');
+  using _nextReconciler = groups.reconciler('g0');
   await followed(t, groups, config);
 });
 
@@ -138,7 +141,7 @@ test('a consumer group gets all messages of the new part, also one that began wi
   await groups.value(gateway, changeGroup, { kind: 'set', group: 'workers', settings });
   await sendAll(groups, gateway, specs(3, 'before'));
   t.deepEqual(await groups.value(gateway, receive, receiveRequest()), []);
-  using _keeper = groups.reconciler('g0');
+  using _reconciler = groups.reconciler('g0');
   await groups.until(isKnownBy(groups, 'g1', await spread(groups)));
   await sendAll(groups, gateway, specs(30));
   groups.show();
@@ -159,9 +162,13 @@ test('settings that change right after a spread are the same everywhere, and a d
   const { name } = plain;
   await spread(groups);
   const update = groups.value(groups.gateway(), updateTopic, { name, maxSendRate: 5 });
-  const asked = await groups.value(groups.gateway(), describeTopic, name);
-  t.deepEqual(asked.config.placement?.groups, ['g0', 'g1'], 'who has yet to get it has nothing to tell');
-  using _keeper = groups.reconciler('g0');
+  const describing = await groups.value(groups.gateway(), describeTopic, name);
+  t.deepEqual(
+    describing.config.placement?.groups,
+    ['g0', 'g1'],
+    'a group that does not have the topic yet has nothing to report',
+  );
+  using _reconciler = groups.reconciler('g0');
   t.is((await update).maxSendRate, 5);
   for (const group of names) t.is(groups.world(group).store.topics.get(name)?.maxSendRate, 5);
   await groups.value(groups.gateway(), deleteTopic, name);
@@ -172,7 +179,7 @@ test('settings that change right after a spread are the same everywhere, and a d
 test('a change that races with a spread is applied again', async (t) => {
   await using groups = await TopicGroups.with(plain);
   const { name } = plain;
-  using _keeper = groups.reconciler('g0');
+  using _reconciler = groups.reconciler('g0');
   const [config, changed] = await Promise.all([
     spread(groups),
     groups.value(groups.gateway(), updateTopic, { name, maxSendRate: 5 }),
@@ -189,9 +196,9 @@ test('the buffer for messages that wait for a new broker group is bounded', asyn
   const body = 'x'.repeat(16_000);
   const request = sendGroup(...specs(64).map((spec) => ({ ...spec, body })));
   // Allows a slow machine enough time to make all the requests.
-  const patienceMs = 3_600_000;
+  const timeoutMs = 3_600_000;
   const sendOne = async (): Promise<string> => {
-    const outcome = await groups.ask(gateway, send, request, patienceMs);
+    const outcome = await groups.request(gateway, send, request, timeoutMs);
     if (outcome.kind !== 'refused') return outcome.kind;
     return outcome.code === 'NO_LEADER' ? outcome.code : outcome.message;
   };
@@ -201,7 +208,7 @@ test('the buffer for messages that wait for a new broker group is bounded', asyn
     sending.push(sendOne());
     await groups.settle();
   }
-  groups.skippedMs += patienceMs;
+  groups.skippedMs += timeoutMs;
   t.deepEqual([...new Set(await Promise.all(sending))].toSorted(), [
     'NO_LEADER',
     'too many messages are waiting for a placement change to complete; retry later',
@@ -215,6 +222,6 @@ test('a dry run, or a topic that cannot be shared, changes nothing', async (t) =
   t.is(placementIn(groups, 'g0'), undefined);
   t.deepEqual(await spread(groups, { ...overBoth, candidates: ['g0'], count: 1 }), plain);
   await groups.value(groups.gateway(), deleteTopic, plain.name);
-  t.like(await groups.ask(groups.gateway(), spreadTopic, overBoth), { code: 'TOPIC_NOT_FOUND' });
-  t.like(await groups.ask(groups.gateway(), send, sendGroup({ id: 'a' })), { code: 'TOPIC_NOT_FOUND' });
+  t.like(await groups.request(groups.gateway(), spreadTopic, overBoth), { code: 'TOPIC_NOT_FOUND' });
+  t.like(await groups.request(groups.gateway(), send, sendGroup({ id: 'a' })), { code: 'TOPIC_NOT_FOUND' });
 });

@@ -84,8 +84,8 @@ test('requests of one event loop turn share a frame, and so do their responses',
     link.close();
     server.forceShutdown();
   });
-  const answers = Array.from({ length: 200 }, (_, at) => request(link, send, sendOf('t', `m${at}`)));
-  t.true((await Promise.all(answers)).every(({ kind }) => kind === 'done'));
+  const responses = Array.from({ length: 200 }, (_, at) => request(link, send, sendOf('t', `m${at}`)));
+  t.true((await Promise.all(responses)).every(({ kind }) => kind === 'done'));
   t.is(frames, 1001);
 });
 
@@ -107,14 +107,14 @@ test('a request that cannot be encoded is refused without affecting the rest of 
   for (const broken of [created, updated]) t.like(broken, { kind: 'refused', code: 'INVALID_ARGUMENT' });
   t.deepEqual([before.kind, after.kind], ['done', 'done']);
   t.is(leader.sends.length, 2);
-  await until(() => link.pending === 0, 'nothing waits, not even the question who leads');
+  await until(() => link.pending === 0, 'nothing is pending, not even a leader lookup');
 });
 
 test('a frame is closed near 128 KiB; one larger request travels alone', async (t) => {
   const { leader, link } = await pair(t);
   const body = 'x'.repeat(300_000);
-  const answers = [body, 'small', body].map((text) => request(link, send, sendOf('t', text)));
-  t.true((await Promise.all(answers)).every(({ kind }) => kind === 'done'));
+  const responses = [body, 'small', body].map((text) => request(link, send, sendOf('t', text)));
+  t.true((await Promise.all(responses)).every(({ kind }) => kind === 'done'));
   t.deepEqual(
     leader.sends,
     [body, 'small', body].map((text) => sendOf('t', text)),
@@ -137,7 +137,7 @@ test('the gateway refuses beyond its bounds and recovers', async (t) => {
     code: 'OVERLOADED',
   });
   t.like(await request(link, send, sendOf('t', 'x')), { kind: 'done' });
-  await until(() => link.pending === 0, 'nothing waits, not even the question who leads');
+  await until(() => link.pending === 0, 'nothing is pending, not even a leader lookup');
 });
 
 test('the leader refuses requests beyond its limits, and frees cancelled ones', async (t) => {
@@ -150,22 +150,22 @@ test('the leader refuses requests beyond its limits, and frees cancelled ones', 
   t.like(await request(link, send, sendOf('t', 'x')), { kind: 'refused', code: 'OVERLOADED' });
   t.is(broker.service.stats.overloaded, 1);
   t.false(link.withdraw(ids[0] ?? 0));
-  await until(() => leader.cancelled === 1, 'the poll was given up');
+  await until(() => leader.cancelled === 1, 'the poll was cancelled');
   t.like(await request(link, send, sendOf('t', 'x')), { kind: 'done' });
 });
 
-test('a withdrawn poll counts until the leader has answered it', async (t) => {
+test('a withdrawn poll counts until the leader has responded', async (t) => {
   const { leader, link } = await pair(t, {
     client: { requests: 1, bytes: 100_000, unsentBytes: 1 << 20 },
     server: defaultForwardLimits,
   });
-  const answers: Outcome<unknown>[] = [];
-  const id = link.request(receive, receiveOf('t', 1000), (outcome) => answers.push(outcome));
+  const responses: Outcome<unknown>[] = [];
+  const id = link.request(receive, receiveOf('t', 1000), (outcome) => responses.push(outcome));
   await until(() => leader.receives.length === 1, 'the poll is parked');
   t.false(link.withdraw(id));
   t.like(await request(link, send, sendOf('t', 'x')), { kind: 'refused', code: 'OVERLOADED' });
-  await until(() => link.pending === 0, 'the leader answered');
-  t.deepEqual(answers, [{ kind: 'done', value: [] }]);
+  await until(() => link.pending === 0, 'the leader responded');
+  t.deepEqual(responses, [{ kind: 'done', value: [] }]);
   t.like(await request(link, send, sendOf('t', 'x')), { kind: 'done' });
 });
 
@@ -185,22 +185,22 @@ test('a request that waits for a stream that never opens was never sent', async 
 test('a broken stream leaves sent requests unknown, and the next request finds no peer', async (t) => {
   const { broker, leader, link } = await pair(t);
   leader.held = true;
-  const answer = request(link, send, sendOf('t', 'x'));
+  const response = request(link, send, sendOf('t', 'x'));
   await until(() => leader.sends.length === 1, 'sent');
   broker.kill();
-  t.like(await answer, { kind: 'unknown' });
+  t.like(await response, { kind: 'unknown' });
   t.like(await request(link, send, sendOf('t', 'y')), { kind: 'refused', code: 'UNREACHABLE' });
-  await until(() => link.pending === 0, 'nothing waits, not even the question who leads');
+  await until(() => link.pending === 0, 'nothing is pending, not even a leader lookup');
 });
 
 test('closing the gateway cancels its parked polls', async (t) => {
   const { leader, link } = await pair(t);
-  const answer = request(link, receive, receiveOf('t', 10_000));
+  const response = request(link, receive, receiveOf('t', 10_000));
   await until(() => leader.receives.length === 1, 'the poll is parked');
   link.close();
-  t.like(await answer, { kind: 'unknown' });
-  await until(() => leader.cancelled === 1, 'the leader gave it up');
-  t.deepEqual(leader.doubted, [], 'no answer was on its way');
+  t.like(await response, { kind: 'unknown' });
+  await until(() => leader.cancelled === 1, 'the leader cancelled the request');
+  t.deepEqual(leader.suspected, [], 'no response was in flight');
 });
 
 test('when a gateway stops, responses to clients that stay connected may be lost', async (t) => {
@@ -209,8 +209,8 @@ test('when a gateway stops, responses to clients that stay connected may be lost
   for (const clientId of ['one', 'two', 'one']) await request(link, receive, { ...push, clientId });
   await request(link, receive, { ...push, autoRenew: false, clientId: 'simple' });
   link.close();
-  await until(() => leader.doubted.length > 0, 'the leader doubts');
-  t.deepEqual(leader.doubted, ['two', 'one']);
+  await until(() => leader.suspected.length > 0, 'the leader suspects that the client is gone');
+  t.deepEqual(leader.suspected, ['two', 'one']);
 });
 
 /** Sends one raw frame and returns how the stream ended. */

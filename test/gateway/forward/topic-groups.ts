@@ -91,11 +91,11 @@ export class TopicGroups implements AsyncDisposable {
   }
 
   /** Runs the migrator that empties a leaving broker group, also with a shorter interval. */
-  carrier(group: string): Migrator {
+  migrator(group: string): Migrator {
     const clock: Clock = { ...this.#clock, after: (ms, run) => systemClock.after(Math.min(ms, 5), run) };
-    const carrier = new Migrator({ clock, group, backend: this.gateway() });
-    carrier.lead(this.world(group).session);
-    return carrier;
+    const migrator = new Migrator({ clock, group, backend: this.gateway() });
+    migrator.lead(this.world(group).session);
+    return migrator;
   }
 
   /** Lets the leaders work until the condition holds. */
@@ -107,23 +107,23 @@ export class TopicGroups implements AsyncDisposable {
     await Promise.all([...this.worlds.values()].map((world) => world.settle()));
   }
 
-  async ask<Req, Res>(
+  async request<Req, Res>(
     gateway: Router,
     operation: Operation<Req, Res>,
     request: Req,
     ms = 60_000,
   ): Promise<Outcome<Res>> {
     const deadlineMs = this.#clock.monotonicMs() + ms;
-    const answer = { isThere: false };
+    const state = { isDone: false };
     const call = gateway
       .call(operation, request, { deadlineMs, signal: new AbortController().signal })
-      .finally(() => (answer.isThere = true));
-    await this.until(() => answer.isThere);
+      .finally(() => (state.isDone = true));
+    await this.until(() => state.isDone);
     return call;
   }
 
   async value<Req, Res>(gateway: Router, operation: Operation<Req, Res>, request: Req): Promise<Res> {
-    const outcome = await this.ask(gateway, operation, request);
+    const outcome = await this.request(gateway, operation, request);
     if (outcome.kind !== 'done') throw new Error(`${operation.name}: ${JSON.stringify(outcome)}`);
     return outcome.value;
   }
@@ -158,7 +158,7 @@ export function partsOf(results: readonly SendResult[]): Set<number> {
 }
 
 /** Broker groups that know each other and their modes. */
-export async function openAcquainted(
+export async function openJoinedGroups(
   t: ExecutionContext,
   topic: TopicConfig,
   ...groupNames: readonly string[]

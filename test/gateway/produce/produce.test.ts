@@ -83,10 +83,10 @@ test('frames are stored, and the response has the position of each message', asy
 test('many frames in flight keep their order, and each gets its own response', async (t) => {
   const { leader, address } = await serve(t, { frames: 4, bytes: 1000 });
   const stream = await connect(t, address, { inFlightMax: 1000 });
-  const answers = Array.from({ length: 300 }, (_, at) =>
+  const responses = Array.from({ length: 300 }, (_, at) =>
     send(stream, message('t', `id-${at}`, `body ${at};`)),
   );
-  const outcomes = await Promise.all(answers);
+  const outcomes = await Promise.all(responses);
   t.deepEqual(
     outcomes.map((outcome) => outcome.kind === 'done' && outcome.value.queueOffsets[0]),
     outcomes.map((_, at) => (at + 1) * 100),
@@ -99,13 +99,13 @@ test('the stream is not read while too many frames wait', async (t) => {
   leader.held = true;
   const stream = await connect(t, address, { inFlightMax: 500 });
   const body = 'x'.repeat(30_000);
-  const answers = Array.from({ length: 400 }, (_, at) => send(stream, message('t', `id-${at}`, body)));
+  const responses = Array.from({ length: 400 }, (_, at) => send(stream, message('t', `id-${at}`, body)));
   await until(() => service.stats.frames >= 4, 'the window is full');
   await new Promise((resolve) => setTimeout(resolve, 100));
   // A paused stream still hands over the message that it had begun to parse.
   t.true(service.stats.frames <= 6, `${service.stats.frames} frames were read`);
   leader.release();
-  const outcomes = await Promise.all(answers);
+  const outcomes = await Promise.all(responses);
   t.true(outcomes.every(({ kind }) => kind === 'done'));
 });
 
@@ -113,9 +113,9 @@ test('an exhausted quota refuses the frame, and the stream continues', async (t)
   const { leader, address } = await serve(t);
   const stream = await connect(t, address);
   const exceeded = refused('QUOTA_EXCEEDED', 'topic t has a max-send-rate of 1 message per second');
-  leader.answerSend = () => exceeded;
+  leader.onSend = () => exceeded;
   t.deepEqual(await send(stream, message('t', 'id-1')), exceeded);
-  leader.answerSend = undefined;
+  leader.onSend = undefined;
   t.is((await send(stream, message('t', 'id-1'))).kind, 'done');
 });
 
@@ -191,7 +191,7 @@ test('a topic that only the leader knows is found', async (t) => {
   t.like(await send(await connect(t, address), message('fresh', 'a')), { kind: 'done' });
 });
 
-test('a frame that the leader never answers has an unknown outcome, on server or client timeout', async (t) => {
+test('a frame without a response from the leader has an unknown outcome, on server or client timeout', async (t) => {
   const { leader, address } = await serve(t);
   leader.held = true;
   const stream = await connect(t, address, { timeoutMs: 200 });

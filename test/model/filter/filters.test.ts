@@ -123,7 +123,7 @@ test('properties are read in place as a decoder would read them', (t) => {
       };
       const request = SendMessageRequest.encode(SendMessageRequest.fromObject({ messages: [sent] })).finish();
       const prepared = prepareRequest(Buffer.from(request), { namespace: '', nowMs: 0 });
-      assert(prepared.ok, 'the gateway takes it');
+      assert(prepared.ok, 'the gateway accepts it');
       const reader = new PropertyReader(names);
       reader.load(prepared.records);
       const expected = names.map((name) => (name === 'TAGS' ? tag : userProperties[name]));

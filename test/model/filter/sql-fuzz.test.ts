@@ -21,7 +21,7 @@ function evaluate(condition: Condition, properties: Readonly<Record<string, stri
 }
 
 /** The result of the naive interpreter. */
-function plainly(condition: Condition, properties: Readonly<Record<string, string>>): Truth {
+function evaluateNaively(condition: Condition, properties: Readonly<Record<string, string>>): Truth {
   const value = meaning(condition, properties);
   return value === null ? UNKNOWN : toTruth(value);
 }
@@ -52,7 +52,7 @@ test('a compiled expression agrees with a naive interpreter', (t) => {
     fc.property(conditions, messages, (condition, properties) => {
       const value = evaluate(condition, properties);
       seen.add(value);
-      t.is(value, plainly(condition, properties), print(condition));
+      t.is(value, evaluateNaively(condition, properties), print(condition));
     }),
     runs,
   );
@@ -89,7 +89,7 @@ test('random token sequences are refused with a position, or are valid', (t) => 
       if (condition === undefined) return;
       parsed += 1;
       t.deepEqual(parseSql(print(condition)), condition);
-      t.is(evaluate(condition, properties), plainly(condition, properties));
+      t.is(evaluate(condition, properties), evaluateNaively(condition, properties));
     }),
     { ...runs, numRuns: 20_000 },
   );

@@ -242,11 +242,11 @@ const faults: readonly (readonly [string, number, RegExp])[] = [
   [`a = ${'b'.repeat(50)} c`, 56, /not c/],
 ];
 
-for (const [expression, position, said] of faults) {
+for (const [expression, position, expectedText] of faults) {
   test(`${JSON.stringify(expression)} is refused at ${position}`, (t) => {
     const fault = faultOf(expression);
     t.is(fault?.position, position, fault?.message);
-    t.regex(fault?.message ?? '', said);
+    t.regex(fault?.message ?? '', expectedText);
     t.true(fault?.message.endsWith(`at character ${position}`));
   });
 }

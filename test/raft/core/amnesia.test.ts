@@ -1,6 +1,6 @@
 import test from 'ava';
 import { toIndex } from '../../../src/raft/core/types.ts';
-import { answer, oldWorld } from './drive.ts';
+import { responseTo, oldWorld } from './drive.ts';
 import { append, heartbeat, installFloor, rejected, voteReq } from './messages.ts';
 import type { SimNode } from './sim-node.ts';
 import { World } from './world.ts';
@@ -38,8 +38,8 @@ test('S14 a member restored from an older disk copy catches up, even if its lead
 test('S14 a member told of its lost entries votes for no candidate that lacks them, even after a restart', (t) => {
   const { world, a, b, c } = committedByTwo();
   rollBack(c, 1);
-  const reminder = heartbeat('a>c', a.status.term, 4, [4, a.status.term]);
-  c.step({ kind: 'message', message: reminder });
+  const confirmation = heartbeat('a>c', a.status.term, 4, [4, a.status.term]);
+  c.step({ kind: 'message', message: confirmation });
   c.sync();
   t.true(c.status.faulty);
   a.crash();
@@ -112,7 +112,7 @@ test('R0 a new disk has confirmed nothing, whatever was confirmed under its name
 test('S14 a copy taken before its disk joined the group is reminded too', (t) => {
   const fresh = new World({ nodes: 3, forged: true }).add('a');
   fresh.step({ kind: 'message', message: heartbeat('b>a', 2, 1, [3, 1]) });
-  const refusal = answer(fresh, append('b>a', 2, { prev: [3, 1] }));
+  const refusal = responseTo(fresh, append('b>a', 2, { prev: [3, 1] }));
   t.true(refusal?.kind === 'appendResp' && !refusal.result.ok && refusal.result.lost);
 });
 
@@ -124,6 +124,6 @@ test('S14 a leader reminds a member of the highest entry that it ever confirmed'
   world.isolate('c');
   a.sent.length = 0;
   world.run(100);
-  const reminder = a.sent.findLast((m) => m.kind === 'heartbeat' && m.to === 'c');
-  t.like(reminder, { confirmed: { index: toIndex(4), term, diskId: 'disk-c' } });
+  const confirmation = a.sent.findLast((m) => m.kind === 'heartbeat' && m.to === 'c');
+  t.like(confirmation, { confirmed: { index: toIndex(4), term, diskId: 'disk-c' } });
 });

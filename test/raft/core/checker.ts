@@ -116,7 +116,7 @@ export class Checker {
   }
 
   #onInstalled({ id, disk }: SimNode, { match, term }: InstallFloorResponse): void {
-    assert(disk.term === term, `I9 ${id} answers in term ${term}, disk ${disk.term}`);
+    assert(disk.term === term, `I9 ${id} responds in term ${term}, disk ${disk.term}`);
     const same = disk.entries[match - 1]?.chain === this.committed[match - 1]?.chain;
     assert(
       this.#world.options.forged === true || same,

@@ -29,11 +29,11 @@ export class Churn {
     this.#rates = rates;
   }
 
-  turn(node: SimNode, stormy: boolean): void {
+  turn(node: SimNode, withFaults: boolean): void {
     const random = this.#random;
     if (random.chance(this.#rates.floor)) this.#advanceFloor(node);
-    if (random.chance(stormy ? this.#rates.fetch : 1)) this.#fetch(node, stormy);
-    if (!stormy) return;
+    if (random.chance(withFaults ? this.#rates.fetch : 1)) this.#fetch(node, withFaults);
+    if (!withFaults) return;
     if (random.chance(this.#rates.diskFull))
       node.step({ kind: 'diskFull', level: random.pick(['none', 'none', 'soft', 'hard']) ?? 'none' });
     if (node.status.role === 'leader' && random.chance(this.#rates.config)) this.#reconfigure(node);
@@ -46,16 +46,16 @@ export class Churn {
   }
 
   /** Fetched states arrive late, never, or when they are no longer needed. */
-  #fetch(node: SimNode, stormy: boolean): void {
+  #fetch(node: SimNode, withFaults: boolean): void {
     const random = this.#random;
     const old = this.#orders.get(node) ?? [];
     this.#orders.set(node, old);
-    const late = stormy && random.chance(0.3) ? random.pick(old) : undefined;
+    const late = withFaults && random.chance(0.3) ? random.pick(old) : undefined;
     if (late !== undefined && late !== node.order)
       node.step({ kind: 'seedFetched', term: late.term, seedId: late.seedId, ok: random.chance(0.5) });
     if (node.order === undefined) return;
     old.push(node.order);
-    if (!stormy || random.chance(0.5)) node.fetched(!stormy || random.chance(0.8));
+    if (!withFaults || random.chance(0.5)) node.fetched(!withFaults || random.chance(0.8));
   }
 
   #reconfigure(leader: SimNode): void {

@@ -11,7 +11,7 @@ export function oldWorld(options: Partial<WorldOptions> = {}): World {
 }
 
 /** Delivers a message to a node and returns its response once its writes complete. */
-export function answer(node: SimNode, message: Message): Message | undefined {
+export function responseTo(node: SimNode, message: Message): Message | undefined {
   node.sent.length = 0;
   node.step({ kind: 'message', message });
   node.sync();

@@ -1,6 +1,6 @@
 import test from 'ava';
 import { toMillis, toTerm, type Message } from '../../../src/raft/core/types.ts';
-import { answer, granted, oldWorld } from './drive.ts';
+import { responseTo, granted, oldWorld } from './drive.ts';
 import { append, heartbeat, heartbeatResp, timeoutNow, voteReq, voteResp } from './messages.ts';
 import { groupOf, World } from './world.ts';
 
@@ -11,13 +11,13 @@ test('R0 misaddressed messages, malformed ones and those from a foreign disk are
   };
   const world = oldWorld({ config });
   const a = world.node('a');
-  t.is(answer(a, voteReq('b>c', 1)), undefined);
-  t.is(answer(a, { ...voteReq('b>a', 1), fromDiskId: 'wiped' }), undefined);
-  t.is(answer(a, { ...append('b>a', 2, { prev: [0, 0], terms: [2, 1] }) }), undefined);
-  t.is(answer(a, { ...append('b>a', 2, { prev: [0, 0], terms: [3] }) }), undefined);
+  t.is(responseTo(a, voteReq('b>c', 1)), undefined);
+  t.is(responseTo(a, { ...voteReq('b>a', 1), fromDiskId: 'wiped' }), undefined);
+  t.is(responseTo(a, { ...append('b>a', 2, { prev: [0, 0], terms: [2, 1] }) }), undefined);
+  t.is(responseTo(a, { ...append('b>a', 2, { prev: [0, 0], terms: [3] }) }), undefined);
   t.is(a.status.dropped, 4);
   t.is(a.status.term, toTerm(0));
-  granted(t, answer(a, voteReq('b>a', 1)), true);
+  granted(t, responseTo(a, voteReq('b>a', 1)), true);
 });
 
 test('R1 every request of an older term is answered with our term', (t) => {
@@ -29,7 +29,7 @@ test('R1 every request of an older term is answered with our term', (t) => {
     voteReq('b>a', 3),
     voteReq('b>a', 3, { pre: true }),
   ]) {
-    const reply = answer(a, request);
+    const reply = responseTo(a, request);
     t.is(reply?.term, toTerm(5), request.kind);
   }
   t.is(a.status.leader, undefined);
@@ -46,31 +46,31 @@ test('R1 R2 a leader learns a higher term from a heartbeat response', (t) => {
 test('R2 a higher term is adopted without a vote; the sender is the leader only if it sends leader messages', (t) => {
   const world = oldWorld();
   const a = world.node('a');
-  answer(a, voteResp('b>a', 4, { granted: false }));
+  responseTo(a, voteResp('b>a', 4, { granted: false }));
   t.like(a.status, { term: 4, vote: undefined, leader: undefined });
-  answer(a, heartbeat('b>a', 5));
+  responseTo(a, heartbeat('b>a', 5));
   t.like(a.status, { term: 5, vote: undefined, leader: 'b' });
 });
 
 test('R2 neither a pre-vote request nor a granted pre-vote raises the term, a rejected one does', (t) => {
   const a = oldWorld().node('a');
-  answer(a, voteReq('b>a', 7, { pre: true }));
+  responseTo(a, voteReq('b>a', 7, { pre: true }));
   t.is(a.status.term, toTerm(0));
-  answer(a, voteResp('b>a', 7, { granted: true, pre: true }));
+  responseTo(a, voteResp('b>a', 7, { granted: true, pre: true }));
   t.is(a.status.term, toTerm(0));
-  answer(a, voteResp('b>a', 7, { granted: false, pre: true }));
+  responseTo(a, voteResp('b>a', 7, { granted: false, pre: true }));
   t.is(a.status.term, toTerm(7));
 });
 
 test('R3 the vote survives everything that happens within its term', (t) => {
   const a = oldWorld().node('a');
-  granted(t, answer(a, voteReq('b>a', 1)), true);
-  granted(t, answer(a, voteReq('c>a', 1)), false);
-  answer(a, heartbeat('c>a', 1));
+  granted(t, responseTo(a, voteReq('b>a', 1)), true);
+  granted(t, responseTo(a, voteReq('c>a', 1)), false);
+  responseTo(a, heartbeat('c>a', 1));
   t.is(a.status.vote, 'b');
   a.world.now = toMillis(a.world.now + 1500);
-  granted(t, answer(a, voteReq('c>a', 1)), false);
-  granted(t, answer(a, voteReq('b>a', 1)), true);
+  granted(t, responseTo(a, voteReq('c>a', 1)), false);
+  granted(t, responseTo(a, voteReq('b>a', 1)), true);
   a.crash();
   a.restart();
   t.like(a.status, { term: 1, vote: 'b' });
@@ -200,7 +200,7 @@ test('R7 only voters are counted, each once, and only for the current request', 
 test('R7 the first response stands, and late pre-vote rejections do not count in the vote', (t) => {
   const world = oldWorld({ nodes: 5, autoSync: false });
   const a = world.node('a');
-  answer(a, heartbeat('b>a', 1));
+  responseTo(a, heartbeat('b>a', 1));
   a.step({ kind: 'message', message: timeoutNow('b>a', 1, 0) });
   a.sync();
   const give = (message: Message): string => {
@@ -225,13 +225,13 @@ test('R8 votes go only to candidates whose log is at least as up to date', (t) =
   for (const { last, expected } of table) {
     for (const pre of [true, false]) {
       const a = oldWorld({ logs: { a: [1, 2, 2] } }).node('a');
-      granted(t, answer(a, voteReq('b>a', 5, { last, pre })), expected);
+      granted(t, responseTo(a, voteReq('b>a', 5, { last, pre })), expected);
     }
   }
 });
 
 test('R9 a candidate outside the configuration can get a vote too', (t) => {
-  granted(t, answer(oldWorld().node('a'), voteReq('stranger>a', 1)), true);
+  granted(t, responseTo(oldWorld().node('a'), voteReq('stranger>a', 1)), true);
 });
 
 test('R10 a refused candidate does not delay an election, a granted one does', (t) => {

@@ -1,7 +1,7 @@
 import test from 'ava';
 import { LogView } from '../../../src/raft/core/log/log-view.ts';
 import { toIndex, toMillis, toSeq, toTerm, type Floor } from '../../../src/raft/core/types.ts';
-import { answer, oldWorld } from './drive.ts';
+import { responseTo, oldWorld } from './drive.ts';
 import { append, text } from './messages.ts';
 import { boundGroup, groupOf, World } from './world.ts';
 
@@ -113,7 +113,7 @@ test('I10 B74 the floor carries the configuration in force there', (t) => {
 
 test('R30 an append that starts or ends below the floor matches there', (t) => {
   const a = oldWorld({ forged: true, logs: { a: [1, 1, 1, 1] } }).node('a');
-  answer(a, append('b>a', 1, { prev: [4, 1], commit: 4 }));
+  responseTo(a, append('b>a', 1, { prev: [4, 1], commit: 4 }));
   a.advanceFloor(3);
   const table = [
     { prev: [0, 0], terms: [1], match: 4 },
@@ -122,7 +122,7 @@ test('R30 an append that starts or ends below the floor matches there', (t) => {
     { prev: [2, 1], terms: [1], match: 5 },
   ] as const;
   for (const { prev, terms, match } of table) {
-    const reply = answer(a, append('b>a', 1, { prev, terms, commit: 4 }));
+    const reply = responseTo(a, append('b>a', 1, { prev, terms, commit: 4 }));
     t.is(reply && text(reply), `a>b appendResp t1 ok ${match}`);
     t.is(Number(a.status.last), match);
   }
@@ -135,9 +135,9 @@ test('R30 B75 an append that ends at the floor changes nothing above it, even fo
     [1, 1, 1],
   ]) {
     const a = oldWorld({ forged: true, logs: { a: log } }).node('a');
-    answer(a, append('b>a', 2, { prev: [log.length, log.at(-1) ?? 0], commit: log.length }));
+    responseTo(a, append('b>a', 2, { prev: [log.length, log.at(-1) ?? 0], commit: log.length }));
     a.advanceFloor(3);
-    const reply = answer(a, append('b>a', 2, { prev: [1, 1], terms: [1, 1], commit: log.length }));
+    const reply = responseTo(a, append('b>a', 2, { prev: [1, 1], terms: [1, 1], commit: log.length }));
     t.is(reply && text(reply), `a>b appendResp t2 ok ${log.length}`);
     t.is(Number(a.status.last), log.length);
     t.is(a.truncations, 0);

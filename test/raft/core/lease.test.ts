@@ -1,6 +1,6 @@
 import test from 'ava';
 import { toMillis } from '../../../src/raft/core/types.ts';
-import { answer, electByHand, granted, oldWorld } from './drive.ts';
+import { responseTo, electByHand, granted, oldWorld } from './drive.ts';
 import { append, heartbeatResp, voteReq } from './messages.ts';
 import { World } from './world.ts';
 
@@ -9,39 +9,39 @@ test('R12 a follower in contact with its leader rejects candidates and keeps its
   const { term } = world.elect('b').status;
   const a = world.node('a');
   for (const pre of [true, false]) {
-    const reply = answer(a, voteReq('c>a', term + 5, { pre }));
+    const reply = responseTo(a, voteReq('c>a', term + 5, { pre }));
     granted(t, reply, false);
     t.is(reply?.term, term);
   }
   t.is(a.status.term, term);
-  granted(t, answer(a, voteReq('b>a', term + 1, { pre: true })), true);
-  granted(t, answer(a, voteReq('c>a', term + 5, { transfer: true })), true);
+  granted(t, responseTo(a, voteReq('b>a', term + 1, { pre: true })), true);
+  granted(t, responseTo(a, voteReq('c>a', term + 5, { transfer: true })), true);
 });
 
 test('R12 a leader rejects candidates while it leads', (t) => {
   const a = new World({ nodes: 3 }).elect('a');
-  granted(t, answer(a, voteReq('c>a', 50)), false);
+  granted(t, responseTo(a, voteReq('c>a', 50)), false);
   t.is(a.status.role, 'leader');
 });
 
 test('R13 a rejected append counts as leader contact', (t) => {
   const world = oldWorld();
   const a = world.node('a');
-  answer(a, append('b>a', 1, { prev: [50, 1] }));
+  responseTo(a, append('b>a', 1, { prev: [50, 1] }));
   t.is(a.status.leader, 'b');
-  granted(t, answer(a, voteReq('c>a', 9)), false);
+  granted(t, responseTo(a, voteReq('c>a', 9)), false);
   world.now = toMillis(world.now + 900);
-  answer(a, append('b>a', 1, { prev: [50, 1] }));
+  responseTo(a, append('b>a', 1, { prev: [50, 1] }));
   world.now = toMillis(world.now + 900);
-  granted(t, answer(a, voteReq('c>a', 9)), false);
+  granted(t, responseTo(a, voteReq('c>a', 9)), false);
 });
 
 test('R14 a node grants no vote for E after it starts', (t) => {
   const world = new World({ nodes: 3 });
   const a = world.node('a');
-  granted(t, answer(a, voteReq('b>a', 1)), false);
+  granted(t, responseTo(a, voteReq('b>a', 1)), false);
   world.now = toMillis(world.now + 1000);
-  granted(t, answer(a, voteReq('b>a', 1)), true);
+  granted(t, responseTo(a, voteReq('b>a', 1)), true);
 });
 
 test('R15 a leader without responses from a quorum steps down and stops sending', (t) => {

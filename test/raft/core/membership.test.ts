@@ -2,7 +2,7 @@ import test from 'ava';
 import { stepRefusal } from '../../../src/raft/core/membership/config-change.ts';
 import { ConfigStack } from '../../../src/raft/core/membership/config-stack.ts';
 import { toIndex, toMillis, toTerm, type GroupConfig, type Member } from '../../../src/raft/core/types.ts';
-import { answer, granted, oldWorld } from './drive.ts';
+import { responseTo, granted, oldWorld } from './drive.ts';
 import { accepted, append, heartbeatResp, timeoutNow, voteReq, voteResp } from './messages.ts';
 import { abc, change, leading, learner, member, voter, withLearner } from './group.ts';
 import { boundGroup, groupOf, World } from './world.ts';
@@ -185,7 +185,7 @@ test('R6 R9 a learner votes when asked, but never campaigns, even on request', (
   for (const id of ['a', 'b', 'c']) world.node(id).crash();
   world.run(5000);
   t.deepEqual(new Set(d.softs), new Set(['follower']));
-  granted(t, answer(d, voteReq('b>d', d.status.term + 1)), true);
+  granted(t, responseTo(d, voteReq('b>d', d.status.term + 1)), true);
 });
 
 test('R55 a learner becomes a voter when it has kept up for two heartbeats', (t) => {

@@ -1,6 +1,6 @@
 import test from 'ava';
 import { toMillis } from '../../../src/raft/core/types.ts';
-import { answer, granted, oldWorld } from './drive.ts';
+import { responseTo, granted, oldWorld } from './drive.ts';
 import { append, heartbeat, voteReq } from './messages.ts';
 import type { SimNode } from './sim-node.ts';
 import { World } from './world.ts';
@@ -8,7 +8,7 @@ import { World } from './world.ts';
 function preferring(preferredLeader: string, seed = 1): World {
   return new World({ nodes: 3, seed, core: { preferredLeader } });
 }
-const asked = (node: SimNode): number => node.sent.filter((m) => m.kind === 'timeoutNow').length;
+const timeoutNowCount = (node: SimNode): number => node.sent.filter((m) => m.kind === 'timeoutNow').length;
 
 test('R51 leadership goes to the preferred node, 10 E after it changed and not before', (t) => {
   const world = preferring('b');
@@ -29,7 +29,7 @@ test('R51 B49 no hand-over targets a preferred node that is down, behind or busy
   world.run(200);
   world.isolate('b');
   world.run(30_000);
-  t.is(asked(a), 0);
+  t.is(timeoutNowCount(a), 0);
   t.true(a.propose('x').ok);
   world.settle();
   t.is(a.commit, a.status.last);
@@ -65,12 +65,12 @@ test('R51 failed attempts back off exponentially, up to five minutes', (t) => {
   const a = world.elect('a');
   const times: number[] = [];
   for (let i = 0; i < 24_000 && times.length < 7; i++) {
-    const before = asked(a);
+    const before = timeoutNowCount(a);
     world.now = toMillis(world.now + 50);
     for (const node of world.all) node.step({ kind: 'tick' });
     world.network.splice(0, Infinity, ...world.network.filter((m) => m.kind !== 'timeoutNow'));
     world.settle();
-    if (asked(a) > before) times.push(world.now);
+    if (timeoutNowCount(a) > before) times.push(world.now);
   }
   const gaps = times.slice(1).map((time, i) => Math.round((time - (times[i] ?? 0)) / 1000));
   t.deepEqual(gaps, [21, 41, 81, 161, 301, 301]);
@@ -101,7 +101,7 @@ test('R51 preference starts no hand-over while a requested one is running', (t) 
   a.step({ kind: 'transfer', target: 'c' });
   world.run(300);
   t.is(a.status.transferTarget, 'c');
-  t.is(asked(a), 0);
+  t.is(timeoutNowCount(a), 0);
 });
 
 test('R19 the preferred node wakes one heartbeat earlier, but never before E', (t) => {
@@ -109,8 +109,8 @@ test('R19 the preferred node wakes one heartbeat earlier, but never before E', (
     const world = oldWorld({ seed, core: { preferredLeader }, forged: true, logs: { a: [1, 1] } });
     const a = world.node('a');
     a.step({ kind: 'tick' });
-    answer(a, append('b>a', 1, behind ? { prev: [1, 1] } : { prev: [2, 1] }));
-    answer(a, heartbeat('b>a', 1));
+    responseTo(a, append('b>a', 1, behind ? { prev: [1, 1] } : { prev: [2, 1] }));
+    responseTo(a, heartbeat('b>a', 1));
     const start = world.now;
     while (a.status.role === 'follower') {
       world.now = toMillis(world.now + 1);
@@ -129,8 +129,8 @@ test('R19 the preferred node wakes one heartbeat earlier, but never before E', (
 test('R19 preference does not change a vote', (t) => {
   for (const preferredLeader of ['a', 'b', 'c', undefined]) {
     const a = oldWorld({ core: { preferredLeader }, logs: { a: [1, 1] } }).node('a');
-    granted(t, answer(a, voteReq('b>a', 2, { last: [1, 1] })), false);
-    granted(t, answer(a, voteReq('c>a', 2, { last: [2, 1] })), true);
+    granted(t, responseTo(a, voteReq('b>a', 2, { last: [1, 1] })), false);
+    granted(t, responseTo(a, voteReq('c>a', 2, { last: [2, 1] })), true);
   }
 });
 

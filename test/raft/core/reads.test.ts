@@ -146,7 +146,7 @@ test('R45 a lease serves reads without a round, until it expires or a pause inva
   world.now = toMillis(world.now + 960);
   t.is(read(a, 4).length, 0);
   a.step({ kind: 'message', message: heartbeatResp('b>a', a.status.term, { sentAt }) });
-  t.is(read(a, 5).length, 0, 'a late answer proves nothing about the time since it was asked for');
+  t.is(read(a, 5).length, 0, 'a late response proves nothing about the time since the request');
 });
 
 test('R45 R50 no lease after a hand-over was tried in this term', (t) => {

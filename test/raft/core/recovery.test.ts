@@ -39,7 +39,11 @@ test.serial('R61 a survivor recovers alone with its whole log, and the group gro
   d.crash();
   d.restart();
   world.run(3000);
-  t.like(d.status, { outdated: false, commit: c.status.commit }, 'its disk says where it belongs');
+  t.like(
+    d.status,
+    { outdated: false, commit: c.status.commit },
+    'its disk records which cluster it belongs to',
+  );
 });
 
 test.serial(
@@ -79,7 +83,7 @@ test('R61 a lost majority that ran its own group yields on first contact with th
   world.run(500);
   t.is(c.propose('of c').ok, true);
   t.is(a.status.role, 'leader');
-  t.is(a.commit, a.log.length, 'nobody can keep a majority from going on where the survivor is out of reach');
+  t.is(a.commit, a.log.length, 'a majority that cannot reach the survivor keeps running');
   const log = [...c.log];
   world.heal();
   world.run(5000);

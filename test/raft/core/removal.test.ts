@@ -1,6 +1,6 @@
 import test from 'ava';
 import { toIndex, toMillis, toTerm } from '../../../src/raft/core/types.ts';
-import { answer, granted } from './drive.ts';
+import { responseTo, granted } from './drive.ts';
 import { abc, change, leading, learner, voter, withLearner } from './group.ts';
 import { heartbeat, timeoutNow, voteReq } from './messages.ts';
 import { boundGroup, groupOf, World } from './world.ts';
@@ -17,7 +17,7 @@ test('R18 R60 a removed node is notified, stops campaigning, and still votes', (
   t.deepEqual(d.sent, []);
   t.is(world.leader, a);
   d.softs.length = 0;
-  granted(t, answer(d, voteReq('b>d', d.status.term + 9)), true);
+  granted(t, responseTo(d, voteReq('b>d', d.status.term + 9)), true);
 });
 
 test('R60 a damaged voter learns of its removal without campaigning', (t) => {
@@ -67,7 +67,7 @@ test('R59 removed brokers cannot win an election with the empty disk of a member
     [...d.softs, ...e.softs].includes('leader'),
     'three of the five that they know, and none of them has all',
   );
-  granted(t, answer(c, voteReq('d>c', 90)), false);
+  granted(t, responseTo(c, voteReq('d>c', 90)), false);
 });
 
 test('R60 a non-member is notified once per heartbeat, but a member that is not yet committed is not', (t) => {

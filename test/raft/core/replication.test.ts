@@ -1,6 +1,6 @@
 import test from 'ava';
 import { toIndex, toMillis, toTerm, type Append, type Message } from '../../../src/raft/core/types.ts';
-import { answer, electByHand, oldWorld, pump } from './drive.ts';
+import { responseTo, electByHand, oldWorld, pump } from './drive.ts';
 import { accepted, append, heartbeat, heartbeatResp, rejected, text } from './messages.ts';
 import type { SimNode } from './sim-node.ts';
 import { World } from './world.ts';
@@ -124,7 +124,7 @@ test('R26 appends respect their size limit, and the window its count and byte li
 
 test('R27 an unknown term equals no term', (t) => {
   const a = oldWorld({ logs: { a: [1] } }).node('a');
-  const reply = answer(a, append('b>a', 2, { prev: [7, 0], terms: [2] }));
+  const reply = responseTo(a, append('b>a', 2, { prev: [7, 0], terms: [2] }));
   t.is(reply && text(reply), 'a>b appendResp t2 no 7 hint 0/0');
 });
 
@@ -143,12 +143,12 @@ test('R28 heartbeats never advertise a commit index beyond what the peer has con
 
 test('R29 R30 committed entries are skipped, and replacing one is fatal', (t) => {
   const a = oldWorld({ forged: true, logs: { a: [1, 1, 1] } }).node('a');
-  answer(a, append('b>a', 1, { prev: [3, 1], commit: 3 }));
+  responseTo(a, append('b>a', 1, { prev: [3, 1], commit: 3 }));
   t.is(a.commit, 3);
-  const reply = answer(a, append('b>a', 1, { prev: [1, 1], terms: [1, 1, 1], commit: 3 }));
+  const reply = responseTo(a, append('b>a', 1, { prev: [1, 1], terms: [1, 1, 1], commit: 3 }));
   t.is(reply && text(reply), 'a>b appendResp t1 ok 4');
   t.is(a.truncations, 0);
-  t.throws(() => answer(a, append('b>a', 2, { prev: [1, 1], terms: [2] })), { message: /\(I5\)$/ });
+  t.throws(() => responseTo(a, append('b>a', 2, { prev: [1, 1], terms: [2] })), { message: /\(I5\)$/ });
 });
 
 test('R31 the hint skips a whole term', (t) => {
@@ -159,7 +159,10 @@ test('R31 the hint skips a whole term', (t) => {
     { log: [2, 2, 2], prev: [2, 1], hint: '0/0' },
   ] as const;
   for (const { log, prev, hint } of table) {
-    const reply = answer(oldWorld({ logs: { a: log } }).node('a'), append('b>a', 9, { prev, terms: [9] }));
+    const reply = responseTo(
+      oldWorld({ logs: { a: log } }).node('a'),
+      append('b>a', 9, { prev, terms: [9] }),
+    );
     t.is(reply && text(reply), `a>b appendResp t9 no ${prev[0]} hint ${hint}`);
   }
 });
@@ -174,7 +177,7 @@ test('R32 only the conflicting suffix is removed, and nothing without a conflict
   ] as const;
   for (const { prev, terms, last, cut } of table) {
     const a = oldWorld({ logs: { a: [1, 1, 1, 2, 2] } }).node('a');
-    answer(a, append('b>a', 4, { prev, terms }));
+    responseTo(a, append('b>a', 4, { prev, terms }));
     t.is(a.status.last, toIndex(last));
     t.is(a.truncations, cut);
   }
@@ -182,15 +185,15 @@ test('R32 only the conflicting suffix is removed, and nothing without a conflict
 
 test("R33 a follower commits only what is proven to be in the leader's log", (t) => {
   const a = oldWorld({ forged: true, logs: { a: [1, 1, 1, 1, 1] } }).node('a');
-  answer(a, heartbeat('b>a', 2, 5));
+  responseTo(a, heartbeat('b>a', 2, 5));
   t.is(a.commit, 0);
-  answer(a, append('b>a', 2, { prev: [2, 1], commit: 5 }));
+  responseTo(a, append('b>a', 2, { prev: [2, 1], commit: 5 }));
   t.is(a.commit, 2);
-  answer(a, append('b>a', 2, { prev: [2, 1], terms: [1, 2], commit: 9 }));
+  responseTo(a, append('b>a', 2, { prev: [2, 1], terms: [1, 2], commit: 9 }));
   t.is(a.commit, 4);
-  answer(a, heartbeat('b>a', 2, 5));
+  responseTo(a, heartbeat('b>a', 2, 5));
   t.is(a.commit, 4);
-  answer(a, heartbeat('c>a', 3, 5));
+  responseTo(a, heartbeat('c>a', 3, 5));
   t.is(a.commit, 4);
 });
 
@@ -214,7 +217,7 @@ test('R34 a response created in an older term is dropped', (t) => {
 
 test('R35 an append after a gap is rejected, not buffered', (t) => {
   const a = oldWorld().node('a');
-  const reply = answer(a, append('b>a', 1, { prev: [1, 1], terms: [1] }));
+  const reply = responseTo(a, append('b>a', 1, { prev: [1, 1], terms: [1] }));
   t.is(reply && text(reply), 'a>b appendResp t1 no 1 hint 0/0');
   t.is(a.status.last, toIndex(0));
 });

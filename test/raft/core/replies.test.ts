@@ -1,6 +1,6 @@
 import test from 'ava';
 import { toIndex, type Message } from '../../../src/raft/core/types.ts';
-import { answer, oldWorld } from './drive.ts';
+import { responseTo, oldWorld } from './drive.ts';
 import { accepted, append, rejected, text } from './messages.ts';
 import type { SimNode } from './sim-node.ts';
 import { World } from './world.ts';
@@ -16,22 +16,25 @@ function quietLeader(core = {}): SimNode {
 }
 const appendsTo = (node: SimNode, to: string): number =>
   node.sent.filter((m) => m.kind === 'append' && m.to === to).length;
-const say = (reply: Message | undefined): string => (reply === undefined ? 'nothing' : text(reply));
+const describe = (reply: Message | undefined): string => (reply === undefined ? 'nothing' : text(reply));
 
 test('R30 B26 an append that starts below the floor, or ends there, is accepted', (t) => {
   const a = oldWorld({ forged: true, logs: { a: [1, 1, 1, 1] } }).node('a');
-  answer(a, append('b>a', 2, { prev: [4, 1], commit: 4 }));
+  responseTo(a, append('b>a', 2, { prev: [4, 1], commit: 4 }));
   a.advanceFloor(3);
-  t.is(say(answer(a, append('b>a', 2, { prev: [1, 1], terms: [1, 1, 1, 2] }))), 'a>b appendResp t2 ok 5');
-  t.is(say(answer(a, append('b>a', 2, { prev: [0, 0], terms: [1, 1] }))), 'a>b appendResp t2 ok 5');
+  t.is(
+    describe(responseTo(a, append('b>a', 2, { prev: [1, 1], terms: [1, 1, 1, 2] }))),
+    'a>b appendResp t2 ok 5',
+  );
+  t.is(describe(responseTo(a, append('b>a', 2, { prev: [0, 0], terms: [1, 1] }))), 'a>b appendResp t2 ok 5');
   t.is(a.status.last, toIndex(5));
   t.is(a.truncations, 0);
 });
 
 test('R34 an acknowledgement covers what the leader has verified, not our own tail', (t) => {
   const a = oldWorld({ logs: { a: [1, 1, 1, 1, 1] } }).node('a');
-  t.is(say(answer(a, append('b>a', 2, { prev: [2, 1] }))), 'a>b appendResp t2 ok 2');
-  t.is(say(answer(a, append('b>a', 2, { prev: [2, 1], terms: [1] }))), 'a>b appendResp t2 ok 3');
+  t.is(describe(responseTo(a, append('b>a', 2, { prev: [2, 1] }))), 'a>b appendResp t2 ok 2');
+  t.is(describe(responseTo(a, append('b>a', 2, { prev: [2, 1], terms: [1] }))), 'a>b appendResp t2 ok 3');
 });
 
 test('R36 a match index is capped at what was sent to this peer, even if the log is longer', (t) => {

@@ -7,15 +7,15 @@ import {
   type InstallFloorResponse,
   type Message,
 } from '../../../src/raft/core/types.ts';
-import { answer, oldWorld } from './drive.ts';
+import { responseTo, oldWorld } from './drive.ts';
 import { heartbeatResp, installFloor, rejected } from './messages.ts';
 import type { SimNode } from './sim-node.ts';
 import { boundGroup, World, type WorldOptions } from './world.ts';
 
 const give = (node: SimNode, message: Message): void => void node.step({ kind: 'message', message });
-const offers = (node: SimNode, to?: string): InstallFloor[] =>
+const installRequests = (node: SimNode, to?: string): InstallFloor[] =>
   node.sent.filter((m): m is InstallFloor => m.kind === 'installFloor' && (to === undefined || m.to === to));
-const answers = (node: SimNode): InstallFloorResponse[] =>
+const responses = (node: SimNode): InstallFloorResponse[] =>
   node.sent.filter((m): m is InstallFloorResponse => m.kind === 'installFloorResp');
 const peerOf = (leader: SimNode, id: string): SimNode['status']['peers'][number] | undefined =>
   leader.status.peers.find((peer) => peer.id === id);
@@ -43,7 +43,7 @@ test('a follower behind the floor gets the floor, then the entries above it by n
   a.sent.length = 0;
   const { term, seedId } = c.order ?? { term: toTerm(0), seedId: 0 };
   const output = c.step({ kind: 'seedFetched', term, seedId, ok: true });
-  t.is(output.commit, undefined, 'no entry comes with the floor');
+  t.is(output.commit, undefined, 'the floor carries no entry');
   t.deepEqual(
     output.storage.map((op) => op.kind),
     ['installFloor'],
@@ -82,7 +82,7 @@ test('the response to a seed waits for the disk, and an earlier crash leaves the
   world.run(300);
   c.sent.length = 0;
   c.fetched();
-  t.deepEqual(answers(c), []);
+  t.deepEqual(responses(c), []);
   const { term } = c.status;
   c.crash();
   c.restart();
@@ -90,7 +90,7 @@ test('the response to a seed waits for the disk, and an earlier crash leaves the
   world.run(1200);
   c.fetched();
   c.sync();
-  t.like(answers(c).at(-1), { ok: true, match: 8 });
+  t.like(responses(c).at(-1), { ok: true, match: 8 });
   c.crash();
   c.restart();
   t.like(c.status, { floor: 8, last: 8, commit: 8 });
@@ -111,8 +111,8 @@ test('the floor is offered again every E with the same id, and a duplicate start
   const { order } = c;
   t.truthy(order);
   world.run(2500);
-  t.true(offers(a, 'c').length >= 3 && offers(a, 'c').length <= 4);
-  t.is(new Set(offers(a, 'c').map((m) => m.seedId)).size, 1);
+  t.true(installRequests(a, 'c').length >= 3 && installRequests(a, 'c').length <= 4);
+  t.is(new Set(installRequests(a, 'c').map((m) => m.seedId)).size, 1);
   t.is(c.order, order);
 });
 
@@ -122,18 +122,18 @@ test('a moved floor is offered at once under a new id, and the old fetch is aban
   const old = c.order;
   a.advanceFloor(9);
   world.run(50);
-  t.is(offers(a, 'c').length, 2);
+  t.is(installRequests(a, 'c').length, 2);
   t.is(c.order?.floor.index, toIndex(9));
   t.not(c.order?.seedId, old?.seedId);
   c.step({ kind: 'seedFetched', term: c.status.term, seedId: old?.seedId ?? 0, ok: true });
   t.is(c.status.floor, toIndex(0));
   c.fetched();
   t.is(c.status.floor, toIndex(9));
-  give(a, { ...answerOf(c), seedId: old?.seedId ?? 0 });
+  give(a, { ...responseOf(c), seedId: old?.seedId ?? 0 });
   t.is(peerOf(a, 'c')?.state, 'seed');
 });
 
-function answerOf(c: SimNode): InstallFloorResponse {
+function responseOf(c: SimNode): InstallFloorResponse {
   return {
     kind: 'installFloorResp',
     from: c.id,
@@ -150,13 +150,13 @@ test('a failed seed is retried after E under a new id', (t) => {
   const { world, a, c } = behind();
   world.run(200);
   c.fetched(false);
-  t.like(answers(c).at(-1), { ok: false });
+  t.like(responses(c).at(-1), { ok: false });
   world.settle();
   world.run(500);
-  t.is(offers(a, 'c').length, 1);
+  t.is(installRequests(a, 'c').length, 1);
   world.run(600);
-  t.is(offers(a, 'c').length, 2);
-  t.not(offers(a, 'c')[0]?.seedId, offers(a, 'c')[1]?.seedId);
+  t.is(installRequests(a, 'c').length, 2);
+  t.not(installRequests(a, 'c')[0]?.seedId, installRequests(a, 'c')[1]?.seedId);
   c.fetched();
   world.run(200);
   t.is(c.commit, 10);
@@ -172,17 +172,17 @@ test('one seed runs at a time, and an unreachable peer does not block the next o
   a.advanceFloor(8);
   world.heal();
   world.run(300);
-  t.is(offers(a, 'd').length, 1);
-  t.is(offers(a, 'e').length, 0);
+  t.is(installRequests(a, 'd').length, 1);
+  t.is(installRequests(a, 'e').length, 0);
   t.is(peerOf(a, 'e')?.state, 'seed');
   world.isolate('d');
   world.run(1200);
-  t.is(offers(a, 'e').length, 1);
+  t.is(installRequests(a, 'e').length, 1);
   world.node('e').fetched();
   world.run(200);
   world.heal();
   world.run(300);
-  t.is(offers(a, 'd').at(-1)?.seedId, offers(a, 'd')[0]?.seedId);
+  t.is(installRequests(a, 'd').at(-1)?.seedId, installRequests(a, 'd')[0]?.seedId);
   world.node('d').fetched();
   world.run(200);
   for (const node of world.all) t.is(node.commit, 10);
@@ -200,7 +200,7 @@ test('the next peer is seeded while a failed seed waits for its retry', (t) => {
   world.run(300);
   world.node('d').fetched(false);
   world.run(100);
-  t.is(offers(a, 'e').length, 1);
+  t.is(installRequests(a, 'e').length, 1);
 });
 
 test('a peer that is removed while it is seeded makes room for the next one', (t) => {
@@ -213,11 +213,11 @@ test('a peer that is removed while it is seeded makes room for the next one', (t
   a.advanceFloor(8);
   world.heal();
   world.run(300);
-  t.is(offers(a, 'd').length, 1);
+  t.is(installRequests(a, 'd').length, 1);
   const members = a.status.config.members.filter((member) => member.id !== 'd');
   t.true(a.proposeConfig({ version: 2, members }).ok);
   world.run(50);
-  t.is(offers(a, 'e').length, 1);
+  t.is(installRequests(a, 'e').length, 1);
 });
 
 test('segments are kept until a seeded peer has caught up, unless it is unreachable', (t) => {
@@ -236,11 +236,11 @@ test('segments are kept until a seeded peer has caught up, unless it is unreacha
 
 test('R1 an offer from an older term is answered with the current term', (t) => {
   const a = oldWorld({ forged: true, terms: { a: 5 } }).node('a');
-  const reply = answer(a, installFloor('b>a', 3, { floor: [9, 2], seedId: 1 }));
+  const reply = responseTo(a, installFloor('b>a', 3, { floor: [9, 2], seedId: 1 }));
   t.like(reply, { kind: 'installFloorResp', term: 5, ok: false });
   t.is(a.order, undefined);
   const leader = behind();
-  give(leader.a, { ...answerOf(leader.c), term: toTerm(99), ok: false });
+  give(leader.a, { ...responseOf(leader.c), term: toTerm(99), ok: false });
   t.is(leader.a.status.role, 'follower');
 });
 
@@ -253,7 +253,7 @@ test('an ordinary acknowledgement ends a seed too', (t) => {
   a.core.step({ kind: 'message', message: { ...ack, result: { ok: true, match: toIndex(3) } } }, world.now);
   world.run(100);
   t.is(peerOf(a, 'c')?.state, 'seed');
-  t.is(offers(a, 'c').length, 1);
+  t.is(installRequests(a, 'c').length, 1);
   give(a, { ...ack, result: { ok: true, match: toIndex(8) } });
   t.like(peerOf(a, 'c'), { state: 'replicate', match: 8 });
 });
@@ -270,7 +270,7 @@ test('rejections, busy responses and broken streams do not end a seed', (t) => {
   }
   a.core.step({ kind: 'unreachable', peer: 'c' }, world.now);
   world.run(20);
-  t.is(offers(a, 'c').length, 1);
+  t.is(installRequests(a, 'c').length, 1);
   give(a, heartbeatResp('c>a', term));
   t.is(peerOf(a, 'c')?.state, 'seed');
   const sent = a.sent.filter((m) => m.to === 'c' && m.kind === 'append').length;

@@ -99,8 +99,8 @@ export class SimNode {
   /** Forces a recovery, as an operator does after the loss of a majority. */
   recover(): RecoveryRefusal | undefined {
     const { config } = this.status;
-    const seat = config.members.find(({ id }) => id === this.id);
-    const steps = seat === undefined ? [] : stepsToOne(config, { ...seat, diskId: this.diskId }, 1);
+    const member = config.members.find(({ id }) => id === this.id);
+    const steps = member === undefined ? [] : stepsToOne(config, { ...member, diskId: this.diskId }, 1);
     const refusal = this.core.recover(steps.map(proposalOf), this.world.now);
     this.flush();
     return refusal;

@@ -188,7 +188,7 @@ test('S17 a leader that cannot read its log steps aside, and can lead again once
   t.is(a.status.role, 'follower');
   world.run(10_000);
   t.truthy(world.leader);
-  t.not(world.leader?.id, 'a', 'it campaigned with a log that it can not read');
+  t.not(world.leader?.id, 'a', 'it campaigned with an unreadable log');
   t.false(a.status.faulty, 'everything it held is committed');
   world.elect('a');
 });

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { calm, Storm, type StormReport } from './storm.ts';
+import { emptyReport, Storm, type StormReport } from './storm.ts';
 
 /** RAFT_SEED=n runs only that seed. RAFT_SEEDS=n runs n seeds. */
 const only = process.env['RAFT_SEED'];
@@ -8,7 +8,7 @@ const turns = 1200;
 
 for (const nodes of [3, 5]) {
   test(`I9 I17-I21 I26 I27 a group of ${nodes} keeps its invariants through ${count} storms`, (t) => {
-    const total: StormReport = { ...calm };
+    const total: StormReport = { ...emptyReport };
     const seeds = only === undefined ? Array.from({ length: count }, (_, i) => i + 1) : [Number(only)];
     for (const seed of seeds) {
       try {

@@ -5,13 +5,13 @@ import type { SimNode } from './sim-node.ts';
 import { Churn, type ChurnRates } from './churn.ts';
 import { boundGroup, World } from './world.ts';
 
-interface Flying {
+interface InFlight {
   readonly message: Message;
   readonly at: number;
 }
 
 /** The fault rates of a run. They are drawn per seed and many are zero, so that runs differ in kind and not only in detail. */
-interface Weather {
+interface FaultRates {
   readonly drop: number;
   readonly duplicate: number;
   readonly delayMs: number;
@@ -26,7 +26,7 @@ interface Weather {
   readonly churn: ChurnRates;
 }
 
-function drawWeather(random: SeededRandom): Weather {
+function drawFaultRates(random: SeededRandom): FaultRates {
   const some = (p: number, max: number): number => (random.chance(p) ? (max * random.below(1000)) / 1000 : 0);
   return {
     drop: some(0.6, 0.3),
@@ -59,7 +59,7 @@ export interface StormReport {
   installs: number;
 }
 
-export const calm: StormReport = {
+export const emptyReport: StormReport = {
   commits: 0,
   leaders: 0,
   crashes: 0,
@@ -72,18 +72,18 @@ export const calm: StormReport = {
 /** A seeded run of a group under faults: first safety, then healing and liveness. Throws at the first violation. */
 export class Storm {
   readonly world: World;
-  readonly report: StormReport = { ...calm };
+  readonly report: StormReport = { ...emptyReport };
   readonly #churn: Churn;
   readonly #random: SeededRandom;
-  readonly #weather: Weather;
-  #flying: Flying[] = [];
+  readonly #faultRates: FaultRates;
+  #inFlight: InFlight[] = [];
   #value = 0;
   #token = 0;
   readonly #readFloors = new Map<string, number>();
 
   constructor(options: { seed: number; nodes: number }) {
     this.#random = new SeededRandom(options.seed);
-    this.#weather = drawWeather(this.#random);
+    this.#faultRates = drawFaultRates(this.#random);
     this.world = new World({
       nodes: options.nodes,
       config: boundGroup(['a', 'b', 'c', 'd', 'e'].slice(0, options.nodes)),
@@ -101,7 +101,7 @@ export class Storm {
         preferredLeader: this.#random.chance(0.3) ? 'b' : undefined,
       },
     });
-    this.#churn = new Churn(this.world, this.#random, this.#weather.churn);
+    this.#churn = new Churn(this.world, this.#random, this.#faultRates.churn);
   }
 
   run(turns: number): StormReport {
@@ -120,32 +120,33 @@ export class Storm {
     return this.report;
   }
 
-  #turn(stormy: boolean): void {
+  #turn(withFaults: boolean): void {
     const { world } = this;
     world.now = toMillis(world.now + 5 + this.#random.below(10));
-    this.#deliver(stormy);
-    for (const node of world.all) if (node.up) this.#live(node, stormy);
-    if (stormy) this.#faults();
-    this.#launch(stormy);
+    this.#deliver(withFaults);
+    for (const node of world.all) if (node.up) this.#live(node, withFaults);
+    if (withFaults) this.#faults();
+    this.#launch(withFaults);
     const [x, y] = [this.#random.pick(world.all), this.#random.pick(world.all)];
     if (x !== undefined && y !== undefined) world.checker.compare(x, y);
   }
 
-  #live(node: SimNode, stormy: boolean): void {
+  #live(node: SimNode, withFaults: boolean): void {
     const random = this.#random;
-    if (!stormy || !random.chance(this.#weather.pause)) node.step({ kind: 'tick' });
-    if (node.disk.pending > 0 && random.chance(stormy ? this.#weather.sync : 1)) {
-      node.sync(stormy ? 1 + random.below(node.disk.pending) : undefined);
+    if (!withFaults || !random.chance(this.#faultRates.pause)) node.step({ kind: 'tick' });
+    if (node.disk.pending > 0 && random.chance(withFaults ? this.#faultRates.sync : 1)) {
+      node.sync(withFaults ? 1 + random.below(node.disk.pending) : undefined);
     }
-    if (node.status.role === 'leader') this.#load(node, stormy);
-    this.#churn.turn(node, stormy);
+    if (node.status.role === 'leader') this.#load(node, withFaults);
+    this.#churn.turn(node, withFaults);
   }
 
-  #load(node: SimNode, stormy: boolean): void {
+  #load(node: SimNode, withFaults: boolean): void {
     const random = this.#random;
-    if (stormy && random.chance(this.#weather.propose)) node.propose(++this.#value, 1 + random.below(200));
+    if (withFaults && random.chance(this.#faultRates.propose))
+      node.propose(++this.#value, 1 + random.below(200));
     if (random.chance(0.2)) this.#read(node);
-    if (!stormy || !random.chance(this.#weather.transfer)) return;
+    if (!withFaults || !random.chance(this.#faultRates.transfer)) return;
     const target = random.pick(this.world.all);
     if (target !== undefined) node.step({ kind: 'transfer', target: target.id });
   }
@@ -166,23 +167,26 @@ export class Storm {
     }
   }
 
-  #launch(stormy: boolean): void {
+  #launch(withFaults: boolean): void {
     for (const node of this.world.all) this.#checkReads(node);
     const random = this.#random;
-    const weather = this.#weather;
+    const faultRates = this.#faultRates;
     for (const message of this.world.network.splice(0)) {
-      if (stormy && random.chance(weather.drop)) continue;
-      const delay = stormy ? random.below(weather.delayMs) : random.below(5);
-      this.#flying.push({ message, at: this.world.now + delay });
-      if (!stormy || !random.chance(weather.duplicate)) continue;
-      this.#flying.push({ message, at: this.world.now + random.below(weather.delayMs + weather.zombieMs) });
+      if (withFaults && random.chance(faultRates.drop)) continue;
+      const delay = withFaults ? random.below(faultRates.delayMs) : random.below(5);
+      this.#inFlight.push({ message, at: this.world.now + delay });
+      if (!withFaults || !random.chance(faultRates.duplicate)) continue;
+      this.#inFlight.push({
+        message,
+        at: this.world.now + random.below(faultRates.delayMs + faultRates.zombieMs),
+      });
     }
   }
 
-  #deliver(stormy: boolean): void {
-    const due = this.#flying.filter((f) => f.at <= this.world.now);
-    this.#flying = this.#flying.filter((f) => f.at > this.world.now);
-    if (stormy && !this.#weather.fifo) shuffle(due, this.#random);
+  #deliver(withFaults: boolean): void {
+    const due = this.#inFlight.filter((f) => f.at <= this.world.now);
+    this.#inFlight = this.#inFlight.filter((f) => f.at > this.world.now);
+    if (withFaults && !this.#faultRates.fifo) shuffle(due, this.#random);
     for (const { message } of due) this.world.hand(message);
   }
 
@@ -190,10 +194,10 @@ export class Storm {
     const random = this.#random;
     const { world } = this;
     for (const node of world.all) {
-      if (node.up && random.chance(this.#weather.crash)) this.#crash(node);
+      if (node.up && random.chance(this.#faultRates.crash)) this.#crash(node);
       else if (!node.up && random.chance(0.03)) node.restart();
     }
-    if (!random.chance(this.#weather.cut)) return;
+    if (!random.chance(this.#faultRates.cut)) return;
     if (world.cuts.size > 0 && random.chance(0.6)) world.heal();
     else this.#cut();
   }
@@ -250,7 +254,7 @@ export class Storm {
   }
 }
 
-function shuffle(items: Flying[], random: SeededRandom): void {
+function shuffle(items: InFlight[], random: SeededRandom): void {
   for (let i = items.length - 1; i > 0; i--) {
     const j = random.below(i + 1);
     const [x, y] = [items[i], items[j]];

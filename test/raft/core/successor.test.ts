@@ -1,6 +1,6 @@
 import test from 'ava';
 import { toIndex, toTerm } from '../../../src/raft/core/types.ts';
-import { answer, granted, oldWorld } from './drive.ts';
+import { responseTo, granted, oldWorld } from './drive.ts';
 import { abc, learner } from './group.ts';
 import { append, voteReq, voteResp } from './messages.ts';
 import { boundGroup } from './world.ts';
@@ -11,12 +11,12 @@ test('R0 a disk that replaced a known one can lead and get votes, but its own vo
   const successor = { fromDiskId: 'disk-new' };
   const configIndex = toIndex(0);
   const vote = { ...voteReq('b>a', 1), ...successor };
-  t.is(answer(a, vote), undefined);
+  t.is(responseTo(a, vote), undefined);
   a.step({ kind: 'diskSucceeded', peer: 'b', diskId: 'disk-new', configIndex: toIndex(1) });
-  t.is(answer(a, vote), undefined, 'that was said of another configuration');
+  t.is(responseTo(a, vote), undefined, 'the report referred to another configuration');
   a.step({ kind: 'diskSucceeded', peer: 'b', diskId: 'disk-new', configIndex });
-  granted(t, answer(a, vote), true);
-  t.is(answer(a, { ...vote, fromDiskId: 'disk-third' }), undefined);
+  granted(t, responseTo(a, vote), true);
+  t.is(responseTo(a, { ...vote, fromDiskId: 'disk-third' }), undefined);
   a.step({
     kind: 'message',
     message: { ...append('b>a', 1, { prev: [0, 0], terms: [1, 1] }), ...successor },
@@ -36,7 +36,11 @@ test('R0 a disk that replaced a known one can lead and get votes, but its own vo
     ...append('c>a', 2, { prev: [2, 1], terms: [2] }),
     configs: [{ index: toIndex(3), config }],
   };
-  t.is(answer(a, known)?.kind, 'appendResp');
+  t.is(responseTo(a, known)?.kind, 'appendResp');
   t.is(a.status.config.version, 2);
-  t.is(answer(a, { ...vote, term: toTerm(3) }), undefined, 'the next configuration speaks for itself');
+  t.is(
+    responseTo(a, { ...vote, term: toTerm(3) }),
+    undefined,
+    'the next configuration is evaluated independently',
+  );
 });

@@ -3,7 +3,7 @@ import { stepRefusal } from '../../../src/raft/core/membership/config-change.ts'
 import { quorumValue, voteResult } from '../../../src/raft/core/membership/quorum.ts';
 import { toIndex, toMillis, toTerm, type GroupConfig, type Role } from '../../../src/raft/core/types.ts';
 import { TermRuns } from '../../../src/raft/core/log/term-runs.ts';
-import { answer, granted, oldWorld } from './drive.ts';
+import { responseTo, granted, oldWorld } from './drive.ts';
 import { heartbeat, timeoutNow, voteReq } from './messages.ts';
 import { defaultOptions, type SimNode } from './sim-node.ts';
 import { groupOf, World } from './world.ts';
@@ -34,13 +34,13 @@ test('R7 election results for granted, rejected and missing votes, in groups of 
     ['yyyynnn', 'won'],
     ['yyynnnn', 'lost'],
   ] as const;
-  for (const [answers, expected] of table) {
-    const voters = ids.slice(0, answers.length);
-    const answerOf = (id: string): boolean | undefined => {
-      const given = answers[ids.indexOf(id)];
+  for (const [responses, expected] of table) {
+    const voters = ids.slice(0, responses.length);
+    const voteOf = (id: string): boolean | undefined => {
+      const given = responses[ids.indexOf(id)];
       return given === '.' ? undefined : given === 'y';
     };
-    t.is(voteResult([voters], answerOf), expected, answers);
+    t.is(voteResult([voters], voteOf), expected, responses);
   }
 });
 
@@ -160,7 +160,7 @@ function inRole(role: Role): SimNode {
   const a = world.node('a');
   if (role === 'leader') return world.elect('a');
   if (role === 'candidate') {
-    answer(a, heartbeat('b>a', 1));
+    responseTo(a, heartbeat('b>a', 1));
     a.step({ kind: 'message', message: timeoutNow('b>a', 1, 0) });
     a.sync();
   }
@@ -173,9 +173,9 @@ test('R2 R8 R9 a node votes in every role, and a pre-vote changes nothing', (t) 
     const a = inRole(role);
     t.is(a.status.role, role);
     const { term, vote } = a.status;
-    granted(t, answer(a, voteReq('c>a', 50, { pre: true, transfer: true })), true);
+    granted(t, responseTo(a, voteReq('c>a', 50, { pre: true, transfer: true })), true);
     t.like(a.status, { role, term, vote });
-    granted(t, answer(a, voteReq('c>a', 50, { transfer: true })), true);
+    granted(t, responseTo(a, voteReq('c>a', 50, { transfer: true })), true);
     t.like(a.status, { role: 'follower', term: 50, vote: 'c' });
   }
 });

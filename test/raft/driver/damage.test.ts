@@ -45,43 +45,43 @@ function applier(log: ColdLog): { applied: number[]; failures: Error[]; clock: F
     apply: (batches: readonly BatchInfo[]) => void applied.push(...batches.map(({ index }) => index)),
     blocked: () => undefined,
   };
-  const made = new Applier({ log, state, clock }, toIndex(0), {
+  const created = new Applier({ log, state, clock }, toIndex(0), {
     onApplied: () => undefined,
     onFailed: (error) => failures.push(error),
   });
-  return { applied, failures, clock, applier: made };
+  return { applied, failures, clock, applier: created };
 }
 
 test('S17 applying pauses at a damaged entry without skipping it or crashing, and resumes after the repair', async (t) => {
   const log = new ColdLog();
   log.damaged = 3;
-  const made = applier(log);
-  made.applier.applyTo(toIndex(5));
+  const created = applier(log);
+  created.applier.applyTo(toIndex(5));
   for (let i = 0; i < 50; i++) {
     await turn();
-    made.clock.advance(100);
+    created.clock.advance(100);
   }
-  t.deepEqual(made.applied, [1, 2]);
-  t.deepEqual(made.failures, []);
+  t.deepEqual(created.applied, [1, 2]);
+  t.deepEqual(created.failures, []);
   t.true(log.reads > 10, 'it is tried again');
   log.damaged = 0;
   for (let i = 0; i < 10; i++) {
     await turn();
-    made.clock.advance(100);
+    created.clock.advance(100);
   }
-  t.deepEqual(made.applied, [1, 2, 3, 4, 5]);
-  await made.applier.close();
+  t.deepEqual(created.applied, [1, 2, 3, 4, 5]);
+  await created.applier.close();
 });
 
 test('other read failures stop the node', async (t) => {
   const log = new ColdLog();
   log.damaged = 1;
   log.failure = new Error('a bug');
-  const made = applier(log);
-  made.applier.applyTo(toIndex(1));
+  const created = applier(log);
+  created.applier.applyTo(toIndex(1));
   await turn();
-  t.deepEqual(made.failures, [log.failure]);
-  await made.applier.close();
+  t.deepEqual(created.failures, [log.failure]);
+  await created.applier.close();
 });
 
 test('S17 an append with damaged entries is dropped along with later ones, and the peer is probed again', async (t) => {

@@ -26,16 +26,16 @@ function replaceEchoes(proxy: Proxy, to: 'server' | 'client', by: Buffer, count 
 }
 
 test('the retry of an append is sent although an earlier echo was lost', async (t) => {
-  const way = await wire(t);
-  const a = caller(t, way);
+  const route = await wire(t);
+  const a = caller(t, route);
   await until(t, 'the link is open', () => a.reachable('b'));
-  await until(t, 'each link lost an echo', replaceEchoes(way.proxy, 'client', unknownType, 2));
+  await until(t, 'each link lost an echo', replaceEchoes(route.proxy, 'client', unknownType, 2));
   // A follower drops a probe whose entries are damaged, and the leader retries it after each heartbeat.
   const probe = appendWithEntry(100);
   const retry = setInterval(() => a.send(...probe), 100);
   t.teardown(() => clearInterval(retry));
-  await until(t, 'the probe arrives', () => way.received.length > 0);
-  await until(t, 'its retry arrives', () => way.received.length > 1);
+  await until(t, 'the probe arrives', () => route.received.length > 0);
+  await until(t, 'its retry arrives', () => route.received.length > 1);
 });
 
 async function recovers(
@@ -44,13 +44,13 @@ async function recovers(
   byte: number,
   bit: number,
 ): Promise<void> {
-  const way = await wire(t);
-  const { link } = linkTo(t, way, 1 << 20);
+  const route = await wire(t);
+  const { link } = linkTo(t, route, 1 << 20);
   const what = `byte ${byte}, bit ${bit}`;
-  await until(t, `${what}: an echo is damaged`, replaceEchoes(way.proxy, to, flipped(byte, bit)));
+  await until(t, `${what}: an echo is damaged`, replaceEchoes(route.proxy, to, flipped(byte, bit)));
   await until(t, `${what}: a frame arrives and is confirmed`, () => {
     if (!link.open || !link.checkArrival()) return false;
-    if (way.received.length > 0) return true;
+    if (route.received.length > 0) return true;
     link.send(appendFrame(100));
     return false;
   });
@@ -66,9 +66,9 @@ for (const to of ['server', 'client'] as const) {
 }
 
 test('a connection that delivers more echoes than were requested is replaced', async (t) => {
-  const way = await wire(t);
-  const { link, broken } = linkTo(t, way, 1 << 20);
+  const route = await wire(t);
+  const { link, broken } = linkTo(t, route, 1 << 20);
   await until(t, 'the link is open', () => link.open);
-  replaceEchoes(way.proxy, 'client', Buffer.concat([echoBytes, echoBytes]));
+  replaceEchoes(route.proxy, 'client', Buffer.concat([echoBytes, echoBytes]));
   await until(t, 'the connection is replaced', () => broken() > 0 && link.open);
 });

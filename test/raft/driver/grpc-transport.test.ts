@@ -95,7 +95,7 @@ test('messages and batches cross, and both sides learn the disk of the other', a
   b.start(atB.events);
   await listen(t, a, `127.0.0.1:${portA}`);
   await listen(t, b, `127.0.0.1:${portB}`);
-  await until(t, () => a.reachable('b') && b.reachable('a'), 'links stand');
+  await until(t, () => a.reachable('b') && b.reachable('a'), 'the links are up');
   a.send(heartbeat, []);
   await until(t, () => atB.seen.messages.length === 1, 'heartbeat arrived');
   t.deepEqual(atB.seen.messages[0], heartbeat);
@@ -112,11 +112,11 @@ test('a process that exits is reported gone, but a broken connection is not', as
   b.start(recorder().events);
   t.teardown(async () => a[Symbol.asyncDispose]());
   const server = await GrpcServer.listen(`127.0.0.1:${portB}`, [b.service()]);
-  await until(t, () => a.reachable('b'), 'link stands');
+  await until(t, () => a.reachable('b'), 'the link is up');
   atA.seen.gone.length = 0;
   await b[Symbol.asyncDispose]();
   await until(t, () => atA.seen.unreachable.includes('b'), 'break reported');
-  t.deepEqual(atA.seen.gone, [], 'the port still answers');
+  t.deepEqual(atA.seen.gone, [], 'the port still responds');
   await server[Symbol.asyncDispose]();
   await until(t, () => atA.seen.gone.includes('b'), 'gone reported');
 });
@@ -145,23 +145,26 @@ for (const host of loopbackHosts)
     const a = dialling(self('a'), new Map([['b', address]]));
     a.start(recorder().events);
     t.teardown(async () => a[Symbol.asyncDispose]());
-    for (let life = 1; life <= 3; life++) {
+    for (let incarnation = 1; incarnation <= 3; incarnation++) {
       const b = dialling(self('b'), new Map());
       const atB = recorder();
       b.start(atB.events);
       const server = await GrpcServer.listen(address, [b.service()]);
-      await until(t, () => a.reachable('b'), `link stands in life ${life}`);
+      await until(t, () => a.reachable('b'), `link is up in incarnation ${incarnation}`);
       a.send(heartbeat, []);
-      await until(t, () => atB.seen.messages.length === 1, `message arrived in life ${life}`);
+      await until(t, () => atB.seen.messages.length === 1, `message arrived in incarnation ${incarnation}`);
       await b[Symbol.asyncDispose]();
       await server[Symbol.asyncDispose]();
-      await until(t, () => !a.reachable('b'), `break seen in life ${life}`);
+      await until(t, () => !a.reachable('b'), `break seen in incarnation ${incarnation}`);
       t.deepEqual(atB.seen.messages, [heartbeat]);
     }
   });
 
 /** A transport that fetches, and the address that it fetches from. */
-async function asker(t: ExecutionContext, clusterId = 'c'): Promise<{ a: GrpcTransport; address: string }> {
+async function startRequester(
+  t: ExecutionContext,
+  clusterId = 'c',
+): Promise<{ a: GrpcTransport; address: string }> {
   const address = `127.0.0.1:${await freePort()}`;
   const a = dialling(self('a', clusterId), new Map([['b', address]]));
   a.start(recorder().events);
@@ -173,29 +176,29 @@ const never = new AbortController().signal;
 const wanted: FetchRequest = { kind: 'log', position: 2 ** 40 + 7, bytes: fetchBytesMax };
 
 test('bytes are fetched from a peer, as many as it has', async (t) => {
-  const { a, address } = await asker(t);
-  const asked: [string, FetchRequest][] = [];
-  const answer = Buffer.alloc(fetchBytesMax, 'flotilla');
+  const { a, address } = await startRequester(t);
+  const fetches: [string, FetchRequest][] = [];
+  const payload = Buffer.alloc(fetchBytesMax, 'flotilla');
   const b = dialling(self('b'), new Map());
   b.start({
     ...recorder().events,
     fetch: (from, request) => {
-      asked.push([from, request]);
-      return Promise.resolve(answer.subarray(0, request.bytes));
+      fetches.push([from, request]);
+      return Promise.resolve(payload.subarray(0, request.bytes));
     },
   });
   await listen(t, b, address);
   const state: FetchRequest = { kind: 'state', base: 2 ** 33, offset: 2 ** 34, bytes: 3 };
-  t.true(answer.equals(await a.fetch('b', wanted, never)));
+  t.true(payload.equals(await a.fetch('b', wanted, never)));
   t.deepEqual(await a.fetch('b', state, never), Buffer.from('flo'));
-  t.deepEqual(asked, [
+  t.deepEqual(fetches, [
     ['a', wanted],
     ['a', state],
   ]);
 });
 
 test('a fetch fails with the code of the peer or as unreachable, and works again when the peer returns', async (t) => {
-  const { a, address } = await asker(t);
+  const { a, address } = await startRequester(t);
   await t.throwsAsync(a.fetch('b', wanted, never), { instanceOf: FlotillaError, code: 'UNREACHABLE' });
   await t.throwsAsync(a.fetch('nobody', wanted, never), { instanceOf: FlotillaError, code: 'UNREACHABLE' });
   const b = dialling(self('b'), new Map());
@@ -209,7 +212,7 @@ test('a fetch fails with the code of the peer or as unreachable, and works again
 });
 
 test('R0 a fetch of another cluster is refused', async (t) => {
-  const { a, address } = await asker(t, 'another cluster');
+  const { a, address } = await startRequester(t, 'another cluster');
   const b = dialling(self('b'), new Map());
   b.start({ ...recorder().events, fetch: () => Promise.resolve(Buffer.from('secret')) });
   await listen(t, b, address);
@@ -217,20 +220,20 @@ test('R0 a fetch of another cluster is refused', async (t) => {
 });
 
 test('a cancelled fetch ends at once', async (t) => {
-  const { a, address } = await asker(t);
+  const { a, address } = await startRequester(t);
   const b = dialling(self('b'), new Map());
-  let asked = false;
+  let isFetching = false;
   b.start({
     ...recorder().events,
     fetch: () => {
-      asked = true;
+      isFetching = true;
       return new Promise(() => undefined);
     },
   });
   await listen(t, b, address);
   const abort = new AbortController();
   const fetched = a.fetch('b', wanted, abort.signal);
-  await until(t, () => asked, 'the peer was asked');
+  await until(t, () => isFetching, 'the peer received the fetch');
   abort.abort();
   await t.throwsAsync(fetched, { instanceOf: FlotillaError, code: 'CLOSED' });
   await t.throwsAsync(a.fetch('b', wanted, abort.signal), { code: 'CLOSED' });
@@ -248,11 +251,11 @@ test('R58 links follow membership: a new member is dialed, and a removed one is 
   await until(t, () => a.reachable('b'), 'the first member');
   a.setMembers([member('a', undefined), member('b', undefined), member('c', `127.0.0.1:${portC}`)]);
   await until(t, () => a.reachable('c'), 'the new member');
-  t.true(a.reachable('b'), 'the link to the other one stood');
+  t.true(a.reachable('b'), 'the link to the other peer stayed up');
   t.is(a.diskOf('c'), 'disk-c');
   a.setMembers([member('a', undefined), member('c', `127.0.0.1:${portC}`)]);
   t.false(a.reachable('b'));
-  t.is(a.diskOf('b'), undefined, 'who takes the name next may have another disk');
+  t.is(a.diskOf('b'), undefined, 'the next member with this name may have another disk');
   t.true(a.reachable('c'));
 });
 
@@ -265,9 +268,9 @@ test('R59 R60 a non-member gets responses while it stays connected, and is not r
   b.start(recorder().events);
   await listen(t, a, `127.0.0.1:${portA}`);
   await listen(t, b, `127.0.0.1:${portB}`);
-  await until(t, () => b.reachable('a'), 'the answering link');
+  await until(t, () => b.reachable('a'), 'the return link');
   b.send({ ...heartbeat, from: 'b', to: 'a', fromDiskId: 'disk-b' }, []);
-  await until(t, () => atA.seen.messages.length === 1, 'the answer');
+  await until(t, () => atA.seen.messages.length === 1, 'the response');
   a.setMembers([]);
   await until(t, () => !b.reachable('a') && !a.reachable('b'), 'both links end');
   t.is(b.diskOf('a'), undefined);
@@ -292,7 +295,7 @@ test('a moved member is dialed at the address that it announces, despite the fil
   await listen(t, a, atA);
   await listen(t, b, atB);
   await until(t, () => a.found('b')?.address === atB, 'the new address is known');
-  await until(t, () => a.reachable('b') && b.reachable('a'), 'links stand');
+  await until(t, () => a.reachable('b') && b.reachable('a'), 'the links are up');
   t.is(a.clientAddressOf('b'), 'clients-of-b:1');
 });
 
@@ -306,7 +309,7 @@ test('R0 another disk at the address of a member is not mistaken for it, and the
   t.teardown(async () => a[Symbol.asyncDispose]());
   a.setMembers([bound('a', undefined), bound('b', right)]);
   a.start(recorder().events);
-  await until(t, () => a.diskOf('b') === 'disk-x', 'the stranger answered');
+  await until(t, () => a.diskOf('b') === 'disk-x', 'the unknown peer responded');
   t.is(a.found('b'), undefined);
   await listen(t, b, right);
   await until(t, () => a.found('b') !== undefined, 'b is found');
@@ -342,6 +345,6 @@ test('a member that only a NameServer knows is found', async (t) => {
   a.setMembers([bound('a', undefined), bound('b', before)]);
   a.start(recorder().events);
   a.setListed(new Map([['b', right]]));
-  await until(t, () => a.reachable('b'), 'the link stands');
+  await until(t, () => a.reachable('b'), 'the link is up');
   t.is(a.found('b')?.address, right);
 });

@@ -34,10 +34,10 @@ test('I12 what another leader commits at that index is not our configuration', a
 
 test('only the callers that requested a hand-over get its result', async (t) => {
   const changes = new PendingChanges();
-  const asked = [changes.transfer('b'), changes.transfer('b')];
+  const transfers = [changes.transfer('b'), changes.transfer('b')];
   const other = changes.transfer('c');
   changes.transferred({ target: 'b', ok: true });
-  t.deepEqual(await Promise.all(asked), [
+  t.deepEqual(await Promise.all(transfers), [
     { target: 'b', ok: true },
     { target: 'b', ok: true },
   ]);

@@ -27,7 +27,7 @@ test('a newly learned address is tried first', (t) => {
   t.deepEqual([search.next(), search.next()], ['new:1', 'a:1']);
   search.found();
   places = ['new:1'];
-  t.is(search.next(), 'new:1', 'where it was found is no place for it any more');
+  t.is(search.next(), 'new:1', 'the address where it was found is no longer used');
 });
 
 test('the connection to the only address is kept, whichever peer responds', (t) => {

@@ -13,63 +13,67 @@ for (const [what, bytes, count] of [
   ['a large frame', 4 << 20, 1],
 ] as const) {
   test.serial(`${what} may take longer than the silence that ends a connection`, async (t) => {
-    const way = await wire(t);
-    const { link, broken } = linkTo(t, way, 1 << 30);
-    await until(t, 'the link stands', () => link.open);
-    way.proxy.bytesPerMs = 4000;
+    const route = await wire(t);
+    const { link, broken } = linkTo(t, route, 1 << 30);
+    await until(t, 'the link is up', () => link.open);
+    route.proxy.bytesPerMs = 4000;
     const frame = appendFrame(bytes);
     for (let i = 0; i < count; i++) t.true(link.send(frame));
-    await until(t, 'everything arrives', () => way.received.length === count);
+    await until(t, 'everything arrives', () => route.received.length === count);
     t.is(broken(), 0);
   });
 }
 
 test.serial('after a frame was too slow as a whole, the next one travels in pieces', async (t) => {
-  const way = await wire(t);
-  const { link, broken } = linkTo(t, way, 1 << 30);
-  await until(t, 'the link stands', () => link.open);
-  way.proxy.bytesPerMs = 1200;
+  const route = await wire(t);
+  const { link, broken } = linkTo(t, route, 1 << 30);
+  await until(t, 'the link is up', () => link.open);
+  route.proxy.bytesPerMs = 1200;
   t.true(link.send(appendFrame(1 << 20)));
-  await until(t, 'the connection is given up', () => broken() === 1);
-  await until(t, 'the next one stands', () => link.open);
+  await until(t, 'the connection is closed', () => broken() === 1);
+  await until(t, 'the next connection is established', () => link.open);
   const next = { ...append, term: toTerm(4) };
   t.true(link.send(encodeFrame([encodeRaftMessage(next), Buffer.alloc(1 << 20)])));
-  await until(t, 'the frame arrives', () => way.received.some(({ term }) => term === next.term));
+  await until(t, 'the frame arrives', () => route.received.some(({ term }) => term === next.term));
   t.is(broken(), 1);
 });
 
 test.serial('R38 an append is not retried while it is in transit', async (t) => {
-  const way = await wire(t);
-  const a = caller(t, way);
-  await until(t, 'the link stands', () => a.reachable('b'));
-  way.proxy.bytesPerMs = 1000;
+  const route = await wire(t);
+  const a = caller(t, route);
+  await until(t, 'the link is up', () => a.reachable('b'));
+  route.proxy.bytesPerMs = 1000;
   const probe = appendWithEntry(256 << 10);
-  const repeat = setInterval(() => a.send(...probe), 10);
-  t.teardown(() => clearInterval(repeat));
-  await until(t, 'it arrives, and again, since its answer may be lost', () => way.received.length > 1);
-  clearInterval(repeat);
-  const arrived = way.received.length;
+  const resend = setInterval(() => a.send(...probe), 10);
+  t.teardown(() => clearInterval(resend));
+  await until(
+    t,
+    'the frame arrives twice, because its response may be lost',
+    () => route.received.length > 1,
+  );
+  clearInterval(resend);
+  const arrived = route.received.length;
   a.send({ ...append, term: toTerm(4) }, []);
-  await until(t, 'the next one arrives', () => way.received.at(-1)?.term === 4);
-  t.true(way.received.length <= arrived + 2, `${way.received.length} arrived`);
+  await until(t, 'the next one arrives', () => route.received.at(-1)?.term === 4);
+  t.true(route.received.length <= arrived + 2, `${route.received.length} arrived`);
 });
 
 test.serial(
   'R63 only an append sent in pieces counts as delivered pieces, even before it is complete',
   async (t) => {
-    const way = await wire(t);
-    const a = caller(t, way);
-    await until(t, 'the link stands', () => a.reachable('b'));
+    const route = await wire(t);
+    const a = caller(t, route);
+    await until(t, 'the link is up', () => a.reachable('b'));
     const retry = setInterval(() => a.send(...appendWithEntry(100)), 10);
     t.teardown(() => clearInterval(retry));
-    await until(t, 'small appends are echoed', () => way.received.length > 2);
+    await until(t, 'small appends are echoed', () => route.received.length > 2);
     clearInterval(retry);
     t.is(a.deliveredPieces('b'), 0);
-    way.proxy.bytesPerMs = 500;
+    route.proxy.bytesPerMs = 500;
     const [large, batches] = appendWithEntry(16 << 20);
     a.send({ ...large, term: toTerm(4) }, batches);
     await until(t, 'pieces arrive', () => a.deliveredPieces('b') > 2);
-    t.false(way.received.some(({ term }) => term === 4));
+    t.false(route.received.some(({ term }) => term === 4));
   },
 );
 

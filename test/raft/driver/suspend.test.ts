@@ -98,7 +98,7 @@ async function firstCampaignMs(suspendAtMs?: number): Promise<number> {
     send(message: Message) {
       if (message.kind === 'preVoteReq' && campaignMs < 0) campaignMs = clock.monotonicMs();
     },
-    fetch: () => Promise.reject(new Error('nobody fetches')),
+    fetch: () => Promise.reject(new Error('no fetch is expected')),
     resetLinks: () => undefined,
     deliveredPieces: () => 0,
     diskOf: () => undefined,
@@ -133,7 +133,7 @@ async function firstCampaignMs(suspendAtMs?: number): Promise<number> {
       state: idle,
       clock,
       random: { nextU32: () => 0 },
-      serveFetch: () => Promise.reject(new Error('nobody fetches')),
+      serveFetch: () => Promise.reject(new Error('no fetch is expected')),
       logger: silentSink,
       onSeed: () => undefined,
       onFatal: (error) => {

@@ -112,7 +112,7 @@ test('exactly once across failovers: the next leader makes a delivery that was n
   await sendDelayed(world, 'refused', world.nowMs + 10);
   world.nowMs += 10;
   world.session.tick();
-  t.truthy(world.session.gather(1 << 20), 'gathered, never proposed');
+  t.truthy(world.session.gather(1 << 20), 'batched but never proposed');
   world.elect();
   world.session.tick();
   const draft = world.session.gather(1 << 20);
@@ -181,7 +181,7 @@ test('a record that is not in memory is read from disk, and an unreadable one wa
 test('a recall takes effect once and is idempotent; a delivered message cannot be recalled', async (t) => {
   await using world = await delayWorld();
   const recall = (id: string) =>
-    world.ask<null>((reply) =>
+    world.request<null>((reply) =>
       world.session.recalls.recall({ topic: later.name, idHash: idHashOf(id) }, reply),
     );
   await sendDelayed(world, 'm', world.nowMs + 1000);
@@ -210,7 +210,7 @@ test('a recall takes effect once and is idempotent; a delivered message cannot b
     queueOffsets: [0],
   });
   await passTime(world, 2000);
-  t.is(delivered(world).length, 1, 'a late repeat of the send does not bring back what was recalled');
+  t.is(delivered(world).length, 1, 'a late retry of the send does not restore the recalled message');
 });
 
 test('a recall and a delivery in one batch: the first in the log wins', async (t) => {
@@ -252,17 +252,17 @@ test('delayed messages over the limit are refused as whole batches, and those in
   const due = world.nowMs + 1000;
   const group = (...ids: string[]) =>
     sendGroup(...ids.map((id) => ({ id, topic: later.name, type: 3, deliveryMs: due })));
-  const answers = [['a', 'b'], ['c', 'd'], ['e']].map((ids) =>
+  const responses = [['a', 'b'], ['c', 'd'], ['e']].map((ids) =>
     world.issue((reply) => world.session.sends.send(group(...ids), reply)),
   );
   await world.settle();
-  t.is(answers[0]?.outcomes[0]?.kind, 'done');
-  t.deepEqual(answers[1]?.outcomes[0] as unknown, {
+  t.is(responses[0]?.outcomes[0]?.kind, 'done');
+  t.deepEqual(responses[1]?.outcomes[0] as unknown, {
     kind: 'refused',
     code: 'OVERLOADED',
     message: 'the broker group has reached its maximum of 3 delayed messages',
   });
-  t.is(answers[2]?.outcomes[0]?.kind, 'done');
+  t.is(responses[2]?.outcomes[0]?.kind, 'done');
   t.deepEqual(await sendDelayed(world, 'a', due), { queueIds: [notInQueue], queueOffsets: [0] });
   t.deepEqual(await sendDelayed(world, 'past', 5), { queueIds: [0], queueOffsets: [0] });
   await passTime(world, 1000);
@@ -339,13 +339,13 @@ test('pending messages below a new floor are rewritten before the floor advances
   const below = (world.log.batches.at(20)?.offset ?? 0) + 1;
   const floor = { index: 21, position: below };
   await world.value((reply) => world.session.advanceFloor(floor, reply));
-  t.is(world.store.state.floor.position, 0, 'no leader can make the floor pass what waits');
+  t.is(world.store.state.floor.position, 0, 'no leader can advance the floor past a pending message');
   t.is(world.queues.readableFrom, 0, 'nor do readers leave what stays');
-  const answers: boolean[] = [];
+  const responses: boolean[] = [];
   await world.store.checkpoint(world.log.last);
-  world.session.storePendingAgain(below, (done) => answers.push(done));
+  world.session.storePendingAgain(below, (done) => responses.push(done));
   await world.settle();
-  t.deepEqual(answers, [true]);
+  t.deepEqual(responses, [true]);
   await world.value((reply) => world.session.advanceFloor(floor, reply));
   t.is(world.store.state.floor.position, below);
   t.is(world.queues.readableFrom, below);
@@ -384,10 +384,10 @@ test('an unreadable message keeps the floor from advancing', async (t) => {
   await sendDelayed(world, 'm', world.nowMs + 1000);
   world.log.cold = true;
   world.log.damaged = true;
-  const answers: boolean[] = [];
-  world.session.storePendingAgain(Number.MAX_SAFE_INTEGER, (done) => answers.push(done));
+  const responses: boolean[] = [];
+  world.session.storePendingAgain(Number.MAX_SAFE_INTEGER, (done) => responses.push(done));
   await world.settle();
-  t.deepEqual(answers, [false]);
+  t.deepEqual(responses, [false]);
 });
 
 test('a logged recall of a message that is gone changes nothing', async (t) => {

@@ -39,7 +39,7 @@ class Model {
   /** Recalls with an unknown outcome. */
   readonly maybeRecalled = new Set<number>();
   requests = 0;
-  answers = 0;
+  responses = 0;
 
   constructor(world: World) {
     this.world = world;
@@ -80,7 +80,7 @@ class Model {
       return { id: `m${id}`, topic: later.name, type: 3, deliveryMs };
     });
     this.world.session.sends.send(sendGroup(...specs), (outcome) => {
-      this.answers += 1;
+      this.responses += 1;
       if (outcome.kind === 'done') for (const id of ids) this.stored.add(id);
     });
   }
@@ -89,7 +89,7 @@ class Model {
     this.requests += 1;
     this.maybeRecalled.add(id);
     this.world.session.recalls.recall({ topic: later.name, idHash: idHashOf(`m${id}`) }, (outcome) => {
-      this.answers += 1;
+      this.responses += 1;
       if (outcome.kind === 'done') this.recalled.add(id);
     });
   }
@@ -99,13 +99,14 @@ class Model {
     const batch = log.batches[Math.floor(log.batches.length / 2)];
     if (batch === undefined) return;
     this.requests += 1;
-    session.storePendingAgain(batch.offset, (carried) => {
-      this.answers += 1;
-      if (carried) session.advanceFloor({ index: batch.index - 1, position: batch.offset }, () => undefined);
+    session.storePendingAgain(batch.offset, (rewritten) => {
+      this.responses += 1;
+      if (rewritten)
+        session.advanceFloor({ index: batch.index - 1, position: batch.offset }, () => undefined);
     });
   }
 
-  #checkFates(seen: ReadonlyMap<string, number>): void {
+  #checkOutcomes(seen: ReadonlyMap<string, number>): void {
     for (const id of this.recalled)
       if (seen.has(`m${id}`)) throw new Error(`m${id} is delivered though it was recalled`);
     for (const id of this.stored)
@@ -121,11 +122,11 @@ class Model {
       if (storedMs < due) throw new Error(`${id} is seen at ${storedMs}, before ${due}`);
     }
     for (const [id, times] of seen) if (times > 1) throw new Error(`${id} is delivered ${times} times`);
-    this.#checkFates(seen);
-    if (this.requests !== this.answers) throw new Error(`${this.requests} / ${this.answers} answers`);
+    this.#checkOutcomes(seen);
+    if (this.requests !== this.responses) throw new Error(`${this.requests} / ${this.responses} responses`);
     const { delays, floor } = this.world.store.state;
-    if (delays.size > 0) throw new Error(`${delays.size} wait for ever`);
-    if (delays.below(floor.position).length > 0) throw new Error('the floor passed what waits');
+    if (delays.size > 0) throw new Error(`${delays.size} remain pending permanently`);
+    if (delays.below(floor.position).length > 0) throw new Error('the floor passed a pending message');
   }
 }
 
@@ -138,12 +139,12 @@ test('every delayed message is delivered once and not before its time, unless it
       for (const step of plan) await model.run(step);
       world.applyTo(world.log.last);
       await world.settle();
-      await sameByReplay(world);
+      await assertReplayMatches(world);
       world.nowMs += 60_000;
       world.session.tick();
       await world.settle();
       model.check();
-      await sameByRestart(world);
+      await assertRestartMatches(world);
     }),
     { seed, numRuns: 80 },
   );
@@ -151,15 +152,16 @@ test('every delayed message is delivered once and not before its time, unless it
 });
 
 /** Checks that a replay from the start produces the same state. */
-async function sameByReplay(world: World): Promise<void> {
+async function assertReplayMatches(world: World): Promise<void> {
   await using other = await World.open();
   for (const batch of world.log.batches.slice(other.store.appliedIndex)) other.store.apply(batch);
-  if (other.store.state.dump() !== world.store.state.dump()) throw new Error('a replay makes another state');
+  if (other.store.state.dump() !== world.store.state.dump())
+    throw new Error('a replay produces a different state');
 }
 
 /** Checks that a restart from the newest checkpoint produces the same state. */
-async function sameByRestart(world: World): Promise<void> {
+async function assertRestartMatches(world: World): Promise<void> {
   const live = world.store.state.dump();
   await using restarted = await world.reopened();
-  if (restarted.state.dump() !== live) throw new Error('a restart makes another state');
+  if (restarted.state.dump() !== live) throw new Error('a restart produces a different state');
 }

@@ -108,8 +108,8 @@ test('messages are indexed by id and key, also after a restart and in a director
   }
   rmSync(join(dir, 'messageindex'), { recursive: true });
   {
-    await using anew = await open(dir);
-    await complete(t, anew);
+    await using reopened = await open(dir);
+    await complete(t, reopened);
   }
   t.deepEqual(readdirSync(join(dir, 'messageindex')), files);
   t.true(check(dir).blocks >= files.length);
@@ -232,7 +232,7 @@ test('unindexed topics are searched by scanning the log, also after indexing is 
   await fill(opened);
   const { log, index } = opened;
   const whole = async (): Promise<boolean> => (await find(opened, 0)) !== undefined;
-  await within(60_000, whole, 'all is passed over');
+  await within(60_000, whole, 'everything is skipped');
   t.deepEqual(await find(opened, keyHash(topic, viewOfText('k1'))), []);
   unlisted = new Set();
   const record = message({ id: 'last', keys: ['k1'] });
@@ -260,7 +260,7 @@ test('unindexed topics are searched by scanning the log, also after indexing is 
   const late = opened.log.log.entryNear(log.log.stats.endPosition / 2)?.position ?? 0;
   const ids = { topic: plain.name, hashes: [idHash(viewOfText(`m${count - 1}`))] };
   await finder.visit(ids, { from: late + 500 }, () => read.push(0) > 0);
-  t.true(read.length > before + count / 3, 'a look from the middle on reads, too');
+  t.true(read.length > before + count / 3, 'a lookup that starts in the middle also reads');
   const then = read.length;
   await finder.visit({ topic: 'other', hashes: [0] }, { from: 0 }, () => read.push(0) > 0);
   t.is(read.length, then, 'other topics are listed');

@@ -89,7 +89,7 @@ test('messages of a deleted topic do not belong to a new topic with the same nam
 test('a search must name a topic or an id, and is bounded', async (t) => {
   await using world = await openWorld(plain);
   const refusal = (wanted: object) =>
-    world.ask((reply) =>
+    world.request((reply) =>
       world.session.history.search(
         { topic: '', messageId: '', key: '', tag: '', fromMs: 0, toMs: 0, max: 1, ...wanted },
         { position: 0, passed: 0 },

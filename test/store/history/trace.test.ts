@@ -28,21 +28,21 @@ test('a message that is delivered twice and acknowledged has all steps with thei
   const [, again] = await take(world, { clientId: 'c2' });
   world.nowMs += 5;
   await ack(world, again?.handle ?? '');
-  const told = await trace(world, 'b');
-  t.deepEqual(stepsOf(told), [
+  const traced = await trace(world, 'b');
+  t.deepEqual(stepsOf(traced), [
     'stored',
     'synced',
     'delivered workers 1',
     'delivered workers 2',
     'acknowledged workers',
   ]);
-  t.like(told.steps[0], { topic: 'orders', queueId: 0, queueOffset: 1, atMs: storedMs, term: 1 });
-  t.like(told.steps[2], { clientId: 'c1', atMs: storedMs, untilMs: storedMs + 10_000 });
-  t.like(told.steps[3], { clientId: 'c2', atMs: storedMs + 10_000 });
-  t.like(told.steps[4], { atMs: storedMs + 10_005 });
+  t.like(traced.steps[0], { topic: 'orders', queueId: 0, queueOffset: 1, atMs: storedMs, term: 1 });
+  t.like(traced.steps[2], { clientId: 'c1', atMs: storedMs, untilMs: storedMs + 10_000 });
+  t.like(traced.steps[3], { clientId: 'c2', atMs: storedMs + 10_000 });
+  t.like(traced.steps[4], { atMs: storedMs + 10_005 });
   const place = { topic: 'orders', queueId: 0, queueOffset: 1 };
-  t.deepEqual(told.consumption, [{ ...place, group: 'workers', state: 'done', attempts: 0 }]);
-  t.deepEqual(told.gaps, []);
+  t.deepEqual(traced.consumption, [{ ...place, group: 'workers', state: 'done', attempts: 0 }]);
+  t.deepEqual(traced.gaps, []);
   t.like((await trace(world, 'a')).consumption[0], { state: 'inHand', attempts: 2 });
   t.deepEqual(await trace(world, 'c'), { steps: [], consumption: [], gaps: [] });
 });
@@ -60,9 +60,9 @@ test('the trace of a message includes its dead letters and their redrives', asyn
   await world.settle();
   const request = { topic: '%DLQ%workers', queueId: 0, from: 0, until: 9, max: 9, to: '', dryRun: false };
   await world.value((reply) => world.session.redrives.redrive(request, reply));
-  const told = await trace(world, `01${producer.toString('hex')}00000008`.toUpperCase());
+  const traced = await trace(world, `01${producer.toString('hex')}00000008`.toUpperCase());
   t.deepEqual(
-    told.steps.filter(({ step }) => step !== 'synced').map(({ step, topic }) => `${step} ${topic}`),
+    traced.steps.filter(({ step }) => step !== 'synced').map(({ step, topic }) => `${step} ${topic}`),
     [
       'stored orders',
       'delivered orders',

@@ -16,7 +16,7 @@ async function giveUp(world: World, id: string): Promise<void> {
 }
 
 /** Migrates the next dead letters to the other broker group and returns their number. */
-async function migrateDeadLetters(from: World, to: World, isHeard = true): Promise<number> {
+async function migrateDeadLetters(from: World, to: World, isConfirmed = true): Promise<number> {
   const next = from.session.letters.next([to.store.groupName]);
   await from.settle();
   const batch = await next;
@@ -26,7 +26,7 @@ async function migrateDeadLetters(from: World, to: World, isHeard = true): Promi
     await to.value((reply) => to.session.migrations.take({ ...request, records }, reply));
     count += request.count;
   }
-  const ended = isHeard ? batch?.end() : undefined;
+  const ended = isConfirmed ? batch?.end() : undefined;
   await from.settle();
   await ended;
   return count;

@@ -2,7 +2,7 @@ import test from 'ava';
 import { later, sendGroup, type World } from '../support.ts';
 import { delayedGroup, delivered, idHashOf, passTime } from '../delay/support.ts';
 import * as transactions from '../transactions/support.ts';
-import { carry, groupWith, parcelsOf, setMode } from './support.ts';
+import { migrate, groupWith, parcelsOf, setMode } from './support.ts';
 
 const { payments } = transactions;
 
@@ -18,12 +18,12 @@ async function twoGroups(...ids: readonly string[]): Promise<readonly [from: Wor
 }
 
 function recall(world: World, id: string): Promise<unknown> {
-  return world.ask((reply) =>
+  return world.request((reply) =>
     world.session.recalls.recall({ topic: later.name, idHash: idHashOf(id) }, reply),
   );
 }
 
-const onItsWay = { kind: 'refused', code: 'NO_LEADER' } as const;
+const inTransit = { kind: 'refused', code: 'NO_LEADER' } as const;
 
 test('a pending message of a leaving group is delivered once, by the group that owns its slice', async (t) => {
   const [from, to] = await twoGroups('a', 'b', 'c');
@@ -33,11 +33,11 @@ test('a pending message of a leaving group is delivered once, by the group that 
   await setMode(from, 'draining');
   t.deepEqual(await parcelsOf(from), [], 'a drained group, too');
   await setMode(from, 'leaving');
-  t.is(await carry(from, to), 3);
+  t.is(await migrate(from, to), 3);
   t.is(from.session.migrations.remaining, 0);
   t.is(to.store.state.delays.size, 3);
   for (const world of [from, to]) await passTime(world, 4999);
-  t.deepEqual(delivered(to), [], 'not before its time');
+  t.deepEqual(delivered(to), [], 'not before the delivery time');
   for (const world of [from, to]) await passTime(world, 1);
   t.deepEqual(delivered(from), []);
   t.deepEqual(
@@ -74,11 +74,11 @@ test('once its migration is logged, a message is neither delivered nor recalled 
   await using _to = to;
   await setMode(from, 'leaving');
   t.is((await parcelsOf(from)).length, 1);
-  t.like(await recall(from, 'a'), onItsWay);
+  t.like(await recall(from, 'a'), inTransit);
   await passTime(from, 10_000);
   t.deepEqual(delivered(from), []);
   await from.store.checkpoint(from.log.last);
-  await carry(from, to);
+  await migrate(from, to);
   t.like(
     await recall(from, 'a'),
     { kind: 'refused', code: 'RECALL_INVALID' },
@@ -92,14 +92,14 @@ test('a new leader resumes the migration, and a copy that arrives twice is store
   await using _from = from;
   await using _to = to;
   await setMode(from, 'leaving');
-  t.is(await carry(from, to, false), 2, 'the answer was lost');
+  t.is(await migrate(from, to, false), 2, 'the response was lost');
   from.elect();
   await setMode(from, 'open');
   t.is(from.session.migrations.remaining, 2);
-  t.is(await carry(from, to), 2, 'also when the group stays after all');
+  t.is(await migrate(from, to), 2, 'also when the group stays after all');
   t.is(from.session.migrations.remaining, 0);
   await passTime(to, 10_000);
-  t.is(await carry(from, to), 0);
+  t.is(await migrate(from, to), 0);
   t.is(delivered(to).length, 2);
 });
 
@@ -108,10 +108,10 @@ test('a duplicate copy that arrives after delivery is not delivered again', asyn
   await using _from = from;
   await using _to = to;
   await setMode(from, 'leaving');
-  await carry(from, to, false);
+  await migrate(from, to, false);
   await passTime(to, 10_000);
   from.elect();
-  await carry(from, to);
+  await migrate(from, to);
   await passTime(to, 10_000);
   t.is(delivered(to).length, 1);
 });
@@ -141,7 +141,7 @@ test('a message that is being recalled or delivered is not migrated', async (t) 
   await from.settle();
   await begun;
   t.like(recalled.outcomes[0], { kind: 'done' });
-  t.is(await carry(from, to), 1);
+  t.is(await migrate(from, to), 1);
   await passTime(to, 10_000);
   t.deepEqual(
     delivered(to).map(({ id }) => id),
@@ -157,10 +157,10 @@ test('an open transaction ends in the group that it migrated to', async (t) => {
   await from.value((reply) => from.session.sends.send(half, reply));
   await setMode(from, 'leaving');
   await parcelsOf(from);
-  t.like(await transactions.end(from, 'm', 'commit'), onItsWay);
+  t.like(await transactions.end(from, 'm', 'commit'), inTransit);
   await passTime(from, 60_000);
-  t.deepEqual(await transactions.checksOf(from), [], 'nobody asks for its outcome here');
-  await carry(from, to);
+  t.deepEqual(await transactions.checksOf(from), [], 'this group does not check its outcome');
+  await migrate(from, to);
   t.like(await transactions.end(from, 'm', 'commit'), { code: 'TRANSACTION_INVALID' });
   await passTime(to, 60_000);
   t.deepEqual(transactions.idsOf(await transactions.checksOf(to)), ['m']);
@@ -192,7 +192,7 @@ test('the bytes in flight to a group are bounded', async (t) => {
     count,
   );
   for (const { request } of await parcelsOf(from)) t.true(request.records.length <= 1024 * 1024);
-  while (from.session.migrations.remaining > 0) await carry(from, to);
+  while (from.session.migrations.remaining > 0) await migrate(from, to);
   t.is(to.store.state.delays.size, 400);
 });
 

@@ -10,9 +10,19 @@ const seed = randomInt(2 ** 31);
 type Step =
   | { readonly kind: 'send' | 'recall'; readonly id: number }
   | { readonly kind: 'wait'; readonly ms: number }
-  | { readonly kind: 'begin' | 'bring' | 'lose' | 'elect' | 'electOther' | 'open' | 'leave' };
+  | { readonly kind: 'begin' | 'migrate' | 'lose' | 'elect' | 'electOther' | 'open' | 'leave' };
 
-const turns = ['begin', 'begin', 'bring', 'bring', 'lose', 'elect', 'electOther', 'open', 'leave'] as const;
+const turns = [
+  'begin',
+  'begin',
+  'migrate',
+  'migrate',
+  'lose',
+  'elect',
+  'electOther',
+  'open',
+  'leave',
+] as const;
 const steps = fc.array(
   fc.oneof(
     { weight: 4, arbitrary: fc.record({ kind: fc.constantFrom('send', 'recall'), id: fc.nat(20) }) },
@@ -45,21 +55,21 @@ class Model {
 
   readonly #turns = {
     begin: () => void this.#from.session.migrations.begin(['g1']),
-    bring: () => this.#bring(true),
-    lose: () => this.#bring(false),
+    migrate: () => this.#migrate(true),
+    lose: () => this.#migrate(false),
     elect: () => this.#from.elect(),
     electOther: () => this.#to.elect(),
     open: () => setMode(this.#from, 'open'),
     leave: () => setMode(this.#from, 'leaving'),
   };
 
-  async #bring(isHeard: boolean): Promise<void> {
+  async #migrate(isConfirmed: boolean): Promise<void> {
     const { migrations } = this.#from.session;
     await this.#from.settle();
     for (const parcel of await migrations.parcels(['g1'])) {
       const request = { ...parcel.request, records: Buffer.from(parcel.request.records) };
       await this.#to.value((reply) => this.#to.session.migrations.take(request, reply));
-      if (isHeard) void migrations.end(parcel);
+      if (isConfirmed) void migrations.end(parcel);
     }
   }
 
@@ -67,7 +77,7 @@ class Model {
   async #send(id: number): Promise<void> {
     if (this.#stored.has(id)) return;
     const request = delayedGroup(`m${id}`, this.#from.nowMs + 100 * (id + 1));
-    const outcome = await this.#from.ask((reply) =>
+    const outcome = await this.#from.request((reply) =>
       this.#from.session.sends.send({ ...request, placement: 100 }, reply),
     );
     if (outcome.kind === 'done') this.#stored.add(id);
@@ -76,7 +86,7 @@ class Model {
   async #recall(id: number): Promise<void> {
     for (const world of [this.#to, this.#from, this.#to]) {
       const request = { topic: later.name, idHash: idHashOf(`m${id}`) };
-      const outcome = await world.ask<null>((reply) => world.session.recalls.recall(request, reply));
+      const outcome = await world.request<null>((reply) => world.session.recalls.recall(request, reply));
       if (outcome.kind === 'done') this.#recalled.add(id);
       if (outcome.kind === 'done' || (outcome.kind === 'refused' && outcome.code === 'NO_LEADER')) return;
     }
@@ -89,7 +99,7 @@ class Model {
       if (times !== (this.#recalled.has(id) ? 0 : 1)) throw new Error(`m${id} was delivered ${times} times`);
     }
     const left = this.#from.session.migrations.remaining + this.#to.store.state.delays.size;
-    if (left > 0) throw new Error(`${left} wait for ever`);
+    if (left > 0) throw new Error(`${left} remain pending permanently`);
   }
 }
 
@@ -101,7 +111,7 @@ test('despite leader changes and lost responses, each message is delivered once 
       await using to = await groupWith('g1', [later]);
       const model = new Model(from, to);
       for (const step of plan) await model.run(step);
-      for (const kind of ['bring', 'bring'] as const) await model.run({ kind });
+      for (const kind of ['migrate', 'migrate'] as const) await model.run({ kind });
       for (let turn = 0; turn < 3; turn++) await model.run({ kind: 'wait', ms: 10_000 });
       model.check();
     }),

@@ -4,7 +4,7 @@ import type { BrokerGroupRemains } from '../../../src/model/remains.ts';
 import type { Delivery } from '../../../src/store/api.ts';
 import { later, plain, receiveRequest, sendGroup, type World } from '../support.ts';
 import { delayedGroup, passTime } from '../delay/support.ts';
-import { carry, groupWith, movedAway, setMode } from './support.ts';
+import { migrate, groupWith, movedAway, setMode } from './support.ts';
 
 const remainsOf = (world: World): Promise<BrokerGroupRemains> =>
   world.value((reply) => world.session.remains.describe(reply));
@@ -46,11 +46,11 @@ test('a leaving group is finished only when its consumers and pending messages a
   await consume(from, 1);
   while (from.session.migrations.remaining > 0) {
     t.false(from.session.remains.isOver);
-    await carry(from, to);
+    await migrate(from, to);
   }
   t.true(from.session.remains.isOver);
   await setMode(from, 'open');
-  t.false(from.session.remains.isOver, 'it was taken back');
+  t.false(from.session.remains.isOver, 'it was reverted');
 });
 
 test('a topic remains while the group owns slices of it, is its home, or has moved it recently', async (t) => {

@@ -39,16 +39,16 @@ export async function parcelsOf(from: World, to = 'g1'): Promise<readonly Parcel
 
 /**
  * Delivers the messages in flight to the other broker group.
- * @param isHeard whether the responses arrive
+ * @param isConfirmed whether the responses arrive
  */
-export async function carry(from: World, to: World, isHeard = true): Promise<number> {
+export async function migrate(from: World, to: World, isConfirmed = true): Promise<number> {
   let count = 0;
   for (const parcel of await parcelsOf(from, to.store.groupName)) {
     const { request } = parcel;
     // The leader that gets them owns the bytes.
     const records = Buffer.from(request.records);
     await to.value((reply) => to.session.migrations.take({ ...request, records }, reply));
-    if (isHeard) await afterwards(from, from.session.migrations.end(parcel));
+    if (isConfirmed) await afterwards(from, from.session.migrations.end(parcel));
     count += request.count;
   }
   return count;

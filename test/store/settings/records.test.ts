@@ -144,7 +144,7 @@ test('concurrent changes to two parts of a user both apply, and a deletion remov
   for (const { table } of [a, b]) t.is(table.users.size, 0);
   decide(b, { kind: 'setUser', ...account, sealedSecret }, 0);
   takeOver(a.table, b.table);
-  t.deepEqual(a.table.users.get('alice')?.rules, [], 'rules of an earlier life stay away');
+  t.deepEqual(a.table.users.get('alice')?.rules, [], 'rules of an earlier incarnation are not restored');
 });
 
 test('among unversioned values, the one with fewer permissions wins', (t) => {
@@ -181,7 +181,7 @@ test('the newest change to consumer group settings wins, including a deletion', 
   const settings = { ...defaultGroupSettings, maxAttempts: 3 };
   const at = (ms: number) => ({ stamp: { ms, brokerGroup: 'g0' } });
   a.apply({ kind: 'set', group: 'billing', settings, ...at(10) });
-  t.deepEqual(a.apply({ kind: 'delete', group: 'billing', ...at(9) }), [], 'came late');
+  t.deepEqual(a.apply({ kind: 'delete', group: 'billing', ...at(9) }), [], 'arrived late');
   t.deepEqual(a.settings('billing'), settings);
   t.deepEqual(b.apply({ kind: 'delete', group: 'billing', ...at(11) }), ['billing']);
   for (const record of b.records.differing(partOf('billing'), a.records.sums)) a.apply(changeOf(record));

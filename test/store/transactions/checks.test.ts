@@ -45,7 +45,7 @@ test('a check counts once a gateway reports it, and is due again after the inter
   await note(world, first);
   await note(world, first);
   const slot = world.store.state.transactions.messages.find(idHashOf('m'), 0);
-  t.is(world.store.state.transactions.checksAt(slot), 1, 'a repeat does not count');
+  t.is(world.store.state.transactions.checksAt(slot), 1, 'a retry does not count');
   world.nowMs += 29_999;
   t.deepEqual(await checksOf(world), []);
   world.nowMs += 1;
@@ -103,9 +103,9 @@ test('a parked poll gets a check when it is due, and a cancelled poll returns at
   await using world = await transactionWorld();
   await sendHalf(world, 'm');
   const request = { topics: [payments.name], pollMs: 20_000 };
-  const answers: unknown[] = [];
-  world.session.checks.poll(request, (outcome) => answers.push(outcome))();
-  t.deepEqual(answers, [{ kind: 'done', value: [] }]);
+  const responses: unknown[] = [];
+  world.session.checks.poll(request, (outcome) => responses.push(outcome))();
+  t.deepEqual(responses, [{ kind: 'done', value: [] }]);
   const poll = world.issue<readonly { record: Buffer }[]>((reply) =>
     world.session.checks.poll(request, reply),
   );
@@ -140,13 +140,13 @@ test('topics take turns, and each response is bounded', async (t) => {
         world.session.checks.poll({ topics: [payments.name, 'refunds'], pollMs: 0 }, reply),
       ),
     );
-  const answers = [await poll(), await poll(), await poll()];
+  const responses = [await poll(), await poll(), await poll()];
   t.deepEqual(
-    answers.map((ids) => ids.length),
+    responses.map((ids) => ids.length),
     [32, 32, 7],
   );
-  t.true(answers[1]?.includes('r'), 'not behind all of the other topic');
-  t.is(new Set(answers.flat()).size, 71);
+  t.true(responses[1]?.includes('r'), 'not behind all of the other topic');
+  t.is(new Set(responses.flat()).size, 71);
 });
 
 test('a transaction that has ended or is about to end is not checked', async (t) => {
@@ -183,7 +183,11 @@ test('the check count survives leader changes and restarts', async (t) => {
   await note(world, [first]);
   await world.store.checkpoint(world.log.last);
   world.elect();
-  t.deepEqual(idsOf(await checksOf(world)), ['n'], 'the new leader checks what was not told');
+  t.deepEqual(
+    idsOf(await checksOf(world)),
+    ['n'],
+    'the new leader checks transactions with no reported outcome',
+  );
   world.nowMs += 30_000;
   const found = await checksOf(world);
   const counts = found.map(({ record, checks }) => [messageView.messageId(record, 0), checks] as const);
@@ -201,7 +205,7 @@ test('the check count survives leader changes and restarts', async (t) => {
 });
 
 /** Runs `times` checks that the producer does not answer. */
-async function checkInVain(world: World, times: number): Promise<void> {
+async function leaveChecksUnresolved(world: World, times: number): Promise<void> {
   for (let i = 0; i < times; i++) {
     await note(world, await checksOf(world));
     await passTime(world, 30_000);
@@ -214,9 +218,9 @@ test('after 15 checks a transaction expires: it is rolled back, and kept with it
   world.session.onExpired = (event) => expired.push(event);
   await sendHalf(world, 'm');
   await passTime(world, 6000);
-  await checkInVain(world, 14);
+  await leaveChecksUnresolved(world, 14);
   t.is(world.store.state.transactions.messages.size, 1);
-  await checkInVain(world, 1);
+  await leaveChecksUnresolved(world, 1);
   await passTime(world, 50);
   t.is(world.store.state.transactions.messages.size, 0);
   t.deepEqual(visible(world), []);
@@ -303,7 +307,7 @@ test('the topic for expired messages must be NORMAL or absent', async (t) => {
   await using world = await transactionWorld();
   const kept = { ...payments, name: '%EXPIRED%payments' };
   const create = (type: 'TRANSACTION' | 'DELAY' | 'NORMAL'): Promise<unknown> =>
-    world.ask((reply) => world.session.topics.create({ ...kept, type }, reply));
+    world.request((reply) => world.session.topics.create({ ...kept, type }, reply));
   for (const type of ['TRANSACTION', 'DELAY'] as const)
     t.like(await create(type), { kind: 'refused', code: 'INVALID_ARGUMENT' });
   t.like(await create('NORMAL'), { kind: 'done' });

@@ -44,14 +44,14 @@ class Model {
   readonly world: World;
   readonly stored = new Set<number>();
   /** Maps each transaction to the outcome that was reported to a client. */
-  readonly told = new Map<number, Resolution>();
+  readonly reported = new Map<number, Resolution>();
   /** Transactions for which a commit was requested, so that the message may be visible. */
   readonly mayCommit = new Set<number>();
   /** Checks that a gateway has. */
   readonly checks: TransactionCheck[] = [];
   readonly notes = new Map<string, number>();
   requests = 0;
-  answers = 0;
+  responses = 0;
 
   constructor(world: World) {
     this.world = world;
@@ -90,7 +90,7 @@ class Model {
     this.requests += 1;
     const specs = ids.map((id) => ({ id: `m${id}`, topic: payments.name, type: 4 }));
     this.world.session.sends.send(sendGroup(...specs), (outcome) => {
-      this.answers += 1;
+      this.responses += 1;
       if (outcome.kind === 'done') for (const id of ids) this.stored.add(id);
     });
   }
@@ -100,17 +100,17 @@ class Model {
     if (resolution === 'commit') this.mayCommit.add(id);
     const request = { topic: payments.name, idHash: idHashOf(`m${id}`), resolution };
     this.world.session.transactions.end(request, (outcome) => {
-      this.answers += 1;
+      this.responses += 1;
       if (outcome.kind !== 'done') return;
-      if ((this.told.get(id) ?? resolution) !== resolution) throw new Error(`m${id} ended both ways`);
-      this.told.set(id, resolution);
+      if ((this.reported.get(id) ?? resolution) !== resolution) throw new Error(`m${id} ended both ways`);
+      this.reported.set(id, resolution);
     });
   }
 
   #poll(): void {
     this.requests += 1;
     this.world.session.checks.poll({ topics: [payments.name], pollMs: 0 }, (outcome) => {
-      this.answers += 1;
+      this.responses += 1;
       if (outcome.kind === 'done') this.checks.push(...outcome.value);
     });
   }
@@ -124,7 +124,7 @@ class Model {
     });
     for (const times of [1, 2]) {
       this.requests += times === 1 ? 2 : 0;
-      this.world.session.checks.note(entries, () => (this.answers += 1));
+      this.world.session.checks.note(entries, () => (this.responses += 1));
     }
   }
 
@@ -133,9 +133,10 @@ class Model {
     const batch = log.batches[Math.floor(log.batches.length / 2)];
     if (batch === undefined) return;
     this.requests += 1;
-    session.storePendingAgain(batch.offset, (carried) => {
-      this.answers += 1;
-      if (carried) session.advanceFloor({ index: batch.index - 1, position: batch.offset }, () => undefined);
+    session.storePendingAgain(batch.offset, (rewritten) => {
+      this.responses += 1;
+      if (rewritten)
+        session.advanceFloor({ index: batch.index - 1, position: batch.offset }, () => undefined);
     });
   }
 
@@ -144,19 +145,21 @@ class Model {
     const { transactions } = this.world.store.state;
     for (const id of this.stored) {
       const slot = transactions.messages.find(idHashOf(`m${id}`), 0);
-      const told = [...this.notes.keys()].filter((key) => key.startsWith(`m${id} `)).length;
-      if (slot >= 0 && transactions.checksAt(slot) > told) throw new Error(`m${id} counts too many checks`);
+      const reported = [...this.notes.keys()].filter((key) => key.startsWith(`m${id} `)).length;
+      if (slot >= 0 && transactions.checksAt(slot) > reported)
+        throw new Error(`m${id} counts too many checks`);
     }
   }
 
-  #checkFate(id: number, seen: ReadonlyMap<string, number>): void {
+  #checkOutcome(id: number, seen: ReadonlyMap<string, number>): void {
     const committed = seen.has(`${payments.name} m${id}`);
     const expired = seen.has(`%EXPIRED%${payments.name} m${id}`);
-    const told = this.told.get(id);
+    const reported = this.reported.get(id);
     if (committed && expired) throw new Error(`m${id} is committed and expired`);
-    if (told !== undefined && committed !== (told === 'commit')) throw new Error(`m${id} is not ${told}`);
-    if (committed && !this.mayCommit.has(id)) throw new Error(`m${id} is seen, but nobody committed it`);
-    if (expired && told === 'commit') throw new Error(`m${id} is expired, but was committed`);
+    if (reported !== undefined && committed !== (reported === 'commit'))
+      throw new Error(`m${id} is not ${reported}`);
+    if (committed && !this.mayCommit.has(id)) throw new Error(`m${id} is seen, but was never committed`);
+    if (expired && reported === 'commit') throw new Error(`m${id} is expired, but was committed`);
   }
 
   /** Runs the final check: every transaction that was never ended has expired. */
@@ -166,12 +169,13 @@ class Model {
       if (seen.has(`${topic} ${id}`)) throw new Error(`${id} is in ${topic} twice`);
       seen.set(`${topic} ${id}`, 1);
     }
-    for (const id of this.stored) this.#checkFate(id, seen);
-    if (this.requests !== this.answers) throw new Error(`${this.requests} / ${this.answers} answers`);
+    for (const id of this.stored) this.#checkOutcome(id, seen);
+    if (this.requests !== this.responses) throw new Error(`${this.requests} / ${this.responses} responses`);
     const { transactions, floor } = this.world.store.state;
-    if (transactions.messages.size > 0) throw new Error(`${transactions.messages.size} are open for ever`);
+    if (transactions.messages.size > 0)
+      throw new Error(`${transactions.messages.size} remain open permanently`);
     if (transactions.messages.below(floor.position).length > 0)
-      throw new Error('the floor passed what is open');
+      throw new Error('the floor passed an open transaction');
   }
 }
 
@@ -203,12 +207,13 @@ test('every transaction ends exactly once, as reported to clients, across failov
 async function sameByReplay(world: World): Promise<void> {
   await using other = await World.open();
   for (const batch of world.log.batches.slice(other.store.appliedIndex)) other.store.apply(batch);
-  if (other.store.state.dump() !== world.store.state.dump()) throw new Error('a replay makes another state');
+  if (other.store.state.dump() !== world.store.state.dump())
+    throw new Error('a replay produces a different state');
 }
 
 /** Checks that a restart from the newest checkpoint produces the same state. */
 async function sameByRestart(world: World): Promise<void> {
   const live = world.store.state.dump();
   await using restarted = await world.reopened();
-  if (restarted.state.dump() !== live) throw new Error('a restart makes another state');
+  if (restarted.state.dump() !== live) throw new Error('a restart produces a different state');
 }

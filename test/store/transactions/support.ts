@@ -30,7 +30,7 @@ export function idHashOf(id: string): Buffer {
 
 export function end(world: World, id: string, resolution: Resolution): Promise<Outcome<null>> {
   const request = { topic: payments.name, idHash: idHashOf(id), resolution };
-  return world.ask((reply) => world.session.transactions.end(request, reply));
+  return world.request((reply) => world.session.transactions.end(request, reply));
 }
 
 /** What a gateway with a producer of `payments` gets now. */

@@ -94,7 +94,7 @@ test('a transaction that never began, or that left the dedup window, cannot be e
   t.deepEqual((await end(world, 'a', 'commit')) as unknown, nothing);
   t.deepEqual(await end(world, 'b', 'commit'), ok);
   const gone = { topic: 'nowhere', idHash: idHashOf('a'), resolution: 'commit' } as const;
-  t.like(await world.ask((reply) => world.session.transactions.end(gone, reply)), {
+  t.like(await world.request((reply) => world.session.transactions.end(gone, reply)), {
     code: 'TOPIC_NOT_FOUND',
   });
 });
@@ -102,14 +102,14 @@ test('a transaction that never began, or that left the dedup window, cannot be e
 test('for a concurrent commit and rollback, the first in the log wins and both get the outcome', async (t) => {
   await using world = await transactionWorld();
   await sendHalf(world, 'm');
-  const ask = (resolution: 'commit' | 'rollback'): { outcomes: unknown[] } =>
+  const resolveAs = (resolution: 'commit' | 'rollback'): { outcomes: unknown[] } =>
     world.issue((reply) =>
       world.session.transactions.end({ topic: payments.name, idHash: idHashOf('m'), resolution }, reply),
     );
-  const answers = (['commit', 'rollback', 'commit'] as const).map(ask);
+  const responses = (['commit', 'rollback', 'commit'] as const).map(resolveAs);
   await world.settle();
   t.deepEqual(
-    answers.map(({ outcomes }) => outcomes),
+    responses.map(({ outcomes }) => outcomes),
     [[ok], [invalid('the transaction was committed')], [ok]],
   );
   t.deepEqual(visible(world), ['m']);
@@ -166,20 +166,22 @@ test('a retried send is one transaction: while it is open, and after commit or r
   await sendHalf(world, 'r');
   await end(world, 'r', 'rollback');
   t.deepEqual(await sendHalf(world, 'r'), open);
-  t.is(world.store.state.transactions.messages.size, 0, 'nothing begins anew');
+  t.is(world.store.state.transactions.messages.size, 0, 'nothing restarts');
 });
 
 test('open transactions are bounded, whole requests only', async (t) => {
   await using world = await transactionWorld({ maxOpenTransactions: 2 });
   await sendHalf(world, 'a');
   const two = sendGroup(...['b', 'c'].map((id) => ({ id, topic: payments.name, type: 4 })));
-  t.like(await world.ask((reply) => world.session.sends.send(two, reply)), {
+  t.like(await world.request((reply) => world.session.sends.send(two, reply)), {
     kind: 'refused',
     code: 'OVERLOADED',
     message: 'the broker group has reached its maximum of 2 open transactions',
   });
   await sendHalf(world, 'b');
-  t.like(await world.ask((reply) => world.session.sends.send(halfGroup('c'), reply)), { code: 'OVERLOADED' });
+  t.like(await world.request((reply) => world.session.sends.send(halfGroup('c'), reply)), {
+    code: 'OVERLOADED',
+  });
   await end(world, 'a', 'rollback');
   await sendHalf(world, 'c');
   t.is(world.store.state.transactions.messages.size, 2);
@@ -193,11 +195,11 @@ test('an open transaction is rewritten to the end of the log before its segment 
   const below = (logged(world, recordKind.half)[1]?.position ?? 0) + 1;
   const floor = { index: 3, position: below };
   await world.value((reply) => world.session.advanceFloor(floor, reply));
-  t.is(world.store.state.floor.position, 0, 'no leader can make the floor pass what is open');
-  const answers: boolean[] = [];
-  world.session.storePendingAgain(below, (done) => answers.push(done));
+  t.is(world.store.state.floor.position, 0, 'no leader can advance the floor past an open transaction');
+  const responses: boolean[] = [];
+  world.session.storePendingAgain(below, (done) => responses.push(done));
   await world.settle();
-  t.deepEqual(answers, [true]);
+  t.deepEqual(responses, [true]);
   await world.value((reply) => world.session.advanceFloor(floor, reply));
   t.is(world.store.state.floor.position, below);
   const slot = world.store.state.transactions.messages.find(idHashOf('a'), 0);
@@ -239,7 +241,7 @@ test('the deletion of a topic ends its transactions', async (t) => {
 test('a topic whose expired transactions could not be kept is refused', async (t) => {
   await using world = await transactionWorld();
   const create = (length: number): Promise<{ kind: string }> =>
-    world.ask((reply) => world.session.topics.create({ ...payments, name: 'x'.repeat(length) }, reply));
+    world.request((reply) => world.session.topics.create({ ...payments, name: 'x'.repeat(length) }, reply));
   t.is((await create(242)).kind, 'done');
   t.like(await create(243), { kind: 'refused', code: 'INVALID_ARGUMENT' });
 });

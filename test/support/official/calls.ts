@@ -85,7 +85,7 @@ export type OfficialRequest = {
 }[OfficialCall];
 
 /** The outcome of a call. `fault` contains the names and messages of the client's exception and all of its causes. */
-export type OfficialAnswer<K extends OfficialCall> =
+export type OfficialResponse<K extends OfficialCall> =
   | { readonly kind: 'result'; readonly id: number; readonly value: OfficialCalls[K][1] }
   | { readonly kind: 'fault'; readonly id: number; readonly fault: string };
 
@@ -96,4 +96,4 @@ export interface Consumed {
   readonly seen: Seen;
 }
 
-export type OfficialReport = OfficialAnswer<OfficialCall> | Consumed;
+export type OfficialReport = OfficialResponse<OfficialCall> | Consumed;

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import { soon } from '../wait.ts';
 import type {
-  OfficialAnswer,
+  OfficialResponse,
   Consumed,
   OfficialCall,
   OfficialCalls,
@@ -96,8 +96,8 @@ class Official {
     this.#calls += 1;
     const id = this.#calls;
     const listening = new AbortController();
-    const answer = new Promise<OfficialCalls[K][1]>((resolve, reject) => {
-      const onMessage = (report: OfficialAnswer<K> | Consumed): void => {
+    const response = new Promise<OfficialCalls[K][1]>((resolve, reject) => {
+      const onMessage = (report: OfficialResponse<K> | Consumed): void => {
         if (report.kind === 'consumed' || report.id !== id) return;
         if (report.kind === 'result') resolve(report.value);
         else reject(new Error(report.fault));
@@ -109,7 +109,7 @@ class Official {
       });
     });
     this.#child.send({ id, call, args });
-    return soon(answer, responseMs, `${call} of the official client`).finally(() => listening.abort());
+    return soon(response, responseMs, `${call} of the official client`).finally(() => listening.abort());
   }
 
   stop(): void {

@@ -15,7 +15,7 @@ import type {
   Seen,
   OfficialSubscription,
 } from './calls.ts';
-import { quiet, tellParent } from './program.ts';
+import { quiet, notifyParent } from './program.ts';
 
 interface Client {
   startup(): Promise<void>;
@@ -27,7 +27,7 @@ const clients: Client[] = [];
 /** The received messages, indexed by token. */
 const views: MessageView[] = [];
 
-const report = (message: OfficialReport): void => tellParent(message);
+const report = (message: OfficialReport): void => notifyParent(message);
 
 async function started(client: Client): Promise<number> {
   const number = clients.push(client) - 1;

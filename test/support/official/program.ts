@@ -7,7 +7,7 @@ const ignore = (): void => undefined;
 /** A logger for the official client that prints nothing. */
 export const quiet = { info: ignore, warn: ignore, error: ignore, debug: ignore, close: ignore };
 
-export function tellParent(message: object): void {
+export function notifyParent(message: object): void {
   process.send?.(message);
 }
 

@@ -99,7 +99,7 @@ fn expect(messages: &[MessageView], expected: impl IntoIterator<Item = usize>) -
     let expected = Vec::from_iter(expected);
     let mut numbers = messages.iter().map(number).collect::<Result<Vec<_>>>()?;
     numbers.sort();
-    ensure!(numbers == expected, "{numbers:?} came, not {expected:?}");
+    ensure!(numbers == expected, "{numbers:?} arrived, not {expected:?}");
     Ok(())
 }
 
@@ -190,7 +190,7 @@ async fn delay(cluster: Cluster) -> Result<()> {
     let late = UNIX_EPOCH.elapsed()?.as_secs_f64() - due as f64;
     ensure!(
         (0.0..5.0).contains(&late),
-        "came {late:.3} s after its time"
+        "arrived {late:.3} s after its time"
     );
     expect(&messages, [0])
 }
@@ -236,8 +236,8 @@ async fn push(cluster: Cluster) -> Result<()> {
             }
             subscription.consumer.ack(&message).await?;
             let expected = if n == 50 { 2 } else { 1 };
-            ensure!(attempt == expected, "{n} came with attempt {attempt}");
-            ensure!(consumed.insert(n), "{n} came again");
+            ensure!(attempt == expected, "{n} arrived with attempt {attempt}");
+            ensure!(consumed.insert(n), "{n} was redelivered");
         }
     }
     Ok(())

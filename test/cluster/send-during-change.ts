@@ -26,7 +26,7 @@ export async function stored(flotilla: Flotilla): Promise<Stored> {
  * Sends to `clicks` with the unmodified client during a change and for one second afterwards. No send may fail, and each message
  * must be stored once. Returns the stored messages.
  */
-export async function sendMeanwhile(
+export async function sendDuringChange(
   t: ExecutionContext,
   { cluster, flotilla }: { readonly cluster: LocalCluster; readonly flotilla: Flotilla },
   change: () => Promise<unknown>,
