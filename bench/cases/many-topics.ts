@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BenchCase } from '../support/case.ts';
-import { FakeFleet, type FleetSize } from '../support/crowd.ts';
+import { FakeFleet, type FleetSize } from '../support/fake-fleet.ts';
 import { processTraffic, processUse } from '../support/proc.ts';
 import type { CaseResult, Numbers } from '../support/result.ts';
 

@@ -3,7 +3,7 @@ import { getOrInsert } from '../history/get-or-insert.ts';
 import { familyNamed, type Family } from '../history/families.ts';
 import { HistoryError, type EventResult, type HistoryEvent } from '../history/events.ts';
 import { Consumption, type Receipt } from './consumption.ts';
-import { separateLateDuplicates } from './late-repeats.ts';
+import { separateLateDuplicates } from './late-duplicates.ts';
 import { outagesOf, type Outage } from './outages.ts';
 import { ReplicaLog, type Position } from './replica-log.ts';
 import { sendOf, type SendOp } from './send-op.ts';

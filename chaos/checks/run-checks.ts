@@ -20,7 +20,7 @@ import { unknownResolution } from './c17-unknown-resolution.ts';
 import { availability } from './c18-availability.ts';
 import { replicaIdentity } from './c19-replica-identity.ts';
 import { dedupWindow } from './c20-dedup-window.ts';
-import { explainedRedeliveries } from './c21-explained-repeats.ts';
+import { explainedRedeliveries } from './c21-explained-redeliveries.ts';
 import { messageGroupOrder } from './c22-message-group-order.ts';
 import { withdrawn } from './c23-withdrawn.ts';
 import { dueOnce } from './c24-due-once.ts';

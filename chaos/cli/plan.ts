@@ -5,7 +5,7 @@ import type { Profile } from '../live/profile.ts';
 import { profiles } from '../live/profiles.ts';
 import type { Round } from '../live/round.ts';
 import { faultRound } from '../live/rounds/fault-round.ts';
-import type { VictimRole } from '../live/rounds/strike.ts';
+import type { VictimRole } from '../live/rounds/inject-and-heal.ts';
 import type { GroupSize, RunFlags } from './options.ts';
 
 const targets: readonly VictimRole[] = ['leader', 'follower', 'anyone'];

@@ -9,7 +9,7 @@ import type { Profile } from '../live/profile.ts';
 import { RunView } from '../live/view/run-view.ts';
 import type { WorkloadKind } from '../live/workloads/workload.ts';
 import { workloads } from '../live/workloads/workloads.ts';
-import { executeRun, exitCodes } from './conduct.ts';
+import { executeRun, exitCodes } from './execute-run.ts';
 import { onInterrupt } from './interrupt.ts';
 import { argumentsOf, type GroupSize, type RunFlags } from './options.ts';
 import { otherBuildFault, otherProgramOf } from './other-build.ts';

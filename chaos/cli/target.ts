@@ -8,7 +8,7 @@ import { survey, type Survey } from '../live/deployment/foreign/survey.ts';
 import { readTargetFile, type TargetFile } from '../live/deployment/foreign/target-file.ts';
 import type { Profile } from '../live/profile.ts';
 import { RunView } from '../live/view/run-view.ts';
-import { executeRun, exitCodes } from './conduct.ts';
+import { executeRun, exitCodes } from './execute-run.ts';
 import { onInterrupt } from './interrupt.ts';
 import type { RunFlags } from './options.ts';
 import { outDirOf } from './out-dir.ts';

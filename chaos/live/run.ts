@@ -10,7 +10,7 @@ import type { HistoryEvent, RunPhase } from '../history/events.ts';
 import { RunRandom } from '../history/random.ts';
 import { readHistory } from '../history/reader.ts';
 import { HistoryRecorder } from '../history/recorder.ts';
-import type { RunSettings, ReportContent } from '../report/story.ts';
+import type { RunSettings, ReportContent } from '../report/report-content.ts';
 import { writeReports } from '../report/write.ts';
 import { waitForConvergence, waitForReplication } from './watch/convergence.ts';
 import { FaultLog, Schedule } from './rounds/schedule.ts';

@@ -2,7 +2,7 @@ import { count } from '../../src/cli/shared/table.ts';
 import { isVacuous, type HistoryCheckResult } from '../checks/check.ts';
 import { escapeXml } from './escape.ts';
 import type { FaultSummary } from './impact.ts';
-import type { ReportContent } from './story.ts';
+import type { ReportContent } from './report-content.ts';
 
 const reasonsShown = 20;
 

@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { htmlOf } from './html/page.ts';
 import { junitOf } from './junit.ts';
-import { reportContentOf, type JudgedRun, type ReportContent } from './story.ts';
+import { reportContentOf, type JudgedRun, type ReportContent } from './report-content.ts';
 
 /** Writes `report.html` and `junit.xml` to `dir`. Returns their content and the path of the HTML file. */
 export async function writeReports(

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createSecureServer } from 'node:http2';
 import test from 'ava';
 import { credentials } from '@grpc/grpc-js';
-import { CuttableProxy } from '../../chaos/client/line.ts';
+import { CuttableProxy } from '../../chaos/client/cuttable-proxy.ts';
 import { MessageStamp, type MessageTraits } from '../../chaos/client/messages.ts';
 import {
   ackRequest,

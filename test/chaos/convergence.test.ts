@@ -2,7 +2,7 @@ import test from 'ava';
 import { allEnded } from '../../chaos/host/wait.ts';
 import { waitForReplication, waitUntilHealthy } from '../../chaos/live/watch/convergence.ts';
 import type { Replicas } from '../../chaos/live/watch/leadership.ts';
-import { healthyStatus } from './support/fake-scene.ts';
+import { healthyStatus } from './support/fake-round-context.ts';
 import type { BrokerStatus } from '../../src/model/brokers.ts';
 
 /** The second of two replicas reports these values in order, and then repeats the last one. */

@@ -2,7 +2,7 @@ import test from 'ava';
 import { factsOf } from '../../chaos/checks/facts.ts';
 import { checks, judgeFacts } from '../../chaos/checks/run-checks.ts';
 import { junitOf } from '../../chaos/report/junit.ts';
-import { reportContentOf } from '../../chaos/report/story.ts';
+import { reportContentOf } from '../../chaos/report/report-content.ts';
 import { nodes, type HistoryBuilder } from './support/builder.ts';
 import { limits, start } from './support/cases.ts';
 

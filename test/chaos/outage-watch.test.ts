@@ -3,7 +3,7 @@ import test from 'ava';
 import type { HistoryWriter } from '../../chaos/history/recorder.ts';
 import { OutageWatch } from '../../chaos/live/watch/outage-watch.ts';
 import type { BrokerStatus } from '../../src/model/brokers.ts';
-import { healthyStatus } from './support/fake-scene.ts';
+import { healthyStatus } from './support/fake-round-context.ts';
 
 /** Counts the recorded outages. Each poll gets the next status, and the second poll takes longer than a noteworthy outage. */
 async function outagesWith(responses: readonly (BrokerStatus | undefined)[]): Promise<number> {

@@ -5,7 +5,11 @@ import type { HistoryEvent } from '../../chaos/history/events.ts';
 import { faultNeeds } from '../../chaos/host/catalog.ts';
 import { quantile } from '../../chaos/report/impact.ts';
 import { htmlOf } from '../../chaos/report/html/page.ts';
-import { reportContentOf, type ReportContent, type HistoryAnalysis } from '../../chaos/report/story.ts';
+import {
+  reportContentOf,
+  type ReportContent,
+  type HistoryAnalysis,
+} from '../../chaos/report/report-content.ts';
 import { nodes, type HistoryBuilder } from './support/builder.ts';
 import { limits, start } from './support/cases.ts';
 import { LongRun, type MadeFault } from './support/long-run.ts';

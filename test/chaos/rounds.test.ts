@@ -3,10 +3,10 @@ import { HostError } from '../../chaos/host/exec.ts';
 import { underKills } from '../../chaos/live/rounds/drain-group.ts';
 import { waitFor } from '../../chaos/host/wait.ts';
 import { faultRound, overlapping } from '../../chaos/live/rounds/fault-round.ts';
-import { replaceLeader, injectAndHeal } from '../../chaos/live/rounds/strike.ts';
+import { replaceLeader, injectAndHeal } from '../../chaos/live/rounds/inject-and-heal.ts';
 import { FailoverMeter } from '../../chaos/live/watch/failover.ts';
 import { RunLedger } from '../../chaos/live/watch/ledger.ts';
-import { fakeRoundContext, notedFault } from './support/fake-scene.ts';
+import { fakeRoundContext, notedFault } from './support/fake-round-context.ts';
 
 const noEffect = async (): Promise<{ effective: boolean; evidence: string }> => ({
   effective: false,

@@ -1,7 +1,7 @@
 import type { FaultName } from '../catalog.ts';
 import type { FaultEffect, Fault } from '../fault.ts';
 import type { HostNetwork } from './host-network.ts';
-import { probeLink } from './knock.ts';
+import { probeLink } from './probe-link.ts';
 import type { Link } from './links.ts';
 import type { LinkCounts, LinkSettings, PacketRelay } from './packet-relay.ts';
 

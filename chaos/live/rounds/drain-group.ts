@@ -9,7 +9,7 @@ import { seconds } from '../../report/format.ts';
 import { adminOf, beginFault, recoveryMs, settleMs, type Round, type RoundContext } from '../round.ts';
 import { waitForLeader } from '../watch/leadership.ts';
 import { killOneLeader } from './kill-leader.ts';
-import { awaitRecovery } from './strike.ts';
+import { awaitRecovery } from './inject-and-heal.ts';
 
 /** Timeout for a topic move, including the 60-second cooldown after its previous move. */
 export const moveMs = askFormerMs + recoveryMs;

@@ -8,7 +8,7 @@ import {
   injectAndHeal,
   type DurationRange,
   type VictimRole,
-} from './strike.ts';
+} from './inject-and-heal.ts';
 
 export interface FaultRoundOptions {
   /** @default anyone; a follower for `stale-copy` */

@@ -10,7 +10,7 @@ import { adminOf, beginFault, recoveryMs, settleMs, type Round } from '../round.
 import { waitForLeader } from '../watch/leadership.ts';
 import { moveMs, setMode, underKills } from './drain-group.ts';
 import { movableSharedTopics } from './spread-topic.ts';
-import { awaitRecovery } from './strike.ts';
+import { awaitRecovery } from './inject-and-heal.ts';
 
 /** Maximum number of topics that are spread to the new broker group at once. Others may follow automatically. */
 const topicsMax = 4;

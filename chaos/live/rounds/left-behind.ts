@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Replicas } from '../watch/leadership.ts';
 import { beginFault, faultOn, recoveryMs, settleMs, type Round } from '../round.ts';
 import { waitFor } from '../../host/wait.ts';
-import { awaitRecovery, chooseTargets, replaceLeader } from './strike.ts';
+import { awaitRecovery, chooseTargets, replaceLeader } from './inject-and-heal.ts';
 
 const burstMs = 1_000;
 /** Retention waits for the consumer groups, which need this long to consume a burst. */

@@ -3,7 +3,7 @@ import type { FaultEffect, InjectedFault } from '../../host/fault.ts';
 import { waitForLeader } from '../watch/leadership.ts';
 import { beginFault, faultOn, recoveryMs, settleMs, type Round, type RoundContext } from '../round.ts';
 import { waitFor } from '../../host/wait.ts';
-import { awaitRecovery, chooseTargets, replaceLeader } from './strike.ts';
+import { awaitRecovery, chooseTargets, replaceLeader } from './inject-and-heal.ts';
 import type { BrokerStatus } from '../../../src/model/brokers.ts';
 
 const downMs = 3_000;

@@ -7,7 +7,7 @@ import { waitFor } from '../../host/wait.ts';
 import { adminOf, beginFault, settleMs, type Round, type RoundContext } from '../round.ts';
 import { waitForLeader } from '../watch/leadership.ts';
 import { moveMs } from './drain-group.ts';
-import { awaitRecovery, replaceLeader } from './strike.ts';
+import { awaitRecovery, replaceLeader } from './inject-and-heal.ts';
 
 /** Maximum delay between the command and the leader kill. */
 const killWithinMs = 300;

@@ -4,7 +4,7 @@ import { allEnded } from '../../host/wait.ts';
 import { failoverText } from '../watch/failover.ts';
 import { waitForLeader } from '../watch/leadership.ts';
 import { beginFault, faultOn, recoveryMs, settleMs, type Round } from '../round.ts';
-import type { DurationRange } from './strike.ts';
+import type { DurationRange } from './inject-and-heal.ts';
 
 const defaultDurations: DurationRange = [0, 1_000];
 const burstMs = 200;

@@ -3,7 +3,7 @@ import { isVacuous, type HistoryCheckResult } from '../../checks/check.ts';
 import { families } from '../../history/families.ts';
 import { plural, seconds } from '../../report/format.ts';
 import { quantile, type FaultSummary } from '../../report/impact.ts';
-import { electionsIn, type HistoryAnalysis } from '../../report/story.ts';
+import { electionsIn, type HistoryAnalysis } from '../../report/report-content.ts';
 import type { RunResult } from '../run.ts';
 
 const shownViolations = 3;

@@ -1,6 +1,6 @@
 import { escapeXml } from '../escape.ts';
 import { quantile } from '../impact.ts';
-import type { HistoryAnalysis } from '../story.ts';
+import type { HistoryAnalysis } from '../report-content.ts';
 import { left, timeGrid, TimeScale, width } from './scale.ts';
 
 const height = 130;

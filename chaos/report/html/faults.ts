@@ -3,7 +3,7 @@ import { escapeXml } from '../escape.ts';
 import { families, type Family } from '../../history/families.ts';
 import { plural, seconds } from '../format.ts';
 import { quantile, type FaultImpact, type FaultSummary, type Impact } from '../impact.ts';
-import type { HistoryAnalysis } from '../story.ts';
+import type { HistoryAnalysis } from '../report-content.ts';
 import { faultsShown } from './lanes.ts';
 
 /** Renders a summary by fault kind, and a list of all faults with their measured effects. */

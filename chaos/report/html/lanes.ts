@@ -2,7 +2,7 @@ import { escapeXml } from '../escape.ts';
 import { families } from '../../history/families.ts';
 import { seconds } from '../format.ts';
 import type { FaultImpact } from '../impact.ts';
-import type { HistoryAnalysis } from '../story.ts';
+import type { HistoryAnalysis } from '../report-content.ts';
 import { left, timeGrid, TimeScale, width } from './scale.ts';
 
 const rowHeight = 20;

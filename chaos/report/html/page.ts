@@ -2,7 +2,7 @@ import { count } from '../../../src/cli/shared/table.ts';
 import { isVacuous, type HistoryCheckResult } from '../../checks/check.ts';
 import { escapeXml } from '../escape.ts';
 import { plural, seconds } from '../format.ts';
-import { electionsIn, type ReportContent, type HistoryAnalysis } from '../story.ts';
+import { electionsIn, type ReportContent, type HistoryAnalysis } from '../report-content.ts';
 import { lineChart, stackedChart } from './charts.ts';
 import { faultTables } from './faults.ts';
 import { brokerColours, brokersOf, lanesOf } from './lanes.ts';

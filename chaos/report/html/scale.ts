@@ -1,5 +1,5 @@
 import { escapeXml } from '../escape.ts';
-import type { HistoryAnalysis } from '../story.ts';
+import type { HistoryAnalysis } from '../report-content.ts';
 
 /** The width of all time charts in viewBox units. They share one time axis. */
 export const width = 1130;

@@ -1,7 +1,7 @@
 import { count } from '../../../src/cli/shared/table.ts';
 import { escapeXml } from '../escape.ts';
 import type { ShownLine, ShownViolation } from '../excerpt.ts';
-import type { ReportContent } from '../story.ts';
+import type { ReportContent } from '../report-content.ts';
 
 /** Renders each violation with the surrounding history. */
 export function violationsOf({ analysis, results }: ReportContent): string {

@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { faultNeeds, needs } from '../../../chaos/host/catalog.ts';
 import { proofs } from '../../../chaos/host/proofs.ts';
 import { root } from '../../tidy/sources.ts';
-import { script } from './stand-in.ts';
+import { script } from './stub-process.ts';
 
 const reasons = z.record(z.string(), z.string());
 const report = z.object({ lacking: reasons, faults: reasons });

@@ -10,7 +10,7 @@ import { failFileSystem } from '../../../chaos/host/disk/read-only.ts';
 import { slowDisk } from '../../../chaos/host/disk/slow-disk.ts';
 import { trialWrite } from '../../../chaos/host/disk/trial-write.ts';
 import { HostError } from '../../../chaos/host/exec.ts';
-import { StubProcess, script } from './stand-in.ts';
+import { StubProcess, script } from './stub-process.ts';
 import { brokers, hostTest, injected, sharedHost } from './support.ts';
 
 const shared = sharedHost('tdisk');

@@ -6,9 +6,9 @@ import test from 'ava';
 import { ChaosHost } from '../../../chaos/host/chaos-host.ts';
 import { HostError } from '../../../chaos/host/exec.ts';
 import { HostLayout } from '../../../chaos/host/layout.ts';
-import { probeLink } from '../../../chaos/host/network/knock.ts';
+import { probeLink } from '../../../chaos/host/network/probe-link.ts';
 import { hasEnded, processState } from '../../../chaos/host/process/process-table.ts';
-import { StubProcess, script } from './stand-in.ts';
+import { StubProcess, script } from './stub-process.ts';
 import { hostTest } from './support.ts';
 
 const faults = ['isolate', 'power-cut'] as const;

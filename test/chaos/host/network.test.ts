@@ -2,12 +2,12 @@ import { clients } from '../../../chaos/host/layout.ts';
 import type { ChaosHost } from '../../../chaos/host/chaos-host.ts';
 import { limitBandwidth } from '../../../chaos/host/network/bandwidth.ts';
 import { flapping } from '../../../chaos/host/network/flapping.ts';
-import { probeLink } from '../../../chaos/host/network/knock.ts';
+import { probeLink } from '../../../chaos/host/network/probe-link.ts';
 import { dropLinks, halfOpen, losePackets, resetLinks } from '../../../chaos/host/network/link-rules.ts';
 import { cut, isolate, oneWay } from '../../../chaos/host/network/links.ts';
 import { waitFor } from '../../../chaos/host/wait.ts';
 import type { ExecutionContext } from 'ava';
-import { StubProcess, script } from './stand-in.ts';
+import { StubProcess, script } from './stub-process.ts';
 import { hostTest, injected, sharedHost } from './support.ts';
 
 const port = '7000';

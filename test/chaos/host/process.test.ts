@@ -9,7 +9,7 @@ import { limitMemory } from '../../../chaos/host/process/memory-limit.ts';
 import { changeBuild } from '../../../chaos/host/process/other-build.ts';
 import { pauseProcess } from '../../../chaos/host/process/pause.ts';
 import { waitFor } from '../../../chaos/host/wait.ts';
-import { StubProcess, script } from './stand-in.ts';
+import { StubProcess, script } from './stub-process.ts';
 import { hostTest, injected } from './support.ts';
 import { tempDir } from '../../support/temp-dir.ts';
 

@@ -1,6 +1,6 @@
 import type { ExecutionContext } from 'ava';
 import type { ChaosHost } from '../../../chaos/host/chaos-host.ts';
-import { probeLink } from '../../../chaos/host/network/knock.ts';
+import { probeLink } from '../../../chaos/host/network/probe-link.ts';
 import { cut } from '../../../chaos/host/network/links.ts';
 import { PacketRelay } from '../../../chaos/host/network/packet-relay.ts';
 import {
@@ -11,7 +11,7 @@ import {
   stallLinks,
 } from '../../../chaos/host/network/relay-faults.ts';
 import { waitFor } from '../../../chaos/host/wait.ts';
-import { StubProcess, script } from './stand-in.ts';
+import { StubProcess, script } from './stub-process.ts';
 import { hostTest, injected, sharedHost } from './support.ts';
 
 const port = '7000';

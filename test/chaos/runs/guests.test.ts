@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import test from 'ava';
-import { explainedRedeliveries } from '../../../chaos/checks/c21-explained-repeats.ts';
+import { explainedRedeliveries } from '../../../chaos/checks/c21-explained-redeliveries.ts';
 import { tailReachable } from '../../../chaos/checks/c14-tail-reachable.ts';
 import { Facts } from '../../../chaos/checks/facts.ts';
 import { MessagingClient } from '../../../chaos/client/messaging-client.ts';

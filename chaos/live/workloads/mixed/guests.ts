@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { splitAddress } from '../../../../src/net/address.ts';
-import { CuttableProxy } from '../../../client/line.ts';
+import { CuttableProxy } from '../../../client/cuttable-proxy.ts';
 import { MessagingClient } from '../../../client/messaging-client.ts';
 import type { RunRandom } from '../../../history/random.ts';
 import { consume } from '../common/consumer.ts';

@@ -4,7 +4,7 @@ import type { Profile } from '../live/profile.ts';
 import type { RunView } from '../live/view/run-view.ts';
 import { runProfile, type RunResult } from '../live/run.ts';
 import type { WorkloadKind } from '../live/workloads/workload.ts';
-import type { RunSettings } from '../report/story.ts';
+import type { RunSettings } from '../report/report-content.ts';
 import type { RunFlags } from './options.ts';
 
 /** The exit code for each verdict, as documented in docs/chaos.md. */
