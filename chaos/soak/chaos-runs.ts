@@ -2,7 +2,7 @@ import { randomInt } from 'node:crypto';
 import { mkdir, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { exitCodes } from '../cli/conduct.ts';
+import { exitCodes } from '../cli/execute-run.ts';
 import { argumentsOf } from '../cli/options.ts';
 import { plural } from '../report/format.ts';
 import { commandLine, type ChildResult, type ChildRunner } from './child.ts';
@@ -24,6 +24,8 @@ type Report = z.infer<typeof reportShape>;
 interface ChaosRunsOptions {
   readonly variants: readonly Variant[];
   readonly durationSeconds: number;
+  /** Messages per second. If undefined, each profile uses its own rate. */
+  readonly rate?: number | undefined;
   readonly sabotage: readonly string[];
   readonly outDir: string;
 }
@@ -50,7 +52,7 @@ export class ChaosRuns implements RunSource {
   }
 
   async next(announce: (label: string) => void): Promise<readonly Outcome[]> {
-    const { durationSeconds: duration, sabotage, outDir } = this.#options;
+    const { durationSeconds: duration, rate, sabotage, outDir } = this.#options;
     const variant = this.#nextVariant();
     const { profile, groups, without } = variant;
     const seed = randomSeed();
@@ -61,6 +63,7 @@ export class ChaosRuns implements RunSource {
       groups,
       duration,
       seed,
+      ...(rate === undefined ? {} : { rate }),
       ...(without.length === 0 ? {} : { without: without.join() }),
       ...(sabotage.length === 0 ? {} : { sabotage: sabotage.join() }),
     });

@@ -22,6 +22,7 @@ interface Flags {
   readonly profiles: readonly string[];
   readonly groups: readonly number[];
   readonly duration: number;
+  readonly rate?: number;
   readonly allowMissingFaults: boolean;
   readonly firstSeed?: number;
   readonly batch: number;
@@ -59,7 +60,7 @@ async function createOutDir(parent: string): Promise<string> {
 }
 
 async function main(flags: Flags): Promise<number> {
-  const { only, duration: durationSeconds, firstSeed = randomSeed(), batch, threads, sabotage } = flags;
+  const { only, duration: durationSeconds, rate, firstSeed = randomSeed(), batch, threads, sabotage } = flags;
   const variants = only === 'sim' ? [] : await variantsOf(flags, lackingNeeds);
   const outDir = await createOutDir(flags.out);
   const runner = new ChildRunner();
@@ -72,7 +73,7 @@ async function main(flags: Flags): Promise<number> {
   });
   const sources = [
     ...(only === 'chaos' ? [] : [new SimRuns(runner, { firstSeed, batch, threads, sabotage, outDir })]),
-    ...(only === 'sim' ? [] : [new ChaosRuns(runner, { variants, durationSeconds, sabotage, outDir })]),
+    ...(only === 'sim' ? [] : [new ChaosRuns(runner, { variants, durationSeconds, rate, sabotage, outDir })]),
   ];
   console.log(`output in ${outDir}`);
   const durationMs = flags.minutes * 60_000;
@@ -95,6 +96,7 @@ const program = new Command('soak')
   ])
   .option('--groups <counts>', 'numbers of broker groups, comma separated', listOf(positive), [1, 3])
   .option('--duration <seconds>', 'duration of each chaos run', positive, 240)
+  .option('--rate <n>', 'messages per second in chaos runs (default: set by the profile)', positive)
   .option('--allow-missing-faults', 'skip the faults that this machine cannot inject', false)
   .option('--first-seed <n>', 'first simulation seed (default: a random one)', natural)
   .option('--batch <n>', 'simulation seeds per process', positive, 100)

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { exitCodes } from '../cli/conduct.ts';
+import { exitCodes } from '../cli/execute-run.ts';
 import { commandLine, type ChildResult, type ChildRunner, type Invocation } from './child.ts';
 import type { Outcome, RunSource } from './outcome.ts';
 

@@ -1,5 +1,5 @@
 import { count } from '../../src/cli/shared/table.ts';
-import { exitCodes } from '../cli/conduct.ts';
+import { exitCodes } from '../cli/execute-run.ts';
 import type { Outcome, RunSource, Verdict } from './outcome.ts';
 
 const exitInterrupted = 130;

@@ -15,7 +15,7 @@ const { scripts } = z
 const testTimeoutMs = 900_000;
 /** The time is up after the first run. */
 const oneRun = 'npm run soak -- --minutes 0.00001';
-const shortChaos = '--only chaos --profiles kill-all --groups 1 --duration 1';
+const shortChaos = '--only chaos --profiles kill-all --groups 1 --duration 1 --rate 100';
 
 interface Started {
   readonly child: ChildProcess;
@@ -83,7 +83,11 @@ test.serial(
 
 for (const [name, flags, progress] of [
   ['simulation', '--only sim --first-seed 1 --batch 100000 --threads 1', /^/u],
-  ['chaos run', '--only chaos --profiles kill-all --groups 1 --duration 3600', /brokers are running/u],
+  [
+    'chaos run',
+    '--only chaos --profiles kill-all --groups 1 --duration 3600 --rate 100',
+    /brokers are running/u,
+  ],
 ] as const)
   test.serial(
     `Ctrl-C stops the ${name}, which does not count as passed, and prints the summary`,
