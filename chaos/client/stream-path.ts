@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { done, type Outcome } from '../../src/errors/outcome.ts';
 import { ProduceLink } from './produce-link.ts';
 import { plainDialer } from '../../src/net/dialer.ts';
@@ -40,11 +39,13 @@ async function endOf(
   sent: Promise<Outcome<SendResult>>,
   { count, timeoutMs }: { readonly count: number; readonly timeoutMs: number },
 ): Promise<SendEnd> {
-  const responded = new AbortController();
-  // This timer fires only if the broker is paused or down.
-  const late = sleep(timeoutMs + graceMs, undefined, { signal: responded.signal }).catch(() => undefined);
+  // This timer fires only if the broker is paused or down. An AbortSignal would create two errors with stack traces for each send.
+  let timer: NodeJS.Timeout | undefined;
+  const late = new Promise<undefined>((resolve) => {
+    timer = setTimeout(() => resolve(undefined), timeoutMs + graceMs);
+  });
   const outcome = await Promise.race([sent, late]);
-  responded.abort();
+  clearTimeout(timer);
   if (outcome === undefined) return { kind: 'unknown', reason: 'stream: the response timed out' };
   if (outcome.kind !== 'done') return { kind: outcome.kind, reason: `stream: ${outcome.message}` };
   const { queueIds: queues, queueOffsets: offsets } = outcome.value;
