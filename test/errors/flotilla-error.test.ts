@@ -6,7 +6,7 @@ test('the output of Node.js for an uncaught error names the next step and has no
   const shown = (error: Error): string => inspect(error, { customInspect: false });
   t.regex(
     shown(new FlotillaError('TOPIC_NOT_FOUND', 'no topic t')),
-    /^FlotillaError: no topic t\n[^]* \{\n +code: 'TOPIC_NOT_FOUND',\n +next: 'create it with [^']+'\n\}$/,
+    /^FlotillaError: no topic t\n[^]* \{\n +code: 'TOPIC_NOT_FOUND',\n +next: 'check the name with [^']+ create it with [^']+'\n\}$/,
   );
   t.regex(
     shown(new FlotillaError('OUTCOME_UNKNOWN', 'no answer', { messageId: 'm' })),

@@ -75,5 +75,8 @@ test('without a hook, only the first loss of each kind and code warns, and redel
     ],
   );
   t.like(warnings[0], { name: 'FlotillaWarning', code: 'TOPIC_NOT_FOUND' });
-  t.regex(String(Reflect.get(warnings[0] ?? {}, 'detail')), /^Next: create it.*\n.*"lost" hook/);
+  t.regex(
+    String(Reflect.get(warnings[0] ?? {}, 'detail')),
+    /^Next: check the name.*create it.*\n.*"lost" hook/,
+  );
 });
