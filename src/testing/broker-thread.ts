@@ -14,8 +14,8 @@ import { ShiftedClock } from './shifted-clock.ts';
 /** A request to start one broker. */
 export interface StartRequest {
   /**
-   * The port on which the broker reports that it has started, stopped or failed. Any message that the test's thread sends to this
-   * port stops the broker.
+   * The message port on which the broker reports that it has started, stopped or failed. The test's thread stops the broker by
+   * posting any message to this port.
    */
   readonly port: MessagePort;
   readonly shift: BigInt64Array;

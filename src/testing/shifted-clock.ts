@@ -1,13 +1,13 @@
 import { systemClock, type Clock, type Scheduled } from '../runtime/clock.ts';
 
 /**
- * A clock that runs ahead of the system clock by an amount that a test controls. A jump looks to the broker as if the machine had
- * been suspended, so timers keep their real duration.
+ * A clock that a test can move ahead of the system clock. To the broker, moving the clock looks like a suspend and resume of the
+ * machine: the wall time jumps, but pending timers still wait for their real duration.
  */
 export class ShiftedClock implements Clock {
   readonly #shift: BigInt64Array;
 
-  /** @param shift a one-element array in shared memory. The test's thread writes to it how many milliseconds this clock is ahead. */
+  /** @param shift a one-element array in shared memory, in which the test's thread stores this clock's lead in milliseconds */
   constructor(shift: BigInt64Array) {
     this.#shift = shift;
   }

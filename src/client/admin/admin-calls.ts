@@ -13,8 +13,8 @@ export interface AdminClientOptions {
   /** The client addresses of brokers or NameServers, which are tried in turn. */
   readonly addresses: readonly string[];
   /**
-   * How many entries at the end of `addresses` are fallbacks. A call divides its timeout among the regular addresses, and tries a
-   * fallback address only if time is left.
+   * The number of addresses at the end of `addresses` that are only fallbacks. A call divides its timeout among the other
+   * addresses, and tries a fallback address only if time is left.
    * @default 0
    */
   readonly fallbacks?: number;
@@ -31,8 +31,8 @@ export interface AdminClientOptions {
    */
   readonly persistent?: boolean;
   /**
-   * Called with the last error message if `persistent` is set and a call has failed at every address. It is called once per call,
-   * before the call starts its second round through the addresses.
+   * Reports that a call has failed at every address and is about to try all addresses again. `reason` is the last error message.
+   * This callback runs at most once per call, and only if `persistent` is set.
    */
   readonly onSilence?: (reason: string) => void;
 }
@@ -156,7 +156,7 @@ export class AdminCalls implements Disposable {
       for (let turn = 0; turn < length; turn += 1) {
         const remainingMs = deadlineMs - Date.now();
         if (round + turn > 0 && remainingMs < attemptMinMs) return;
-        // Divide the remaining time among this address and those that follow it in the round.
+        // Divide the remaining time equally among this address and the untried addresses of this round, not counting fallbacks.
         const untilMs = Date.now() + remainingMs / (1 + this.#givenAfter(first, turn));
         const isLast = round === roundsMax - 1 && turn === length - 1;
         yield { at: (first + turn) % length, untilMs, isLast };
@@ -165,7 +165,8 @@ export class AdminCalls implements Disposable {
   }
 
   /**
-   * Counts the addresses that the current round of attempts has yet to try, not including fallback addresses.
+   * Counts the addresses that are still untried in the current round, excluding fallback addresses. A round is one pass through
+   * all addresses.
    * @param first the index of the address at which the round started
    * @param turn the number of the current attempt within the round, starting at 0
    */
@@ -253,8 +254,8 @@ function recordRefusal(progress: Progress, refusal: Refusal): void {
 }
 
 /**
- * Returns whether the call should stop retrying after its latest refusal. If the response to an earlier attempt was lost, the
- * call also retries after temporary refusals, because a later response may reveal whether the change was made.
+ * Returns whether the call should give up after its latest refusal. A temporary refusal such as OVERLOADED normally ends the
+ * call. If an earlier response was lost, the call keeps retrying instead, to find out whether the server made the change.
  */
 function isFinal({ refusal: { code }, maybeDone }: Progress): boolean {
   if (code === 'UNREACHABLE' || code === 'NO_LEADER') return false;
@@ -265,9 +266,10 @@ function isFinal({ refusal: { code }, maybeDone }: Progress): boolean {
 }
 
 /**
- * Ends a call that a server has refused and that will not be retried. Normally throws the refusal. If the response to an earlier
- * attempt was lost, throws OUTCOME_UNKNOWN instead, unless the refusal proves that the earlier attempt made the change. In that
- * case, the call succeeds.
+ * Decides the result of a call whose last attempt was refused:
+ * - If no response was lost, throws the refusal.
+ * - If a response was lost and the refusal proves that the earlier attempt made the change, returns `retryContext.value`.
+ * - Otherwise throws OUTCOME_UNKNOWN.
  */
 function afterRefusal<Res>(
   retryContext: RetryContext<Res>,

@@ -123,7 +123,7 @@ export class AdminClient implements Disposable {
     return response.topics.map(topicFrom);
   }
 
-  /** Returns one broker group's message counts per topic. Fails with UNSUPPORTED if the leader supports only data format 1. */
+  /** Returns one broker group's message counts per topic. Fails with UNSUPPORTED if the leader is too old (data format 1). */
   async topicTotals(brokerGroup: string): Promise<readonly TopicTotal[]> {
     return (await this.#call<TopicTotalsResponse__Output>('TopicTotals', { brokerGroup })).topics;
   }
@@ -167,7 +167,7 @@ export class AdminClient implements Disposable {
     return (await this.#callParts<ListDeadLettersResponse__Output>('ListDeadLetters', {}, onMissing)).queues;
   }
 
-  /** Redrives one batch of dead letters. Never retried. Fails with OVERLOADED while consumers are receiving those dead letters. */
+  /** Redrives one batch of dead letters, without retries. Fails with OVERLOADED if a consumer is receiving the same dead letters. */
   async redrive(request: RedriveRequest & { readonly brokerGroup: string }): Promise<RedriveResult> {
     return this.#call<RedriveResponse__Output>('Redrive', request, { kind: 'never' });
   }
@@ -278,12 +278,15 @@ export class AdminClient implements Disposable {
     );
   }
 
-  /** Reports the data that a broker would keep in a recovery. The caller must create the client with only that broker's address. */
+  /** Previews `recoverGroup`, and reports which data the broker would keep. This client must have only that broker's address. */
   survivor(group: string, options: RecoverOptions = {}): Promise<Survivor> {
     return this.#recoverGroup({ group, dryRun: true, ...options }, { kind: 'read' });
   }
 
-  /** Makes the broker at this client's only address drop all other members of its broker group, permanently. Never retried. */
+  /**
+   * Makes a surviving broker the only member of its broker group, permanently. This client must have only that broker's address.
+   * The call is never retried.
+   */
   recoverGroup(group: string, options: RecoverOptions = {}): Promise<Survivor> {
     return this.#recoverGroup({ group, dryRun: false, ...options }, { kind: 'never' });
   }
@@ -320,7 +323,7 @@ export class AdminClient implements Disposable {
     await this.#call<object>('DeleteRule', { user, rule }, change);
   }
 
-  /** Reads a queue from `offset` onward, on whichever replica responds. Returns an empty array at the end of the queue. */
+  /** Reads a queue from `offset` onward. A follower may serve the read. Returns an empty array at the end of the queue. */
   async readQueue(
     topic: string,
     queueId: number,

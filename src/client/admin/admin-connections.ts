@@ -9,8 +9,8 @@ const discoverMs = 1000;
 const discoveredMax = 9;
 
 /**
- * The abort signal and timeout of one admin call. The signal aborts when the caller's own signal aborts or the SDK client closes.
- * Dispose of this object after the call, to detach the signal from those two sources.
+ * The abort signal and timeout of one admin call. The signal aborts if the application aborts the call or closes the SDK client.
+ * The caller must dispose of this object after the call, to remove its abort listeners.
  */
 export type CallLimits = Disposable & { readonly signal: AbortSignal; readonly timeoutMs: number };
 

@@ -153,9 +153,9 @@ export interface Admin {
    */
   deadLetters(group?: string, options?: PartialOptions): Promise<readonly DeadLetterQueue[]>;
   /**
-   * Sends a consumer group's dead letters back to a topic, where all of the topic's consumer groups receive them. If a broker
-   * group has no leader, its dead letters are left in place. Aborting the signal stops the redrive early. `timeoutMs` limits the
-   * wait for each response, not the whole redrive.
+   * Republishes a consumer group's dead letters, by default to their original topics. Every consumer group of the destination
+   * topic receives the republished messages. Dead letters in a broker group that has no leader are left in place. Aborting the
+   * signal stops the redrive early. `timeoutMs` limits the wait for each response, not the whole redrive.
    */
   redrive(request: Redrive, options?: CallOptions): Promise<Redriven>;
 
@@ -191,14 +191,14 @@ export interface Admin {
 }
 
 /**
- * Operations that take a whole broker group out of service or return it to service. A dry run only reports the broker group's
- * current state. It does not check whether another broker group could take over the traffic.
+ * Operations that take a whole broker group out of service or return it to service. With `dryRun`, an operation only reports the
+ * broker group's current state, and does not check whether other broker groups could take over the traffic.
  */
 export interface BrokerGroups {
   /**
-   * Moves a broker group's topics to the other broker groups, so that it receives no new messages. The drained broker group keeps
-   * delivering the messages that it has stored. Returns the reasons why it still receives new messages, or an empty list once the
-   * drain is complete. Call `drain` again to check the progress.
+   * Stops new messages from going to a broker group, by moving its topics to the other broker groups. The drained broker group
+   * keeps delivering the messages that it has already stored. Returns the problems that still block the drain, or an empty list
+   * once the drain is complete. Call `drain` again to check the progress.
    * @throws FlotillaError CHANGE_REFUSED if no other broker group is open for new messages
    */
   drain(name: string, options?: DryRunOptions): Promise<readonly Finding[]>;

@@ -20,8 +20,9 @@ const atOnce = 8;
 
 /**
  * Decides which topics a rebalance should move, and to which broker groups:
- * - A topic that has no placement, and so lives in one broker group, is spread across all broker groups that accept new messages.
- * - A topic that is configured for a fixed number of broker groups is moved if the hash of its name now selects different ones.
+ * - A topic without a placement is stored in a single broker group. The plan spreads it across all open broker groups.
+ * - If a topic is configured for a fixed number of broker groups, a hash of the topic name selects the broker groups. The plan
+ * moves the topic if that selection has changed.
  */
 export function planBalance({ groups }: Pick<ClusterView, 'groups'>): readonly Plan[] {
   const open = groups.filter((group) => modeOf(group) === 'open').map(({ name }) => name);
@@ -39,9 +40,10 @@ export function planBalance({ groups }: Pick<ClusterView, 'groups'>): readonly P
 }
 
 /**
- * Plans the move of a topic that is configured for a fixed number of broker groups. The hash of the topic name selects the broker
- * groups, just as when the topic was created, which distributes topics evenly.
- * @param reporter the broker group that listed the topic. Only the topic's home gets a plan, so that no topic is planned twice.
+ * Plans the move of a topic that is configured for a fixed number of broker groups. As at topic creation, a hash of the topic
+ * name selects the broker groups, so that topics are distributed evenly.
+ * @param reporter the broker group that listed the topic. Several broker groups can list the same topic, so this function returns
+ * a plan only if `reporter` is the topic's home.
  */
 function evenedOut(topic: TopicConfig, reporter: string, open: readonly string[]): readonly Plan[] {
   const { name, placement } = topic;

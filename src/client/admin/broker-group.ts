@@ -33,8 +33,8 @@ export class BrokerGroupClient implements Disposable {
   }
 
   /**
-   * Adds a broker to the broker group. Also succeeds if the broker is already a member, so the call is safe to retry, as are
-   * `promote` and `remove`.
+   * Adds a broker to the broker group. Like `promote` and `remove`, this call is safe to retry: it also succeeds if the broker is
+   * already a member.
    */
   add(member: { name: string; address: string }): Promise<GroupMembers> {
     return this.#call((leader) => leader.addMember(this.name, member));
@@ -83,7 +83,7 @@ export class BrokerGroupClient implements Disposable {
 
   /**
    * Calls `use` with an admin client for the broker group's leader, and retries while the leader is unavailable.
-   * @param use its second argument, `maybeDone`, is true if an earlier attempt may have taken effect
+   * @param use makes the request. Its `maybeDone` argument is true if an earlier attempt may have taken effect.
    */
   async #call<T>(use: (leader: AdminClient, maybeDone: boolean) => Promise<T>): Promise<T> {
     const { timeoutMs, signal } = this.#options;

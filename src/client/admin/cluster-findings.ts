@@ -11,9 +11,9 @@ import { findingsWithout } from './without.ts';
 const statusTimeoutMs = 2000;
 
 /**
- * Queries the brokers and returns the current problems of the broker groups. If `without` names a broker, returns instead the
- * problems that would arise if that broker stopped.
- * @throws FlotillaError see `homeOf`
+ * Queries the brokers and returns the current problems of the broker groups. If `without` names a broker, the result instead
+ * lists the problems that would arise if that broker stopped.
+ * @throws FlotillaError MEMBER_NOT_FOUND or INVALID_ARGUMENT if `without` does not identify exactly one broker
  */
 export async function clusterFindings(
   groups: readonly BrokerGroupInfo[],
@@ -24,9 +24,10 @@ export async function clusterFindings(
 }
 
 /**
- * Returns the problems of broker groups whose state (`facts`) has already been collected. If `without` names a broker, returns
- * instead the problems that would arise if that broker stopped.
- * @throws FlotillaError FORBIDDEN, or see `homeOf`
+ * Returns the problems that the collected broker group states (`facts`) reveal. If `without` names a broker, the result instead
+ * lists the problems that would arise if that broker stopped.
+ * @throws FlotillaError FORBIDDEN if `without` is set and the user is not an administrator; MEMBER_NOT_FOUND or INVALID_ARGUMENT
+ * if `without` does not identify exactly one broker
  */
 export function findingsIn(
   facts: readonly BrokerGroupFacts[],

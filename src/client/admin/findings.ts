@@ -105,8 +105,8 @@ export function brokersOf({ group, members }: BrokerGroupFacts): readonly string
 
 function shrinkage(facts: BrokerGroupFacts): Finding[] {
   const { members = [], peakVoters = 0 } = facts.members ?? {};
-  // Do not warn if there were never more than two voters. A broker group of one broker has two voters while that broker is being
-  // replaced.
+  // Warn only if the broker group has shrunk from three or more voters to one. Shrinking from two voters is normal, because a
+  // single-broker group briefly has two voters while its broker is being replaced.
   if (peakVoters < 3 || members.filter(({ role }) => role === 'voter').length !== 1) return [];
   const what = `the group has shrunk from ${peakVoters} voters to one, so the loss of one disk would lose its data`;
   return [
@@ -166,7 +166,7 @@ function seats(facts: BrokerGroupFacts): Finding[] {
 }
 
 /**
- * Returns the most serious problem of one broker in the broker group, as a description and advice, or undefined if it is healthy.
+ * Returns a broker's most serious problem, as a pair of description and advice. Returns undefined if the broker is healthy.
  * @param cause why the leader cannot connect to the broker
  */
 function troubleOf(member: GroupMember, cause: string | undefined): [string, string] | undefined {
@@ -242,8 +242,8 @@ function registrations(facts: BrokerGroupFacts): Finding[] {
 }
 
 /**
- * Reports the brokers' certificate, key and connection problems. Omits failed connections to brokers that are down, because the
- * `seats` check already reports those brokers.
+ * Reports the brokers' certificate, key and connection problems. Omits failed connections to brokers that are down, because a
+ * broker that is down already gets a finding of its own.
  */
 function processes(facts: BrokerGroupFacts): Finding[] {
   const down = new Set(facts.members?.members.filter(({ alive }) => !alive).map(({ name }) => name));

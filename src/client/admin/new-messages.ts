@@ -7,8 +7,8 @@ import type { Finding } from './findings.ts';
 const namesMax = 5;
 
 /**
- * Returns the topics that still depend on a broker group, because they store new messages there or because it is their home.
- * Excludes dead-letter and expired-transaction topics, which never move to another broker group.
+ * Returns the topics that still depend on the given broker group. A topic depends on its home and on each broker group that
+ * stores its new messages. The result excludes dead-letter and expired-transaction topics, which never move.
  */
 export function topicsOf(
   { groups }: Pick<ClusterView, 'groups'>,
@@ -56,8 +56,8 @@ export function drainBlockers(view: ClusterView, brokerGroup: string): readonly 
 }
 
 /**
- * Checks whether the topic cannot move because one of its broker groups has no leader. Returns that broker group's name, or '' if
- * they all have a leader.
+ * Returns the name of a broker group that blocks the topic's move because it has no leader. Returns '' if all of the topic's
+ * broker groups have a leader.
  */
 function obstacleOf(config: TopicConfig, brokerGroup: string, groups: readonly BrokerGroupInfo[]): string {
   const holders = usersOf(config, brokerGroup);

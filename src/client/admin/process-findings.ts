@@ -23,9 +23,9 @@ export function expiryText({ file, notAfterMs }: CertificateStatus, nowMs: numbe
 }
 
 /**
- * Returns a problem if the certificate is invalid or overdue for renewal. A certificate is overdue in the last 14 days before it
- * expires, or in the last quarter of its lifetime if that is shorter. The second limit avoids false alarms for short-lived
- * certificates, which are typically renewed when a third of their lifetime is left.
+ * Returns a problem if the certificate is invalid or overdue for renewal. A certificate is overdue once less than 14 days and
+ * less than a quarter of its lifetime remain. The lifetime condition avoids false alarms for short-lived certificates, which are
+ * typically renewed when a third of their lifetime is left.
  */
 export function certificateProblem(certificate: CertificateStatus, nowMs: number): Problem | undefined {
   const { notBeforeMs, notAfterMs } = certificate;

@@ -5,8 +5,8 @@ import type { DeadLetterQueue } from '../../model/dead-letters.ts';
 
 export interface RedrivePlan {
   /**
-   * The dead-letter queues to redrive, with the offset range that each had at the start. The redrive stops at the end of that
-   * range, so a message that fails and becomes a dead letter again is not redriven twice.
+   * The dead-letter queues to redrive, each with its offset range from when the redrive began. Dead letters that arrive later are
+   * ignored, so a message that fails again is not redriven a second time.
    */
   readonly queues: readonly DeadLetterQueue[];
   /** The destination topic, or '' for each message's original topic. */

@@ -13,8 +13,8 @@ export function findingsWithout(facts: BrokerGroupFacts, broker: string): readon
 }
 
 /**
- * Reports a problem if writes would stop or stall without the named broker, because the remaining voters are not a majority or
- * would first have to catch up.
+ * Reports a problem if stopping the named broker would interrupt writes. Writes stop if the remaining live voters are not a
+ * majority, and stall if a voter that is needed for the majority must first catch up.
  */
 function majority(facts: BrokerGroupFacts, broker: string): readonly Finding[] {
   const voters = (facts.members?.members ?? []).filter(({ role }) => role === 'voter');
@@ -80,7 +80,7 @@ function clients(facts: BrokerGroupFacts, broker: string): readonly Finding[] {
 }
 
 /**
- * Returns the advice for a broker that cannot stop safely yet, which is normally the command that drains the broker.
+ * Returns what the operator should do before stopping a broker. Normally, the advice is to run `flotilla cluster drain`.
  * @param drained the advice to return instead if the broker is already drained
  */
 function nextOf({ members }: BrokerGroupFacts, broker: string, drained: string): string {

@@ -46,7 +46,7 @@ export interface Hooks {
   /**
    * Called when a background operation fails, such as a `post` or an automatic acknowledgement. These operations return no
    * promise that could report the error.
-   * @default emits a process warning for the first failure of each operation (`call`) and error code, except for `ack`
+   * @default emits one process warning for each combination of `call` and error code, but ignores failed acks
    */
   readonly lost?:
     | ((event: {

@@ -1,8 +1,8 @@
 import { expected, shown, type Rule } from './expect.ts';
 
 /**
- * Detects an SQL condition that was passed as a tag filter by mistake. Matches a comparison, an SQL keyword such as AND between
- * spaces, or `=` before a quoted value.
+ * Detects an SQL condition that was passed as a tag filter by mistake. The pattern matches a comparison (`a > 1`), an SQL keyword
+ * (`a AND b`) or a quoted value after an equals sign (`a='b'`).
  */
 const condition = /[<>]=?\s*[\d'"-]|\s(=|==|!=|<>|[<>]=?)\s|\s(AND|IS|IN|BETWEEN|LIKE)\s|=\s*['"]/;
 const separator = /\s*[,;]\s*|\s+OR\s+|\s*\|\s*/;
@@ -16,10 +16,13 @@ export const tagFilter: Rule = (value) => {
   return tagFilterFault(value, (sql) => `{ sql: ${JSON.stringify(sql)} }`);
 };
 
-/** Formats an SQL condition as the user would pass it: as an SDK option or as a command-line flag. */
+/** Formats an SQL condition for an error message, in the syntax that the user should type: an SDK option or a command-line flag. */
 type SqlSyntax = (sql: string) => string;
 
-/** Describes the likely mistake in a tag filter, as a suffix for the option's name. Returns undefined if there is none. */
+/**
+ * Returns error text that describes the likely mistake in a tag filter, or undefined if the filter looks correct. The text begins
+ * with a colon, so that the caller can append it to the option's name.
+ */
 export function tagFilterFault(value: string, asSql: SqlSyntax): string | undefined {
   const advice = ['', '*'].includes(value.trim()) ? undefined : adviceFor(value, asSql);
   return advice === undefined

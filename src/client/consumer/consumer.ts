@@ -13,13 +13,13 @@ export interface ConsumerOptions {
   readonly concurrency?: number | undefined;
   /**
    * The number of messages to fetch in advance, in addition to the messages that are being handled.
-   * @default adapts to the handlers: as many messages as they process in 200 ms, or none while they are slow
+   * @default as many messages as the handlers process in 200 ms, or none while the handlers are slow
    */
   readonly prefetch?: number | undefined;
   /**
    * The time limit for handling a message, from 10 s to 12 h. When the limit expires, the delivery attempt fails and another
    * consumer may receive the message.
-   * @default the client keeps renewing the message's lease while this process is alive, for up to 3 h
+   * @default up to 3 h; the client renews the message's lease automatically as long as this process is alive
    */
   readonly leaseMs?: number | undefined;
   /**
@@ -53,7 +53,7 @@ export interface ReceiveOptions extends CallOptions {
 export interface Consumer<out Out = Buffer> extends AsyncIterable<Delivery<Out>>, AsyncDisposable {
   /**
    * Calls the handler for each message. If the handler returns, the message is acknowledged. If the handler throws, the message
-   * is given back for a retry. If the handler has itself called `ack`, `nack` or `reject`, that call decides instead. The
+   * is given back for a retry. Neither happens if the handler has already called `ack`, `nack` or `reject` on the message. The
    * returned promise resolves when the consumer is closed.
    * @throws FlotillaError on a permanent error: FORBIDDEN, UNAUTHORIZED, TOPIC_NOT_FOUND or INVALID_ARGUMENT
    */

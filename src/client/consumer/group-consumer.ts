@@ -27,8 +27,8 @@ const settleMs = 3000;
 const goodbyeMs = 500;
 
 /**
- * One use of a consumer: a `run` call, a `for await` loop, or all `receive` calls together. It holds what the consumer needs in
- * order to pause or end that use.
+ * The state that a consumer needs in order to pause or stop an active `run` call or `for await` loop. All `receive` calls on a
+ * consumer share one such object.
  */
 interface Use<Out> {
   readonly prefetchers: readonly Prefetcher<Out>[];

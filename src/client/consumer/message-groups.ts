@@ -8,7 +8,7 @@ export class MessageGroups<Out> {
   /**
    * Adds a message to its message group, and returns:
    * - `goes` if the message may be handled now.
-   * - `waits` if the message must wait. `leave` or `drop` returns it later.
+   * - `waits` if an earlier message of the message group is pending. A later `leave` or `drop` call returns the waiting message.
    * - `isLate` if the message must be given back, because an earlier message of its message group will be redelivered.
    */
   enter(message: HeldMessage<Out>): 'goes' | 'waits' | 'isLate' {
@@ -33,9 +33,11 @@ export class MessageGroups<Out> {
   }
 
   /**
-   * Removes a message that the broker will redeliver. Later messages of the same message group that were leased together with it
-   * must not overtake it, so they are removed too and returned as `late`. Messages that were leased afterwards can stay, because
-   * the broker redelivers a message group only after all leases in that message group have ended.
+   * Removes a message that the broker will redeliver. To preserve the order, this method also removes the later messages that
+   * have the same message group and were leased in the same operation, and returns them as `late`.
+   *
+   * Messages from a later lease operation stay queued. They cannot be out of order, because the broker redelivers a message group
+   * only after all of that message group's leases have ended.
    */
   drop(message: HeldMessage<Out>): {
     readonly late: readonly HeldMessage<Out>[];

@@ -37,9 +37,9 @@ export class Runner<Out> {
    */
   readonly #next: HeldMessage<Out>[] = [];
   /**
-   * Failed FIFO messages that this process will retry itself, each with its retry timer. Local retries are needed if the server
-   * counts every nack as a delivery attempt. A redelivery would require giving back the later messages of the message group too,
-   * which would use up their attempts.
+   * Failed FIFO messages that this process will retry itself, each with its retry timer. Giving a FIFO message back means giving
+   * back the later messages of its message group too. Some servers count every nack as a delivery attempt, so those later
+   * messages would lose an attempt without ever being handled. Retrying locally avoids that loss.
    */
   readonly #retries = new Map<HeldMessage<Out>, NodeJS.Timeout>();
   #gathered: HeldMessage<Out>[] = [];

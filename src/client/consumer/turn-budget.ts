@@ -3,14 +3,15 @@ import { setImmediate } from 'node:timers';
 
 /** Once an event loop iteration has lasted this long, further message handlers wait for the next iteration. */
 const sliceMs = 20;
-/** If an event loop iteration takes longer than this, the handlers are blocking the loop, so fewer start per iteration. */
+/** An event loop iteration that takes longer than this counts as blocked. The next iteration then starts fewer message handlers. */
 const blockedMs = 500;
 
 /**
- * Limits how many message handlers start in one event loop iteration. If handlers block the event loop, this limit lets the
- * process send acks, renew leases and handle signals between them. A time limit alone would not be enough, because a handler may
- * begin to block only after its first `await`. The number of handlers is therefore limited too. It starts at one, and doubles as
- * long as iterations stay short.
+ * Limits how many message handlers start in one event loop iteration. Even if handlers block the event loop, the process can then
+ * send acks, renew leases and handle signals between iterations.
+ *
+ * The budget limits both the elapsed time and the number of handlers. Time alone would not be enough, because a handler may begin
+ * to block only after its first `await`. The allowed number starts at one, and doubles as long as iterations stay short.
  */
 export class TurnBudget {
   readonly #onTurn: () => void;

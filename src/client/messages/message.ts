@@ -3,9 +3,9 @@ export interface Position {
   readonly queueId: number;
   readonly offset: number;
   /**
-   * Identifies the version of the broker group's log to which `offset` refers. The value changes when the broker group is
-   * restored or recovered, which can give an offset a different message. Save it along with the offset, so that a reader can
-   * detect this. Only positions that come from a reader have this field.
+   * The version of the broker group's log to which `offset` refers. A restore or recovery changes the version, because the same
+   * offset may then hold a different message. Save this value along with the offset, so that a reader can detect an invalid
+   * position. Only positions that come from a reader have this field.
    */
   readonly history?: number | undefined;
 }

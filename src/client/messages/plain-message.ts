@@ -2,7 +2,7 @@ import type { MessageFields } from '../../model/message/decode-message.ts';
 import type { MessageRun } from '../wire/message-run.ts';
 import type { Message } from './message.ts';
 
-/** Identifies one received message by the batch in which it arrived and its index in that batch, and holds its parsed fields. */
+/** One received message: the batch in which it arrived, its index in that batch, and its parsed fields. */
 export interface MessagePlace {
   readonly deliveryBatch: MessageRun;
   readonly index: number;

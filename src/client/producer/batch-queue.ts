@@ -21,8 +21,8 @@ interface BatchQueueOptions {
   /** Returns the number of broker group leaders that store the topic's messages. The limits on requests in flight apply per leader. */
   readonly leaders: () => number;
   /**
-   * Returns which broker group owns each of the topic's queues, encoded like `Placement.owners`. Returns undefined unless the
-   * topic is a FIFO topic that is spread across several broker groups.
+   * Returns the mapping from the topic's queues to broker groups, run-length encoded like `Placement.owners`. The mapping exists
+   * only for a FIFO topic that is spread across several broker groups. For any other topic, the result is undefined.
    */
   readonly owners: () => readonly number[] | undefined;
   /**
@@ -37,16 +37,17 @@ interface BatchQueueOptions {
 }
 
 /**
- * The maximum number of frames (produce requests) in flight per leader. Which limit applies depends on the next frame to send:
- * - `open`: the frame has room left, so it can accumulate more messages while it waits.
- * - `full`: the frame is full, so it gains nothing by waiting.
- * - `rare`: no frame was sent for `rareMs`. Traffic is too light to batch, so waiting would only add latency.
+ * The maximum number of frames (produce requests) in flight per leader. The state of the next queued frame selects the limit:
+ * - `open`: the frame has room left. The limit is low, because the frame collects more messages while it waits.
+ * - `full`: the frame is full. The limit is higher, because waiting gains nothing.
+ * - `rare`: no frame was sent for `rareMs`. The limit is highest, because traffic is too light to batch and waiting would only
+ * add latency.
  */
 const inFlightMax = { open: 2, full: 4, rare: 8 } as const;
 const rareMs = 1;
 /**
- * In a FIFO topic, a produce request may overtake queued requests that are waiting for a different broker group. This is the
- * maximum number of requests that it may overtake.
+ * The maximum number of blocked produce requests that a FIFO topic's queue skips in search of a request that it can send.
+ * Skipping preserves the order, because the skipped requests go to other broker groups.
  */
 const passedMax = 1024;
 
@@ -122,8 +123,8 @@ export class BatchQueue {
   }
 
   /**
-   * Returns the last queued frame (produce request) that may contain any of the message groups in `track`. A new message in one
-   * of those message groups must not overtake that frame.
+   * Returns the last queued frame (produce request) that may share a message group with `track`. To preserve FIFO order, a new
+   * message on `track` must not be sent before the returned frame.
    */
   #lastBefore(track: Track): Frame | undefined {
     return this.#queue.findLast((frame) => mayCross(frame.track, track));
@@ -217,7 +218,8 @@ const splittable = ['INVALID_ARGUMENT', 'LIMIT_EXCEEDED'] as const;
 
 /**
  * Returns a function that creates the error for each message of a failed produce request. The error includes the message id only
- * if the broker would deduplicate a resend with that id.
+ * if the application can safely resend with that id. Ids from a pack are omitted, because the broker deduplicates only whole
+ * packs.
  */
 function errorsOf({ content }: Frame, error: unknown): (index: number) => unknown {
   if (!FlotillaError.is(error)) return () => error;

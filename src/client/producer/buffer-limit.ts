@@ -15,15 +15,16 @@ interface Waiter {
 }
 
 /**
- * Limits how much of the overflow reserve one topic may use while the send buffer is full. The topic may keep sending as long as
- * its pending bytes are below this fraction of the unused reserve.
+ * Limits each topic's share of the overflow reserve, which is extra space for use while the send buffer is full. A topic may keep
+ * sending while `pendingBytesOfTopic < unusedReserve * reservePart`.
  */
 const reservePart = 1 / 8;
 
 /**
- * Limits the total size of pending sends. When the send buffer is full, the calls for each topic wait in FIFO order. There is
- * also an overflow reserve, as large as the buffer, which only topics with few pending bytes may use. If one topic fills the
- * buffer because its broker group is down, the reserve lets the other topics keep sending.
+ * Limits the total size of pending sends. When the send buffer is full, further sends wait in one queue per topic.
+ *
+ * Topics with few pending bytes need not wait, because they may use an overflow reserve that is as large as the buffer. So if one
+ * topic fills the buffer because its broker group is down, the other topics can keep sending.
  */
 export class BufferLimit {
   readonly #bytesMax: number;

@@ -20,8 +20,8 @@ export interface Content extends FrameBytes {
   /** True if the size or count limit is reached, so that further messages must go into a new produce request. */
   readonly isFull: boolean;
   /**
-   * Whether the leader would recognize one of these messages as a duplicate if it were resent on its own. False for a pack,
-   * because the leader deduplicates a pack only as a whole.
+   * Whether the leader deduplicates these messages by their individual ids. False for a pack, because the leader deduplicates a
+   * pack only as a whole.
    */
   readonly knowsIds: boolean;
   add(message: OutgoingMessage): void;
@@ -99,9 +99,9 @@ export class PackContent implements Content {
 }
 
 /**
- * How far the slice (hash slot) number advances from one pack to the next. Each broker group owns a contiguous range of slices,
- * and this step spreads even a few packs evenly across 2 to 12 broker groups. The step is coprime to the number of slices, so
- * every slice is used.
+ * Each pack's slice (hash slot) is the previous pack's slice plus this step, modulo the number of slices. Broker groups own
+ * contiguous ranges of slices, so a large step is needed to alternate between them. The value 49 spreads even a few packs evenly
+ * across 2 to 12 broker groups. It is also coprime to the number of slices, so every slice is used.
  */
 const sliceStep = 49;
 
@@ -139,9 +139,9 @@ export class PackSeries {
   }
 
   /**
-   * Chooses the slice (hash slot) for the next pack, which determines the broker group that stores the pack. Among the next few
-   * slices, it prefers the one whose leader has the fewest produce requests in flight. Without this preference, the slowest
-   * leader would limit the whole topic's throughput.
+   * Chooses the slice (hash slot) for the next pack, and with it the broker group that stores the pack. The function compares a
+   * few candidate slices, and picks the slice whose leader has the fewest produce requests in flight. With plain round-robin, the
+   * slowest leader would limit the whole topic's throughput.
    */
   readonly #chooseSlice = (): number => {
     const choices = this.#leaders.count() === 1 ? 1 : 2 * this.#leaders.count();

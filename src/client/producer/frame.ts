@@ -14,9 +14,9 @@ export interface SendCallback {
 }
 
 /**
- * How long a new frame (produce request) keeps accepting messages. If a tenth of the send timeout is longer, that applies
- * instead. A limit is needed because all messages of a frame share one deadline. The limit must not be too short, because frames
- * have to be large when responses are slow. A FIFO topic, for example, has only one frame in flight per broker group.
+ * A new frame (produce request) accepts messages for `max(gatherMs, timeoutMs / 10)` milliseconds. This period is limited because
+ * all messages of a frame share one deadline. It must not be too short either, because only large frames sustain throughput when
+ * responses are slow. A FIFO topic, for example, has only one frame in flight per broker group.
  */
 const gatherMs = 100;
 
@@ -51,7 +51,7 @@ export class Frame {
     return this.#callbacks.length;
   }
 
-  /** Returns whether a message whose send has the given timeout may still be added to this produce request. */
+  /** Returns whether another message may be added to this produce request. The message's `timeoutMs` must equal the request's. */
   takes(timeoutMs: number, nowMs: number): boolean {
     const isYoung = nowMs - this.#openedMs < Math.max(gatherMs, this.timeoutMs / 10);
     return isYoung && timeoutMs === this.timeoutMs && !this.isWhole && !this.content.isFull;

@@ -76,7 +76,7 @@ async function resultOf(tally: Tally): Promise<number> {
   while (tally.waiting > 0 && !tally.isGone) await tally.change();
   if (tally.error === undefined) return tally.given;
   const { code, message, messageId } = tally.error;
-  // If some values are stored, the call had an effect, so it must not be reported as refused.
+  // Once any message is stored, report OUTCOME_UNKNOWN, because a refusal would imply that the call had no effect.
   const shown = tally.hasStored ? 'OUTCOME_UNKNOWN' : code;
   throw new FlotillaError(shown, tally.describe(message), { cause: tally.error, messageId });
 }
@@ -100,7 +100,10 @@ class Tally implements SendCallback {
     return this.#stored > 0;
   }
 
-  /** True if the messages that are not yet stored exceed `aheadBytes`. Their size is estimated from the average message size. */
+  /**
+   * True if `sendAll` must pause reading values, because more than `aheadBytes` of messages are waiting to be stored. The byte
+   * count is an estimate, based on the average message size.
+   */
   get isAhead(): boolean {
     return !this.isOver && this.waiting * this.#givenBytes > aheadBytes * this.given;
   }

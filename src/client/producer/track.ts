@@ -1,15 +1,15 @@
 import { fnv1a, ownerOf, slicesIn } from '../../model/placement.ts';
 
 /**
- * A track identifies the message groups of a FIFO topic that are stored in one broker group, according to the latest server
- * response. The producer sends each track in separate produce requests, so that a broker group without a leader does not block
- * sends to the other broker groups. Message order is preserved even if a track is out of date. A request that has no track may
- * contain any message group.
+ * Identifies the broker group to which a FIFO message is expected to go, according to the latest server response. The producer
+ * never mixes tracks in one produce request, so a broker group without a leader does not block sends to the other broker groups.
+ *
+ * Message order is preserved even if a track is out of date. A produce request without a track may contain any message group.
  */
 export interface Track {
   /**
-   * Which broker group owns each of the topic's queues, encoded like `Placement.owners`. The same array object is reused until a
-   * server reports different owners, so tracks can compare it by identity.
+   * The mapping from the topic's queues to broker groups, run-length encoded like `Placement.owners`. The client reuses the same
+   * array until a server reports a different mapping, so `===` is enough to compare two mappings.
    */
   readonly owners: readonly number[];
   readonly part: number;
@@ -28,7 +28,7 @@ export function isSameTrack(a: Track | undefined, b: Track | undefined): boolean
   return a?.owners === b?.owners && a?.part === b?.part;
 }
 
-/** Returns true if two produce requests with these tracks may contain the same message group, and so must be sent in order. */
+/** Returns true if produce requests on tracks `a` and `b` may share a message group. Such requests must be sent in order. */
 export function mayCross(a: Track | undefined, b: Track | undefined): boolean {
   return a?.owners !== b?.owners || a?.part === b?.part;
 }

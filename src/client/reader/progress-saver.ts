@@ -32,8 +32,8 @@ export class ProgressSaver {
   }
 
   /**
-   * Saves the reader's progress while the reader is waiting for messages. Returns when the promise `next` settles or the next
-   * save is due, whichever comes first, and saves only if a save is due.
+   * Keeps saving the reader's progress on schedule while the reader waits for messages. If a save becomes due before the promise
+   * `next` settles, this method saves the progress. Otherwise it returns as soon as `next` settles.
    */
   async saveWhile(next: Promise<unknown>): Promise<void> {
     if (this.#progress === undefined || this.#key() === this.#saved) return;

@@ -20,8 +20,8 @@ export type MessageSource = Pick<
 >;
 
 /**
- * If a server does not support `flotilla.v1.Read`, how long the reader polls the admin API instead before it tries that call
- * again.
+ * How long the reader falls back to polling the admin API after a server has refused `flotilla.v1.Read` as unsupported. After
+ * this time, the reader tries `flotilla.v1.Read` again.
  */
 const oldMs = 30_000;
 

@@ -68,11 +68,11 @@ export class TopicReader<Out> implements Reader<Out> {
   /** The reader's progress in each queue, keyed by queue id. Empty until the first `for await` loop has started. */
   readonly #queues = new Map<number, Queue>();
   /**
-   * The queues that the cluster listed most recently, which are the ones to read. A queue that is no longer listed keeps its
-   * position in `#queues`, because its broker group may become available again.
+   * The queues to read, from the cluster's most recent listing of the topic. If a queue disappears from the listing, its position
+   * stays in `#queues`, because its broker group may become available again.
    */
   #found: readonly Queue[] = [];
-  /** The number of queues that the topic has per broker group. If the broker groups differ, this is the smallest number. */
+  /** The smallest number of queues that any one broker group has for the topic. The reader uses it to detect newly added queues. */
   #queuesEach = 0;
   #turn = 0;
   #refreshedMs = 0;
@@ -143,8 +143,8 @@ export class TopicReader<Out> implements Reader<Out> {
   }
 
   /**
-   * Advances each queue's offset to the end of a page that the application has finished. This skips any messages that the filter
-   * excluded.
+   * Advances each queue's offset to the end of a page of messages, after the application has processed the page. The offsets
+   * thereby also move past any messages that the filter excluded.
    */
   #pass(positions: readonly QueuePosition[]): void {
     for (const { queueId, queueOffset } of positions) {
@@ -198,8 +198,9 @@ export class TopicReader<Out> implements Reader<Out> {
   }
 
   /**
-   * Sends one read request to each of the topic's broker groups, to detect a restore or recovery that has invalidated the start
-   * positions. Without this check, a reader that starts at the end of the topic would never notice.
+   * Checks that no restore or recovery has invalidated the reader's start positions, by sending one read request to each of the
+   * topic's broker groups. A reader that starts at the end of the topic might otherwise never send a request that reveals the
+   * problem.
    */
   async #verify(ranges: readonly QueueRange[], options: CallOptions): Promise<void> {
     const parts = new Map(
@@ -277,9 +278,8 @@ export class TopicReader<Out> implements Reader<Out> {
   }
 
   /**
-   * Selects the queues for the next read request, with their fetch offsets. If one request cannot cover all queues, they are
-   * divided into `calls` subsets, and successive requests cycle through the subsets. The order of the queues within a subset
-   * rotates too.
+   * Selects the queues for the next read request, with their fetch offsets. If one request cannot cover all queues, successive
+   * requests cycle through `calls` subsets of the queues. Each subset's first queue rotates too, so that no queue is starved.
    */
   #inTurn(open: readonly Queue[], calls: number): readonly QueuePosition[] {
     this.#turn += 1;
@@ -303,8 +303,8 @@ export class TopicReader<Out> implements Reader<Out> {
       queue.fetchOffset = queueOffset;
       hasMoved = true;
     }
-    // The topic has new queues, so force a refresh of the queue list. This may repeat, because broker groups add queues one after
-    // another, and some may not have the new queues yet.
+    // The topic has new queues, so force a refresh of the queue list. Several refreshes may be needed, because the broker groups
+    // do not all add the new queues at the same time.
     if (queues > this.#queuesEach) this.#refreshedMs = 0;
     return hasMoved;
   }

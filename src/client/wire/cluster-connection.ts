@@ -29,8 +29,8 @@ export interface AttemptLimits {
   /** The deadline in ms since 1970. */
   readonly untilMs: number;
   /**
-   * An optional shorter timeout, in ms. After this time, the attempt is canceled even before `untilMs`, unless response data is
-   * still arriving.
+   * Cancels the attempt after this many milliseconds, even before `untilMs`. If response data is still arriving at that point,
+   * the attempt continues.
    * @default no limit
    */
   readonly idleMs?: number;
@@ -224,9 +224,9 @@ export class ClusterConnection implements Disposable {
   }
 
   /**
-   * Registers a call as in flight on its connection. If the client switches to the leader meanwhile, the old connection then
-   * stays open, because closing it would drop a waiting long poll. Returns a function that the caller must call when the call
-   * ends.
+   * Counts a call as in flight, so that its connection stays open even if the client switches to the leader's address. Closing
+   * the old connection would drop a waiting long poll. Returns a cleanup function, which the caller must run when the call has
+   * ended.
    */
   #track(call: { cancel(): void }, connection: Connection, limits: AttemptLimits): () => void {
     const unwatch = cancelAtLimits(call, connection, limits);
@@ -258,8 +258,8 @@ export class ClusterConnection implements Disposable {
   leave(connection: Connection, reason: string): void {
     if (this.#connection !== connection) return;
     this.#connection = undefined;
-    // Advance in the list of configured addresses only if the failed address is the current entry. If a server had suggested the
-    // failed address, the current entry may still work.
+    // The failed address may have come from a server instead of from the configured list. In that case, do not advance in the
+    // list, because the list's current address may still work.
     if (connection.address === this.#turnOf) this.#at += 1;
     connection.client.close();
     this.#options.hooks.disconnected?.({ address: connection.address, reason });
@@ -283,8 +283,8 @@ export class ClusterConnection implements Disposable {
   }
 
   /**
-   * Converts a gRPC error to either a refusal or an unknown outcome. If the error suggests that another server would do better,
-   * also closes the connection, so that the next call uses the next address.
+   * Converts a gRPC error to either a refusal or an unknown outcome. If another server might be able to handle the request, this
+   * method also closes the connection, so that the next call uses the next address.
    */
   failure(connection: Connection, error: ServiceError, signal?: AbortSignal): Failure {
     const code = errorCodeOf(error);

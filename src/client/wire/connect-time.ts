@@ -1,7 +1,4 @@
-/**
- * The initial timeout for connecting to a server. It keeps a hung server, which never completes the connection, from using up the
- * time that is needed to try other addresses.
- */
+/** The initial timeout for connecting to a server. It is short, so that a hung server leaves enough time to try other addresses. */
 const firstMs = 2000;
 /** The maximum to which the connect timeout can grow. It allows for slow machines and networks. */
 const lastMs = 16_000;

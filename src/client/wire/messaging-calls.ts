@@ -26,7 +26,7 @@ export const messagingMethod = {
 /** The maximum number of messages that one ReceiveMessage call returns. */
 export const receiveMax = 32;
 
-/** The protobuf field tags of a ReceiveMessage request. A tag is the field number times 8, plus 2 if the field is length-delimited. */
+/** The protobuf field tags of a ReceiveMessage request. A tag is `(fieldNumber << 3) | wireType`. */
 const receiveField = {
   group: 0x0a,
   queue: 0x12,
@@ -111,8 +111,8 @@ export function readReceived(frames: readonly Buffer[]): Outcome<readonly Delive
   if (runs.length > 0) return done(runs);
   if (status === undefined) return unknown('the response has no status');
   const outcome = outcomeOf(status);
-  // MESSAGE_NOT_FOUND normally means that no message is available. The server also returns it if it could not read the queues,
-  // and then puts the real error code into the status text.
+  // MESSAGE_NOT_FOUND normally means that no message is available. If the server could not read the queues, it returns the same
+  // status, with the real error code in the status text. Without such a code, `outcomeOf` yields INVALID_ARGUMENT.
   const isEmpty =
     status.code === messageNotFound && outcome.kind === 'refused' && outcome.code === 'INVALID_ARGUMENT';
   return isEmpty || outcome.kind === 'done' ? done([]) : outcome;

@@ -59,9 +59,9 @@ function aborted(failure: FlotillaError, { reason }: AbortSignal): unknown {
 }
 
 /**
- * Returns how many milliseconds must be left before the deadline to justify a retry after this error. Only QUOTA_EXCEEDED has a
- * minimum. The cluster delays a send that exceeds its quota by up to 1 s, so a shorter attempt would time out with an unknown
- * outcome.
+ * Returns the minimum time, in milliseconds, that must remain before the deadline for a retry to be worthwhile. The minimum is 0
+ * except after QUOTA_EXCEEDED. The cluster holds an over-quota send for up to 1 s, so a retry with less time would time out with
+ * an unknown outcome.
  */
 function leastMs(code: ErrorCode): number {
   return code === 'QUOTA_EXCEEDED' ? 1200 : 0;

@@ -7,7 +7,7 @@ import type { Resume } from '../../../proto/consume/requests.ts';
  */
 export class Arrivals {
   readonly #id = randomUUID();
-  /** The highest batch number up to which all batches have arrived without a gap. */
+  /** All message batches numbered 1 through this value have arrived. */
   #all = 0;
   readonly #others = new Set<number>();
 

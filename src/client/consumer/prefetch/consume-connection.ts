@@ -35,7 +35,10 @@ interface ConnectionListener {
   onFatal(error: Error): void;
 }
 
-/** The upper limit on the time for opening a consume stream. The shorter, adaptive timeouts of `ConnectTime` normally expire first. */
+/**
+ * The overall timeout for opening a consume stream. Connecting and waiting for the response headers each have a shorter timeout
+ * of their own, which normally expires first.
+ */
 const openMaxMs = 20_000;
 /** If a consume stream has lasted longer than this before it fails, the reconnect backoff starts again from its initial value. */
 const stableMs = 3000;
@@ -72,8 +75,8 @@ export class ConsumeConnection {
   }
 
   /**
-   * Replaces the consume stream with a new one. This revokes the server's remaining flow-control credit, so that the server sends
-   * no more messages until the consumer requests them.
+   * Replaces the consume stream with a new one, to cancel the messages that the consumer has requested but not yet received.
+   * Flow-control credit does not carry over to the new stream.
    */
   restart(): void {
     this.#transport?.finish?.();

@@ -3,8 +3,8 @@ import { creditBytes, type DeliveredRun } from '../../../proto/consume/responses
 import { MessageRun } from '../../wire/message-run.ts';
 
 /**
- * Identifies consecutive leased messages in an ack, nack or other request. One receipt handle can cover many messages, and this
- * range selects `count` of them, starting at index `first`.
+ * A range of leased messages to which an ack, nack or other request applies. One receipt handle can cover many messages. The
+ * range selects `count` of the handle's messages, starting at index `first`.
  */
 export interface Place {
   readonly handle: string;
@@ -13,33 +13,33 @@ export interface Place {
 }
 
 /**
- * The state that several `DeliveryBatch` objects share if the server leased them in one operation. When a consumer holds several
- * messages of one message group, they normally all share one `LeaseBatch`.
+ * The state shared by all messages that the server leased to this consumer in one operation. These messages can arrive as several
+ * `DeliveryBatch` objects. A consumer's messages from one message group normally all belong to the same `LeaseBatch`.
  */
 export interface LeaseBatch {
   /**
-   * The message groups in which a message of this lease batch will be redelivered. The consumer must not handle the later
-   * messages of these message groups from this lease batch, because they would overtake the redelivered message.
+   * The message groups that have a message awaiting redelivery. The consumer must not handle any more of their messages from this
+   * `LeaseBatch`, because those messages would overtake the redelivered message.
    */
   droppedGroups?: Set<string>;
   /**
-   * Set once the consumer has given back prefetched messages of this lease batch. Any further messages of the lease batch are
-   * given back on arrival.
+   * True once the consumer has given back prefetched messages of this `LeaseBatch`. If more of its messages arrive later, the
+   * consumer gives them back immediately.
    */
   isDropped?: true;
 }
 
 /**
- * The state of a lease. The lease covers either one message, or all messages of a `DeliveryBatch` that are still in the prefetch
- * buffer. Times come from `performance.now()`.
+ * The state of a lease on either one message or the still-buffered messages of a `DeliveryBatch`. All times come from
+ * `performance.now()`.
  */
 export interface Leased {
   /** When the lease was granted or last renewed. */
   leasedMs: number;
   untilMs: number;
   /**
-   * While a lease renewal is in flight, the callbacks to run when it ends; otherwise undefined. Acks and nacks must wait for the
-   * renewal, because it replaces the receipt handles.
+   * The callbacks that are waiting for a lease renewal to finish, or undefined if no renewal is in flight. Acks and nacks must
+   * wait, because a renewal replaces the receipt handles.
    */
   renewal: (() => void)[] | undefined;
 }
@@ -62,8 +62,8 @@ export class DeliveryBatch extends MessageRun implements Leased {
   untilMs: number;
   renewal: (() => void)[] | undefined;
   /**
-   * The receipt handle of each message, which a lease renewal assigns. Undefined before the first renewal, when all messages
-   * share one handle. An entry is '' if that message's lease was lost.
+   * One receipt handle per message, assigned by the latest lease renewal. An entry is '' if that message's lease was lost. Before
+   * the first renewal, this field is undefined and all messages share one receipt handle.
    */
   handles: readonly string[] | undefined;
 
@@ -77,8 +77,8 @@ export class DeliveryBatch extends MessageRun implements Leased {
   }
 
   /**
-   * Returns the receipt handles and ranges that a request needs in order to address this batch's messages from index `first`
-   * onward. In each result, `index` is the position in this batch at which the range starts.
+   * Returns the receipt handles that cover this batch's messages from index `first` onward, for use in a request. Each result
+   * holds a handle with its range of messages (`run`), and the index in this batch at which that range starts (`index`).
    */
   places(first: number): readonly { readonly index: number; readonly run: Place }[] {
     const { handles, count } = this;

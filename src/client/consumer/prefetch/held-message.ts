@@ -6,7 +6,7 @@ import type { Leased, DeliveryBatch, Place } from './delivery-batch.ts';
 
 const noFields = new MessageFields(Buffer.alloc(0));
 
-/** The methods that a `HeldMessage` and its users call on the message's `Prefetcher`. They are documented in that class. */
+/** The part of `Prefetcher` that is accessible through a `HeldMessage`. See `Prefetcher` for the documentation of each method. */
 interface Holder {
   readonly topic: string;
   readonly manual: Settlements<HeldMessage>;
@@ -20,8 +20,8 @@ interface Holder {
 }
 
 /**
- * Tracks a leased message from the time it leaves the prefetch buffer for the application, until it is acknowledged, given back,
- * rejected or lost.
+ * A leased message that the consumer has taken from the prefetch buffer for the application. This object tracks the message until
+ * it is acknowledged, given back or rejected, or until its lease is lost.
  */
 export class HeldMessage<Out = unknown> implements Leased {
   readonly prefetcher: Holder;
@@ -64,8 +64,8 @@ export class HeldMessage<Out = unknown> implements Leased {
   defersNack = false;
   nacked: { readonly delayMs: number | undefined } | undefined;
   /**
-   * True once the message's handler has finished. If an `ack`, `nack` or `reject` fails after that, the application can no longer
-   * retry it, so the message counts as lost.
+   * True once the message's handler has finished. From then on, the application cannot retry a failed `ack`, `nack` or `reject`,
+   * so the consumer treats such a failure as a lost lease.
    */
   isLeft = false;
   /** The reason why the consumer lost the message's lease, for example because the lease expired. Undefined if it was not lost. */
@@ -150,10 +150,7 @@ export class HeldMessage<Out = unknown> implements Leased {
     this.abandon(reason);
   }
 
-  /**
-   * Notifies the code that is handling the message that the broker will redeliver it: calls `onLost` and aborts the message's
-   * signal.
-   */
+  /** Calls `onLost` and aborts the message's signal, so that the handler learns that the broker will redeliver the message. */
   abandon(reason: Error): void {
     this.lostFor ??= reason;
     this.onLost?.(this);

@@ -5,8 +5,8 @@ import type { Leased, DeliveryBatch, Place } from './delivery-batch.ts';
 import type { Settler } from './settler.ts';
 
 /**
- * How long the client assumes that a lease is still valid after the cluster has confirmed it. A reset of a consumer group's
- * offsets relies on this limit, and waits slightly longer (`afterResetMs`).
+ * How long the client trusts a lease after the cluster has last confirmed it. After an offset reset, the broker pauses delivery
+ * for slightly longer than this (`afterResetMs`), so that consumers first notice that their leases have ended.
  */
 const verifiedForMs = 1000;
 const checkAfterMs = 400;
@@ -31,8 +31,8 @@ export class LeaseChecks {
   }
 
   /**
-   * Returns whether a handler may start on a message with this lease. That is the case if the cluster granted or confirmed the
-   * lease recently. It is also the case if the response to the current check is overdue, because an unavailable broker group must
+   * Returns whether a handler may start on a message with this lease. Returns true if the cluster granted or confirmed the lease
+   * recently. Also returns true if the cluster is late in responding to a lease check, so that an unavailable broker group does
    * not block all handlers.
    */
   trusts(leased: Leased, nowMs: number): boolean {
@@ -43,7 +43,7 @@ export class LeaseChecks {
     return this.#sentMs !== undefined;
   }
 
-  /** Sends a round of checks for the consumer's leases, if the cluster has not confirmed one of them for `checkAfterMs`. */
+  /** Asks the cluster to confirm the consumer's leases. Does nothing until some lease has gone unconfirmed for `checkAfterMs`. */
   run(held: readonly HeldMessage[], deliveryBatches: readonly DeliveryBatch[], nowMs: number): void {
     if (this.isRunning) return;
     const messages = held
@@ -68,8 +68,9 @@ export class LeaseChecks {
           round.open -= 1;
           if (round.open > 0) return;
           this.#sentMs = undefined;
-          // Normally the leases count as confirmed at the time the checks were sent. If handlers were blocked on these checks,
-          // use the current time instead. Otherwise a slow response would already be too old to let the handlers start.
+          // Normally, record the time at which the checks were sent as the confirmation time. If handlers were blocked waiting
+          // for these checks, record the current time instead. After a slow response, the send time would already be too old to
+          // unblock the handlers.
           if (!round.hasLostBatch) this.#verifiedMs = ageMs < verifiedForMs ? nowMs : performance.now();
         },
       });
@@ -88,8 +89,8 @@ export class LeaseChecks {
         count: 1,
       };
       check(last, () => {
-        // Handlers may have taken messages from this batch while the check was in flight. Do not count the leases as confirmed,
-        // so that the next round checks those messages individually.
+        // The batch's lease has ended, and handlers may have taken some of its messages while the check was in flight. Leave all
+        // leases unconfirmed, so that the next call to `run` checks each of the taken messages.
         round.hasLostBatch = true;
         if (
           deliveryBatch.next < count &&
@@ -107,8 +108,8 @@ export class LeaseChecks {
 }
 
 /**
- * Returns true if the message's receipt handle should still be valid, because this consumer has not acknowledged, given back or
- * rejected the message and is not renewing its lease.
+ * Returns true if the message's lease can be checked, because this consumer has done nothing to invalidate the receipt handle. An
+ * ack, a nack, a reject or a lease renewal would invalidate the handle.
  */
 function isSteady({ state, renewal }: HeldMessage): boolean {
   return state === 'held' && renewal === undefined;

@@ -10,8 +10,8 @@ import type { PendingSettlement, Settler } from './settler.ts';
 export const heldMaxMs = 3 * 3_600_000;
 const leaseMaxMs = 12 * 3_600_000;
 /**
- * The time that is added to the lease of a prefetched message. The message can wait this long in the prefetch buffer and still
- * leave its handler the full `leaseMs`.
+ * The extra lease time that the consumer requests for a prefetched message. Even after the message has waited this long in the
+ * prefetch buffer, its handler still gets the full `leaseMs`.
  */
 const marginMs = 5000;
 
@@ -26,8 +26,8 @@ export interface LeaseTerms {
   /** A lease is renewed when its remaining time falls below this value. */
   readonly renewBelowMs: number;
   /**
-   * The maximum age of a lease, since it was granted or last renewed, at which a handler may still start on the message. A
-   * handler needs a fresh lease, because it may block the event loop and so prevent renewals.
+   * A handler may start on a message only if the lease was granted or renewed within this many milliseconds. The lease must be
+   * fresh, because the handler may block the event loop and so prevent renewals.
    */
   readonly startWithinMs: number;
 }

@@ -12,8 +12,8 @@ import { afterRenewal } from './delivery-batch.ts';
 import { errorOf, errorText, type Change, type PendingSettlement, type Settler } from './settler.ts';
 
 /**
- * Returns the parameters of a nack, after which the broker redelivers the message in `delayMs`. If `delayMs` is undefined, the
- * consumer group's retry policy sets the delay.
+ * Builds the nack that makes the broker redeliver the message after `delayMs`. If `delayMs` is undefined, the consumer group's
+ * retry policy sets the delay.
  */
 export function retryOf({ deliveryBatch }: HeldMessage, delayMs: number | undefined): Change {
   const durationMs = Math.ceil(delayMs ?? deliveryBatch.run.retryDelayMs);
@@ -101,9 +101,9 @@ export class ManualSettler implements Settlements<HeldMessage> {
   }
 
   /**
-   * Sends a request that concerns one message, and waits for the outcome. If the message's lease is being renewed, the request
-   * waits for the renewal first.
-   * @param submit queues the request. To let the abort signal cancel the request, it must return the queue entry.
+   * Sends an ack, nack, reject or lease extension for one message, and waits for the outcome. If the message's lease is being
+   * renewed, the request waits for the renewal first.
+   * @param submit queues the request and returns the queue entry, or undefined if the abort signal cannot cancel the request
    */
   #request(
     message: HeldMessage,

@@ -37,8 +37,8 @@ export interface PrefetcherListener {
 
 const tickMs = 250;
 /**
- * The maximum number of messages with an ack, nack or other request that the server has not confirmed yet. At this limit, `take`
- * stops passing messages to handlers.
+ * The maximum number of messages whose ack, nack or other lease request is still waiting for the server's response. At this
+ * limit, `take` stops passing messages to handlers.
  */
 const unsettledMax = 32_768;
 const stopMaxMs = 1000;
@@ -65,7 +65,10 @@ export class Prefetcher<Out> {
    * or lost.
    */
   readonly #held = new HeldList();
-  /** The shared state for the next messages to arrive. Messages that the server leased in one operation all get the same object. */
+  /**
+   * The `LeaseBatch` to which arriving messages are assigned. A new object replaces it once all messages that the server leased
+   * in one operation have arrived.
+   */
   #batch: LeaseBatch = {};
   #isPaused = false;
   #isStopping = false;
@@ -247,9 +250,9 @@ export class Prefetcher<Out> {
   }
 
   /**
-   * Schedules a request for more messages if the prefetch buffer is empty and no messages are currently requested from the
-   * server. All of a consumer's topics share the handlers, so a handler may have become free after a message of another topic.
-   * This prefetcher would otherwise notice that only at its next timer tick.
+   * Schedules a request for more messages if none are buffered or already requested. A consumer's topics share the handlers, so a
+   * handler can become free by finishing another topic's message. Without this method, this prefetcher would not notice the free
+   * handler until its next timer tick.
    */
   #flushIfStarved(): void {
     if (this.#window?.isEmpty === true && this.#window.credit <= 0) this.#scheduleFlush();
@@ -295,8 +298,8 @@ export class Prefetcher<Out> {
   }
 
   /**
-   * Gives back the prefetched messages. If the server may still send more than `creditMax` further messages, also restarts the
-   * stream to cancel that flow-control credit.
+   * Gives back the prefetched messages. If the consumer has requested more than `creditMax` messages that have not arrived yet,
+   * this method also restarts the stream to cancel that request.
    */
   #shed(creditMax: number): void {
     for (const deliveryBatch of this.#inbox.deliveryBatches())

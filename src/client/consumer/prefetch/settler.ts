@@ -23,13 +23,13 @@ export function errorText(error: unknown): string | undefined {
 }
 
 /**
- * A queued settlement: a request to acknowledge, give back, reject, extend or check the lease on consecutive messages that were
- * delivered together.
+ * A queued request to ack, nack or reject messages, or to extend or check their lease. One request covers a range of consecutive
+ * messages that were delivered together.
  */
 export interface PendingSettlement extends Place, Change {
   /**
-   * The number of messages that the request covers. It can grow until the request is sent, because the same action on the next
-   * message is merged into this request.
+   * The number of consecutive messages that the request covers. The count can grow until the request is sent, because acks of
+   * adjacent messages, for example, are merged into one request.
    */
   count: number;
   /** The `performance.now()` time after which the request is no longer retried. */
@@ -61,7 +61,10 @@ export class Settler {
   /** The settlements that failed with a temporary error. The next call to `tick` queues them again. */
   #later: PendingSettlement[] = [];
   readonly #sent = new Map<number, Sent>();
-  /** The most recently queued settlement, as long as the same action on the next message can still be merged into it. */
+  /**
+   * The most recently queued request, kept so that an identical action on the adjacent message can be merged into it. Undefined
+   * if there is no request to merge into.
+   */
   #joinable:
     | {
         readonly settlement: PendingSettlement;
@@ -206,8 +209,7 @@ export class Settler {
   close(): void {
     for (const [sequence] of this.#sent) this.#complete(sequence, unknown('the consumer was closed'));
     this.#requeue();
-    // Repeat until the list is empty. When a lease renewal ends, the acks and nacks that were waiting for it are added to the
-    // list.
+    // A single pass is not enough. Ending a lease renewal queues the acks and nacks that were waiting for that renewal.
     while (this.#pending.length > 0)
       for (const settlement of this.#pending.splice(0))
         this.#end(settlement, unknown('the consumer was closed'));
@@ -222,8 +224,7 @@ export class Settler {
     if (frame.open === 0) this.#frames -= 1;
     if (outcome.kind === 'unknown' && settlement.action === 'giveBack') this.#maybeReturned.add(settlement);
     if (isRetryable(outcome)) this.#later.push(settlement);
-    // If an earlier attempt has already given the message back, the retry reports the lease as lost. Treat that report as
-    // success.
+    // A retried nack finds the lease already gone if the first attempt succeeded. Treat that response as success.
     else
       this.#end(
         settlement,
@@ -260,8 +261,8 @@ export class Settler {
 }
 
 /**
- * Returns the error to report for a failed ack, nack, reject or lease extension. If the server did process the request, the
- * failure means that the message's lease had already ended.
+ * Returns the error to report for a failed ack, nack, reject or lease extension. An outcome of `done` means that the server
+ * processed the request, but found that the message's lease had already ended.
  */
 export function errorOf(outcome: Outcome<SettledRun>): FlotillaError {
   if (outcome.kind === 'done')

@@ -3,10 +3,10 @@ import type { Credit } from '../../../proto/consume/requests.ts';
 
 const bytesMax = 32 * 1024 * 1024;
 const messagesMax = 16_384;
-/** The prefetch target: the messages that are buffered or requested should keep the handlers busy for this many milliseconds. */
+/** The consumer prefetches enough messages to keep its handlers busy for this many milliseconds. */
 const aheadMs = 200;
 const measureMs = 50;
-/** A measurement of the handlers' speed is discarded if it spans more than this time, because it then includes idle time. */
+/** The longest interval over which the handlers' speed is measured. A longer interval includes idle time, so it is discarded. */
 const idleMs = 1000;
 const growth = 4;
 /** If a message has waited this long in the prefetch buffer, the consumer gives it back, because another consumer may be idle. */
@@ -89,7 +89,7 @@ export class Window {
     return true;
   }
 
-  /** Records that a handler has finished a message. If prefetching was stopped for slow handlers and this one was fast, resumes it. */
+  /** Records that a handler has finished a message. A fast handler turns prefetching back on if slow handlers had turned it off. */
   handled(startedMs: number | undefined): void {
     if (!this.#isSlow || startedMs === undefined || performance.now() - startedMs > hoardedMs / 2) return;
     this.#isSlow = false;

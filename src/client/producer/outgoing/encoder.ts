@@ -25,7 +25,7 @@ export function bodiesOf<In>(
 ): readonly Plain[] | Promise<readonly Plain[]> {
   const bodies = values.map((value) => {
     const body = bodyOf(to, value);
-    // Prevent an unhandled rejection in case encoding a later value throws.
+    // If encoding a later value throws, this promise is never awaited. Prevent an unhandled rejection in that case.
     if (body instanceof Promise) body.catch(() => undefined);
     return body;
   });
@@ -41,7 +41,7 @@ function checked(body: unknown, subject: string): Plain {
   throw new FlotillaError('INVALID_ARGUMENT', `value: ${subject} a string or bytes, not ${shown(body)}`);
 }
 
-/** Keeps the sends to each topic in the order of the calls, even if an asynchronous codec finishes their values out of order. */
+/** Queues each topic's messages in the order of the send calls, even if an asynchronous codec finishes encoding them out of order. */
 export class EncodeQueue {
   /** For each topic name, a promise that resolves when the topic's most recent send has been encoded and has left this queue. */
   readonly #tails = new Map<string, Promise<void>>();

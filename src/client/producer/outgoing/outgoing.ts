@@ -11,8 +11,8 @@ import { nameOf, type Plain, type To } from '../../messages/topic.ts';
 import type { OutgoingMessage } from '../../../model/message/encode-message.ts';
 
 /**
- * The largest message body, in bytes, that the client sends. A larger request would not reach the server, so the client rejects
- * it itself. Servers enforce their own, lower limit.
+ * The largest message body, in bytes, that the client sends. The client rejects a larger body itself, because the request would
+ * be too large to reach the server. Servers enforce their own, lower limit.
  */
 const bodyBytesMax = 16 << 20;
 
@@ -68,8 +68,8 @@ function checkOneType(options: MessageOptions): void {
 }
 
 /**
- * Ensures that all messages of an atomic batch use the same encoding. If they can all go into one pack, returns them unchanged.
- * Otherwise gives every message an id, which causes each to be encoded individually.
+ * Ensures that an atomic batch is encoded either entirely as one pack or entirely as individual messages. If all messages fit
+ * into one pack, they are returned unchanged. Otherwise every message gets an id, because messages with an id are never packed.
  */
 export function ofOneKind(messages: readonly OutgoingMessage[]): readonly OutgoingMessage[] {
   const bytes = messages.reduce((sum, message) => sum + packedBytesMax(message), 0);

@@ -137,9 +137,9 @@ export class CheckStream implements Disposable {
 }
 
 /**
- * Responds to a transaction check by consulting the checkers of the message's topic. Commits the transaction if any checker
- * returns `commit`, and rolls it back only if all checkers return `rollback`. A single `rollback` is not enough, because a
- * checker may recognize only its own transactions.
+ * Responds to a transaction check by calling the `check` functions that the application has registered for the message's topic.
+ * The transaction is committed if any function returns `commit`, and rolled back only if all of them return `rollback`. A single
+ * `rollback` is not enough, because a `check` function may recognize only its own transactions.
  */
 async function respond(checkers: readonly Checker[], request: CheckRequest): Promise<void> {
   let isUnknown = false;

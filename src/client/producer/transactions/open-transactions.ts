@@ -6,7 +6,7 @@ export class OpenTransactions {
   /** The message id of each open transaction. The map key combines the topic and the message id. */
   readonly #begun = new Map<string, string>();
   #isClosed = false;
-  /** Resumes `close` when the last open transaction has ended. Undefined until `close` is called. */
+  /** The callback that wakes the waiting `close` call when the last open transaction ends. Undefined until `close` is called. */
   #onIdle: (() => void) | undefined;
 
   has(topic: string, messageId: string): boolean {
@@ -47,7 +47,7 @@ export class OpenTransactions {
 
   #notifyIdle(): void {
     if (this.#begun.size > 0 || this.#onIdle === undefined) return;
-    // Refuse new transactions right away. Otherwise the application could begin another one before `close` resumes.
+    // Refuse new transactions now, because `close` wakes up asynchronously and the application could begin one in the meantime.
     this.#isClosed = true;
     this.#onIdle();
   }

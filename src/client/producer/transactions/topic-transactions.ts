@@ -21,8 +21,8 @@ import type { Check, HalfMessage, Transactions, Verdict } from './transactions.t
 const verdict = oneOf('commit', 'rollback', 'unknown');
 
 /**
- * The error codes with which a commit fails if the transaction no longer exists. After any other error, the transaction may still
- * be open, and the cluster will send a transaction check for it.
+ * The error codes that mean that a transaction no longer exists. If a commit fails with any other code, the transaction may still
+ * be open, and the cluster will later call `check` to resolve it.
  */
 const isOver = ['TRANSACTION_INVALID', 'TOPIC_NOT_FOUND'] as const;
 
@@ -127,8 +127,8 @@ export class TopicTransactions<In, Out> implements Transactions<In> {
 
   async #judge({ message }: CheckRequest): Promise<Verdict> {
     const messageId = message.id;
-    // If the transaction is still running in this client, leave the decision to its `run` call. That call may belong to another
-    // `Transactions` object for the same topic.
+    // If a `run` call in this client is still executing the transaction, that call will commit or roll back. The `run` call may
+    // belong to another `Transactions` object for the same topic.
     if (this.#open.has(this.#key, messageId)) return 'unknown';
     try {
       const resolution = await this.#check(await this.#half(message));

@@ -31,8 +31,8 @@ const settleMs = 5000;
 const noResponse = { deliveries: [], settled: [] } as const;
 
 /**
- * Holds the id of the current ReceiveMessage request. The id is kept across reconnects. If a response is lost, the retry
- * therefore has the same id, and the server returns the same messages.
+ * Holds the id of the current ReceiveMessage request across reconnects. If a response is lost, the client retries with the same
+ * id, and the server returns the same messages.
  */
 export interface ReceiveAttempt {
   id: string;

@@ -141,8 +141,8 @@ class ConsumeStream implements ConsumeTransport {
   #end(reason: () => Failure): void {
     if (this.#isOver) return;
     this[Symbol.dispose]();
-    // Do not call `reason` if this client ended the stream on purpose. That function treats the server as failed, and would close
-    // a healthy connection.
+    // Do not call `reason()` if this client ended the stream on purpose, because `reason()` marks the server as failed and would
+    // close a healthy connection.
     this.#parts.listener.onEnd(this.#finishing === undefined ? reason() : undefined);
   }
 }

@@ -28,13 +28,13 @@ export interface Placeable {
 /** The leaders of the broker groups that host a topic. */
 interface TopicLeaders {
   /**
-   * The address of each broker group's leader, keyed by the broker group's index in the topic's placement (its part number). Most
-   * topics have only index 0.
+   * The address of each broker group's leader, keyed by the broker group's index in the topic's placement. Most topics have only
+   * one broker group, with index 0.
    */
   readonly addresses: Map<number, string>;
   /**
-   * Maps each slice (hash slot) to the broker group that last stored messages for it, given as an index in the topic's placement.
-   * Empty as long as only the broker group with index 0 has responded.
+   * Maps each slice (hash slot) to the broker group that most recently stored the slice's messages. The values are indexes into
+   * the topic's placement. The map stays empty until a response shows that the topic has a second broker group.
    */
   readonly parts: Map<number, number>;
 }
@@ -48,10 +48,11 @@ const retryMs = 30_000;
 export const topicsMax = 10_000;
 
 /**
- * Maintains a producer's direct streams to the leaders of broker groups, which save a forwarding hop. Each response names the
- * leader that stored the produce request, and the next request for the same slice goes directly to that leader. Direct streams
- * are only an optimization, because every server forwards requests to the right leader. While a direct stream is opening or after
- * it has failed, requests go through another server.
+ * Maintains a producer's direct streams to broker group leaders, to avoid a forwarding hop. Each response names the leader that
+ * stored the produce request. The producer then sends later requests for the same slice directly to that leader.
+ *
+ * Direct streams are only an optimization, because every server forwards requests to the right leader. While a direct stream is
+ * opening or after it has failed, requests go through another server.
  */
 export class LeaderStreams implements Disposable {
   readonly #dialer: Dialer;
@@ -164,9 +165,9 @@ export class LeaderStreams implements Disposable {
 }
 
 /**
- * Guesses which broker group owns a slice (hash slot), and returns that broker group's index in the topic's placement. Broker
- * groups own contiguous ranges of slices. A slice whose owner is unknown therefore probably has the same owner as the nearest
- * lower slice whose owner is known.
+ * Guesses which broker group owns a slice (hash slot), and returns that broker group's index in the topic's placement. If the
+ * owner is unknown, the guess is the owner of the nearest known slice below, because broker groups own contiguous ranges of
+ * slices.
  */
 function partOf({ parts }: TopicLeaders, slice: number): number {
   for (let at = slice; at >= 0; at -= 1) {

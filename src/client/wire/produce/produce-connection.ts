@@ -16,7 +16,10 @@ export interface FrameBytes extends Placeable {
   /** The messages encoded as one pack (producer batch), or undefined if they cannot be sent as a pack. */
   readonly pack: Buffer | undefined;
   readonly type: MessageType;
-  /** True if the application chose the id of any of the messages. An earlier call may then already have sent the same message. */
+  /**
+   * True if the application chose the id of any of the messages, in which case it may be resending a message that is already
+   * stored.
+   */
   readonly mayBeDuplicate: boolean;
   /** True if the broker may store the messages separately. If false, it must store them atomically. */
   readonly isApart: boolean;
@@ -34,7 +37,7 @@ interface ProduceConnectionOptions {
 
 /** The maximum number of individually encoded messages in one produce request. A pack may have more messages. */
 const singlesMax = 1024;
-/** The produce stream gets no limit on its requests in flight, because the size of the client's send buffer already bounds them. */
+/** The number of produce requests in flight is unlimited, because the size of the client's send buffer already bounds it. */
 const inFlightMax = Number.POSITIVE_INFINITY;
 /**
  * The initial and maximum timeout for one attempt to send a produce request. The timeout doubles when several attempts in a row
@@ -55,7 +58,7 @@ export class ProduceConnection implements Disposable {
   readonly #doubtful = new WeakSet<FrameBytes>();
   readonly #connectTime = new ConnectTime();
   readonly #spare: SpareBrokers;
-  /** For each FIFO topic that is spread across broker groups, which broker group owns each queue, encoded like `Placement.owners`. */
+  /** The queue-to-broker-group mapping of each FIFO topic that spans broker groups, run-length encoded like `Placement.owners`. */
   readonly #owners = new Map<string, readonly number[]>();
   #current: BrokerStream | undefined;
   #opening: Promise<Outcome<BrokerStream>> | undefined;
@@ -88,8 +91,8 @@ export class ProduceConnection implements Disposable {
   }
 
   /**
-   * Returns which broker group owns each queue of a FIFO topic, or undefined unless the topic is known to be spread across broker
-   * groups. The result is the same array object until a server reports different owners.
+   * Returns the mapping from a FIFO topic's queues to broker groups. Returns undefined until a server reports that the topic
+   * spans several broker groups. Each call returns the same array object until a server reports a different mapping.
    */
   ownersOf(topic: string): readonly number[] | undefined {
     return this.#owners.get(topic);
@@ -199,7 +202,8 @@ export class ProduceConnection implements Disposable {
     limits: AttemptLimits,
   ): Promise<Outcome<Places>> {
     const messages = frame.singles();
-    // Refuse before sending, so that the outcome is certain. The batch queue then splits the frame in half.
+    // Refuse an oversized frame locally, so that it is certain that nothing was stored. `BatchQueue` then splits the frame in
+    // half.
     if (messages.length > singlesMax)
       return refused('LIMIT_EXCEEDED', `a frame has at most ${singlesMax} single messages`);
     // Refuse the batch, because a RocketMQ proxy ignores the message group, the delay and the priority in a request with several
@@ -209,8 +213,8 @@ export class ProduceConnection implements Disposable {
         'LIMIT_EXCEEDED',
         `a RocketMQ server accepts ${frame.type} messages only one at a time; use send instead of sendBatch`,
       );
-    // An older server's produce stream does not return recall handles, so send delayed messages to such a server with a unary
-    // call. Older servers are recognized by their lack of pack support.
+    // Send delayed messages to an older server with a unary call, because its produce stream does not return recall handles. A
+    // server counts as older if it does not support packs.
     if (stream === undefined || (frame.type === 'DELAY' && !stream.takesPacks))
       return this.#call(messages, limits);
     return this.#stream(stream, { frame, parts: messages }, limits);

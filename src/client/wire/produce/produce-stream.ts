@@ -74,7 +74,10 @@ export class ProduceStream implements AsyncDisposable {
   readonly #sweepTimer: NodeJS.Timeout;
   #lastResponseMs = 0;
   #sequence = 0;
-  /** The sequence number of the last produce request that was passed to gRPC, or that was skipped because it had already timed out. */
+  /**
+   * The sequence number of the last produce request that `#write` has processed, by passing it to gRPC or skipping it as timed
+   * out.
+   */
   #written = 0;
   #broken: string | undefined;
   #blocked = false;
@@ -185,9 +188,9 @@ export class ProduceStream implements AsyncDisposable {
   }
 
   /**
-   * Passes queued produce requests to gRPC, but only while gRPC's write buffer has room. A request in that buffer cannot be
-   * canceled, so it could reach the leader long after it timed out and was retried. By then, the leader might no longer recognize
-   * the late request as a duplicate.
+   * Passes queued produce requests to gRPC, but only while gRPC's write buffer has room. Requests wait in this object instead of
+   * in gRPC, because gRPC cannot cancel a buffered request. Such a request could reach the leader long after it timed out and was
+   * retried, too late for the leader to recognize it as a duplicate.
    */
   #write(): void {
     while (!this.#blocked && this.#written < this.#sequence) {
@@ -241,9 +244,9 @@ export class ProduceStream implements AsyncDisposable {
   }
 
   /**
-   * Reports an unknown outcome for each produce request that has timed out. A live server responds to each request before its
-   * timeout. So if no response at all has arrived since a timed-out request was sent, the server counts as dead and the stream
-   * ends.
+   * Reports an unknown outcome for each produce request that has timed out. Also ends the stream if the server seems dead, which
+   * means that no response of any kind has arrived since a timed-out request was sent. A live server responds to every request
+   * before its timeout.
    */
   #sweep(): void {
     const now = performance.now();

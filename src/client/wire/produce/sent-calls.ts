@@ -6,7 +6,7 @@ import { resourceField, splitKey } from '../../../model/resource-key.ts';
 import type { AttemptLimits, ClusterConnection } from '../cluster-connection.ts';
 import { outcomeOf, readResponse, readStatus } from '../status.ts';
 
-/** Defines a unary RocketMQ method with raw bytes, for the calls that recall, commit or roll back a message that was already sent. */
+/** Defines a unary gRPC method of RocketMQ's `MessagingService` whose request and response are raw bytes. */
 const methodOf = (name: string): ReturnType<typeof rawMethod> =>
   rawMethod(`/apache.rocketmq.v2.MessagingService/${name}`, { requestStream: false, responseStream: false });
 const recallMethod = methodOf('RecallMessage');
