@@ -28,7 +28,10 @@ type NewChange =
   | { readonly kind: 'deleteRule'; readonly user: string; readonly rule: RuleKey };
 
 export type AccessChange =
-  /** `stamp` is the version that orders concurrent changes. From data format 3 on, the leader that accepts the change assigns it. */
+  /**
+   * `stamp` is the change's version, which decides between concurrent changes. From data format 3 on, the leader sets `stamp`
+   * when it accepts the change.
+   */
   | (NewChange & { readonly stamp?: RecordVersion })
   /** Merges a user from another broker group into the local user table. `record` is the output of `encodeUserRecord`. */
   | { readonly kind: 'adoptUser'; readonly user: string; readonly record: Buffer };

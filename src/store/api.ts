@@ -6,25 +6,19 @@ import type { QueuePosition } from '../proto/read-wire.ts';
 
 export { notInQueue } from '../proto/produce-wire.ts';
 
-/**
- * A callback that is called exactly once with the outcome of a request. One callback covers all messages of an RPC or stream
- * frame.
- */
+/** A callback that receives the outcome of a request. It is called exactly once, even if the request covers many messages. */
 export type Reply<T> = (outcome: Outcome<T>) => void;
 
 /** The messages of one RPC or stream frame. All belong to one topic and are stored atomically, in one log entry. */
 export interface SendRequest {
   readonly topic: string;
   /**
-   * The encoded message records (layout.ts), concatenated. Their queue id, offset and timestamp are still zero. The store takes
-   * ownership of the buffer.
+   * The encoded message records (layout.ts), concatenated. Each record's queue id, offset and timestamp are still zero. The store
+   * takes ownership of the buffer.
    */
   readonly records: Buffer;
   readonly count: number;
-  /**
-   * The version of the topic's placement that the gateway used to route this send. Absent if this broker group hosts the whole
-   * topic.
-   */
+  /** The placement version by which the gateway routed this send. Absent if this broker group hosts the whole topic. */
   readonly placement?: number;
   /** Whether another broker group could store the messages instead. If so, the leader may reply with SEND_ELSEWHERE. */
   readonly isRedirectable?: boolean;
@@ -35,7 +29,10 @@ export interface SendRequest {
    */
   readonly checksIds?: boolean;
 }
-/** Marks a message id as belonging to an expired transaction. The dedup window stores this value in place of the queue offset. */
+/**
+ * The placeholder that the dedup window stores as the queue offset of an expired transaction's message. The leader uses the
+ * placeholder to distinguish an expired transaction from a rolled-back transaction.
+ */
 export const expiredOffset = 1;
 
 /** The queue and offset of each sent message. A delayed or uncommitted message has the queue id `notInQueue` and offset 0. */
@@ -66,12 +63,16 @@ export interface ReceiveRequest {
   /** The long-poll timeout: how long to wait if no message is available. With 0, the leader responds immediately. */
   readonly pollMs: number;
   /**
-   * The approximate maximum size of the response. If this field is set, a response may hold thousands of messages: consecutive
-   * messages share one `Delivery`, and packs stay packed. If it is absent, a response holds at most 32 messages, each in its own
-   * `Delivery`.
+   * The approximate size limit of the response, in bytes. Setting this field enables bulk delivery: a response may hold thousands
+   * of messages, consecutive messages share one `Delivery`, and packs are not unpacked. Without this field, a response holds at
+   * most 32 messages, each in its own `Delivery`.
    */
   readonly runBytes?: number;
-  /** Whether the consumer group tried to receive from the topic before the topic existed. @default false */
+  /**
+   * Whether the consumer group tried to receive from the topic before the topic existed. If so, the consumer group starts at the
+   * first message, even if its `consumeFrom` setting is 'latest'.
+   * @default false
+   */
   readonly isEarly?: boolean;
 }
 /** A request that checks whether a receive would return messages, without leasing any. */
@@ -79,7 +80,7 @@ export interface PeekRequest extends ReceiveRequest {
   /** Whether the consumer group has started to consume the topic in another broker group. @default unknown */
   readonly hasBegunElsewhere?: boolean;
 }
-/** The response to a peek, which checks whether a broker group has messages for a consumer without leasing them. */
+/** The response to a peek. A peek checks whether a broker group has messages for a consumer, but leases no messages. */
 export interface PeekResult {
   /**
    * Whether messages are available. 'attempt' means that this broker group has already leased messages to a receive with the same
@@ -91,7 +92,10 @@ export interface PeekResult {
 }
 /** One leased message, or consecutive messages of one queue that were leased together. */
 export interface Delivery {
-  /** The stored message record. For several messages, either their concatenated records or a pack of exactly those messages. */
+  /**
+   * The stored message record. If the delivery has several messages, the buffer holds either their concatenated records or a pack
+   * of exactly those messages.
+   */
   readonly record: Buffer;
   /** The number of this delivery attempt. The first delivery is attempt 1. */
   readonly attempt: number;
@@ -122,7 +126,7 @@ export interface ChangeInvisibleRequest {
   readonly topic: string;
   readonly handle: string;
   readonly invisibleMs: number;
-  /** Identifies the request, so that a retry gets the original response. With '', retries are not detected. */
+  /** Identifies the request, so that a retry gets the original response. If the id is empty, the leader cannot detect retries. */
   readonly operationId: string;
 }
 
@@ -146,8 +150,8 @@ export interface ReadMessagesResult {
   /** The topic's number of queues. */
   readonly queues: number;
   /**
-   * For each entry of `positions`, a number that identifies the log that was read. The number changes when a broker group is
-   * restored or recovered, after which offsets may be reused for different messages.
+   * The identity of the log that was read, as one number for each element of `positions`. A log's identity changes when its
+   * broker group is restored or recovered. The change warns a reader that an offset may now refer to a different message.
    */
   readonly histories: readonly number[];
 }
@@ -192,7 +196,7 @@ export interface EndTransactionRequest {
  * back.
  */
 export interface PollChecksRequest {
-  /** The topics for which the caller has a connected producer to ask. */
+  /** The topics to poll. The caller lists only topics that have a connected producer, because a check needs a producer. */
   readonly topics: readonly string[];
   /** The long-poll timeout: how long to wait if no transaction is due for a check. With 0, the leader responds immediately. */
   readonly pollMs: number;
@@ -208,13 +212,13 @@ export interface TransactionCheck {
 export interface CheckedEntry {
   /** The message's 16-byte id hash. */
   readonly idHash: Buffer;
-  /** How many checks of the transaction preceded this one. The leader ignores the report if its own count differs. */
+  /** How many earlier checks the transaction has had. The leader ignores this report if the number differs from the stored count. */
   readonly checks: number;
 }
 
 /** All users of the broker group. */
 export interface AccessSnapshot {
   readonly digest: string;
-  /** All users, or undefined if the caller sent a matching digest and therefore already has the current users. */
+  /** All users. Undefined if the request's digest (a hash of all users) shows that the caller's copy is already up to date. */
   readonly users: readonly User[] | undefined;
 }

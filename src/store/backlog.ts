@@ -42,8 +42,8 @@ export interface ConsumerBacklog {
   /** How many of the unacknowledged messages have been delivered. */
   readonly inFlight: number;
   /**
-   * When the oldest unacknowledged message was stored, in ms since 1970. Undefined if there is no backlog or that message is
-   * unreadable.
+   * When the oldest unacknowledged message was stored, in ms since 1970. Undefined if there is no backlog, or if the oldest
+   * message cannot be read.
    */
   readonly oldestMs: number | undefined;
 }
@@ -92,8 +92,8 @@ export async function lagMs(
 }
 
 /**
- * Returns the time at which a consumer group's oldest unacknowledged message was stored. The CommitLog is in time order, so the
- * function compares the CommitLog positions of the candidates and reads only the first record.
+ * Returns the time at which a consumer group's oldest unacknowledged message was stored. The function compares the first
+ * unacknowledged message of each queue. The CommitLog is in time order, so only the record with the lowest position is read.
  */
 async function oldestOf(
   store: Sources,

@@ -37,12 +37,15 @@ export interface StateSnapshot {
 }
 
 /**
- * The on-disk checkpoint of the replicated state. The checkpoint is derived from the log and is never ahead of the log. No
- * response waits for a checkpoint to be written.
+ * The on-disk checkpoint of the replicated state. The checkpoint is derived from the log and is never ahead of the log. Client
+ * requests never wait for a checkpoint to be written.
  */
 export class StateFile implements AsyncDisposable {
   readonly #db: StateDb;
-  /** The checkpoint stores the dedup window in blocks of ids. All blocks below this sequence number are full and already stored. */
+  /**
+   * The sequence number of the first dedup window id that the next checkpoint must write. Ids are stored in fixed-size blocks,
+   * and all earlier blocks are already full and stored.
+   */
   #storedIds = 0;
   #firstBlock = 0;
 
@@ -115,7 +118,8 @@ export class StateFile implements AsyncDisposable {
     for (const progress of state.dirtyProgress) {
       const { ref } = progress;
       const alive = state.topics.get(ref.topic)?.progress(ref.group, ref.queueId);
-      // A recreated topic's progress has the same key as the deleted topic's, so write whichever progress is current.
+      // If a topic was deleted and recreated, its old and new progress share one database key. Write the current progress, so
+      // that removing the old progress does not delete the new progress.
       if (alive === undefined) writes.push({ type: 'del', key: progressKey(progress) });
       else writes.push({ type: 'put', key: progressKey(alive), value: alive.encode() });
     }
@@ -210,7 +214,7 @@ function recordWrites<R extends SyncedRecord>(
 
 /** A table of delayed messages or open transactions, in which each message occupies a numbered slot. */
 interface SlotTable {
-  /** The index after the highest slot in use. */
+  /** One more than the highest slot number in use. */
   readonly end: number;
   readonly dirtyBlocks: Set<number>;
   encode(from: number, to: number): Buffer;

@@ -18,8 +18,8 @@ export interface QueueRef {
 export interface LeaseCommand extends QueueRef {
   readonly kind: 'lease';
   /**
-   * The offset of the consumer group's next new message when the leader built this command. If that offset has changed by the
-   * time the command is applied, `fresh` and `next` are ignored.
+   * The offset at which the leader expects the consumer group's new messages to start. If the actual offset differs when the
+   * command is applied, the fields `fresh` and `next` are ignored, so that no message gets two first deliveries.
    */
   readonly fromNext: number;
   readonly next: number;
@@ -32,7 +32,10 @@ export interface LeaseCommand extends QueueRef {
    * ascending order and lie within [fromNext, next).
    */
   readonly fresh: readonly number[];
-  /** The messages that are redelivered, as a flat array of (offset, generation of the lease to replace, attempt number) triples. */
+  /**
+   * The messages to redeliver, as a flat array of three numbers per message: its offset, the generation of its previous lease,
+   * and its new attempt number.
+   */
   readonly again: readonly number[];
 }
 /** The lease command for FIFO topics, in which a new message may have to wait for earlier messages of its message group. */
@@ -68,7 +71,10 @@ interface RecallCommand {
   /** The message's 16-byte id hash. */
   readonly idHash: Buffer;
 }
-/** Ends a transaction and discards its message. There is no commit command, because storing the message in a queue commits it. */
+/**
+ * Ends a transaction and discards its message. Commits need no command, because the leader commits a transaction by storing the
+ * message in a queue.
+ */
 export interface RollbackCommand {
   readonly kind: 'rollback';
   /** The message's 16-byte id hash. */
@@ -127,8 +133,9 @@ export type Command =
   | SettingsCommand
   | PendingCommand;
 
-/** `commandVersion` is the encoding version of command records. `bodyStart` is the byte offset of a command's fields in its record. */
+/** The encoding version of command records. */
 const commandVersion = 1;
+/** The byte offset of a command's fields in its record. */
 const bodyStart = 7;
 const kinds = [
   'createTopic',

@@ -39,7 +39,7 @@ export interface DeadLetterFacts {
   readonly error?: string | undefined;
 }
 
-/** The user properties that the server adds to a dead letter. These properties are the message's last fields, in this order. */
+/** The user properties that the server adds to a dead letter. The server appends them to the encoded message in this order. */
 const addedProperties = ['DLQ_GROUP', 'DLQ_ATTEMPTS', 'DLQ_REASON'] as const;
 /** The user property that holds the consumer's error, if one was reported. It is placed just before the `addedProperties`. */
 const errorProperty = 'DLQ_ERROR';
@@ -63,8 +63,8 @@ export function expiredRecord(record: Buffer, into: Resource, reason: string): B
 
 /**
  * Copies a stored message so that it can be sent to another topic. The copy keeps the id, properties and body, and gains the
- * given user properties. Its system_properties field records the original topic and id. The copy's queue id, offset and timestamp
- * are zero, as in a new send.
+ * given user properties. The copy's system_properties field records the original topic and id. The copy's queue id, offset and
+ * timestamp are zero, as in a new send.
  */
 function keptRecord(record: Buffer, into: Resource, properties: readonly Buffer[]): Buffer {
   const system = Buffer.concat([systemOf(record), originField(record)]);
@@ -114,9 +114,10 @@ export function redrivenRecord(deadLetter: Buffer, topic: string): Buffer {
 }
 
 /**
- * Returns the dedup key for a redriven message that is sent to another broker group. The key includes the local broker group's
- * name, because dead letters in different broker groups can have the same queue id and offset. Without the name, the destination
- * could mistake its own later redrive of that message for a duplicate.
+ * Returns the dedup key for a redriven message that is sent to another broker group. A redriven message's usual key is derived
+ * from the dead letter's queue id and offset, which are unique only within one broker group. This function therefore adds the
+ * local broker group's name. Otherwise, if the destination later redrove the same message, it could mistake that redrive for a
+ * duplicate.
  */
 export function keyElsewhere(copy: Buffer, brokerGroup: string): Buffer {
   return createHash('md5')
@@ -173,7 +174,10 @@ function copied(record: Buffer, { into, system, tail, dropped }: Changes): Buffe
   return frame(record, { topic: resourceKey(into), message: body.finish(), system, systemStart });
 }
 
-/** Returns the length of the message without its last `dropped` user properties, and without a `DLQ_ERROR` that precedes them. */
+/**
+ * Returns the byte length of the encoded message without its last `dropped` user properties. If the preceding property is
+ * `DLQ_ERROR`, the length excludes that property too.
+ */
 function endWithout(message: Buffer, dropped: number): number {
   if (dropped === 0) return message.length;
   const starts: number[] = [];
@@ -196,8 +200,8 @@ function propertyName(message: Buffer, start: number): string {
 }
 
 /**
- * Builds the record for a copied message from the original record's fixed header, the new topic name and the new encoded message.
- * Updates the header fields that differ in the copy.
+ * Builds the record for a copied message by joining three parts: the original record's fixed header, the new topic name and the
+ * new encoded message. The function then updates the header to describe the copy.
  */
 function frame(
   record: Buffer,
@@ -222,9 +226,9 @@ function frame(
 }
 
 /**
- * Returns the dedup key for a copy of a message, such as a dead letter. The key includes the original's queue and offset, so that
- * each copy has a new key. Otherwise a redriven message would count as a duplicate of the producer's send, and a message's second
- * dead letter would count as a duplicate of its first.
+ * Returns the dedup key for a copy of a message, such as a dead letter. The key includes the queue id and offset of the source
+ * record, so every copy has its own key. Otherwise the leader would mistake a redriven message for a duplicate of the original
+ * send. It would also discard the new dead letter if the redriven message failed again.
  */
 function idHashOfCopy(record: Buffer, topic: string): Buffer {
   const place = `${messageView.topic(record, 0)}/${messageView.queueId(record, 0)}/${messageView.queueOffset(record, 0)}`;

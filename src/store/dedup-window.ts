@@ -5,9 +5,9 @@ const initialCapacity = 1024;
 const imageBytes = 28;
 
 /**
- * Remembers the most recent message ids, so that the leader can detect duplicate sends. The window is a ring buffer in log order
- * that maps each 16-byte id hash to the message's queue and offset. It evicts the oldest id first. To avoid allocating an object
- * per id, it uses typed arrays that grow by doubling and a hash table with linear probing.
+ * Remembers the most recent message ids, so that the leader can detect duplicate sends. The window maps each 16-byte id hash to
+ * the message's queue and offset. The ids are kept in a ring buffer in log order, so the oldest id is evicted first. To avoid
+ * allocating an object per id, the class uses typed arrays that grow by doubling. Lookups use a hash table with linear probing.
  */
 export class DedupWindow {
   readonly #max: number;
@@ -16,8 +16,8 @@ export class DedupWindow {
   #queueIds: Uint32Array;
   #queueOffsets: Float64Array;
   /**
-   * The hash table. Each entry is an index into the ring buffer plus 1, or 0 if the entry is free. The table has twice the ring
-   * buffer's capacity, so it is at most half full.
+   * The hash table. An entry is `slot + 1`, where `slot` is an index into the ring buffer, or 0 if the entry is free. The table
+   * has twice the ring buffer's capacity, so the table is at most half full.
    */
   #table: Int32Array;
   #first = 0;
@@ -84,7 +84,10 @@ export class DedupWindow {
     for (let i = 0; i < count; i++) this.#unlink(this.#first++ & (this.#capacity - 1));
   }
 
-  /** Removes the newest ids. The caller must ensure that these ids did not evict or overwrite older ids in the window. */
+  /**
+   * Removes the `count` newest ids. The caller must ensure that adding those ids did not evict or overwrite older ids, because
+   * this method cannot restore older ids.
+   */
   dropNewest(count: number): void {
     assert(count <= this.#end - this.#first, 'dedup ring drops more than it holds');
     for (let i = 0; i < count; i++) this.#unlink(--this.#end & (this.#capacity - 1));
@@ -112,8 +115,8 @@ export class DedupWindow {
   }
 
   /**
-   * Adds the ids from one output of `encode`, where `from` is the sequence number of the first id. The caller must start with an
-   * empty window and load the outputs in order.
+   * Adds a block of ids that `encode` produced. `from` is the sequence number of the block's first id. The caller must start with
+   * an empty window and load the blocks in order.
    */
   load(from: number, data: Buffer): void {
     if (this.#end === 0) {
@@ -219,7 +222,7 @@ export class DedupWindow {
     }
     for (let probe = (hole + 1) & mask; this.#entry(probe) !== 0; probe = (probe + 1) & mask) {
       const home = this.#home(this.#entry(probe) - 1);
-      // An entry may move into the hole only if the index at which its probing starts is not in (hole, probe].
+      // Skip an entry whose probe sequence starts after the hole, because a lookup could not find the entry in the hole.
       if (((probe - home) & mask) < ((probe - hole) & mask)) continue;
       this.#table[hole] = this.#entry(probe);
       hole = probe;

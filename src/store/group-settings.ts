@@ -7,14 +7,14 @@ export type GroupChange = (
   /** Removes the consumer group's settings and its progress on all topics. */
   | { readonly kind: 'delete'; readonly group: string }
   /**
-   * Removes the consumer group's settings but keeps its progress. A leader uses this change when another broker group has deleted
-   * a consumer group that may be in use again here.
+   * Removes the consumer group's settings but keeps its progress. The leader uses this change to catch up on a deletion that its
+   * broker group missed, if the consumer group may have been recreated since the deletion.
    */
   | { readonly kind: 'unset'; readonly group: string }
 ) & {
   /**
-   * The version that orders concurrent changes. From data format 3 on, the leader that accepts the change assigns it. A change
-   * that is older than the stored settings has no effect.
+   * The change's version, which decides between concurrent changes. From data format 3 on, the leader sets the version when it
+   * accepts the change. A change that is older than the stored settings has no effect.
    */
   readonly stamp?: RecordVersion;
 };

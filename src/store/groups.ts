@@ -14,7 +14,7 @@ const form: RecordForm<GroupRecord> = {
   merge: (a, b) => later(a, b, encodeGroup),
 };
 
-/** The table of consumer groups that have their own settings, which is part of the replicated state. */
+/** The table of the consumer groups that have their own settings. The table is part of the replicated state. */
 export class GroupTable {
   readonly records = new SyncedRecords(form);
   readonly #configured = new Map<string, GroupSettings>();
@@ -60,7 +60,7 @@ export function recordOf(change: GroupChange): GroupRecord {
   return { name, stamp, deleted: settings === undefined, settings };
 }
 
-/** Converts a consumer group's record into the change that brings another broker group up to date with that record. */
+/** Converts a consumer group's settings record into a change. Another broker group applies the change to update its own copy. */
 export function changeOf({ name: group, stamp, settings }: GroupRecord): GroupChange {
   return settings === undefined ? { kind: 'delete', group, stamp } : { kind: 'set', group, settings, stamp };
 }

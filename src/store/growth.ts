@@ -1,8 +1,9 @@
 import type { Reader, Writer } from '../bytes/bytes.ts';
 
 /**
- * The point in the log at which queues were added to a FIFO topic. Adding queues changes which queue each message group uses. To
- * keep message groups in order, a consumer group must consume all earlier messages before it receives any later message.
+ * The point in the log at which queues were added to a FIFO topic. Adding queues can move a message group to a different queue.
+ * To preserve order, a consumer group must therefore consume all messages before this point before it receives any message after
+ * this point.
  */
 export interface Growth {
   /** The CommitLog position of the command that added the queues. All earlier messages have lower positions. */
@@ -12,8 +13,8 @@ export interface Growth {
 }
 
 /**
- * The maximum number of queue additions that a FIFO topic remembers. The topic remembers an addition until retention has deleted
- * all earlier messages.
+ * The maximum number of queue count increases that a FIFO topic tracks at once. Further increases are refused. An increase stops
+ * counting once retention has deleted all messages that were stored before the increase.
  */
 export const growthsMax = 32;
 

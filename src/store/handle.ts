@@ -13,8 +13,8 @@ const radix = 36;
 const digitsMax = 11;
 
 /**
- * The text with which all receipt handles of one broker group start. The module caches the most recently used prefix, because
- * most handles belong to the same broker group.
+ * The prefix that all receipt handles of one broker group share. The module caches the most recently used prefix, because most
+ * handles belong to the same broker group.
  */
 interface Beginning {
   readonly brokerGroup: string;
@@ -65,8 +65,8 @@ function parseBrokerGroup(text: string): string | undefined {
 }
 
 /**
- * Parses the four base-36 numbers that end a receipt handle, starting at `text[start]`. Every ack calls this function, so it
- * loops over the characters for speed.
+ * Parses the four base-36 numbers at the end of a receipt handle, starting at `text[start]`. The function uses a plain character
+ * loop for speed, because it runs for every ack.
  */
 function parseNumbers(text: string, start: number): number[] | undefined {
   const numbers: number[] = [];

@@ -1,24 +1,24 @@
 /** The limits of leases, with times in ms. They are documented in docs/reference/limits.md. */
 export const leaseLimits = {
   /**
-   * How long a client counts as connected after its last request, and after a new leader starts. Clients send a heartbeat every
-   * 10 to 30 s. Auto-renewed leases last at least this long.
+   * How long a client counts as connected after its last request. A new leader also treats all clients as connected for this
+   * long. Clients send a heartbeat every 10 to 30 s. Auto-renewed leases last at least this long.
    */
   clientAliveMs: 60_000,
   /** The maximum duration of an auto-renewed lease, even if its client stays connected. */
   autoRenewMaxMs: 3 * 3_600_000,
   /**
-   * When a leader or gateway fails, receive responses from this long before the failure may have been lost. (A silent gateway is
-   * detected within 25 s.) Leases granted in this period are not renewed, because their messages could otherwise stay hidden for
-   * hours.
+   * The period before a leader or gateway failure in which responses to receive requests may have been lost. The period exceeds
+   * the 25 s that it can take to detect an unresponsive gateway. Leases granted in this period are not renewed, because a message
+   * that no client received could otherwise stay hidden for hours.
    */
   lostResponsesMs: 30_000,
   /**
-   * When a RocketMQ client's Telemetry stream breaks, receive responses from this long before the break may have been lost. A
-   * silent connection is detected within 80 s.
+   * The period before a RocketMQ client's Telemetry stream breaks in which responses to receive requests may have been lost. The
+   * period exceeds the 80 s that it can take to detect a dead connection.
    */
   lostResponsesAfterConnectionMs: 90_000,
-  /** How soon a client's auto-renewed leases expire after it signs off. */
+  /** The maximum time for which a client's auto-renewed leases last after the client reports that it is shutting down. */
   afterGoodbyeMs: 1000,
   /**
    * How long delivery pauses after a consumer group reset, so that SDK consumers can detect the reset and drop their prefetched

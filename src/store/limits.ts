@@ -11,7 +11,8 @@ export interface StoreLimits {
   /** The maximum number of leased messages per consumer group and queue. @default 20,000 */
   readonly maxLeasesPerQueue: number;
   /**
-   * The maximum number of FIFO messages, per consumer group and queue, that wait behind an earlier one of their message group.
+   * The maximum number of FIFO messages that may wait behind an earlier message of their message group. The limit applies to each
+   * consumer group on each queue.
    * @default 1,024
    */
   readonly maxWaitingPerQueue: number;
@@ -19,16 +20,17 @@ export interface StoreLimits {
   readonly maxPendingBytes: number;
   /** The maximum total size of the records in one log entry. A larger entry would not fit in a segment. @default unlimited */
   readonly maxEntryBytes: number;
-  /** The maximum number of waiting receives. @default 10,000 */
+  /** The maximum number of receive requests that may wait for messages (long polls). @default 10,000 */
   readonly maxParkedPolls: number;
-  /** The maximum number of reads waiting for a leadership confirmation. @default 10,000 */
+  /** The maximum number of read requests that may wait for the broker to confirm that it is still the leader. @default 10,000 */
   readonly maxWaitingReads: number;
   /** The maximum number of pending delayed messages. Each uses 64 bytes of memory. @default 1,048,576 */
   readonly maxPendingDelays: number;
   /** The maximum number of open transactions. Each uses 76 bytes of memory. @default 262,144 */
   readonly maxOpenTransactions: number;
   /**
-   * How long after a transaction starts a producer is first asked for its outcome, unless the message specifies another time.
+   * The time from the start of a transaction until the broker first asks a producer for the outcome. A message can override this
+   * time.
    * @default 6 s
    */
   readonly firstCheckMs: number;
@@ -46,14 +48,18 @@ export interface StoreLimits {
   readonly maxUsers: number;
   /** The maximum number of access rules per user. @default 1,000 */
   readonly maxRulesPerUser: number;
-  /** Maps the latency of a slow commit to how long sends are then redirected to other broker groups. @default as in RocketMQ 5 */
+  /**
+   * The rules for avoiding a slow broker group. Each rule says how long sends are redirected to other broker groups after a
+   * commit with a given latency.
+   * @default as in RocketMQ 5
+   */
   readonly avoid: AvoidTable;
 }
 
 /**
- * The space that a client's send must leave free in a log entry, because the server may have to store the message again with
- * added properties, for example as a dead letter. Half of this space is reserved for the commands that share the copy's log
- * entry.
+ * The number of bytes that a client's send must leave free in a log entry. The server may later store a larger copy of the
+ * message, such as a dead letter with added properties. Half of the space is for the added properties, and half is for commands
+ * in the same log entry as the copy.
  */
 export const copyRoomBytes = 8192;
 

@@ -1,10 +1,10 @@
 import type { Reader, Writer } from '../bytes/bytes.ts';
 
-/** The offset at which a FIFO queue ended in one broker group when the queue moved to another broker group. */
+/** The end offset of a FIFO queue in its former broker group, taken when the queue moved to another broker group. */
 export interface QueueEnd {
   /**
-   * The queue's id at the former owner. Each broker group uses its own range of queue ids, so the id also identifies the broker
-   * group.
+   * The queue's id in its former broker group. Each broker group uses its own range of queue ids, so the id also identifies the
+   * broker group.
    */
   readonly queueId: number;
   /** The offset after the last message. */
@@ -12,20 +12,21 @@ export interface QueueEnd {
 }
 
 /**
- * Holds back messages in a local queue until earlier messages in another broker group are consumed. A consumer group receives
- * nothing from the local offset `from` onwards until it has acknowledged every message below `end` in the remote queue.
+ * Holds back messages in a local queue until earlier messages in another broker group are consumed. The barrier applies to local
+ * offsets at or above `from`. A consumer group passes the barrier once it has acknowledged every message below the offset `end`
+ * in the other broker group's queue.
  */
 export interface OrderingBarrier extends QueueEnd {
   /**
-   * The first offset in the local queue that is held back. Messages at lower offsets may be older than the messages in the other
-   * broker group, so holding them back could cause a deadlock.
+   * The first offset in the local queue that is held back. Lower offsets are exempt, because their messages may be older than
+   * those in the other broker group. If they were held back too, the two broker groups could wait for each other indefinitely.
    */
   readonly from: number;
 }
 
 /**
- * A FIFO queue that has moved to this broker group and is being opened for writes. `ends` holds its end offsets at its former
- * owners.
+ * A FIFO queue that has moved to this broker group and is being opened for writes. `ends` lists the offset at which the queue
+ * ended in each broker group that owned it before.
  */
 export interface TakenQueue {
   readonly queueId: number;
@@ -41,7 +42,10 @@ const noBarriers: readonly OrderingBarrier[] = [];
  * hold unconsumed messages.
  */
 export class QueueBarriers {
-  /** The queues that are moving here and do not accept messages yet. Maps each local queue id to the queue id at the former owner. */
+  /**
+   * The queues that are moving to this broker group and do not accept messages yet. Maps each queue's local id to its id in the
+   * broker group that it is moving from.
+   */
   readonly arriving = new Map<number, number>();
   /** The barriers of each queue, in ascending order of `from`. */
   readonly #barriers = new Map<number, readonly OrderingBarrier[]>();
@@ -55,14 +59,14 @@ export class QueueBarriers {
   }
 
   /**
-   * Opens a queue that has moved here for writes, and adds its ordering barriers. `from` is the offset of the queue's next
-   * message.
+   * Starts accepting messages in a queue that has moved to this broker group, and adds the queue's ordering barriers. `from` is
+   * the offset that the queue's next message will get.
    */
   take({ queueId, ends }: TakenQueue, from: number): void {
     if (!this.arriving.delete(queueId)) return;
     const known = this.of(queueId);
     const isNew = (end: QueueEnd): boolean =>
-      // Messages in this queue itself are already delivered in order, so they need no barrier.
+      // If the queue has moved back here, its earlier local messages need no barrier, because one queue is delivered in order.
       end.queueId !== queueId &&
       !known.some((barrier) => barrier.queueId === end.queueId && barrier.end >= end.end);
     const barriers = [...known, ...ends.filter(isNew).map((end) => ({ ...end, from }))];
@@ -70,8 +74,8 @@ export class QueueBarriers {
   }
 
   /**
-   * Removes the ordering barriers that wait for another broker group's messages below the offset `end` of the queue `queueId`.
-   * Called when those messages no longer exist.
+   * Removes the ordering barriers that wait for the remote queue `queueId` to be consumed up to the offset `end` or a lower
+   * offset. The caller must ensure that the messages below `end` no longer exist.
    */
   open({ queueId, end }: QueueEnd): void {
     for (const [own, barriers] of this.#barriers) {

@@ -13,13 +13,16 @@ export function unpacked(pack: Buffer): Buffer | undefined {
   return Buffer.concat(Array.from({ length: records.count }, (_, index) => records.record(index)));
 }
 
-/** Converts the send of a pack into a send of single messages. A malformed pack is left unchanged, so that validation refuses it. */
+/**
+ * Converts a send request that holds a pack into a request that holds individual messages. A malformed pack is left unchanged, so
+ * that validation refuses it.
+ */
 export function asSingleMessages(request: SendRequest): SendRequest {
   mark('packTakenApart');
   return { ...request, records: unpacked(request.records) ?? request.records };
 }
 
-/** Whether the pack's sections fit within its length. The gateway has already performed the same check. */
+/** Whether the pack is well-formed enough that all its sections lie within the buffer. The gateway also performs this check. */
 export function isWholePack(pack: Buffer): boolean {
   if (pack.length < packRecord.fixedBytes || !isPack(pack)) return false;
   const { messages, ends } = packParts(pack, 0);

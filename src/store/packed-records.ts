@@ -39,7 +39,7 @@ export class PackedRecords {
   readonly #firstNumber: number;
   /** The bytes with which every unpacked record starts: the fixed header, the topic name and the message's protobuf `topic` field. */
   readonly #head: Buffer;
-  /** The bytes that end every unpacked message's system properties: the producer's timestamp and the message id. */
+  /** The last two system properties of every unpacked message, already encoded: the producer's timestamp and the message id. */
   readonly #tail: Buffer;
   /** The input for a message's dedup key hash: the topic name, a zero byte and the message id. */
   readonly #identity: Buffer;
@@ -138,7 +138,7 @@ export class PackedRecords {
     }
   }
 
-  /** Writes the tag's hash and its position within the system properties to the record's fixed header. */
+  /** Fills in the tag fields of the record's fixed header: the tag's hash, its length and its position in the system properties. */
   #writeTag(record: Buffer, index: number, start: number, end: number): void {
     for (let from = start; from < end;) {
       const field = fieldAt(record, from);

@@ -42,7 +42,10 @@ export interface Lease {
   readonly deadlineMs: number;
   readonly leasedAtMs: number;
   readonly autoRenew: boolean;
-  /** Whether the client may never have received the message. Such a lease is not renewed, but its receipt handle stays valid. */
+  /**
+   * Whether the response that delivered the message may have been lost. If so, the lease is not renewed, but its receipt handle
+   * stays valid.
+   */
   readonly doubtful: boolean;
   readonly clientId: string;
   readonly attemptId: string;
@@ -78,15 +81,15 @@ export class QueueProgress {
   /** The leases by offset. The map iterates in ascending order, because offsets are inserted in order and later updated in place. */
   readonly leases = new Map<number, Lease>();
   /**
-   * Maps the attempt id of each recent receive request to the offsets that it leased, as a flat array of (first offset, count)
-   * pairs. The map is derived from the leases, and lets a retried receive get the same messages.
+   * Maps the `attemptId` of each recent receive request to the offsets that the request leased, so that a retry of the request
+   * gets the same messages. The offsets are a flat array of (first offset, count) pairs. The map is derived from the leases.
    */
   readonly attempts = new Map<string, number[]>();
   /** The number of leases with attempt number 0, such as those of FIFO messages that wait behind an earlier message. */
   waiting = 0;
   /**
-   * No leased message can be redelivered before this time, so the leader need not scan the leases until then. Each scan updates
-   * it.
+   * The earliest time at which a leased message may need redelivery. The leader does not scan the leases before this time, and
+   * recalculates the time on each scan.
    */
   nextExpiryMs = 0;
 
@@ -120,7 +123,8 @@ export class QueueProgress {
       operationId: '',
       messageGroup,
     });
-    // The message groups with a message whose lease was not granted. Later messages of these message groups must wait too.
+    // Collects each message group in which this command fails to lease a message. To preserve order, the command then leases no
+    // later message of that message group.
     const held = command.kind === 'leaseFifo' ? new Set<number>() : undefined;
     this.#leaseAgain(command.again, { grant, granted, held });
     if (command.fromNext === this.next) {
@@ -139,7 +143,7 @@ export class QueueProgress {
     for (let i = 0; i + 2 < again.length; i += 3) {
       const [offset = 0, replaced, attempt = 1] = again.slice(i, i + 3);
       const lease = this.leases.get(offset);
-      // The message was acknowledged after the leader picked it, and must not be leased again.
+      // The message was acknowledged after the leader built this command, so it must not be leased again.
       if (lease === undefined) continue;
       if (lease.generation !== replaced || held?.has(lease.messageGroup) === true) {
         held?.add(lease.messageGroup);

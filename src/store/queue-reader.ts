@@ -101,9 +101,9 @@ export class QueueReader {
   }
 
   /**
-   * Checks a ConsumeQueue entry that points below the floor, and throws if the entry is damaged, because skipping its message
-   * would then lose data. The method reads the entry and its predecessor again. CommitLog positions never decrease within a
-   * queue, so if either read returns a higher position, the entry is damaged.
+   * Confirms that retention really deleted a message whose ConsumeQueue entry points below the floor. A damaged entry could also
+   * point below the floor, and skipping its message would lose data. The method therefore rereads the entry and the preceding
+   * entry. CommitLog positions never decrease within a queue, so the method throws DATA_CORRUPT if either entry points past `at`.
    */
   async #confirmDeleted({ topic, queueId, queueOffset, at }: Place): Promise<undefined> {
     const first = minOffset(topic, this.#queues, queueId);
@@ -140,8 +140,8 @@ export class QueueReader {
   }
 
   /**
-   * Converts an error from reading the CommitLog into the error to throw. INVALID_ARGUMENT means that the log is intact but has
-   * no record at the position, so the method reports the ConsumeQueue as damaged.
+   * Returns the error to throw after a CommitLog read has failed. INVALID_ARGUMENT means that the log is intact but has no record
+   * at the requested position. The position came from the ConsumeQueue, so the method then reports the ConsumeQueue as damaged.
    */
   #blame(error: unknown, topic: TopicState, queueId: number): Error {
     if (error instanceof FlotillaError && error.code === 'INVALID_ARGUMENT')

@@ -20,8 +20,8 @@ export interface QueueUnits {
 /** The store's interface to the ConsumeQueues. */
 export interface QueueIndex {
   /**
-   * Appends the ConsumeQueue entry for the message record at `at` in `data`. A log replay overwrites the existing entry. A gap in
-   * the offsets is an error (I25).
+   * Appends the ConsumeQueue entry for the message record that starts at `data[at]`. If the entry already exists, as during log
+   * replay, it is overwritten. An append that would leave a gap in the queue offsets is an error (I25).
    */
   append(topic: string, recordOffset: number, data: Buffer, at: number): void;
   /** Reads entries starting at the offset `from`. Returns a promise only if they are not in memory. May reject with DATA_CORRUPT. */
@@ -40,13 +40,13 @@ export interface QueueIndex {
   /** Makes everything appended so far durable. */
   flush(): Promise<void>;
   /**
-   * Makes the running `flush` and all later ones reject with CLOSED. At its next start, the broker restores the unflushed entries
-   * by replaying the log.
+   * Aborts flushing: a `flush` in progress and all later calls reject with CLOSED. At its next start, the broker restores the
+   * unflushed entries by replaying the log.
    */
   abandon(): void;
   /**
-   * Removes all ConsumeQueue entries of the topics for which `isGone` returns true. Each affected queue restarts at the offset of
-   * the next entry that is appended.
+   * Removes all ConsumeQueue entries of the topics for which `isGone` returns true. The next append to an emptied queue may have
+   * any offset, and that offset becomes the queue's start.
    */
   drop(isGone: (topic: string) => boolean): void;
 }
@@ -73,8 +73,8 @@ export interface EntryReader {
    */
   entryNear(position: number): { readonly index: Index; readonly position: number } | undefined;
   /**
-   * Reads the log entries with the indexes `from` to `to`, up to about `bytesMax` bytes but at least one entry. The result is
-   * empty if the entry `from` is deleted or does not exist yet.
+   * Reads the log entries with the indexes `from` to `to`. The read stops after about `bytesMax` bytes, but includes the first
+   * entry regardless of its size. The result is empty if the entry `from` is deleted or does not exist yet.
    */
   read(from: Index, to: Index, bytesMax: number): Promise<readonly BatchInfo[]>;
 }

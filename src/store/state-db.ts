@@ -11,8 +11,8 @@ export type StateWrite =
   | { readonly type: 'del'; readonly key: string };
 
 /**
- * An ordered key-value store on the local disk, for one process at a time. Its methods reject with DATA_CORRUPT only if stored
- * bytes were read and found to be wrong, and with STORAGE_FAILED on a disk error.
+ * An ordered key-value store on the local disk. Only one process can open it at a time. The methods reject with STORAGE_FAILED on
+ * a disk error. They reject with DATA_CORRUPT only if they read the stored bytes successfully and find them damaged.
  */
 export interface StateDb extends AsyncDisposable {
   get(key: string): Promise<Buffer | undefined>;
@@ -84,7 +84,7 @@ async function* unsealAll(
   }
 }
 
-/** Iterates over LevelDB entries and converts its errors to FlotillaError. It prefetches one entry ahead of the caller. */
+/** Iterates over LevelDB entries, prefetching one entry ahead of the caller. Converts LevelDB's errors to FlotillaError. */
 async function* prefetched<T>(entries: AsyncIterable<T>): AsyncGenerator<T> {
   const iterator = entries[Symbol.asyncIterator]();
   const read = async (): Promise<IteratorResult<T>> => iterator.next();
@@ -93,7 +93,7 @@ async function* prefetched<T>(entries: AsyncIterable<T>): AsyncGenerator<T> {
       const next = await reading.catch(fail);
       if (next.done === true) return;
       reading = read();
-      // A failed prefetch is reported when the caller requests that entry.
+      // Prevent an unhandled rejection. If the prefetch fails, the next iteration throws the error.
       reading.catch(() => undefined);
       yield next.value;
     }
@@ -202,7 +202,7 @@ export const openLevelDb: OpenStateDb = async (dir) => {
     await db.close();
     throw error;
   }
-  // LevelDB syncs its own directory, but not the parent directory's entry for it.
+  // LevelDB syncs the contents of its directory. Sync the parent too, so that the directory itself survives a power loss.
   systemDisk.syncDirectory(dirname(dir));
   return opened;
 };

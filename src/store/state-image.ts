@@ -9,14 +9,14 @@ import type { ReplicatedState } from './state.ts';
 import { TopicState } from './topics.ts';
 
 const firstVersion = 4;
-/** The version of the state image encoding that also contains the table of broker groups, which exists from data format 3 on. */
+/** The encoding version of a state image that includes the table of broker groups. Data format 3 introduced that table. */
 const brokerGroupsVersion = 5;
 
 /**
- * Serializes the whole replicated state. Replicas that applied the same log produce equal bytes (S11). The resulting image starts
- * with the topics and their progress, the users, the consumer group settings and the broker groups, each sorted by name. The
- * delayed messages, open transactions and dedup ids follow in their in-memory layout, so that copying them blocks the event loop
- * only briefly.
+ * Serializes the whole replicated state into an image. Replicas that applied the same log produce equal bytes (S11). The image
+ * starts with the topics and their progress, the users, the consumer group settings and the broker groups, each sorted by name.
+ * Next come the delayed messages, the open transactions and the dedup window. These three large tables keep their in-memory
+ * layout, so that copying them blocks the event loop only briefly.
  */
 export function encodeImage(state: ReplicatedState): readonly Buffer[] {
   const writer = new Writer({ capacity: 64 * 1024 });

@@ -131,7 +131,10 @@ export class ReplicatedState {
     this.ids.push(data, at + messageRecord.idHash, queueId, offset);
   }
 
-  /** Adds a delayed message. If the message is already pending, retention has rewritten it, and only its position changes. */
+  /**
+   * Adds a delayed message. If the message is already pending, this record is a copy that retention made before deleting the
+   * original's segment, so only the message's position is updated.
+   */
   #applyDelayed(batch: BatchInfo, at: number, bytes: number): void {
     const { data, offset } = batch;
     const position = offset + at;
@@ -143,7 +146,10 @@ export class ReplicatedState {
     this.delays.add(data, at + messageRecord.idHash, delay);
   }
 
-  /** Opens a transaction. If the transaction is already open, retention has rewritten its message, and only the position changes. */
+  /**
+   * Opens a transaction. If the transaction is already open, this record is a copy that retention made before deleting the
+   * original's segment, so only the message's position is updated.
+   */
   #applyHalf(batch: BatchInfo, at: number, bytes: number): void {
     const { data, offset } = batch;
     const { messages } = this.transactions;
@@ -176,7 +182,7 @@ export class ReplicatedState {
     }
   }
 
-  /** Returns the table that may hold the pending message with this id: delayed messages or transactions. */
+  /** Returns the table of delayed messages if it contains this id hash, and the table of transactional messages otherwise. */
   #holderOf(idHash: Buffer): PendingMessages {
     return this.delays.find(idHash, 0) >= 0 ? this.delays : this.transactions.messages;
   }
@@ -208,13 +214,13 @@ export class ReplicatedState {
   }
 
   /**
-   * Advances the floor. Old messages become unreadable at this point in the log, so all replicas report the same first offsets
-   * (C16).
+   * Advances the floor. Old messages become unreadable as soon as this command is applied, even if their segments still exist.
+   * All replicas therefore report the same first offset for each queue (C16).
    */
   #advanceFloor({ index, position }: AdvanceFloorCommand): void {
     if (position <= this.floor.position) return;
-    // The leader should have rewritten all pending messages below the new floor. If any remain, keep the old floor to preserve
-    // them.
+    // The leader should already have copied every delayed or uncommitted message to a position above the new floor. If any such
+    // message is still below the new floor, ignore the command so that the message is not lost.
     if (this.hasPendingBelow(position)) return;
     this.floor = { index: toIndex(index), position };
     this.#queues.advanceFloor(position);
@@ -315,7 +321,7 @@ export class ReplicatedState {
     const progress = topic?.progress(command.group, command.queueId);
     this.generation += 1;
     if (topic === undefined || progress === undefined) return;
-    // Later messages of a message group may have been waiting for this change.
+    // Wake waiting consumers, because changing a lease may unblock later messages of the same message group.
     if (topic.config.type === 'FIFO') this.touched.add(topic);
     if (command.kind === 'ack') progress.applyAck(command);
     else if (command.kind === 'doubtLeases') progress.applyDoubt(command);

@@ -26,8 +26,8 @@ export interface StoreOptions extends Partial<StoreLimits> {
   readonly boundaries: BoundaryStates;
   readonly segmentBytes: number;
   /**
-   * The start of the local log. If the checkpoint is older than this floor, the store instead loads the copy of the state that
-   * was saved at the start of the first retained segment.
+   * The start of the local log. A checkpoint that is older than this floor cannot be used. The store then loads the copy of the
+   * state that it saved at the start of the first retained segment.
    */
   readonly floor: { readonly index: Index; readonly position: number };
   /** Counts the requests that leader sessions refuse. @default a new counter */
@@ -35,8 +35,8 @@ export interface StoreOptions extends Partial<StoreLimits> {
 }
 
 /**
- * The store saves a copy of its whole state at the start of each segment, and one copy can be tens of MiB. The store stops
- * applying the log while the copies that are not on disk yet exceed this size.
+ * The maximum total size of the state copies that may wait to be written to disk. Above this size, the store pauses applying the
+ * log. The store saves a copy of its whole state at the start of each segment, and one copy can be tens of MiB.
  */
 const boundaryBytesMax = 256 * 1024 * 1024;
 
@@ -59,7 +59,10 @@ export class Store implements AsyncDisposable {
   readonly #boundaries: BoundaryStates;
   readonly #segmentBytes: number;
   #state: ReplicatedState;
-  /** A state that `prepare` has decoded, for example from a seed, and that `install` has not made current yet. */
+  /**
+   * The decoded state that is waiting to replace the current state, for example during a seed. `prepare` sets this field, and
+   * `install` clears it.
+   */
   #prepared: ReplicatedState | undefined;
   /** Whether `install` has replaced the state, in which case the next checkpoint must rewrite the whole stored state. */
   #replaced = false;
@@ -131,7 +134,10 @@ export class Store implements AsyncDisposable {
   get persistedIndex(): Index {
     return this.#persisted;
   }
-  /** Whether an encoded checkpoint is waiting to be written until the local log is durable up to the checkpoint's index. */
+  /**
+   * Whether an encoded checkpoint is still unwritten. A checkpoint must wait until the local log is durable up to the
+   * checkpoint's index.
+   */
   get hasCheckpoint(): boolean {
     return this.#waiting !== undefined;
   }
@@ -157,8 +163,8 @@ export class Store implements AsyncDisposable {
   }
 
   /**
-   * Returns a promise if too many of the state copies saved at segment boundaries are still waiting to be written to disk. The
-   * caller must await that promise before it applies more log entries.
+   * Applies backpressure. Returns a promise if too much of the state saved at segment boundaries has not reached the disk yet,
+   * and undefined otherwise. The caller must await the promise before it applies more log entries.
    */
   blocked(): Promise<void> | undefined {
     return this.#boundaries.pendingBytes > boundaryBytesMax ? this.#boundaries.settled() : undefined;
@@ -205,12 +211,14 @@ export class Store implements AsyncDisposable {
     const state = this.#state;
     const next = (this.#waiting ??= this.#encode());
     if (next.index > durable) return;
-    // S11: a restart resumes after this checkpoint, so it must not skip a boundary whose state has not been written.
+    // S11: wait until the state copies for earlier segment boundaries are on disk. A restart resumes after this checkpoint, so it
+    // would not recreate a missing copy.
     await this.#boundaries.settled();
-    // Flush the queues first, because replay starts after the persisted index and must not leave a gap in them.
+    // Flush the ConsumeQueues before writing the checkpoint, because a restart replays only the log after the checkpoint and
+    // would not restore earlier ConsumeQueue entries.
     await this.queues.flush();
     await this.#file.write(next);
-    // If another state was installed in the meantime, the checkpoint just written does not apply to it.
+    // If `install` replaced the state during the write, this checkpoint describes the old state and must not count as persisted.
     if (state !== this.#state) return;
     this.#waiting = undefined;
     this.#replaced = false;

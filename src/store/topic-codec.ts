@@ -11,12 +11,15 @@ import {
 } from '../model/topics.ts';
 
 /**
- * Flag bits that are stored in the same byte as a topic's permission. Older releases never set these bits, so topics that they
- * wrote keep unconsumed messages and have no quotas.
+ * Flag bits that are stored in the same byte as a topic's permission. Older releases never set these bits. A topic that an older
+ * release stored therefore keeps its unconsumed messages and has no quotas.
  */
 const topicFlag = { quotas: 0x40, dropsUnconsumed: 0x80 } as const;
 
-/** Writes the topic's `index` setting. The caller must write it after all older settings, where older releases ignore it. */
+/**
+ * Writes the topic's `index` setting. The caller must write this setting after the settings that older releases know, because
+ * older releases ignore only trailing bytes.
+ */
 export function writeIndex(writer: Writer, { index }: Pick<TopicChange, 'index'>): void {
   if (index !== undefined) writer.u8(topicIndexes.indexOf(index));
 }

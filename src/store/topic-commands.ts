@@ -17,18 +17,24 @@ export type TopicCommand =
   /** Creates a topic that spans broker groups, or updates its placement. `part` is the local broker group's index in the placement. */
   | { readonly kind: 'placeTopic'; readonly config: TopicConfig; readonly part: number }
   | { readonly kind: 'deleteTopic'; readonly name: string }
-  /** Opens FIFO queues for writes after they have moved to this broker group. `version` identifies the placement that moved them. */
+  /**
+   * Makes FIFO queues accept messages after they have moved to this broker group. `version` is the placement version that moved
+   * the queues.
+   */
   | {
       readonly kind: 'takeQueues';
       readonly name: string;
       readonly version: number;
       readonly queues: readonly TakenQueue[];
     }
-  /** Removes a FIFO topic's ordering barriers, because the messages that they wait for no longer exist in the other broker groups. */
+  /**
+   * Removes ordering barriers from a FIFO topic. The leader issues this command when the messages that the barriers wait for no
+   * longer exist in the other broker groups.
+   */
   | { readonly kind: 'openGates'; readonly name: string; readonly ends: readonly QueueEnd[] }
   /**
-   * Records the progress of the cooldown after a slice move: at least `elapsedMs` have passed since all of the topic's broker
-   * groups stored the placement with this version.
+   * Records how much of the 60-second cooldown after a slice move has elapsed. The cooldown starts once all of the topic's broker
+   * groups have stored the placement with this `version`. `elapsedMs` is a lower bound.
    */
   | {
       readonly kind: 'advanceCooldown';

@@ -4,14 +4,17 @@ import type { DedupWindow } from './dedup-window.ts';
 import type { TopicState } from './topics.ts';
 
 /**
- * Returns the key that marks a topic's deletion in the dedup window, which is a hash of the topic name alone. It cannot clash
- * with a message's key, because a message's key is hashed from text that contains a zero byte.
+ * Returns the dedup window key that marks a topic's deletion. The key is a hash of the topic name alone. It cannot clash with a
+ * message's key, because the hash input for a message contains a zero byte and a topic name does not.
  */
 function deletionKey(topic: string): Buffer {
   return createHash('md5').update(topic).digest();
 }
 
-/** Records a topic's deletion in the dedup window, so that the topic's earlier ids are ignored if the topic is recreated. */
+/**
+ * Records a topic's deletion in the dedup window. If the topic is recreated, message ids from before the deletion then do not
+ * count as duplicates.
+ */
 export function rememberDeletion(ids: DedupWindow, topic: string): void {
   ids.push(deletionKey(topic), 0, notInQueue, 0);
 }

@@ -93,7 +93,7 @@ export class TopicTable {
   }
 
   /**
-   * Opens FIFO queues for writes after they have moved here from other broker groups.
+   * Makes FIFO queues accept messages after they have moved here from other broker groups.
    * @param version the version of the placement that moved the queues
    */
   takeQueues(name: string, version: number, queues: readonly TakenQueue[]): TopicState | undefined {
@@ -110,8 +110,8 @@ export class TopicTable {
   }
 
   /**
-   * Records how much of the cooldown after a slice move has elapsed. Has no effect if the topic's placement no longer has this
-   * version.
+   * Records how much of the 60-second cooldown after a slice move has elapsed. Has no effect if `version` is not the topic's
+   * current placement version.
    */
   advanceCooldown(name: string, version: number, elapsedMs: number): TopicState | undefined {
     const topic = this.get(name);
@@ -148,7 +148,10 @@ export class TopicTable {
     return removed;
   }
 
-  /** Removes a consumer group's progress. The progress on its dead-letter topic is kept, so that no dead letter is redriven twice. */
+  /**
+   * Removes a consumer group's progress on all topics except its own dead-letter topic. Progress on the dead-letter topic records
+   * which dead letters were redriven, so keeping it prevents a second redrive.
+   */
   deleteGroup(group: string): QueueProgress[] {
     const removed: QueueProgress[] = [];
     for (const topic of this.topicsOf(group)) {
@@ -161,8 +164,8 @@ export class TopicTable {
   }
 
   /**
-   * Returns a consumer group's progress on a queue. If there is none, creates progress that starts at the offset `next`, which is
-   * how a consumer group's first lease command creates the consumer group.
+   * Returns a consumer group's progress on a queue. If there is none, creates progress that starts at the offset `next`. A
+   * consumer group is therefore created implicitly by its first lease command.
    */
   progressFor(ref: QueueRef, next: number): QueueProgress | undefined {
     const topic = this.get(ref.topic);

@@ -24,7 +24,7 @@ interface QueueEnds {
 export class TopicState {
   config: TopicConfig;
   deleted = false;
-  /** The topic name in UTF-8, so that it can be compared with the name in a record without decoding that name. */
+  /** The topic name in UTF-8. Comparing these bytes with a record's topic name avoids decoding the record's name. */
   readonly nameBytes: Buffer;
   /** The consecutive, ascending ids of the topic's queues in this broker group. */
   queueIds: readonly number[] = [];
@@ -35,15 +35,16 @@ export class TopicState {
   /** The next offset of each queue, in queue id order. */
   #max: number[];
   /**
-   * The end offsets left by earlier, deleted topics of this name in which this broker group had a different index in the
-   * placement, and therefore different queue ids. The map is keyed by that index.
+   * Preserves the end offsets of queues that the topic used before it was deleted and recreated, so that offsets are never
+   * reused. Queue ids depend on this broker group's index in the placement, and that index can change when the topic is
+   * recreated. The map holds the end offsets for each former index.
    */
   readonly #former: Map<number, number[]>;
   /** The points at which queues were added to a FIFO topic, oldest first. */
   growths: Growth[] = [];
   /** The ordering barriers of the FIFO queues that moved here from other broker groups. */
   readonly barriers = new QueueBarriers();
-  /** How much of the cooldown after the last slice move is known to have elapsed. Only the topic's home tracks this time. */
+  /** How much of the 60-second cooldown after the last slice move is known to have elapsed. Only the topic's home tracks this time. */
   cooldownElapsedMs = 0;
   /** Maps each consumer group to its progress on each queue, in queue id order. */
   readonly groups = new Map<string, (QueueProgress | undefined)[]>();
@@ -79,16 +80,17 @@ export class TopicState {
   }
 
   /**
-   * Applies a new placement from `config`. Returns false if that placement is not newer than the current one. While slices are
-   * moving, broker groups other than the home also copy the topic's other settings from `config`. After the move they keep their
-   * local settings, which either match the home's or are being changed by a topic update.
+   * Applies a new placement from `config`. Returns false if that placement is not newer than the current placement. If the
+   * placement starts a slice move, a broker group other than the home also copies the topic's other settings from `config`.
+   * Otherwise the local settings are kept, because they either match the home's settings already or are part of a topic update in
+   * progress.
    */
   place(config: TopicConfig): boolean {
     if (versionOf(config) <= versionOf(this.config)) return false;
     const most = Math.max(config.queues, this.config.queues);
     const wasHome = this.#part === (this.config.placement?.home ?? 0);
     const takesAll = !wasHome && config.placement?.formerOwners.length !== 0;
-    // Each queue of a FIFO topic is a slice.
+    // A FIFO topic always adopts a higher queue count, because its placement assigns each queue to a broker group.
     const queues = takesAll || config.type === 'FIFO' ? most : this.config.queues;
     this.config = { ...(takesAll ? config : this.config), queues, ...placementOf(config) };
     this.cooldownElapsedMs = 0;
@@ -97,9 +99,9 @@ export class TopicState {
   }
 
   /**
-   * Closes the FIFO queues that the placement has just created or moved here, until their former owner reports its end offsets.
-   * For a newly created queue, the relevant end offset is that of the queue that held its message groups before queues were
-   * added.
+   * Marks the FIFO queues that the placement has just created in this broker group or moved here. A marked queue refuses messages
+   * until the queue's former owner has reported its end offset. A newly created queue takes over message groups from an older
+   * queue, so the new queue waits for the end offset of that older queue.
    */
   expectQueues(queuesBefore: number): void {
     const { type, placement } = this.config;
@@ -119,7 +121,7 @@ export class TopicState {
   takes(queueId: number): boolean {
     const { type, placement } = this.config;
     if (type !== 'FIFO' || placement === undefined) return true;
-    // The placement that creates this queue may still be in flight.
+    // An unknown queue id may belong to a newer placement that this broker group has not applied yet.
     if (isSharedInOrder(this.config) && !this.has(queueId)) return false;
     return (
       ownerOf(placement, queueId - this.firstQueue) === this.#part && !this.barriers.arriving.has(queueId)
@@ -139,8 +141,8 @@ export class TopicState {
   }
 
   /**
-   * Forgets the points at which queues were added if they are at or below the floor `position`, because all earlier messages are
-   * gone. Returns whether any point was removed.
+   * Removes the entries of `growths` (queue count increases) at or below the floor `position`. They are no longer needed, because
+   * retention has deleted all messages that precede them. Returns whether any entry was removed.
    */
   forgetGrowths(position: number): boolean {
     const kept = this.growths.filter((growth) => growth.position > position);

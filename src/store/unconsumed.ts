@@ -14,12 +14,13 @@ interface OldestUnconsumed {
 }
 
 /**
- * Finds the oldest message that any consumer group has not acknowledged, in the topics that keep unconsumed messages. A queue on
- * which a consumer group has no progress counts as entirely unconsumed. The scan stops as soon as it finds a message below the
- * CommitLog position `enough`.
+ * Finds the oldest message that some consumer group has not acknowledged. Topics that are configured to drop unconsumed messages
+ * are ignored. If a consumer group has no progress on one of a topic's queues, that whole queue counts as unconsumed. The scan
+ * returns early if it finds an unconsumed message below the CommitLog position `enough`.
  *
- * ConsumeQueue entries have no checksums, and a position that is too high would let retention delete unconsumed messages. Each
- * position at or above `enough` is therefore verified against the log, and counts as 0 if the check fails.
+ * ConsumeQueue entries have no checksums, and a damaged entry with too high a position would let retention delete unconsumed
+ * messages. The function therefore verifies each position at or above `enough` against the log, and uses position 0 if the check
+ * fails.
  */
 export async function oldestUnconsumed(
   store: {

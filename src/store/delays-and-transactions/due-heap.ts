@@ -5,7 +5,7 @@
 export class DueHeap {
   readonly #before: (a: number, b: number) => boolean;
   #slots: Int32Array;
-  /** Maps each slot to its heap position + 1, or to 0 if the slot is not in the heap. */
+  /** Maps each slot to `position + 1`, where `position` is the slot's index in the heap. 0 means that the slot is not in the heap. */
   #places: Int32Array;
   #size = 0;
 

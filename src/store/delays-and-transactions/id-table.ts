@@ -4,8 +4,8 @@
  */
 export class IdTable {
   /**
-   * The hash table. Each entry is a slot number plus 1, or 0 if the entry is free. There are twice as many entries as slots, so
-   * the table is at most half full.
+   * The hash table. An entry is `slot + 1`, or 0 if the entry is free. There are twice as many entries as slots, so the table is
+   * at most half full.
    */
   #entries: Int32Array;
   #words: Uint32Array;
@@ -51,7 +51,7 @@ export class IdTable {
     while (this.#entry(hole) !== slot + 1) hole = (hole + 1) & mask;
     for (let probe = (hole + 1) & mask; this.#entry(probe) !== 0; probe = (probe + 1) & mask) {
       const home = this.#home(this.#entry(probe) - 1);
-      // An entry may move into the hole only if the index at which its probing starts is not in (hole, probe].
+      // Skip an entry whose probe sequence starts after the hole, because a lookup could not find the entry in the hole.
       if (((probe - home) & mask) < ((probe - hole) & mask)) continue;
       this.#entries[hole] = this.#entry(probe);
       hole = probe;

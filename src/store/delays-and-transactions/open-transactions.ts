@@ -15,9 +15,9 @@ interface OpenTransaction {
 }
 
 /**
- * The table of open transactions, which is part of the replicated state. `PendingMessages` holds each uncommitted message, and
- * the message's due time is when a producer should next be asked for the outcome. This class adds the start time and the number
- * of checks, which take another 12 bytes per transaction.
+ * The table of open transactions, which is part of the replicated state. The uncommitted messages are kept in a `PendingMessages`
+ * table. A message becomes due in that table when it is time to ask a producer for the transaction's outcome. This class adds
+ * each transaction's start time and number of checks, which take another 12 bytes per transaction.
  */
 export class OpenTransactions {
   readonly messages = new PendingMessages();

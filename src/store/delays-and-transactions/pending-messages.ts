@@ -5,20 +5,20 @@ import { IdTable } from './id-table.ts';
 import { Slots } from './slots.ts';
 
 const initialCapacity = 1024;
-/** A checkpoint stores the pending messages in blocks, one block per database key. This is the number of table slots in a block. */
+/** The number of table slots in a block. A checkpoint stores the table of pending messages as one database entry per block. */
 export const blockSlots = 256;
 
 /** A message that is stored in the log but is not in a queue yet. */
 interface PendingMessage {
   readonly topic: string;
   /**
-   * When the message is due, in ms since 1970. While the message is migrating to another broker group, this field instead holds
-   * -1 minus the destination's index in the topic's placement (see `migrate`).
+   * When the message is due, in ms since 1970. While the message is migrating to another broker group, this field is negative:
+   * `-(i + 1)`, where `i` is the destination's index in the topic's placement (see `migrate`).
    */
   readonly dueMs: number;
   /**
-   * The CommitLog position and length of the message's record. If retention has rewritten the record, they refer to the newest
-   * copy.
+   * The CommitLog position and length of the message's record. Retention copies a pending message to the end of the log before
+   * deleting its segment, and these fields then describe the newest copy.
    */
   readonly position: number;
   readonly bytes: number;
@@ -26,8 +26,8 @@ interface PendingMessage {
 
 /**
  * A table of the messages that wait for their delivery time or for a transaction outcome. The table is part of the replicated
- * state. Each message occupies a slot, which is an index into several typed arrays, so a message costs 64 bytes and no objects.
- * Slots are allocated deterministically, so equal states encode to equal bytes on all replicas.
+ * state. Each message occupies a slot, which is an index into several typed arrays. A message therefore takes 64 bytes and needs
+ * no object. Slots are allocated deterministically, so equal states encode to equal bytes on all replicas.
  */
 export class PendingMessages {
   #due = new Float64Array(initialCapacity);
@@ -60,7 +60,7 @@ export class PendingMessages {
   get bytes(): number {
     return this.#totalBytes;
   }
-  /** The index after the highest slot in use. */
+  /** One more than the highest slot number in use. */
   get end(): number {
     return this.#slots.end;
   }
@@ -89,8 +89,8 @@ export class PendingMessages {
     return this.#due[slot] ?? 0;
   }
   /**
-   * Returns the unique number of the message in a table slot. Slots are reused, so callers use the number to recognize the
-   * message.
+   * Returns the unique number of the message in a table slot. Slots are reused, so a caller that remembers a slot must also
+   * remember this number (see `holds`).
    */
   numberAt(slot: number): number {
     return this.#numbers[slot] ?? 0;
@@ -130,7 +130,7 @@ export class PendingMessages {
     this.dirtyBlocks.add(Math.floor(slot / blockSlots));
   }
 
-  /** Changes the message's due time. If `take` has already returned the message, `take` can return it again at the new time. */
+  /** Changes the message's due time. The message becomes due at the new time even if `take` has already returned it. */
   reschedule(slot: number, dueMs: number): void {
     if (this.#heap.has(slot)) this.#heap.remove(slot);
     this.#due[slot] = dueMs;
@@ -165,7 +165,7 @@ export class PendingMessages {
     const topic = this.#topics[slot] ?? 0;
     this.#counts[topic] = (this.#counts[topic] ?? 0) - 1;
     this.#totalBytes -= this.bytesAt(slot);
-    // Free slots are stored as zeros.
+    // Zero the freed slot, because the encoding represents a free slot as zeros.
     for (const column of [this.#due, this.#numbers, this.#positions, this.#bytes, this.#topics])
       column[slot] = 0;
     this.#words.fill(0, slot * 4, slot * 4 + 4);
@@ -181,7 +181,10 @@ export class PendingMessages {
       if (this.#slots.has(slot) && this.#topics[slot] === number) this.remove(slot);
   }
 
-  /** When the next message is due, or Infinity if there is none. Migrating messages and messages returned by `take` do not count. */
+  /**
+   * When the next message is due, or Infinity if there is none. The result ignores messages that are migrating or that `take` has
+   * already returned.
+   */
   get nextDueMs(): number {
     const slot = this.#heap.peek();
     return slot < 0 ? Infinity : this.dueAt(slot);
@@ -189,8 +192,8 @@ export class PendingMessages {
 
   /**
    * Returns the table slot of the earliest message that is due at `nowMs`, or -1 if no message is due. The message stays in the
-   * table, but this method does not return it again until `putBack` is called. Only the leader calls this method, and the stored
-   * state does not change.
+   * table, but this method does not return it again until `putBack` is called. Only the leader calls this method, which is safe
+   * because the call changes nothing that is stored or replicated.
    */
   take(nowMs: number): number {
     const slot = this.#heap.peek();

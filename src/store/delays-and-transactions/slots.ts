@@ -14,7 +14,7 @@ export class Slots {
     this.#used = new Uint32Array(capacity / 32);
   }
 
-  /** The index after the highest slot in use. */
+  /** One more than the highest slot number in use. */
   get end(): number {
     return this.#end;
   }

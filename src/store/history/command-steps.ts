@@ -33,7 +33,7 @@ function isAbout(ref: QueueRef, { topic, queueId }: QueuedMessage): boolean {
  */
 export class CommandSteps {
   readonly #message: QueuedMessage;
-  /** Maps each consumer group to the attempt number with which it last received the message. */
+  /** Maps each consumer group to the attempt number of the message's latest delivery to that consumer group. */
   readonly #attempts = new Map<string, number>();
 
   constructor(message: QueuedMessage) {
@@ -88,8 +88,8 @@ function names(entries: readonly number[], { queueOffset }: QueuedMessage): bool
 }
 
 /**
- * Returns what a lease command does with the undelivered message at `offset`. The command leases the message, skips it
- * ('passed'), or makes it wait for earlier FIFO messages.
+ * Returns the effect of a lease command on the undelivered message at `offset`. The result is 'leased' if the command leases the
+ * message, 'passed' if it skips the message, and 'waits' if the message must wait for earlier FIFO messages.
  */
 function freshness({ kind, fresh }: Lease, offset: number): 'leased' | 'passed' | 'waits' {
   if (kind === 'lease') {

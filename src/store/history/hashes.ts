@@ -6,7 +6,7 @@ import { producerBytes } from '../../model/message/pack/layout.ts';
  */
 const seeds = { id: 1, key: 2, producer: 3, queue: 4, waiting: 5, run: 6, passedOver: 7 } as const;
 
-/** Wraps bytes in a DataView for the hash functions. A DataView reads whole words, whereas a Buffer reads single bytes. */
+/** Wraps bytes in a DataView, so that the hash functions can read four bytes at a time instead of one. */
 export function viewOf({ buffer, byteOffset, length }: Uint8Array): DataView {
   return new DataView(buffer, byteOffset, length);
 }
@@ -63,8 +63,8 @@ export function waitingHash(idKey: DataView, start = 0): number {
 }
 
 /**
- * Returns the index hash for a marker that says that a log entry contains records of `topic` that were not indexed. If `topic` is
- * '', the marker says that the entry contains unindexed records of any topic.
+ * Returns the index hash of a skip marker for `topic`. A skip marker records that a log entry contains unindexed records of the
+ * topic. The marker for the topic '' records that the entry contains unindexed records of at least one topic.
  */
 export function passedOverHash(topic: string): number {
   const name = viewOfText(topic);
@@ -80,16 +80,16 @@ export function queueName(topic: number, queueId: number): number {
 }
 
 /**
- * Returns a hash that identifies the producer of a pack. The ids of packed messages end in a sequence number. To index or look up
- * those numbers, pass the hash to `hashesOfRun` or `runHashes`.
+ * Returns a hash that identifies the producer of a pack. The id of a packed message ends in a per-producer sequence number. To
+ * index or look up sequence numbers, pass this hash to `hashesOfRun` or `runHashes`.
  */
 export function producerName(data: DataView, start = 0): number {
   return murmur3(seeds.producer, data, start, start + producerBytes);
 }
 
 /**
- * The index stores a range of numbers, such as queue offsets, as aligned blocks of 1, 16, 256 or more consecutive numbers. These
- * are the base-2 logarithms of the block sizes.
+ * The block sizes for indexing ranges, as powers of two: 0 means 1 number per block, 4 means 16, and so on. The index stores a
+ * range of numbers, such as queue offsets, as one or two aligned blocks of consecutive numbers.
  */
 const levels = [0, 4, 8, 12, 16, 24, 32, 52] as const;
 
@@ -99,9 +99,9 @@ function blockHash(name: number, level: number, block: number): number {
 }
 
 /**
- * Returns the hashes under which to index the numbers from `first` to `last`, such as a range of queue offsets. The function
- * covers the range with one or two aligned blocks, and returns one hash per block. It uses the smallest block size that is at
- * least the range's length, so a long range needs no more hashes than a short range.
+ * Returns the hashes under which to index a range of numbers, such as queue offsets, from `first` to `last`. The function picks
+ * the smallest block size that is at least as large as the range. The range then overlaps one or two aligned blocks, and each
+ * block yields one hash. Even a long range therefore needs at most two hashes.
  */
 export function hashesOfRun(name: number, first: number, last: number): readonly number[] {
   const level = levels.find((bits) => last - first < 2 ** bits) ?? 52;

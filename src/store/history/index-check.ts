@@ -67,7 +67,10 @@ export class IndexCheck {
     return { blocks: this.#blocks, damagedSegments: this.#damaged, problems: this.#problems };
   }
 
-  /** Compares the stored and the rebuilt version of each index block that covers only the log below `position`. */
+  /**
+   * Compares each stored index block with the block rebuilt from the log. Stops at the first block that extends past the
+   * CommitLog position `position`.
+   */
   #compareBelow(position: number): void {
     for (let at = this.#current; at !== undefined && at.written.to <= position; at = this.#current) {
       const { written, expected } = at;
@@ -90,8 +93,8 @@ export class IndexCheck {
 }
 
 /**
- * Returns the topics of a log entry that were excluded from indexing when the index block was written. The block contains a
- * marker for each such topic.
+ * Returns the topics that were excluded from indexing when this log entry was indexed. The stored index block identifies them,
+ * because it contains a skip marker for each excluded topic of the entry.
  */
 function unlistedIn({ offset, bytes }: BatchInfo, written: WrittenBlock): Unlisted {
   const isPassedOver = (topic: string): boolean => written.has(passedOverHash(topic), offset + bytes - 1);

@@ -22,9 +22,10 @@ const lastNumber = 0xffffffff;
 export type Unlisted = Pick<ReadonlySet<string>, 'size' | 'has'>;
 
 /**
- * Adds the records of a log entry to the message index. Messages are indexed by id, and by topic and key. Commands are indexed by
- * the messages that they affect. If a record's topic is excluded from the index, the function adds only a marker that shows that
- * the entry contains that topic. The marker points to the entry's last byte.
+ * Adds the records of a log entry to the message index. A message is indexed under its id, and under each of its keys combined
+ * with its topic. A command is indexed under the messages that it affects. Records of topics in `unlisted` are skipped. For each
+ * skipped topic, the function adds a skip marker, so that a search knows that it must scan this entry. The marker points to the
+ * entry's last byte.
  */
 export function listEntry(entry: BatchInfo, unlisted: Unlisted, list: RecordList): void {
   const { kind, data, recordCount, offset, bytes } = entry;
@@ -47,7 +48,10 @@ class ListedTopics {
   readonly passedOver = new Set<string>();
   readonly #listing: Listing;
   readonly #unlisted: Unlisted;
-  /** The result for the previous message. Adjacent messages usually share a topic, so this cache avoids decoding most topic names. */
+  /**
+   * Caches whether the previous message's topic is indexed. Adjacent messages usually share a topic, so most topic names need not
+   * be decoded.
+   */
   #last: { readonly at: number; readonly isListed: boolean } | undefined;
 
   constructor(listing: Listing, unlisted: Unlisted) {
@@ -149,7 +153,7 @@ function offsetsOf(
   else {
     const { fromNext, next, again } = command;
     for (let i = 0; i < again.length; i += 3) widen(again[i] ?? 0);
-    // A reset may move the next offset backwards.
+    // Use min and max, because a consumer group reset can make `next` lower than `fromNext`.
     if (fromNext !== next) {
       widen(Math.min(fromNext, next));
       widen(Math.max(fromNext, next) - 1);

@@ -49,8 +49,9 @@ export class LogFinder {
 
   /**
    * Calls `visitor`, in log order, for each record of `topic` that is indexed under one of the hashes. The topic '' matches any
-   * topic. The visitor may also be called for records that do not match. Returns the CommitLog position at which the read limit
-   * or the visitor stopped the search, or undefined if the search reached the end.
+   * topic. The visitor must check each record, because it may also receive records that do not match. Returns undefined if the
+   * search completes. If the read limit or the visitor stops the search early, returns the CommitLog position at which it
+   * stopped.
    */
   async visit(
     { topic, hashes }: { readonly topic: string; readonly hashes: readonly number[] },
@@ -94,7 +95,10 @@ export class LogFinder {
   }
 }
 
-/** Visits the record at a position. The index may hold a wrong position, so the function first checks that a record starts there. */
+/**
+ * Calls the visitor for the record at a CommitLog position. The message index may hold a wrong position, so the function first
+ * checks that a record starts at the position.
+ */
 function visitRecord(entry: BatchInfo, position: number, visitor: Visitor): boolean {
   let goesOn = true;
   forEachRecord(entry, (_data, at) => {

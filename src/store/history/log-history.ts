@@ -13,7 +13,10 @@ const leastBytes = 64 * 1024;
 export class LogHistory {
   readonly #log: EntryReader;
   readonly #applied: () => Index;
-  /** The location of the log entry after the one last read. Applied entries never move, so a sequential reader can resume here. */
+  /**
+   * The index and position of the log entry that follows the last read. Applied entries never move, so the next sequential read
+   * can start at this entry.
+   */
   #next: EntryPlace | undefined;
 
   constructor(log: EntryReader, applied: () => Index) {
@@ -21,17 +24,18 @@ export class LogHistory {
     this.#applied = applied;
   }
 
-  /** `oldest` is a CommitLog position near the first log entry, and `newest` is a position near the last log entry. */
+  /** A CommitLog position near the first log entry. */
   get oldest(): number {
     return this.#log.entryNear(0)?.position ?? 0;
   }
+  /** A CommitLog position near the last log entry. */
   get newest(): number {
     return this.#log.entryNear(Number.MAX_SAFE_INTEGER)?.position ?? 0;
   }
 
   /**
-   * Returns about `bytesMax` bytes of entries, starting with the first entry that ends after the position. At the end of the log,
-   * the result is empty.
+   * Returns about `bytesMax` bytes of log entries, starting with the entry that contains or follows the CommitLog position.
+   * Returns an empty array at the end of the log.
    */
   async entriesAt(position: number, bytesMax: number): Promise<readonly BatchInfo[]> {
     const near = this.#entryNear(position);

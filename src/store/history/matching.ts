@@ -44,7 +44,10 @@ export class Matcher {
     this.#tagHash = tag === '' ? undefined : tagHash(tag);
   }
 
-  /** Whether a message with this tag hash may match the search. The hash is in the ConsumeQueue, so the check needs no record. */
+  /**
+   * Whether a message with this tag hash may match the search. The ConsumeQueue stores tag hashes, so a search can rule out a
+   * message without reading its record.
+   */
   mayHave(hash: Buffer): boolean {
     return this.#tagHash?.equals(hash) ?? true;
   }
@@ -55,7 +58,7 @@ export class Matcher {
   }
 
   /**
-   * Returns the messages that match the search in the record at `data[at]`. The record may be of any kind, such as a pack or a
+   * Searches the record at `data[at]` and returns its matching messages. The record may be of any kind, such as a pack or a
    * command.
    */
   in(data: Buffer, at: number): readonly Match[] {
@@ -92,7 +95,8 @@ export class Matcher {
     const key = this.#key;
     if (key === undefined)
       return Array.from({ length: pack.readUInt32LE(packRecord.count) }, (_, index) => index);
-    // Search for the key field's usual encoding. `#hasTagAndKey` later removes false positives.
+    // Instead of parsing each message, search the pack for the bytes of the encoded key field. `#hasTagAndKey` later removes
+    // false positives.
     const field = new Writer().u8(systemTag.keys).bytes(key).finish();
     const { messages, ends } = packParts(pack, 0);
     const indexes: number[] = [];

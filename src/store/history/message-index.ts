@@ -28,7 +28,10 @@ interface MessageIndexDeps {
   /** Returns the topics whose messages are excluded from the index. */
   readonly unlisted: () => ReadonlySet<string>;
   readonly logger: LogSink;
-  /** The index files are trusted up to this CommitLog position. Beyond it, the log may have changed since the files were written. */
+  /**
+   * The CommitLog position up to which the existing index files are valid. The index beyond this position is discarded, because
+   * that part of the log may have changed since the files were written.
+   */
   readonly certainTo: number;
 }
 
@@ -68,8 +71,8 @@ export class MessageIndex implements AsyncDisposable {
   }
 
   /**
-   * Returns the CommitLog positions of the records that are indexed under any of the hashes. The lookup covers the log from the
-   * position `from` to the end of that segment.
+   * Returns the CommitLog positions of the records that are indexed under any of the hashes. The lookup starts at the CommitLog
+   * position `from` and covers only the segment that contains `from`.
    */
   async find(hashes: readonly number[], from: number): Promise<Listed> {
     const base = segmentBase(from, this.#deps.segmentBytes);
@@ -80,8 +83,8 @@ export class MessageIndex implements AsyncDisposable {
       return { positions: [], to: from };
     }
     const open = [this.#newest, this.#older].find((other) => other?.block.base === base);
-    // If the in-memory block starts after the end of the file's results, another block was written to the file during this
-    // lookup. The next lookup finds that block in the file.
+    // A gap between the file's results and the in-memory block means that a block was written to the file during this lookup. In
+    // that case, return only the file's results. The next lookup reads the new block from the file.
     if (open === undefined || open.block.from > listed.to) return listed;
     const positions = ascending([...listed.positions, ...open.block.find(hashes)], from);
     return { positions, to: Math.max(listed.to, open.block.to) };
@@ -128,7 +131,7 @@ export class MessageIndex implements AsyncDisposable {
   async #followNewest(): Promise<boolean> {
     const open = (this.#newest ??= await this.#openNewest());
     const end = await this.#list(open);
-    // If `#newest` has changed, a lookup has found the index file damaged, and the segment is being indexed again.
+    // Move on to the next segment, unless a concurrent lookup found the index file damaged and reset `#newest` to rebuild it.
     if (end === 'segment' && this.#newest === open)
       this.#newest = await this.#open(open.block.base + this.#deps.segmentBytes, open.block);
     return end !== 'log';
@@ -211,7 +214,7 @@ export class MessageIndex implements AsyncDisposable {
     if (floor <= this.#floor) return;
     this.#floor = floor;
     files.removeBelow(floor);
-    // The log may have been replaced by one that starts later.
+    // A seed may have replaced the log with a log that starts after the segment that is being indexed.
     if (this.#newest !== undefined && this.#newest.block.base < floor) this.#newest = undefined;
   }
 }

@@ -12,7 +12,7 @@ export interface RecordList {
 const { systemProperties: systemPropertiesTag } = messageTag;
 const { keys: keyTag } = systemTag;
 
-/** A log entry, and the list into which its records are indexed. */
+/** A log entry to index, and the list that collects the resulting index entries. */
 export interface Listing {
   readonly data: Buffer;
   /** A DataView over the same bytes as `data`. */
@@ -41,8 +41,8 @@ export function listKeys({ data, view, offset, list }: Listing, at: number): voi
 }
 
 /**
- * Indexes a pack once for each key of its messages, under a hash of the topic and the key. The function uses a single loop over
- * all protobuf fields, which costs a third less than nested loops over the messages and their system properties.
+ * Indexes a pack once for each key of its messages, under a hash of the topic and the key. One loop parses both a message's
+ * fields and its nested system properties, because nested loops would take about 50 percent longer.
  */
 export function listPackedKeys({ data, view, offset, list }: Listing, at: number): void {
   const topic = topicHashAt(view, at);
@@ -51,8 +51,8 @@ export function listPackedKeys({ data, view, offset, list }: Listing, at: number
   const columnEnd = ends + data.readUInt32LE(at + packRecord.count) * packColumn.end;
   let end = messages;
   for (let column = ends; column < columnEnd; column += packColumn.end) {
-    // Read the message boundaries from the pack's offset table, so that the CPU need not wait until the previous message is
-    // parsed.
+    // Take each message's boundaries from the pack's offset table instead of from parsing. The CPU can then start on a message
+    // before it has finished parsing the previous message.
     let field = end;
     end = messages + view.getUint32(column, true);
     let systemEnd = 0;
@@ -88,8 +88,8 @@ const headMask = 15;
 
 /**
  * Measures the protobuf field at `at`, and returns its header size and payload size packed into one number (see `headBits`). This
- * fast path handles a field with a one-byte tag and either a length below 2^14 or a value below 2^7. For any other field it
- * returns undefined, and the caller must use `longField`.
+ * fast path requires a one-byte tag. It handles length-delimited fields shorter than 2^14 bytes and varints below 2^7. For any
+ * other field it returns undefined, and the caller must use `longField`.
  */
 function shortField(view: DataView, at: number): number | undefined {
   const first = view.getUint8(at + 1);

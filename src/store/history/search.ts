@@ -50,7 +50,7 @@ export class Search {
     this.#matcher = new Matcher(wanted);
   }
 
-  /** @param from the place in the log at which to start, such as the place at which the previous page of results ended */
+  /** @param from where in the log the search starts; to get the next page of results, pass the previous page's `next` */
   async run(from: LogPlace): Promise<FoundRecords> {
     const { history, state } = this.#store;
     const { topic: name, messageId, key, fromMs, toMs } = this.#wanted;

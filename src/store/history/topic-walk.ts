@@ -34,7 +34,7 @@ export class TopicWalk {
     this.#topic = topic;
   }
 
-  /** Seeks to the first message at or after a place in the log. */
+  /** Seeks to the first message at or after the CommitLog position, then skips `passed` messages of the record at that position. */
   async begin({ position, passed }: LogPlace): Promise<void> {
     await Promise.all(
       this.#topic.queueIds.map(async (queueId) =>
@@ -78,7 +78,7 @@ export class TopicWalk {
       const wanted = Math.min(unitsMax, end - offset);
       const units = await this.#queues.read(this.#topic.config.name, queueId, offset, wanted);
       if (units.count > 0) return this.#insert({ queueId, units, at: 0 });
-      // Retention has removed these entries in the meantime, or the topic was deleted.
+      // The read returned nothing because retention has just removed the ConsumeQueue entries, or because the topic was deleted.
       const kept = minOffset(this.#topic, this.#queues, queueId);
       if (kept <= offset) return;
       offset = kept;

@@ -19,8 +19,8 @@ import { idHashes, Matcher } from './matching.ts';
 import type { SearchedStore } from './search.ts';
 
 /**
- * A trace finds out when a message was committed by searching the following log entries for one whose commit index covers the
- * message. This constant limits that search.
+ * How many bytes of the log a trace reads to find out when Raft committed a message. Each log entry records the commit index at
+ * the time of its append, so the trace looks for the first later entry that shows the message as committed.
  */
 const commitBytes = 4 * 1024 * 1024;
 
@@ -117,7 +117,10 @@ export class Trace {
     });
   }
 
-  /** Adds the trace steps, such as a recall or a rollback, of a delayed or transactional message that was not yet in a queue. */
+  /**
+   * Adds a trace step for each command, such as a recall or a rollback, that affected a delayed or transactional message before
+   * the message reached a queue.
+   */
   async #waited(copy: Copy): Promise<void> {
     const key = idKeyOf(copy.record);
     await this.#follow(copy, [waitingHash(viewOf(key))], (command) => {

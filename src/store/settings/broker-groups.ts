@@ -13,7 +13,10 @@ const form: RecordForm<BrokerGroupRecord> = {
   merge: (a, b) => later(a, b, encodeBrokerGroup),
 };
 
-/** The states of a broker group. A state is encoded as its index in this array. Only the first two exist before data format 4. */
+/**
+ * The states of a broker group. A state is encoded as its index in this array. Data formats before 4 support only 'open' and
+ * 'deleted'.
+ */
 const states = ['open', 'deleted', 'draining', 'leaving', 'retired'] as const;
 
 /** The table of the cluster's broker groups, including those that are down. The table is part of the replicated state. */

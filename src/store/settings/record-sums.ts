@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 
 /**
- * The number of hash buckets, called parts, into which a settings table is split when two broker groups compare it. Only the
- * parts that differ are sent, so one change does not cause the whole table to be sent.
+ * The number of hash buckets (called parts) in a settings table. Broker groups compare their tables bucket by bucket and send
+ * only the buckets that differ, so a single change does not require sending the whole table.
  */
 export const partCount = 64;
 const sumBytes = 8;
@@ -23,7 +23,10 @@ export class RecordSums {
     this.bytes.writeBigUInt64LE(this.bytes.readBigUInt64LE(at) ^ hash.readBigUInt64LE(0), at);
   }
 
-  /** Whether the hash bucket `part` has the same checksum here and in `others`. Returns false if `others` has an unexpected length. */
+  /**
+   * Whether the hash bucket `part` has the same checksum in this table and in `others`, which holds another table's checksums.
+   * Returns false if `others` has an unexpected length.
+   */
   isSame(part: number, others: Buffer): boolean {
     const at = part * sumBytes;
     const isKnown = others.length === this.bytes.length;

@@ -17,13 +17,16 @@ export interface SyncedRecord {
 export interface RecordForm<R extends SyncedRecord> {
   /** Encodes a record. Equal records must encode to equal bytes. */
   encode(record: R): Buffer;
-  /** Combines the newer parts of both records. The operation must be commutative, associative and idempotent. */
+  /**
+   * Merges two copies of a record, keeping the newer value of each part. The operation must be commutative, associative and
+   * idempotent.
+   */
   merge(a: R, b: R): R;
 }
 
 /**
- * The maximum number of deleted records (tombstones) that a table keeps. A broker group that misses more deletions than this
- * while offline may restore a deleted record.
+ * The maximum number of tombstones (deleted records) that a table keeps. If a broker group is offline for more deletions than
+ * this, its outdated copy of a deleted record may bring that record back.
  */
 const deletedMax = 10_000;
 
@@ -53,7 +56,10 @@ export class SyncedRecords<R extends SyncedRecord> {
     return this.#all().toSorted((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  /** Returns the records in the hash bucket `part` if another table's checksum for that bucket differs, and no records otherwise. */
+  /**
+   * Returns the records in the hash bucket `part`. Returns an empty array if `sums`, the checksums of another broker group's
+   * table, shows that the bucket is equal in both tables.
+   */
   differing(part: number, sums: Buffer): readonly R[] {
     return this.#sums.isSame(part, sums) ? [] : [...this.#part(part).values()];
   }

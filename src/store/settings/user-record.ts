@@ -68,7 +68,7 @@ export function userOf({ name, deleted, sealedSecret, rights, rules }: UserRecor
   return { name, sealedSecret: sealedSecret.value, ...rights.value, rules: live };
 }
 
-/** Converts a user record into the change that brings another broker group up to date with that record. */
+/** Converts a user record into a change. Another broker group applies the change to update its own copy of the user. */
 export function adoptionOf(record: UserRecord): Extract<AccessChange, { kind: 'adoptUser' }> {
   return { kind: 'adoptUser', user: record.name, record: encodeUserRecord(record) };
 }
@@ -103,7 +103,10 @@ export function changedUser(
   }
 }
 
-/** Returns the key that identifies a rule. The key omits the actions, so a new rule replaces one that differs only in its actions. */
+/**
+ * Returns the key that identifies an access rule. The key omits the rule's actions, so setting a rule with different actions
+ * replaces the existing rule.
+ */
 export function keyOf({ effect, resource, match, name }: RuleKey): string {
   return `${effect} ${resource} ${match} ${name}`;
 }
@@ -150,8 +153,8 @@ function ruleBytes({ rule, deleted }: RuleRecord): Buffer {
 }
 
 /**
- * Encodes a user record. An unversioned record uses encoding 1, as before data format 3. Other records use encoding 2
- * (docs/file-formats.md).
+ * Encodes a user record (docs/file-formats.md). A record without change versions uses encoding 1, which predates data format 3.
+ * All other records use encoding 2.
  */
 export function encodeUserRecord(record: UserRecord): Buffer {
   const user = userOf(record);

@@ -6,8 +6,8 @@ import type { Reader, Writer } from '../../bytes/bytes.ts';
  */
 export interface RecordVersion {
   /**
-   * When the leader accepted the change, in ms since 1970. If necessary, the leader raises the value so that it exceeds all
-   * earlier versions of the record that it has stored.
+   * When the leader accepted the change, in ms since 1970. If the stored record already has an equal or later timestamp, the
+   * leader uses a higher value instead, so that the new change wins.
    */
   readonly ms: number;
   readonly brokerGroup: string;
@@ -27,8 +27,8 @@ export function compareVersions(a: RecordVersion, b: RecordVersion): number {
 }
 
 /**
- * Returns whichever of two values has the higher version. Two different values can tie if both are unversioned. In that case, the
- * value whose encoding sorts first wins, which means that a disabled user wins over an administrator.
+ * Returns whichever of two values has the higher version. Two different values can tie if both are unversioned. A tie goes to the
+ * value whose encoded bytes sort first. For example, a disabled user wins a tie against an administrator.
  */
 export function later<T extends { readonly stamp: RecordVersion }>(
   a: T,
