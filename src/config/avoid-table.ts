@@ -17,10 +17,7 @@ interface AvoidStep {
 export type AvoidTable = readonly AvoidStep[];
 
 const off = 'off';
-/**
- * Presets for `sends.avoid`. They copy the latency tables with which the producers of RocketMQ 5 and RocketMQ 4 avoid slow
- * brokers.
- */
+/** Presets for `sends.avoid`. They match the latency tables that RocketMQ 5 and RocketMQ 4 producers use to avoid slow brokers. */
 const named = {
   'rocketmq-5': '550ms=2s,1800ms=5s,3s=6s,5s=10s,15s=30s',
   'rocketmq-4': '550ms=30s,1s=1m,2s=2m,3s=3m,15s=10m',

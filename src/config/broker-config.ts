@@ -34,8 +34,8 @@ function checkMembers(values: BrokerValues): void {
 }
 
 /**
- * Yields warnings about configured addresses that clients or other brokers probably cannot reach. Such a configuration is not an
- * error, because port forwarding may make it work, and a wildcard address works on a single machine.
+ * Yields a warning for each configured address that clients or other brokers probably cannot reach. These are warnings rather
+ * than errors, because port forwarding may make the address reachable, and a wildcard address works on a single machine.
  */
 function* reachabilityWarnings({
   name,

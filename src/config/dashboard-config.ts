@@ -6,8 +6,8 @@ import type { DashboardAccess } from './types.ts';
 const dashboardModes = ['auto', 'off', 'read', 'change'] as const;
 
 /**
- * The schema of `dashboardUrl`. The URL's path must not start with the name of a dashboard page, such as /topics. A reverse proxy
- * may forward requests with or without the base path, so the dashboard could not distinguish that base path from the page.
+ * The schema of `dashboardUrl`. The URL's path is the dashboard's base path, and must not start with the name of a dashboard
+ * page, such as /topics. Some reverse proxies strip the base path and others do not, so a request for /topics would be ambiguous.
  */
 const publicUrl = z
   .string()

@@ -4,8 +4,8 @@ import { join, resolve } from 'node:path';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 
 /**
- * Replaces a leading `~` with the home directory. If the path exists as written, in a directory that is really named `~`, returns
- * the path unchanged, because earlier releases did not expand `~`.
+ * Replaces a leading `~` with the home directory. As an exception, returns the path unchanged if it exists literally. Earlier
+ * releases did not expand `~`, so existing data may be in a directory that is named `~`.
  * @throws FlotillaError CONFIG_INVALID for `~user`
  */
 export function expandHome(path: string, onWarning?: (warning: string) => void): string {

@@ -42,8 +42,8 @@ export function isName(text: string): boolean {
 }
 
 /**
- * Returns a preprocessor that splits a string into a list at the separators. In an array, it splits every string, because each
- * occurrence of a repeated flag may itself contain a list.
+ * Returns a schema preprocessor that splits a string into a list at the separators. A repeated flag arrives as an array of
+ * strings. The preprocessor splits each of those strings too, and returns one flat list.
  */
 function wordsOf(separators: RegExp): (value: unknown) => unknown {
   const split = (value: unknown): unknown[] =>

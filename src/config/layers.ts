@@ -95,7 +95,8 @@ export function envName(key: string): string {
  * - Empty variables are skipped, because Compose files often pass them.
  * - A broker skips the keys that apply only to NameServers, and vice versa.
  * - A name that looks like a misspelled key causes an error.
- * - Other unknown names are only passed to `onUnknown`, because Kubernetes creates such variables for a Service named flotilla.
+ * - Any other unknown name is reported to `onUnknown` but is not an error, because Kubernetes creates its own `FLOTILLA_*`
+ *   variables for a Service named flotilla.
  * @param known the keys of both brokers and NameServers
  */
 export function envLayer(

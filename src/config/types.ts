@@ -10,8 +10,8 @@ export interface MemberAddress {
 
 export interface RaftSettings {
   /**
-   * How long a follower waits without a heartbeat before it starts an election. The actual timeout is randomized between this
-   * value and twice this value.
+   * How long a follower waits without a heartbeat before it starts an election. The actual timeout is a random value between
+   * `electionTimeoutMs` and `2 * electionTimeoutMs`.
    * @default 1000
    */
   readonly electionTimeoutMs: number;
@@ -69,8 +69,8 @@ export interface DiskSettings {
   /** Disk usage at which the broker transfers its leadership. @default 95 */
   readonly hardLimitPercent: number;
   /**
-   * The disk space that the broker reserves in advance and frees at the hard limit, so that it can still vote and truncate its
-   * log.
+   * The size of the ballast file, an emergency reserve of disk space. When disk usage reaches `hardLimitPercent`, the broker
+   * frees this space, so that it can still vote and truncate its log.
    * @default 64 MiB
    */
   readonly ballastBytes: number;
@@ -136,8 +136,8 @@ export type Sabotage =
   /** Brokers do not deduplicate packs (producer batches), so they store every retried pack twice. */
   | 'forget-pack-key'
   /**
-   * The leader counts one message too few in a pack (a producer batch), so the next message reuses the queue offset of the pack's
-   * last message.
+   * The leader undercounts the messages in a pack (a producer batch) by one. As a result, the next message gets the same queue
+   * offset as the pack's last message.
    */
   | 'pack-count-off-by-one';
 
@@ -166,11 +166,12 @@ export interface BrokerConfig {
   readonly security: SecuritySettings;
   /** Maximum delay of a delayed message. @default 40 days */
   readonly maxDelayMs: number;
-  /** How long to send new messages to other broker groups after a broker group was slow to commit. @default the RocketMQ 5 preset */
+  /** The rules that say how long new messages bypass a broker group that was slow to commit. @default the RocketMQ 5 preset */
   readonly avoid?: AvoidTable;
   readonly transactions: TransactionSettings;
   /**
-   * The maximum number of topics that get their own metric series. The same limit applies to pairs of topic and consumer group.
+   * Limits the cardinality of metrics. At most this many topics, and at most this many (topic, consumer group) pairs, get their
+   * own metric series.
    * @default 200
    */
   readonly maxSeries: number;

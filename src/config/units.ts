@@ -18,8 +18,8 @@ function parse(text: string, units: ReadonlyMap<string, number>): number | undef
   const match = /^(\d+(?:\.\d+)?)\s*([a-zA-Z]+)$/.exec(text.trim());
   const factor = units.get(match?.[2] ?? '');
   if (match === null || factor === undefined) return undefined;
-  // Round the product, because a value such as 1.1h has a floating-point error. Do not round a value in the smallest unit, so
-  // that the integer check below rejects 1.5ms.
+  // Round the result, because multiplying a value such as 1.1h causes a floating-point error. A value in the smallest unit
+  // (factor 1) is not rounded, so that the integer check below rejects an input such as 1.5ms.
   const value = factor === 1 ? Number(match[1]) : Math.round(Number(match[1]) * factor);
   return Number.isSafeInteger(value) ? value : undefined;
 }

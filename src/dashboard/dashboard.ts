@@ -31,8 +31,8 @@ export interface DashboardDeps {
   readonly view: () => ClusterView;
   readonly events: ClusterEvents;
   /**
-   * Returns the addresses to which the dashboard sends its cluster requests, in order of preference. Each is a client port that
-   * can serve the whole cluster.
+   * Returns the addresses to which the dashboard sends its requests, in order of preference. Each address is a client port that
+   * accepts requests for any part of the cluster.
    */
   readonly addresses: () => readonly string[];
   /** Creates a dialer whose connections authenticate with the given user's access key and secret key. */
@@ -135,9 +135,10 @@ export class Dashboard implements AsyncDisposable {
   }
 
   /**
-   * Returns the function that renders a live (self-updating) page for each refresh. The function tolerates two consecutive
-   * transient errors by returning the previous content. From the third error on, it renders the error. If the error page has an
-   * `interruption` notice, the function renders that notice above the last successful content instead.
+   * Returns the function that renders each refresh of a live (self-updating) page. The function hides up to two consecutive
+   * transient errors by returning the previous content. From the third error on, it shows the error in one of two ways:
+   * - If the error page has an `interruption` notice, the notice appears above the last successfully rendered content.
+   * - Otherwise, the error page replaces the content.
    */
   #partsOf(request: IncomingMessage, place: Place): () => Promise<LiveParts | undefined> {
     let shown: LiveParts = {};

@@ -73,8 +73,8 @@ export interface GroupTraffic {
 }
 
 /**
- * The topic settings that the cluster's routing data includes. The dashboard must fetch the other settings from the leader of a
- * broker group that hosts the topic.
+ * The subset of a topic's settings that is available from the cluster's routing data. To show any other setting, the dashboard
+ * must query the leader of a broker group that hosts the topic.
  */
 export type RoutedTopic = Pick<TopicConfig, 'name' | 'type' | 'queues' | 'permission' | 'placement'>;
 
@@ -131,7 +131,7 @@ export interface MovePicture extends PlacementPicture {
 }
 
 export interface MoveList {
-  /** The first few topics, in order of name, whose slices are being reassigned. `total` counts all such topics. */
+  /** The first few topics, in name order, whose slices are being reassigned. `total` also counts the topics omitted from this list. */
   readonly first: readonly MovePicture[];
   readonly total: number;
 }
@@ -161,15 +161,15 @@ export interface TopicPlan {
 }
 
 /**
- * A row in the list of consumer groups. `lag` is undefined if the dashboard saw the consumer group earlier but no leader reports
- * it now.
+ * A row in the list of consumer groups. While a leader is unresponsive, the list keeps the consumer groups that the dashboard saw
+ * earlier. If no leader currently reports a consumer group, its `lag` is undefined.
  */
 export interface ConsumerGroupPicture extends Pick<GroupTraffic, 'group' | 'outRate'> {
   readonly lag: number | undefined;
   readonly topics: number | undefined;
   /**
-   * The age of the consumer group's oldest unacknowledged message. 0 if there is no such message, and undefined if the age is
-   * unknown.
+   * The age of the consumer group's oldest unacknowledged message. The value is 0 if all messages are acknowledged, and undefined
+   * if the age is unknown.
    */
   readonly lagMs: number | undefined;
   /** Growth of the lag in messages per second. Negative if the lag is shrinking. */
@@ -200,7 +200,10 @@ export interface GroupQueuePicture {
 export interface EarlierGroup {
   readonly ageMs: number;
   readonly lag: number;
-  /** The consumer group's last known settings. Undefined if the current settings are available, or if the dashboard never read any. */
+  /**
+   * A fallback for the consumer group's settings: the values that the dashboard read last. Set only if the current settings
+   * cannot be read and the dashboard has cached earlier values.
+   */
   readonly settings: GroupSettings | undefined;
   readonly queues: GroupStatus['queues'];
 }
@@ -212,7 +215,10 @@ export interface ConsumerGroupDetails {
   /** Broker groups whose leader did not respond. Their queues are missing from `queues`. */
   readonly silent: readonly string[];
   readonly queues: readonly GroupQueuePicture[];
-  /** The last known state of the unavailable queues. Undefined if all queues are available or no earlier state was recorded. */
+  /**
+   * A fallback for the queues that cannot be read now: their last known state. Set only if some queues are unavailable and the
+   * dashboard has cached their earlier state.
+   */
   readonly earlier: EarlierGroup | undefined;
   /** The number of the consumer group's dead letters that have not been redriven. Undefined if any leader did not respond. */
   readonly deadLetters: number | undefined;

@@ -8,16 +8,17 @@ const timeoutMs = 5000;
 const checkIntervalMs = 40;
 
 /**
- * Returns whether the broker group can host part of a topic that spans several broker groups. The group needs a leader, and a
- * data format that supports such topics for the given message type.
+ * Returns whether the broker group can share a topic of the given type with other broker groups. To do so, the broker group needs
+ * a leader and a sufficiently new data format.
  */
 export function canShare({ leader, format = 0 }: BrokerGroupInfo, type: TopicType = 'NORMAL'): boolean {
   return leader !== undefined && format >= formatToShare(type);
 }
 
 /**
- * Waits until the server at each address has discovered `groups` broker groups that satisfy `canShare`. Discovery takes about a
- * second. Returns without an error after 5 s, because a broker group with an older data format never satisfies `canShare`.
+ * Waits until every server in `addresses` has discovered the expected number (`groups`) of broker groups that can share topics.
+ * Discovery takes about a second. After 5 s, the function stops waiting but does not throw, because a broker group with an older
+ * data format can never share topics (see `canShare`).
  */
 export async function haveMet(
   addresses: readonly string[],

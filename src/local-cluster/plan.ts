@@ -180,7 +180,7 @@ export async function planCluster(
   return { clusterName: CLUSTER, dataDir, registration, namesrvs, brokers };
 }
 
-/** Plans an additional broker that lists itself as the only member of its broker group. */
+/** Plans the ports and command line of a broker that is added to a running cluster. Its `--member` argument lists only itself. */
 export async function planBroker(
   options: LocalClusterOptions,
   cluster: Pick<ClusterPlan, 'dataDir' | 'registration'> & Pick<BrokerPlace, 'number' | 'group'>,

@@ -3,8 +3,8 @@ import { createServer, isIPv6, type Server } from 'node:net';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { HostPort } from '../net/address.ts';
 
-// The lowest port to choose. All chosen ports lie below the operating system's ephemeral range, so that no outgoing connection
-// takes a port while its process restarts.
+// The lowest port that a local cluster chooses at random. The range lies below the operating system's ephemeral ports. Otherwise,
+// an outgoing connection could take a broker's port while the broker restarts.
 const FIRST = 10_240;
 const COUNT = 20_000;
 const ATTEMPTS = 200;

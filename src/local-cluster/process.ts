@@ -9,8 +9,8 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
 
 const MAIN = fileURLToPath(new URL('../cli/main.js', import.meta.url));
 /**
- * The Node.js flags for brokers and NameServers. A small V8 young generation saves memory and costs no throughput. Source maps
- * are deliberately not enabled. With them, the first connection error blocks a broker for 35 ms, which delays the leader
+ * The Node.js flags for brokers and NameServers. A small V8 young generation saves memory and costs no throughput. The flags
+ * deliberately omit source maps, which would block a broker for 35 ms on its first connection error and so delay a leader
  * election.
  */
 export const nodeFlags = ['--max-semi-space-size=4'];

@@ -10,8 +10,8 @@ export function isDiskError(error: unknown): error is Error {
 }
 
 /**
- * Whether the error is EIO, which indicates a bad sector. Writing the data again repairs such a sector, because the disk remaps
- * it.
+ * Whether the error is EIO, which indicates a bad sector. Rewriting the data repairs the damage, because the disk then remaps the
+ * sector.
  */
 export function isLostSector(error: unknown): boolean {
   return isDiskError(error) && 'code' in error && error.code === 'EIO';
@@ -28,8 +28,8 @@ export function unlessRefusedSync<T>(action: () => T, otherwise: T): T {
 }
 
 /**
- * Returns the action's result, or undefined if the action fails with a disk error. Use this function only for actions that the
- * caller retries later.
+ * Returns the action's result, or undefined if the action fails with a disk error. Because the error is discarded, the caller
+ * must retry the action later.
  */
 export async function unlessRefused<T>(action: Promise<T>): Promise<T | undefined> {
   try {

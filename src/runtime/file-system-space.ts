@@ -28,9 +28,9 @@ export function fileSystemSpace(path: string): FileSystemSpace {
 }
 
 /**
- * Returns the size in bytes of the blocks that `statfs` counts. That size is `frsize`. If Node.js does not expose `frsize` on
- * Linux, this function derives the size from `df`. It cannot rely on `bsize`, which on Linux is only the preferred I/O size:
- * FUSE, virtiofs and network file systems can report 1 MiB although their blocks are 4 KiB.
+ * Returns the size in bytes of the blocks that `statfs` counts, which is `frsize`. On Linux, if Node.js does not expose `frsize`,
+ * the size is derived from the output of `df`. `bsize` is not a safe substitute on Linux, where it means the preferred I/O size.
+ * For example, FUSE, virtiofs and network file systems can report a `bsize` of 1 MiB for 4 KiB blocks.
  */
 export function blockBytes(counts: BlockCounts, path: string): number {
   if (counts.frsize !== undefined) return counts.frsize;

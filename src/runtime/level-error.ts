@@ -10,8 +10,8 @@ interface LevelFailure {
 }
 
 /**
- * Matches the LevelDB error messages that mean that another process holds the database's lock. The error code alone is ambiguous,
- * because LevelDB also returns it if the file system does not support locks.
+ * Matches the LevelDB error messages that indicate that another process holds the database's lock. The code LEVEL_LOCKED is not
+ * enough, because LevelDB also returns that code if the file system does not support locks.
  */
 const held = /already held by process|Resource temporarily unavailable|Permission denied/;
 /** Matches the LevelDB error messages that mean that one of the database's files is missing or is not a regular file. */

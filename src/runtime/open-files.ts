@@ -10,8 +10,8 @@ export type PortKind = 'client' | 'peer' | 'admin';
  */
 export const openFilesWanted = 4096;
 /**
- * How many file descriptors are reserved for files and outgoing connections: the open file limit divided by `part`, but no more
- * than `most`.
+ * The number of file descriptors reserved for files and outgoing connections. The reserve is `min(most, limit / part)`, where
+ * `limit` is the process's open file limit.
  */
 const kept = { most: 512, part: 4 };
 /**
@@ -52,8 +52,8 @@ export class OpenFiles {
   }
 
   /**
-   * Returns the lowest descriptor number at which the port rejects a new connection. Descriptors with this number or higher are
-   * reserved for other uses.
+   * Returns the exclusive upper bound on the file descriptor numbers that connections to this port may use. The remaining
+   * descriptors are reserved for files, outgoing connections and ports with a higher priority.
    */
   endOf(port: PortKind): number {
     const { limit } = this;
@@ -64,8 +64,8 @@ export class OpenFiles {
   }
 
   /**
-   * The maximum number of connections to the admin port. The limit is below the port's reserve of file descriptors, so that a
-   * health probe always gets a descriptor.
+   * The maximum number of connections to the admin port. The maximum is one less than the number of file descriptors reserved for
+   * that port, so that a descriptor is always free for a health probe.
    */
   get adminConnectionsMax(): number {
     return Math.max(1, shareOf(this.limit, keptForAdmin) - 1);

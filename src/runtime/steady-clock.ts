@@ -1,6 +1,9 @@
 import type { Clock, Scheduled } from './clock.ts';
 
-/** A jump of the wall clock counts as a clock step if it exceeds this many milliseconds, measured against the monotonic clock. */
+/**
+ * The threshold for detecting a clock step (a sudden jump of the wall clock). The wall clock has stepped if its offset from the
+ * monotonic clock changes by more than this many milliseconds.
+ */
 const stepMsMin = 10_000;
 /** How long `SteadyClock` ignores a forward step of the wall clock before it adopts the new time. */
 const acceptAfterMs = 600_000;
@@ -18,14 +21,14 @@ export class SteadyClock implements Clock {
   readonly #clock: Clock;
   readonly #onStep: (stepMs: number) => void;
   /**
-   * The wall clock minus the monotonic clock, as last measured. `#asleepMs` is the same difference for the boot clock, and grows
-   * while the machine is suspended.
+   * `wallMs() - monotonicMs()` of the underlying clock, as last measured. A change in this offset reveals a wall clock jump.
+   * `#asleepMs` holds `bootMs() - monotonicMs()`, which grows while the machine is suspended.
    */
   #wallAheadMs: number;
   #asleepMs: number;
   /**
-   * The size of the wall clock step that this clock has not adopted yet, which is negative for a backward step. `#pendingSinceMs`
-   * is the monotonic time of that step.
+   * The net size of the recent wall clock steps, negative if the clock moved backward. While the value is positive, `wallMs`
+   * subtracts it to hide the forward step. `#pendingSinceMs` is the monotonic time of the latest step.
    */
   #pendingStepMs = 0;
   #pendingSinceMs = 0;

@@ -5,15 +5,15 @@ interface GridTimer {
 }
 
 /**
- * How many milliseconds early `setTimeout` may fire. A timer that is due within this margin runs immediately instead of needing
- * another wake-up.
+ * The tolerance for `setTimeout` firing early, in milliseconds. On a wake-up, a timer that is due within this time runs
+ * immediately, which saves a second wake-up.
  */
 const earlyMs = 2;
 
 /**
  * Makes periodic timers fire together, because waking an idle process costs far more than running its timers. Each period is
- * rounded to a multiple of `stepMs`. A timer fires whenever the monotonic time reaches a multiple of its period, so timers with
- * long periods coincide with timers with short periods. As a result, a timer's first run may come before a full period has
+ * rounded to a multiple of `stepMs`, and a timer fires whenever the monotonic time reaches a multiple of its period. For example,
+ * a 100 ms timer and a 500 ms timer fire together every 500 ms. A timer's first run may therefore come before a full period has
  * passed. Missed runs are skipped.
  */
 export class TimerGrid {

@@ -12,8 +12,8 @@ import type { UserInfo } from '../../model/access.ts';
 
 interface SetUserOptions extends ClusterOptions {
   /**
-   * Whether the user is an administrator. If this or another option is omitted, an existing user keeps the current setting. By
-   * default, a new user is enabled and is not an administrator.
+   * Whether the user is an administrator. An existing user keeps the current value of each option that is omitted. By default, a
+   * new user is enabled and is not an administrator.
    */
   readonly admin?: boolean | undefined;
   readonly enable?: boolean | undefined;
@@ -93,8 +93,8 @@ function showSecret(name: string, secret: string): void {
 }
 
 /**
- * Builds the error for the case in which the cluster may have stored a newly generated secret key that the command could not
- * print.
+ * Builds the error that tells the operator to generate another secret key. The command throws this error if it could not print a
+ * generated key, because the cluster may already have stored that key.
  */
 function secretLost(name: string, cause: unknown): FlotillaError {
   const code = cause instanceof FlotillaError ? cause.code : 'OUTPUT_FAILED';

@@ -2,8 +2,8 @@ import { chmodSync } from 'node:fs';
 import { systemDisk, type Disk } from '../../runtime/disk.ts';
 
 /**
- * Returns a `Disk` whose new files are inaccessible to other users, except the owner's Unix group, because a backup contains
- * every message. As a side effect, this function changes the process's umask.
+ * Returns a `Disk` that creates files which only the owner and the owner's Unix group can read. A backup needs this protection
+ * because it contains every message. As a side effect, this function changes the process's umask.
  */
 export function privateDisk(): Disk {
   const umask = process.umask(0o027) | 0o027;

@@ -12,8 +12,8 @@ export interface LatencyFigures {
 const micros = 1000;
 
 /**
- * The resolution of the .hgrm output, as in HdrHistogram. This many lines cover the percentiles from 0 to 50, as many again cover
- * 50 to 75, then 75 to 87.5, and so on.
+ * The number of lines that the .hgrm output has for each range of percentiles. As in HdrHistogram, each range is half as wide as
+ * the previous range: 0 to 50, 50 to 75, 75 to 87.5, and so on.
  */
 const ticksPerHalf = 5;
 

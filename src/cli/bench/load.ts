@@ -20,8 +20,8 @@ export interface LoadPlan {
 const windowMax = 1024;
 const tickMs = 1;
 /**
- * The layout of the header in each message body: a random id of the benchmark run, followed by the message's scheduled send time
- * as a `performance.now()` value.
+ * The layout of the header in each message body. The first 8 bytes hold a random id that identifies the benchmark run. The next 8
+ * bytes hold the message's scheduled send time as a `performance.now()` value.
  */
 const bodyHeader = { runBytes: 8, dueAt: 8, bytes: 16 } as const;
 

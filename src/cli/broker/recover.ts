@@ -59,9 +59,10 @@ export async function recoverGroup(options: RecoverOptions): Promise<void> {
 }
 
 /**
- * Returns a reason to refuse the recovery if a majority of the voters is still alive. A voter is alive if the broker chosen for
- * the recovery can reach it. A voter is also alive if it responded to this command and its log is not empty (an empty log means
- * that the voter lost its disk).
+ * Returns an error message if a majority of the voters is still alive, because the recovery must then be refused. A voter counts
+ * as alive in either of these cases:
+ * - The broker that was chosen for the recovery can reach the voter.
+ * - The voter responded to this command and has a non-empty log. A voter with an empty log has lost its disk.
  */
 function respondingMajority({ voters }: Survivor, survivors: readonly Survivor[]): string | undefined {
   const responding = voters.filter(

@@ -7,7 +7,7 @@ import type { ClusterOptions } from '../shared/options.ts';
 import { didYouMean } from '../../errors/nearest.ts';
 
 export interface BrokerGroupOptions extends ClusterOptions {
-  /** @default the only broker group of the cluster */
+  /** The name of the broker group to operate on (--group). It may be omitted if the cluster has only one broker group. */
   readonly group?: string | undefined;
 }
 

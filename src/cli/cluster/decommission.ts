@@ -132,8 +132,8 @@ async function pollRemains(
   try {
     const { groups } = await withAdmin(options, (admin) => admin.clusterStatus());
     const known = groups.find(({ name }) => name === group);
-    // If the broker group is not listed, conclude that it has left the cluster only if another broker group has a leader.
-    // Otherwise, the list may come from a NameServer that has just started and has no registrations yet.
+    // A broker group can be missing from the list for two reasons: it has left the cluster, or the NameServer has just started
+    // and has no registrations yet. If the list shows a leader for another broker group, assume the first reason.
     if (known === undefined && groups.some(({ leader }) => leader !== undefined)) return undefined;
     if (known?.leader === undefined) return 'silent';
     const now = await sampleRemains(group, options);

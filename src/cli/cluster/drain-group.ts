@@ -20,8 +20,8 @@ async function fetchView(options: ChangeOptions): Promise<ClusterView> {
 }
 
 /**
- * Drains a broker group, so that new messages go to other broker groups. If `options.wait` is set, throws CHECK_FAILED if the
- * drain has not finished within that time.
+ * Drains a broker group, so that new messages go to other broker groups. With --wait, throws CHECK_FAILED if the broker group
+ * still receives new messages when the wait times out.
  */
 export async function drainGroup(wanted: string, options: ChangeOptions): Promise<void> {
   const view = await fetchView(options);

@@ -15,7 +15,10 @@ const RECHECK_MS = 1000;
 /** The minimum interval between two progress reports, which list the reasons why the broker cannot stop yet. */
 const REPORT_INTERVAL_MS = 10_000;
 
-/** Returns the options with `group` set to the name of the broker's broker group. If --group was given, the options are unchanged. */
+/**
+ * Finds the broker group that contains `broker`, and returns a copy of the options with `group` set to its name. If --group was
+ * given, returns the options unchanged.
+ */
 export async function withGroupOf<T extends ChangeOptions>(broker: string, options: T): Promise<T> {
   if (options.group !== undefined) return options;
   const { groups } = await withAdmin(options, (admin) => admin.clusterStatus());
@@ -40,8 +43,8 @@ export async function undrain(name: string, options: ChangeOptions): Promise<voi
 }
 
 /**
- * Drains a broker and prints any reasons why it cannot stop yet. If the `wait` option is set, throws CHECK_FAILED if the broker
- * still cannot stop after that time.
+ * Drains a broker, and prints any reasons why it is not yet safe to stop the broker. With --wait, throws CHECK_FAILED if any
+ * reason remains when the wait times out.
  */
 async function drainBroker(broker: string, given: DrainOptions): Promise<void> {
   const options = await withGroupOf(broker, given);

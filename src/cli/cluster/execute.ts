@@ -113,8 +113,8 @@ async function whenReady(deadline: number, change: () => Promise<unknown>): Prom
 }
 
 /**
- * Waits until the leader reports that the broker has caught up, and prints the progress meanwhile. A broker has caught up when
- * its lag is less than one replication window (the data that the leader may have in flight to it).
+ * Waits until the leader reports that the broker has caught up, and prints the progress meanwhile. A broker has caught up when it
+ * lags by less than the replication window, which is the amount of data that a leader may have in flight to one follower.
  */
 async function catchUp(group: BrokerGroupClient, name: string, deadline: number): Promise<void> {
   const report = new CatchUpReport(performance.now(), PROGRESS_MS);
@@ -145,8 +145,8 @@ export class CatchUpReport {
   #shownAtMs: number;
   #before: { readonly lagBytes: number; readonly atMs: number } | undefined;
   /**
-   * The last "does not respond" message, which is kept so that it is not printed twice. The field is not cleared when the broker
-   * responds, because a broker that starts slowly responds intermittently.
+   * The last "does not respond" message that was printed. `news` compares with this text to avoid printing it twice. The field is
+   * never cleared, because a slowly starting broker responds intermittently and would trigger the message again.
    */
   #silence = '';
 

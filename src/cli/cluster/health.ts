@@ -54,7 +54,7 @@ export async function checkHealth(
   return { view: { ...view, groups }, findings, notices: [...new Set(notices)] };
 }
 
-/** Fetches diagnostics from each NameServer that the command was given as a cluster address. Addresses of brokers are skipped. */
+/** Fetches diagnostics from the NameServers among the command's cluster addresses. Skips any address that belongs to a broker. */
 async function nameServerDiagnostics(
   options: HealthOptions,
 ): Promise<readonly (readonly [string, Diagnostics])[]> {
@@ -82,8 +82,8 @@ async function checkUntil(deadline: number, options: HealthOptions): ReturnType<
 }
 
 /**
- * Returns the broker groups that receive no new messages, typically because they were added after the topics were created.
- * Returns an empty list if `flotilla cluster balance` would change nothing.
+ * Returns the broker groups that receive no new messages, typically because they were added after the topics were created. The
+ * result is used to suggest `flotilla cluster balance`, so it is empty if that command would change nothing.
  */
 export function idleGroups(view: ClusterView): readonly string[] {
   if (planBalance(view).length === 0) return [];

@@ -46,7 +46,8 @@ export function planAdd(
   options: { promote: boolean },
 ): readonly Step[] {
   const known = find(group, name);
-  // This learner has a new disk. A learner has no vote, so it is safe to remove it and add it again.
+  // The broker is already a learner, but its disk was replaced, so it must be removed and added again. The removal is safe
+  // because a learner has no vote.
   if (isEmptiedLearner(known))
     return [
       { action: 'remove', member: name },
@@ -86,8 +87,8 @@ function planRemove(group: GroupMembers, name: string): readonly Step[] {
 }
 
 /**
- * Plans the removal of a member without a replacement. If the leader would refuse the removal, throws CHANGE_REFUSED, so that no
- * step runs.
+ * Plans the removal of a member without a replacement. Throws CHANGE_REFUSED if the leader would refuse the removal, so that the
+ * command fails before it has changed anything.
  */
 export function planShrink(
   group: GroupMembers,

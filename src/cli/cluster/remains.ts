@@ -7,7 +7,7 @@ export interface RemainsSample {
   readonly atMs: number;
 }
 
-/** The maximum number of consumer group backlogs that a progress report lists. The report only counts the others. */
+/** The maximum number of consumer group backlogs that a progress report lists individually. Any further backlogs appear as a count. */
 const listedMax = 10;
 
 function timeLeft(left: number, before: number | undefined, passedMs: number): string {
@@ -20,7 +20,7 @@ function timeLeft(left: number, before: number | undefined, passedMs: number): s
 /**
  * Returns a line of text for each item that blocks a decommission, with advice if the operator must intervene. Returns an empty
  * list if nothing blocks the decommission.
- * @param first the sample from when the command started; comparing it with `now` gives an estimate of the remaining time
+ * @param first the remains at the start of the command, which are compared with `now` to estimate the remaining time
  */
 export function leftLines(now: RemainsSample, first?: RemainsSample): readonly string[] {
   return [...topicLines(now.remains), ...waitingLines(now, first), ...backlogLines(now, first)];

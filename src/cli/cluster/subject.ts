@@ -36,8 +36,8 @@ export async function subjectOf(text: string, options: BrokerGroupOptions): Prom
 }
 
 /**
- * Returns the options with `group` set to the broker group of the first known broker in `brokers`. The options are unchanged if
- * --group was given or the cluster has only one broker group.
+ * Infers the --group option from broker names. Finds the first name in `brokers` that exists in the cluster, and sets `group` to
+ * that broker's group. Returns the options unchanged if --group was given or the cluster has only one broker group.
  */
 export async function inGroupOf<T extends BrokerGroupOptions>(
   brokers: readonly [string, ...string[]],

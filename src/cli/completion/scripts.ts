@@ -2,8 +2,8 @@ import type { Place } from './places.ts';
 import type { Shell } from './shells.ts';
 
 /**
- * The function that generates the completion script for each shell. Every script completes file names if no other candidate
- * matches.
+ * Maps each shell to the function that generates its completion script. Every script falls back to completing file names if no
+ * other candidate matches.
  */
 export const scripts: Readonly<Record<Shell, (program: string, places: readonly Place[]) => string>> = {
   bash,

@@ -9,7 +9,10 @@ import type { Check } from './check.ts';
 
 /** The recommended memory per broker. With the default settings, a broker under load uses about a third of this amount. */
 const memoryWantedBytes = 1024 ** 3;
-/** The disk usage at which `flotilla doctor` reports a problem. By default, brokers refuse messages at 90 %, so this warns earlier. */
+/**
+ * The disk usage at which `flotilla doctor` reports a problem. The value is below the default limit of 90 % at which brokers
+ * refuse messages, so that the operator is warned in time.
+ */
 const maxDiskUsedPercent = 85;
 const maxSyncMs = 20;
 const syncs = 100;

@@ -20,8 +20,8 @@ import type { Check } from './check.ts';
 /** The maximum tolerated clock skew between brokers. Skew matters because delayed delivery and retention use the leader's clock. */
 const maxClockSkewMs = 1000;
 /**
- * The number of times that each probe request is sent. The first round trip includes connection setup, so it would overstate the
- * latency.
+ * The number of times that each probe request is sent. A single request would overstate the latency, because the first round trip
+ * includes connection setup.
  */
 const rounds = 3;
 

@@ -15,7 +15,10 @@ import {
 } from '../../model/groups.ts';
 
 interface SetGroupOptions extends ClusterOptions, OutputOptions {
-  /** The maximum number of delivery attempts. If this or another setting is omitted, it stays unchanged unless `defaults` is set. */
+  /**
+   * The maximum number of delivery attempts. Like every setting here, it keeps its current value if omitted, unless `defaults` is
+   * true.
+   */
   readonly maxAttempts?: number | undefined;
   readonly retry?: string | undefined;
   readonly consumeFrom?: ConsumeFrom | undefined;
@@ -24,8 +27,8 @@ interface SetGroupOptions extends ClusterOptions, OutputOptions {
 }
 
 /**
- * The sort key for each `--sort` value, applied in descending order. Consumer groups with equal or unknown lag stay sorted by
- * name.
+ * Maps each `--sort` value to a function that returns a consumer group's sort key. The largest key comes first, and consumer
+ * groups with equal keys stay in name order.
  */
 const groupOrders = {
   name: () => 0,

@@ -71,15 +71,15 @@ function groupsIn(dataDir: string): ReadonlyMap<string, number> {
 }
 
 /**
- * Checks that --brokers and --groups fit the data in an existing data directory. Every existing broker group must start with at
- * least a majority of its members, and without additional brokers.
+ * Checks that --brokers and --groups match the data in an existing data directory. The options must start a majority of the
+ * members of every existing broker group, and must not add members to an existing broker group.
  * @throws FlotillaError USAGE
  */
 function checkSize({ dataDir, brokers, groups }: DevOptions): void {
   const sizes = dataDir === undefined ? [] : [...groupsIn(dataDir).values()];
   const [members = brokers] = sizes;
-  // Starting fewer brokers works only with a single broker group. Brokers are numbered consecutively across groups, so with
-  // several groups a different count would assign brokers to the wrong group.
+  // A single broker group may start with only a majority of its members. With several broker groups, --brokers must match
+  // exactly, because brokers are numbered across the whole cluster and another value would put them in the wrong groups.
   const fits = groups === 1 ? 2 * brokers > members && brokers <= members : brokers === members;
   if (fits && sizes.length <= groups) return;
   const isAlone = sizes.length === 1;

@@ -54,7 +54,8 @@ async function readAll(topic: string, options: ConsumeOptions): Promise<number> 
 
 /**
  * Prints how many messages were acknowledged, were given back, or will be redelivered.
- * @param failed whether the command failed; if so, "0 received" is omitted, because it would suggest that the topic is empty
+ * @param failed whether the command failed. After a failure, the summary omits "0 received", which would wrongly suggest that the
+ * topic is empty.
  */
 function summary({ acknowledged, returned, again }: ConsumeCounts, group: string, failed: boolean): void {
   if (acknowledged > 0 || !failed)
@@ -67,7 +68,7 @@ function summary({ acknowledged, returned, again }: ConsumeCounts, group: string
 async function missingGroups({ admin }: Flotilla, topic: string, timeoutMs: number): Promise<MissingGroups> {
   const missing = new MissingGroups();
   const view = await admin.cluster({ timeoutMs }).catch((error: unknown) => {
-    // The server may be a RocketMQ server other than Flotilla, which cannot list broker groups.
+    // UNSUPPORTED means that the server is not Flotilla. Other RocketMQ servers cannot list broker groups, so skip the check.
     if (FlotillaError.is(error, 'UNSUPPORTED')) return undefined;
     throw error;
   });

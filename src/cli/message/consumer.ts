@@ -17,7 +17,7 @@ export interface ConsumeCounts {
   acknowledged: number;
   /** The number of messages that were given back to the broker because they were not written to the output. */
   returned: number;
-  /** The number of messages that were written to the output but probably not acknowledged, so that the broker will redeliver them. */
+  /** The number of messages that were written to the output but have no confirmed ack. The broker will probably redeliver them. */
   again: number;
 }
 
@@ -85,7 +85,7 @@ async function deliver(
   }
 }
 
-/** Acknowledges the messages that were written to the output, which are the first `written` in the list. Gives back the others. */
+/** Acknowledges the first `written` messages, which were written to the output, and gives back (nacks) the remaining messages. */
 async function settle(
   messages: readonly Delivery[],
   written: number,

@@ -2,10 +2,13 @@ import { tagFilterFault } from '../../client/arguments/tag-filter.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { note } from '../shared/format.ts';
 
-/** Matches a tag that resembles a comparison, such as `price >`. Such a tag is valid, so it causes only a warning. */
+/**
+ * Matches a `--filter` tag that looks like an SQL comparison, such as `price >`. The user probably meant `--sql`. The tag is
+ * valid, however, so the command only prints a warning.
+ */
 const comparison = /^[\w$]+\s*([<>]|!=)|\s==?$/;
 
-/** Formats a condition as a flag, quoted for a POSIX shell. */
+/** Formats an SQL condition as a `--sql` flag, with quotes for a POSIX shell. */
 function sqlFlag(sql: string): string {
   return `--sql "${sql.replaceAll(/["$`\\]/g, String.raw`\$&`)}"`;
 }

@@ -74,8 +74,8 @@ function encodingOf(start: Buffer): Encoding {
 }
 
 /**
- * The maximum number of messages and bytes in a frame (a batch of input lines). Both are far below the request limits and typical
- * quotas. A line that exceeds `frameBytesMax` gets its own frame.
+ * The limits on the size of a frame (a batch of input lines), in messages and in bytes. Both limits are far below the broker's
+ * request limits and typical topic quotas. A line that exceeds `frameBytesMax` is sent in a frame of its own.
  */
 const frameMessagesMax = 256;
 const frameBytesMax = 1024 * 1024;

@@ -1,8 +1,8 @@
 import { setTimeout } from 'node:timers/promises';
 
 /**
- * The number of batches per second under a rate limit. Fewer batches would make the traffic bursty, and sending each message
- * separately would add overhead.
+ * The number of batches to send per second when a rate limit is set. The value is a compromise: fewer batches would make the
+ * traffic bursty, and more batches would add overhead.
  */
 const turnsPerSecond = 10;
 

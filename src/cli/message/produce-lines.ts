@@ -37,7 +37,7 @@ function remarks({ blank, returns, encoding }: InputFacts): void {
     note(`messages that contain carriage returns: ${count(returns)}; only a line feed ends a message`);
 }
 
-/** Returns a copy of the error whose message also names the input line that failed and says which lines were stored. */
+/** Returns a copy of the error with a longer message, which names the input line that failed and says which lines were stored. */
 function located(error: unknown, line: number): unknown {
   if (!(error instanceof FlotillaError)) return error;
   const { code, message, details, cause } = error;

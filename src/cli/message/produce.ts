@@ -145,7 +145,10 @@ class Report {
   }
 }
 
-/** Returns an SDK retry hook that prints a "retrying" note once, when none of the cluster's addresses has responded. */
+/**
+ * Returns a retry hook for the SDK. The hook prints a "retrying" note once, after the SDK has tried every cluster address without
+ * a response.
+ */
 function retryNote(options: ProduceOptions, { addresses = [] }: ConnectOptions): Hooks['repeated'] {
   let isReported = false;
   return ({ code, reason, attempt }) => {

@@ -35,7 +35,7 @@ interface LogOutputOptions {
   readonly write: Write;
   /** Builds the log line that reports how many lines were dropped while the output was blocked. */
   readonly lostLine: (lost: number) => string;
-  /** A fallback output, such as stderr, that receives the process's last, fatal log line if the main output is blocked. */
+  /** Writes to a fallback output, such as stderr. It is used only for a fatal error's log line, when the main output is blocked. */
   readonly lastWords: Write;
 }
 

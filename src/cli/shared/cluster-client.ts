@@ -21,9 +21,13 @@ const DEFAULT_NAMESRV = '127.0.0.1:9876';
 type Target = Pick<ClusterOptions, 'namesrv' | 'context'>;
 
 /**
- * Returns the cluster's addresses from the first source that is set: `--namesrv` or `--context`, `FLOTILLA_NAMESRV`, the current
- * context, or the default port on this machine. `--namesrv` and `FLOTILLA_NAMESRV` accept lists separated by commas, semicolons
- * or spaces.
+ * Returns the cluster's addresses from the first of these sources that is set:
+ * 1. `--namesrv` or `--context`
+ * 2. `FLOTILLA_NAMESRV`
+ * 3. the current context
+ * 4. the default port on this machine
+ *
+ * `--namesrv` and `FLOTILLA_NAMESRV` accept lists separated by commas, semicolons or spaces.
  * @throws FlotillaError USAGE, CONFIG_INVALID
  */
 export function clusterAddresses(options: Target): readonly string[] {
@@ -75,7 +79,8 @@ export function clusterDialer(options: SecurityOptions): Dialer {
 }
 
 /**
- * Converts the connection flags to options for the SDK's `connect`. With these options, `connect` does not wait for a connection.
+ * Converts the connection flags to options for the SDK's `connect`. The options include `wait: false`, so `connect` returns
+ * before the client has reached the cluster.
  * @throws FlotillaError CONFIG_INVALID or USAGE
  */
 export function clusterConnection(options: ClusterOptions): ConnectOptions {

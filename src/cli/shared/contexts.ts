@@ -11,7 +11,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 /** Saved connection settings for a cluster. Commands use the current context unless another cluster is specified. */
 export interface Context {
   readonly namesrv: readonly string[];
-  /** The path of the credentials file, as for `--credentials`. Likewise, `ca` is the path of the file for `--ca`. */
+  /** The saved value of `--credentials`, which is the path of the credentials file. */
   readonly credentials?: string | undefined;
   readonly ca?: string | undefined;
 }

@@ -34,8 +34,8 @@ interface Listing<T> {
 }
 
 /**
- * Matches CSV cells that need no escaping against spreadsheet formula injection: signed numbers and a lone dash. These cells are
- * harmless in a spreadsheet, and scripts need to parse them.
+ * Matches a signed number or a lone dash. CSV output escapes other cells that start with `+` or `-`, because a spreadsheet would
+ * run them as formulas. Matching cells stay unescaped, because they are harmless and scripts need to parse them.
  */
 const numberOrDash = /^[-+][\d.,]*$/;
 

@@ -14,7 +14,10 @@ export class MissingGroups {
     return this.names.length === 0 ? sum : `≥ ${sum}`;
   }
 
-  /** The `missing` field for JSON and YAML output, which names the broker groups that could not be queried. Empty if all responded. */
+  /**
+   * An object to merge into JSON and YAML output. Its `missing` field names the broker groups that could not be queried. The
+   * object is empty if all broker groups responded.
+   */
   get shown(): { readonly missing?: readonly string[] } {
     return this.names.length === 0 ? {} : { missing: this.names };
   }

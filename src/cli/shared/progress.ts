@@ -5,7 +5,7 @@ export class Progress implements Disposable {
   readonly #isShown: boolean;
   #shownAtMs = -Infinity;
 
-  /** @param alone false if other output goes to the same terminal, in which case the progress line is hidden */
+  /** @param alone whether the progress line is the only output on the terminal. If false, the progress line is hidden. */
   constructor(alone = true) {
     this.#isShown = process.stderr.isTTY && alone;
   }

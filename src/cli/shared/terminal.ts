@@ -2,9 +2,9 @@ import { closeSync, openSync } from 'node:fs';
 import { isatty } from 'node:tty';
 
 /**
- * Keeps the process from crashing at exit if its terminal has been closed, which would change the exit code. At exit, Node.js
- * resets the terminal's mode, and versions before 24 abort if the terminal is gone. This function therefore replaces the closed
- * terminal's file descriptors with /dev/null at exit.
+ * Preserves the exit code of a process whose terminal has been closed. Node.js resets the terminal's mode at exit, and versions
+ * before 24 crash if the terminal is gone. To prevent the crash, this function installs an exit handler that replaces the closed
+ * terminal's file descriptors with /dev/null.
  */
 export function outliveTerminal(): void {
   const terminals = [0, 1, 2].filter((fd) => isatty(fd));

@@ -40,8 +40,8 @@ function printShares(name: string, config: TopicConfig, options: SpreadOptions):
   if (format === 'json' || format === 'yaml' || format === 'name')
     return printObject(options, { ...config }, name);
   const { placement } = config;
-  // List only broker groups that have a share of the messages before or after the change. A placement also names broker groups
-  // that have left the cluster.
+  // A placement still names broker groups that have left the cluster. To hide them, list only the broker groups that have a share
+  // of the messages before or after the change.
   const hasShare = (part: number): boolean =>
     [placement, before(placement)].some((each) => each !== undefined && shareOf(each, part) > 0);
   const rows = (placement?.groups ?? []).flatMap((group, part) => (hasShare(part) ? [{ group, part }] : []));

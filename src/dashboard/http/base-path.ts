@@ -23,8 +23,8 @@ export class BasePath {
   }
 
   /**
-   * Adds the base path to the links in the HTML. The regular expression cannot match page text by mistake, because quotes in text
-   * are escaped.
+   * Adds the base path to the links in the HTML. The regular expression matches only real attributes, because it requires a
+   * literal quote, and all quotes in page text are escaped.
    */
   inMarkup(html: string): string {
     return this.path === '' ? html : html.replaceAll(/ (href|src|action)="\//g, ` $1="${this.path}/`);

@@ -17,9 +17,11 @@ export function isOwnHost(host: string | undefined, names: ReadonlySet<string>):
 }
 
 /**
- * Whether a form was submitted from one of the dashboard's own pages. The check prevents cross-site request forgery. It compares
- * `Origin` with `Host`, but a reverse proxy may rewrite `Host`. The check therefore also accepts an `Origin` that matches
- * `X-Forwarded-Host` or the public URL, and `Sec-Fetch-Site: same-origin`. Another site cannot forge these headers.
+ * Whether a form was submitted from one of the dashboard's own pages. The check prevents cross-site request forgery. It relies on
+ * headers that another site cannot forge, and passes in any of these cases:
+ * - `Sec-Fetch-Site` is `same-origin`.
+ * - `Origin` matches `Host`.
+ * - `Origin` matches `X-Forwarded-Host` or the public URL. This case is needed because a reverse proxy may rewrite `Host`.
  */
 export function isOwnForm({ headers }: IncomingMessage, publicUrl?: URL): boolean {
   const { origin, host } = headers;

@@ -8,8 +8,8 @@ const everyMs = 2000;
 const keepaliveMs = 10_000;
 
 /**
- * The parts of a self-updating page, such as its title and its main content, keyed by the name of the server-sent event that
- * carries each part.
+ * The parts of a self-updating page, such as its title and its main content. Each part is sent as a separate server-sent event,
+ * and its key is the event's name.
  */
 export type LiveParts = Readonly<Record<string, string>>;
 

@@ -97,8 +97,8 @@ function isLocal({ socket }: IncomingMessage): boolean {
 }
 
 /**
- * Returns the client's IP address. A request from this machine may come through a local reverse proxy, so for such a request the
- * last address in `X-Forwarded-For` takes precedence.
+ * Returns the client's IP address. A request from this machine may have passed through a local reverse proxy. For local requests,
+ * the function therefore prefers the last address in `X-Forwarded-For`.
  */
 function clientAddressOf(request: IncomingMessage): string {
   const forwarded =

@@ -8,9 +8,9 @@ export interface HttpResponse {
 }
 
 /**
- * The security headers of every response. They allow pages to load resources only from this server, and forbid other sites to
- * embed the pages in a frame. The referrer policy is `same-origin`, because with `no-referrer` browsers would hide the `Origin`
- * header of form posts.
+ * The security headers of every response. They restrict pages to resources from this server, and prevent other sites from
+ * embedding the pages in a frame. The referrer policy must not be `no-referrer`, because browsers would then hide the `Origin`
+ * header of form posts, which the check against cross-site request forgery needs.
  */
 const protections: OutgoingHttpHeaders = {
   'content-security-policy':

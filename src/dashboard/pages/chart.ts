@@ -32,7 +32,7 @@ function path(samples: readonly Sample[], { fromMs, untilMs, max, width, height 
 
 /**
  * Renders a small line chart without axes. The chart is empty until there are two samples.
- * @param top the y-axis extends at least to this value, so that noise does not look like large swings
+ * @param top the lowest allowed maximum of the y-axis, which keeps small fluctuations from looking like large swings
  */
 export function sparkline(samples: readonly Sample[], meaning: string, top: number): Markup {
   const [first, last] = [samples[0], samples.at(-1)];

@@ -51,7 +51,10 @@ ${mayChange && queues.length > 0 && resetSection(group, topics)}`,
   };
 }
 
-/** Lists the topics with dead-letter topics last, because the first topic is the default for a reset. */
+/**
+ * Returns the distinct topics of the queues. Dead-letter topics come last, because the offset reset form selects the first topic
+ * by default.
+ */
 function topicsOf(queues: readonly Queue[]): readonly string[] {
   const rank = (topic: string): number => Number(groupOfDeadLetters(topic) !== undefined);
   return [...new Set(queues.map(({ topic }) => topic))].toSorted((a, b) => rank(a) - rank(b));

@@ -54,7 +54,7 @@ function timeOf({ lagMs }: ConsumerGroupPicture): string | undefined {
 /** Describes how a consumer group's lag is changing. If the lag is shrinking, also estimates when it will reach zero. */
 function trendOf({ lag, lagGrowth, outRate }: ConsumerGroupPicture): string | undefined {
   if (lag === undefined || lagGrowth === undefined || outRate === undefined) return undefined;
-  // Ignore a backlog that is so small that the consumer group consumes it within one second.
+  // A backlog that the consumer group can consume within one second counts as keeping up.
   if (lag <= outRate) return 'keeping up';
   if (Math.abs(lagGrowth) < 0.05) return 'steady';
   if (lagGrowth > 0) return `↑ growing by ${rate(lagGrowth)} per second`;

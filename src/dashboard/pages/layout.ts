@@ -13,8 +13,8 @@ export interface Page {
   /** Whether this page reports a transient error instead of its normal content. The next refresh may then succeed. */
   readonly isMiss?: boolean;
   /**
-   * A notice about a transient error. A self-updating page shows this notice above the content that it showed before the error.
-   * Without a notice, the error page replaces that content.
+   * A notice about a transient error, set on an error page. If the notice is set, a self-updating page keeps its previous content
+   * and shows the notice above it. Otherwise, the error page replaces the previous content.
    */
   readonly interruption?: Markup;
 }

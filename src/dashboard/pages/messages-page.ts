@@ -19,7 +19,7 @@ interface SearchResponse {
   readonly found: FoundMessages | FlotillaError | undefined;
   /** The message id that the visitor entered, or an empty string if the visitor entered none. */
   readonly id: string;
-  /** The error from looking up the message with this id, if the lookup failed. */
+  /** The error that occurred when the dashboard looked up the entered message id. Undefined if no lookup failed. */
   readonly fault: FlotillaError | undefined;
 }
 

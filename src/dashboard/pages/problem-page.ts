@@ -22,8 +22,9 @@ export function problemPage(
 }
 
 /**
- * Renders the error of a failed request, for a page that also shows the form to retry the request.
- * @param what says what failed, such as "The message cannot be looked up"; shown only for a transient error
+ * Renders the error of a failed request. The caller shows it next to a form that lets the visitor retry the request.
+ * @param what a sentence that says what failed, such as "The message cannot be looked up". It is shown only if the error is
+ * transient.
  */
 export function noResponse(problem: FlotillaError, what: string): Markup {
   return markup`${problem.isPassing && markup`<p class="effect">${what} right now.</p>`}${problemBox(problem)}`;

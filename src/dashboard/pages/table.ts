@@ -56,7 +56,10 @@ function cellOf<T>({ value, cell, isLeast, isPlain }: Column<T>, row: T): Conten
   });
 }
 
-/** Renders a number in code style and without thousands separators. The style shows that the separators are omitted on purpose. */
+/**
+ * Renders a number without thousands separators, so that it can be copied into a command. The code font marks it as a literal
+ * value.
+ */
 function plain(number: number): Markup {
   return markup`<code>${number}</code>`;
 }
@@ -77,8 +80,8 @@ function heading<T>({ header, sort }: Column<T>, query: ListQuery | undefined): 
 }
 
 /**
- * Returns the URL of the list with the query parameters in `change` replaced. The URL leads to the first page, unless `change`
- * sets `page`.
+ * Returns a link to the current list, in which the query parameters in `change` override the current parameters. The link leads
+ * to the first page, unless `change` sets `page`.
  */
 function hrefOf({ find, sort, isDescending }: ListQuery, change: Readonly<Record<string, string>>): string {
   const now = { ...(find !== '' && { find }), sort: `${isDescending ? '-' : ''}${sort}` };

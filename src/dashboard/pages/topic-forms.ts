@@ -14,8 +14,8 @@ import { table } from './table.ts';
 import { known, missingPart } from './words.ts';
 
 /**
- * The value of a form field that leaves its topic setting unchanged. The server ignores this value because it is not valid for
- * any setting.
+ * The form value that means "keep the topic's current setting". It needs no special handling, because it is not a valid choice
+ * for any setting and the dashboard ignores invalid choices.
  */
 const unchanged = 'unchanged';
 
@@ -26,7 +26,7 @@ function choice(name: string, values: readonly string[], chosen: string): Markup
   return markup`<select name="${name}">${options}</select>`;
 }
 
-/** Renders the form that opens the preview of a new topic. */
+/** Renders the form for creating a topic. Submitting the form opens a preview. */
 export function createForm(): Markup {
   return markup`<details id="create"><summary>Create a topic</summary><form action="/topics" class="line">
 <label>Name <input name="create" required maxlength="255" pattern="[%\\|a-zA-Z0-9_\\-]+" title="letters, digits, % | - _" spellcheck="false"></label>
@@ -62,8 +62,8 @@ function fieldsOf(config: TopicConfig): Required<Omit<TopicConfig, 'name' | 'typ
 }
 
 /**
- * Renders the form that opens the preview of a topic change or deletion. If no leader reported the topic's settings, the unknown
- * fields are preset to "unchanged".
+ * Renders the form for changing a topic, with a link to delete the topic. Both actions first open a preview. If no leader
+ * reported the topic's settings, each field with an unknown value is preset to "unchanged".
  */
 export function changeForm({ config, settings }: TopicDetails): Markup {
   const { name, queues, permission } = settings ?? config;

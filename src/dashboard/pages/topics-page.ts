@@ -22,8 +22,8 @@ function outRateOf({ traffic }: TopicPicture): number | undefined {
 }
 
 /**
- * Returns the largest lag among the topic's consumer groups. If no consumer group was reported, returns 0 if all of the topic's
- * leaders responded, and undefined otherwise.
+ * Returns the largest lag among the topic's consumer groups, or 0 if the topic has no consumer groups. Returns undefined if the
+ * lag is unknown, because a leader did not respond and the other leaders reported no consumer group.
  */
 function largestLagOf(topic: TopicPicture): number | undefined {
   const none = isLeast(topic) ? undefined : 0;

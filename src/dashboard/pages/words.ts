@@ -37,7 +37,8 @@ export function missingPart(silent: readonly string[], what: string): Content {
 
 /**
  * Renders a warning that the page's data is incomplete.
- * @param silent the broker groups whose leader has not responded; empty if the request timed out without identifying them
+ * @param silent the broker groups whose leader has not responded. The list is empty if a request timed out and the dashboard
+ * cannot tell which leader caused the timeout.
  */
 export function missing(silent: readonly string[], what: string): Markup {
   const why =

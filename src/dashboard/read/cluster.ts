@@ -95,7 +95,7 @@ function ratesOf({ topics, silent }: SharedTraffic, { groups }: ClusterView): Ra
   };
 }
 
-/** Returns a broker group's health problems for an administrator, who may also see the status that each broker reports. */
+/** Returns a broker group's health problems, including those found in the status of each broker. Only administrators may see them. */
 export function innerFindings(facts: RecentFacts): readonly Finding[] {
   // Omit critical problems while the leader has missed only a poll or two, because the leader may be busy rather than down.
   const found = findingsOf(facts).filter(({ level }) => !facts.awaitsLeader || level !== 'critical');
@@ -114,7 +114,7 @@ function slow({ group, late }: RecentFacts): readonly Finding[] {
   }));
 }
 
-/** Reports brokers that their leader can reach but this process cannot. */
+/** Returns a warning for each broker that is reachable from its leader but not from the server that serves the dashboard. */
 function halfSilent(facts: RecentFacts): readonly Finding[] {
   const { group, statuses, members, late } = facts;
   const responding = new Set([
@@ -131,7 +131,7 @@ function halfSilent(facts: RecentFacts): readonly Finding[] {
   }));
 }
 
-/** Returns a broker group's state for a visitor who is not an administrator, which excludes broker status and the member list. */
+/** Returns a broker group's state without the broker statuses and the member list, which only administrators may see. */
 function outerFacts(group: BrokerGroupInfo): RecentFacts {
   return { group, statuses: [], members: undefined, late: new Map(), awaitsLeader: false };
 }

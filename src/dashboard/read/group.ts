@@ -29,8 +29,8 @@ export async function readGroup(
       throw error;
     });
   if (status === undefined) {
-    // The error does not say which leader timed out. If the cluster has several broker groups, report only the groups that are
-    // known to have no leader.
+    // The error does not say which leader timed out. If the cluster has one broker group, its leader must be the cause. If the
+    // cluster has several, name only the broker groups that are known to have no leader.
     const late = groups.length === 1 ? groups : groups.filter(({ leader }) => leader === undefined);
     const names = late.map(({ name }) => name);
     const earlier = earlierOf(memory, user, group);
@@ -89,8 +89,8 @@ function lagOf(queues: GroupStatus['queues']): number {
 }
 
 /**
- * Adds to each queue the time at which its first unacknowledged message was stored. Reads that time for at most `queuesRead`
- * queues.
+ * Returns the queues with `waitsSinceMs` added: the time at which each queue's first unacknowledged message was stored. Only the
+ * first `queuesRead` queues that have a backlog get a time.
  */
 async function withTimes(
   link: ClusterLink,

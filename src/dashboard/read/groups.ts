@@ -6,8 +6,8 @@ import { sumOf } from './traffic.ts';
 type GroupListSources = Pick<Visit, 'link' | 'view' | 'memory' | 'visitor'>;
 
 /**
- * Lists all consumer groups, with their lag and rates summed over the broker groups whose leader responds. While a leader is
- * unresponsive, the list also keeps the consumer groups that the visitor saw earlier, with unknown figures.
+ * Lists all consumer groups. Each consumer group's lag and rates are summed over the broker groups whose leader responds. If a
+ * leader does not respond, consumer groups that the visitor saw earlier stay in the list, and their figures are shown as unknown.
  */
 export async function readGroups(sources: GroupListSources): Promise<ConsumerGroupList> {
   const { link, view, memory, visitor } = sources;

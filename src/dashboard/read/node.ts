@@ -27,8 +27,8 @@ export async function readNode(
 }
 
 /**
- * Computes the mean fsync latency in milliseconds for each interval between two page updates, from the growth of the fsync
- * histogram's sum and count.
+ * Returns the mean fsync latency in milliseconds for each interval between two page updates. The mean comes from the fsync
+ * histogram: `(increase in sum) / (increase in count)`.
  */
 function syncTimes(readings: readonly Reading[], trends: Trends, nowMs: number): Sample[] | undefined {
   const trendOf = (part: 'count' | 'sum'): readonly Sample[] => {

@@ -2,15 +2,15 @@ import type { QueuePicture } from '../model.ts';
 import { Memory } from './memory.ts';
 
 /**
- * The maximum number of uncached timestamps to fetch per page update. The limit bounds the load on the brokers, because the page
- * refreshes every 2 seconds.
+ * The maximum number of queues whose oldest message is read from the brokers in one page update, not counting cached queues. The
+ * topic page refreshes every 2 seconds, so this limit protects the brokers from a high read load.
  */
 const readsMax = 32;
 
 type Queue = Pick<QueuePicture, 'queueId' | 'minOffset' | 'maxOffset'>;
 
 interface TopicTimes {
-  /** The time at which each queue's oldest message was stored, keyed by queue id and that message's offset. */
+  /** The time at which each queue's oldest message was stored. Each key consists of the queue id and the oldest message's offset. */
   readonly times: ReadonlyMap<string, number | undefined>;
   /**
    * The id of the queue that the next page update reads first. Updates rotate through the queues, so that unresponsive queues do

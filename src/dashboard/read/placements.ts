@@ -58,8 +58,8 @@ export function placementPicture(placement: Placement, groups: readonly BrokerGr
 }
 
 /**
- * Returns a broker group's mode, or undefined if no leader has reported the mode yet. A broker group that is absent from the
- * cluster view counts as retired (decommissioned), because the view would still list a group that is merely stopped.
+ * Returns a broker group's mode, or undefined if no leader has reported the mode yet. Returns `retired` (decommissioned) if the
+ * broker group is absent from the cluster view. A broker group that is merely stopped still appears in the view.
  */
 function reportedMode(group: BrokerGroupInfo | undefined): BrokerGroupMode | undefined {
   if (group === undefined) return 'retired';

@@ -11,18 +11,18 @@ import type { GroupMembers } from '../../model/members.ts';
 export const missesMax = 3;
 
 /**
- * The state of a broker group as the dashboard last polled it. For a broker that missed fewer than `missesMax` polls in a row,
- * the state contains that broker's previous response.
+ * The state of a broker group from the dashboard's latest poll. If a broker did not respond to that poll, its previous response
+ * is used instead, until the broker has missed `missesMax` polls in a row.
  */
 export interface RecentFacts extends BrokerGroupFacts {
   /**
-   * Maps each broker that missed the latest poll, but does not count as down yet, to the age of its previous response in
-   * milliseconds. The age is undefined if the broker has never responded.
+   * The slow brokers, which missed the latest poll but do not count as down yet. Maps each broker's name to the age of its last
+   * response in milliseconds, or to undefined if the broker has never responded.
    */
   readonly late: ReadonlyMap<string, number | undefined>;
   /**
-   * Whether the member list is unknown only because the leader has not responded yet. The leader does not count as down at this
-   * point.
+   * Whether the dashboard is still waiting for the leader to report the member list. While this is true, the leader counts as
+   * slow rather than down.
    */
   readonly awaitsLeader: boolean;
 }
@@ -30,7 +30,7 @@ export interface RecentFacts extends BrokerGroupFacts {
 interface LastResponse<T> {
   readonly value: T | undefined;
   readonly atMs: number;
-  /** The number of consecutive polls that got no response since this response arrived. */
+  /** The number of polls that have failed since `value` was received. */
   readonly misses: number;
 }
 
@@ -70,7 +70,8 @@ export class FactsReader {
     const ageOf = ({ value, atMs }: LastResponse<unknown>): number | undefined =>
       value === undefined ? undefined : nowMs - atMs;
     const lastMembers = noted(this.#members, group.name, { value: facts.members, nowMs });
-    // Treat a missing member list as a slow leader only if the broker group has a leader at all.
+    // Only the leader reports the member list. If the list is missing although the broker group has a leader, that leader counts
+    // as slow until it has missed `missesMax` polls.
     const leader = facts.statuses.find(({ role }) => role === 'leader')?.name ?? group.leader;
     const isLeaderLate = leader !== undefined && isLate(lastMembers);
     if (isLeaderLate) late.set(leader, ageOf(lastMembers));

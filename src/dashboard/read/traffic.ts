@@ -57,8 +57,8 @@ export class Traffic {
   }
 
   /**
-   * Returns the message counts and rates of a broker group's topics. If the group's leader does not respond, returns the previous
-   * result. After `missesMax` consecutive polls without a response, returns undefined.
+   * Returns the message counts and rates of a broker group's topics. If the broker group's leader does not respond, this method
+   * returns the previous result. Once `missesMax` polls in a row have failed, it returns undefined instead.
    */
   of(brokerGroup: string): Promise<TrafficByTopic | undefined> {
     const nowMs = this.#now();

@@ -36,7 +36,10 @@ export class Ledger {
     this.#resumedAt = undefined;
   }
 
-  /** The time at which the broker first acknowledged a message sent after `watchResume`, or undefined if that has not happened yet. */
+  /**
+   * The time at which writes resumed: when the broker first acknowledged a message that was sent after the outage began (see
+   * `watchResume`). Undefined while the outage lasts.
+   */
   get resumedAt(): number | undefined {
     return this.#resumedAt;
   }

@@ -114,8 +114,8 @@ async function receive(
 }
 
 /**
- * Makes the process exit after one second, because the official RocketMQ client may keep reconnecting to dead brokers after its
- * shutdown, which would keep the process alive.
+ * Forces the process to exit after one second. Even after its shutdown, the official RocketMQ client may keep reconnecting to
+ * dead brokers, and those connection attempts would keep the process alive.
  */
 export function leaveSoon(): void {
   globalThis
@@ -146,7 +146,10 @@ class ClientLog implements AsyncDisposable, ClientLogger {
   }
   /** Debug output is discarded, because the client logs a line for every message. */
   debug(): void {}
-  /** Does nothing. The producer and the consumers share this logger, and each calls `close` on shutdown while the others still log. */
+  /**
+   * Does nothing, because the producer and the consumers share this logger. Each client calls `close` when it shuts down, but the
+   * other clients may still need to log.
+   */
   close(): void {}
 
   async [Symbol.asyncDispose](): Promise<void> {
