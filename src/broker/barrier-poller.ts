@@ -12,7 +12,10 @@ interface BarrierPollerDeps {
   readonly backend: Pick<ClusterBackend, 'call'>;
 }
 
-/** The response to a query of queue end offsets. It holds one list of offsets for each queue in the query. */
+/**
+ * The response to a query for end offsets. Each queried queue has a list of end offsets, because its older messages may be spread
+ * over several former queues.
+ */
 type Ends = readonly (readonly QueueEnd[])[];
 
 /**
@@ -29,11 +32,12 @@ const pauseMs = { least: 10, most: 1000, growth: 1.25 } as const;
 const never = new AbortController().signal;
 
 /**
- * Preserves FIFO order for queues that moved to this broker group from another one. An ordering barrier holds back the new
- * messages of a moved queue until the consumer group has consumed the older messages on the former broker group.
+ * Preserves FIFO order for queues that moved to this broker group from another one. Each moved queue has an ordering barrier. The
+ * barrier withholds the queue's new messages from a consumer group until that consumer group has consumed the older messages,
+ * which stay on the former broker group.
  *
  * This class fetches each queue's end offset from the former broker group. It then polls that broker group until the waiting
- * consumer groups have reached the offset. The list of pending queries is derived from the log, so a new leader resumes them.
+ * consumer groups have reached the end offset. The pending work is derived from the log, so a new leader resumes it.
  */
 export class BarrierPoller {
   readonly #deps: BarrierPollerDeps;
@@ -109,12 +113,11 @@ export class BarrierPoller {
   }
 
   /**
-   * Fetches end offsets from the topic's surviving broker groups. It is used when the broker group that previously owned the
-   * queried queues is lost.
+   * Fetches the end offsets for moved queues whose former broker group is lost, by querying the topic's surviving broker groups.
    *
-   * For each queried queue, the result covers every queue that may hold messages of the same message groups. Adding queues to a
-   * topic splits the existing queues, and the surviving broker groups have no record of those splits. This method therefore
-   * considers every queue count that the topic may have had.
+   * For each moved queue, the result covers every queue that may hold older messages of the same message groups. Adding queues to
+   * a topic splits the existing queues, so a message group may have used a different queue before. The surviving broker groups
+   * have no record of the splits, so this method tries every queue count that the topic may have had.
    */
   async #endsAt({ queues, parts }: Survivors, query: MovedQueues): Promise<Outcome<Ends>> {
     const all = Array.from({ length: queues }, (_, queue) => queue);

@@ -54,8 +54,8 @@ import { fronts as allFronts, type OpenFront } from '../fronts/fronts.ts';
 
 const drainMs = 2000;
 /**
- * The maximum time for which a broker of a new broker group delays opening its client port, while it waits for the user accounts
- * to arrive from the other broker groups.
+ * How long a starting broker may keep its client port closed while it waits for the user accounts. The wait matters in a new
+ * broker group, which must first fetch the accounts from the other broker groups.
  */
 const firstUsersMs = 5000;
 const checkpointMs = 5000;
@@ -300,7 +300,7 @@ function usersOf(
   { replica: { store, session, log }, directory }: { replica: Replica; directory: ClusterDirectory },
 ): ReadonlyMap<string, User> | undefined {
   const { access, brokerGroups } = store.state;
-  // A broker group with an older data format does not sync settings with other broker groups.
+  // This broker group does not sync settings if it is the only one, or if its data format is too old for settings sync.
   const isAlone = log.identity.format < dataFormats.spread || directory.view.groups.length <= 1;
   // A broker group adds itself to `brokerGroups` only after it has synced the settings from the other broker groups.
   const isNew = !isAlone && !brokerGroups.has(group);

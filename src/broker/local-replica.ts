@@ -105,8 +105,8 @@ function statusOf(config: BrokerConfig, replica: Replica, readiness: Readiness):
 }
 
 /**
- * Returns one message for the operator for each problem of this broker. If the disk lost log entries, the loss is still reported
- * after the entries are restored, because the disk may lose more.
+ * Lists this broker's problems as messages for the operator. A loss of log entries stays in the list even after the entries have
+ * been replicated again, because the disk may lose more.
  */
 export function problemsOf(
   status: Pick<CoreStatus, 'outdated' | 'faulty' | 'forgotten' | 'stalled' | 'diskFull'>,

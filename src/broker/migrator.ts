@@ -70,9 +70,9 @@ export class Migrator implements Disposable {
   }
 
   /**
-   * Notifies all broker groups that this broker group has left the cluster, once its decommissioning is complete. Each new leader
-   * sends the notification again, in case another broker group missed it. This matters because the local brokers become idle as
-   * soon as their own log records the departure.
+   * Notifies all broker groups that this broker group has finished decommissioning and has left the cluster. Each new leader
+   * repeats the notification, because the previous leader may have reached only some broker groups. The local brokers become idle
+   * as soon as their own log records the departure, even if other broker groups have not recorded it yet.
    */
   async #retire(session: LeaderSession): Promise<void> {
     const { group: name, backend, clock } = this.#deps;

@@ -56,7 +56,10 @@ export class PlacementReconciler implements Disposable {
    * at which the cooldown started on this broker's monotonic clock.
    */
   readonly #cooldowns = new Map<string, { readonly version: number; readonly sinceMs: number }>();
-  /** For each broker group that has a leader, the monotonic time since which this broker has continuously seen it with one. */
+  /**
+   * When this broker first saw each broker group with a leader, on the monotonic clock. An entry is removed whenever its broker
+   * group has no leader, so the map shows how long each broker group has been continuously available.
+   */
   readonly #ledSinceMs = new Map<string, number>();
 
   constructor(deps: PlacementReconcilerDeps) {
@@ -95,9 +98,9 @@ export class PlacementReconciler implements Disposable {
   }
 
   /**
-   * Applies any placement that appears in the cluster view but cannot be delivered here, because the topic's home broker group
-   * has no leader. Other broker groups already route by such a placement, so this broker group must not wait for the home. The
-   * `consumers` list can be empty, because consumer groups start at the first message of a topic's new queues.
+   * Applies missing placements directly from the cluster view, for topics whose home has no leader and so cannot send them. Other
+   * broker groups already route by those placements, so this broker group must not wait for the home to recover. Passing an empty
+   * `consumers` list is safe, because consumer groups start at the first message of a topic's new queues.
    */
   async #fetch(session: LeaderSession): Promise<void> {
     const { groups } = this.#deps.backend.view;
@@ -114,8 +117,8 @@ export class PlacementReconciler implements Disposable {
   }
 
   /**
-   * Sends the placement of a completed move to the broker groups that lack it. A broker group lacks it if it had no leader when
-   * the move ended, or if it is new and reuses the name of a lost broker group.
+   * Sends the final placement of each completed slice move to the broker groups that missed it. A broker group misses a placement
+   * if it has no leader when the move ends, or if it is created later under the name of a lost broker group.
    */
   async #deliverMissed(session: LeaderSession): Promise<void> {
     const shown = new Map(this.#deps.backend.view.groups.map(({ name, topics }) => [name, topics]));
@@ -124,9 +127,9 @@ export class PlacementReconciler implements Disposable {
   }
 
   /**
-   * Decides a new placement for the topic and sends it to the topic's other broker groups. The placement goes out immediately,
-   * because producers' sends wait until all of those broker groups have applied it. This leader sends the placement even if it
-   * makes another broker group the topic's home.
+   * Decides a new placement for the topic and immediately sends it to the topic's other broker groups. The update is urgent,
+   * because producers are blocked until all of those broker groups have applied the placement. This leader therefore sends the
+   * placement itself, even if the placement names another broker group as the topic's home.
    */
   async #redistribute(session: LeaderSession, config: TopicConfig, situation: Situation): Promise<void> {
     if (session !== this.#session || !(await this.#hasArrived(session, config))) return;
@@ -139,9 +142,9 @@ export class PlacementReconciler implements Disposable {
   }
 
   /**
-   * Sends the topic's current placement again, and returns whether all of the topic's broker groups have applied it. The previous
-   * home may have been lost before it finished sending the placement. A broker group that missed the placement would later take
-   * over queues without fetching their end offsets from the former owner.
+   * Resends the topic's current placement, and returns whether all of the topic's broker groups have applied it. The resend is
+   * needed before the next move, because a previous home may have been lost while it was sending the placement. A broker group
+   * that skipped a placement would take over queues without fetching their end offsets from the former owner.
    */
   async #hasArrived({ placements }: LeaderSession, config: TopicConfig): Promise<boolean> {
     if ((config.placement?.formerOwners.length ?? 0) === 0) return true;
@@ -178,8 +181,8 @@ export class PlacementReconciler implements Disposable {
     if (session !== this.#session || placement === undefined) return;
     const home = homeOf(placement);
     const isHome = home === this.#deps.group;
-    // This leader sends the placement to all of the topic's other broker groups if it leads the home or has just decided the
-    // placement. Otherwise, it sends the placement only to the home.
+    // If this broker group is the topic's home or has just decided the placement, send the placement to all of the topic's other
+    // broker groups. Otherwise, send it only to the home.
     const others = session.placements
       .othersOf(topic.config)
       .filter((other) => isHome || isNew || other === home);

@@ -12,7 +12,7 @@ interface SettingsReconcilerDeps {
   /** The name of the local broker group. */
   readonly group: string;
   readonly backend: Pick<ClusterBackend, 'view' | 'call'>;
-  /** Returns whether the cluster view can be relied on to list the other broker groups, which requires a NameServer's response. */
+  /** Returns true once a NameServer has reported the other broker groups, or if no NameServer is configured. */
   readonly knowsOthers: () => boolean;
 }
 
@@ -64,8 +64,8 @@ export class SettingsReconciler implements Disposable {
     const led = others.filter(hasLeader);
     const synced = await Promise.all(led.map(({ name }) => this.#takeFrom(name, session)));
     await Promise.all(others.map(({ name }) => noteGroup(name, session)));
-    // This broker group adds itself to the cluster's list of broker groups only after it has synced with another broker group.
-    // Its own entry therefore implies that it has the shared settings. A cluster with one broker group needs no entry.
+    // Add this broker group to the cluster's list of broker groups only after a successful sync with another broker group. Being
+    // listed then proves that this broker group has the shared settings. A cluster with one broker group needs no list entry.
     if (synced.includes(true) && session === this.#session)
       await new Promise<void>((resolve) => session.brokerGroups.announce(() => resolve()));
     if (!synced.includes(false) && session === this.#session)

@@ -17,14 +17,14 @@ interface DiskBindingDeps {
 }
 
 /**
- * Starts a periodic task on the leader that binds each member to its disk, by recording the member's disk id in the log. After
- * that, the broker group rejects the member if its disk is wiped or cloned (R0). In a new broker group, the first leader that has
- * seen every member's disk id records all of the ids. A new learner is bound as soon as it reports its disk id. The task also
- * records the members' addresses, so that a joining or returning broker can find every member.
+ * Starts a periodic task on the leader that binds each member to its disk, by recording the member's disk id in the log. The
+ * broker group rejects a bound member whose disk is wiped or cloned (R0). In a new broker group, the leader binds all members at
+ * once, when it has seen every member's disk id. A new learner is bound as soon as it reports its disk id. The task also records
+ * the members' addresses, so that a joining or returning broker can find every member.
  *
- * If every member's disk was created in a data format newer than the broker group's, the task raises the broker group's format,
- * because no older release could open those disks anyway. Otherwise, the format changes only when an operator finalizes the
- * upgrade, which is irreversible.
+ * The task also raises the broker group's data format if every member's disk was created in a newer format. Raising it is safe
+ * then, because no older release could open those disks anyway. In all other cases, the format changes only when an operator
+ * finalizes the upgrade, which is irreversible.
  */
 export function keepDisksBound(deps: DiskBindingDeps): Scheduled {
   return deps.clock.every(checkMs, () => check(deps));
@@ -34,8 +34,8 @@ function check(deps: DiskBindingDeps): void {
   const { node } = deps;
   if (node.soft.role !== 'leader') return;
   const { config, configIndex, commit } = node.status();
-  // Only one configuration change may be pending (R54). Compare `commit` with `configIndex` and not with the last index, because
-  // under load the last entries are nearly always uncommitted.
+  // Wait until the latest configuration is committed, because only one change may be pending (R54). Do not wait for the whole log
+  // to be committed, because under load the last entries are nearly always uncommitted.
   if (configIndex > commit) return;
   const members = config.members.map((member) => bind(member, deps));
   const format = formatOfDisks(config, deps);

@@ -76,8 +76,8 @@ function seat(member: Member, sources: MemberSources, status: Status): GroupMemb
   const lagBytes = bytesAbove(peer.match, log, status);
   const near = lagEntries <= windowMessagesMax && lagBytes <= windowBytesMax;
   const seenDiskId = transport.diskOf(member.id);
-  // A new leader has not received any responses yet, so the last contact time alone does not show that a member is alive. Also
-  // require an open connection to a broker that reports the member's disk id.
+  // A new leader starts with a recent contact time for every member, even one that has never responded. A member therefore counts
+  // as alive only if it is also connected and reports the expected disk id.
   const linked = transport.reachable(member.id) && (member.diskId ?? seenDiskId) === seenDiskId;
   const lastContactMs = Math.max(0, Math.round(clock.monotonicMs() - peer.lastAckAt));
   const stalledMs = node.stalledFollowers.get(member.id) ?? 0;

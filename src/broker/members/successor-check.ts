@@ -16,14 +16,14 @@ interface SuccessorCheckDeps {
 }
 
 /**
- * Checks whether a member that reports an unexpected disk id has had its disk legitimately replaced. This broker may have missed
- * the replacement if it was offline or lost the end of its log. Without the check, this broker would ignore that member (R0),
- * even if the member is now the leader.
+ * Checks whether a member's unexpected disk id comes from a legitimate disk replacement. This broker may have missed the
+ * replacement if it was offline or lost the end of its log. Without the check, this broker would ignore that member (R0), even if
+ * the member is now the leader.
  *
- * This broker fetches the header of one log entry from the member and compares it with the local copy. It picks an entry at or
- * after the configuration entry that recorded the members' disk ids. A header contains a hash of all earlier entries, so the
- * headers match only if both logs have the same history. They do not match if a majority of the brokers lost their disks and
- * bootstrapped a new broker group.
+ * This broker fetches the header of one log entry from the member and compares it with the local copy. The entry is no older than
+ * this broker's latest Raft configuration, which lists the expected disk ids. A header contains a hash of all earlier entries, so
+ * the headers match only if both logs have the same history. For example, they differ if a majority of the brokers lost their
+ * disks and bootstrapped a new broker group.
  */
 export class SuccessorCheck implements AsyncDisposable {
   readonly #deps: SuccessorCheckDeps;

@@ -46,11 +46,11 @@ interface Stream {
   sentAtMs: number;
   receivedAtMs: number;
   /**
-   * The version of the last report that was sent as a whole rather than as a diff. The value is reset to 0 when the NameServer
-   * acknowledges that report.
+   * The version of the report that was sent in full (not as a diff) and still awaits the NameServer's acknowledgement. The value
+   * is 0 if there is no such report.
    */
   unacknowledgedFull: number;
-  /** Whether the next or still unacknowledged registration is a short one, which lists the topics without their placements. */
+  /** True if the stream registers in the short form, which lists the broker's topics without their placements. */
   isShort: boolean;
   /** Whether the NameServer accepts a topic's placement as a diff against the topic's previous placement. */
   takesChanges: boolean;
@@ -80,8 +80,9 @@ function registerRequest(
 
 /**
  * Builds a short registration, which lists the broker's topics without their placements. The NameServer usually has the
- * placements from other brokers already. If it lacks one, it requests a full registration. An older NameServer always requests a
- * full registration, because it reads this message as a diff against an unknown version.
+ * placements from other brokers already, and requests a full registration if any placement is missing. An older NameServer that
+ * does not support short registrations also requests a full one, because it reads the message as a diff against an unknown
+ * version.
  */
 function shortRegistration(
   identity: BrokerIdentityMessage,
@@ -239,7 +240,7 @@ export class RegistrarLink {
     stream.receivedAtMs = performance.now();
     if (response.sendFull) {
       const isRefused = stream.unacknowledgedFull !== 0;
-      // A full registration is already in flight, so this response refers to an earlier message.
+      // Ignore the NameServer's request for a full registration if one is already in flight.
       if (isRefused && !stream.isShort) return;
       stream.isShort = !isRefused && hasPlacements(this.#latest.topics);
       stream.sent = undefined;

@@ -139,8 +139,8 @@ export class Registrar implements AsyncDisposable {
   }
 
   /**
-   * Returns the data format to advertise: the broker group's format, or an older one if a NameServer does not support it. The
-   * limit exists because a NameServer cannot relay data in a format that it does not support.
+   * Returns the data format to advertise to the NameServers. The result is the broker group's format, capped at the newest format
+   * that every NameServer supports, because a NameServer cannot relay data in an unsupported format.
    */
   #sharedFormat(format: number): number {
     return Math.min(format, ...this.#links.map(({ knownFormat = format }) => knownFormat));

@@ -12,8 +12,8 @@ interface HandOverDeps {
 }
 
 /**
- * Returns the reachable voters that can take over leadership, best candidate first. Voters with more of the log come first. Busy
- * voters come after those, and drained voters come last.
+ * Returns the reachable voters that can take over leadership, best candidate first. Healthy voters come first, ordered by how
+ * much of the log they have. Voters that are busy or not replicating normally come next, and drained voters come last.
  */
 export function handOverTargets({
   node,

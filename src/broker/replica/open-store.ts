@@ -60,8 +60,8 @@ export async function openStore(options: OpenStoreOptions): Promise<OpenedStore>
 }
 
 /**
- * Verifies the snapshot of the replicated state at the log's floor. A rebuild starts from that snapshot, so the caller must not
- * move the existing files away if the snapshot is damaged.
+ * Verifies the state snapshot at the log's floor, from which a rebuild of the store starts. If the snapshot is damaged, no
+ * rebuild is possible, so the caller must not quarantine the existing store files.
  * @throws FlotillaError DATA_CORRUPT
  */
 function checkFloorState({ disk, dir, log }: OpenStoreOptions): void {

@@ -197,7 +197,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     );
   }
 
-  /** The object that serves requests as leader. Undefined unless this broker leads and has applied all entries of earlier terms. */
+  /** The session that serves requests on the leader. Undefined on a follower, and until a new leader has applied all older entries. */
   get session(): LeaderSession | undefined {
     return this.#parts.state.session;
   }
@@ -303,7 +303,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     return this.#parts.counters.expired;
   }
 
-  /** The reason why the leader distrusts its clock and has suspended age-based retention, or undefined if that is not the case. */
+  /** Why the leader distrusts its wall clock and has suspended age-based retention. Undefined if retention is not suspended. */
   get clockDoubt(): string | undefined {
     return this.#retention?.clockDoubt;
   }
@@ -364,7 +364,7 @@ export function peerAddresses({ members }: Pick<ReplicaConfig, 'members'>): Read
   );
 }
 
-/** Returns the Raft membership for an empty disk. With `raft.join` it is empty, so the broker starts no election (R59). */
+/** Returns the initial member list for a new disk. If `raft.join` is set, the list is empty, so no election starts (R59). */
 function initialConfig({ members, raft }: ReplicaConfig): GroupConfig {
   if (raft.join) return { version: 0, members: [] };
   return {

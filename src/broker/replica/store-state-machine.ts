@@ -51,11 +51,11 @@ export class StoreStateMachine implements StateMachine {
   readonly #store: Store;
   readonly #options: StoreStateMachineOptions;
   #soft: SoftState | undefined;
-  /** The monotonic time at which this broker last lost a known leader, or -Infinity if that has not happened in this process. */
+  /** The monotonic time at which this broker last noticed that a leader had stopped leading, or -Infinity if it never has. */
   #leaderlessSinceMs = Number.NEGATIVE_INFINITY;
   /**
-   * Two times of the last applied log entry, not counting the `termStart` entries that new leaders write. `madeMs` is the
-   * timestamp stored in the entry, and `appliedMs` is the monotonic time at which this broker applied it.
+   * When the last applied log entry was created and applied. `madeMs` is the timestamp stored in the entry, and `appliedMs` is on
+   * this broker's monotonic clock. The `termStart` entries that new leaders write are ignored.
    */
   #newest: { readonly madeMs: number; readonly appliedMs: number };
   /** The log index and proposal time of each batch that this leader has proposed but not yet committed, oldest first. */
@@ -77,7 +77,8 @@ export class StoreStateMachine implements StateMachine {
   apply(batches: readonly BatchInfo[]): void {
     const appliedMs = this.#options.clock.monotonicMs();
     for (const batch of batches) {
-      // An entry from another leader must never complete a proposal of this session (I12).
+      // End the leader session before applying another leader's entry, so that the entry is not mistaken for one that this
+      // session proposed (I12).
       if (this.#session !== undefined && batch.term !== this.#sessionTerm) this.#resign();
       this.#store.apply(batch);
       if (batch.kind === 'termStart') this.#lead(batch);
@@ -138,9 +139,9 @@ export class StoreStateMachine implements StateMachine {
     const now = leaderTime(clock, this.#store.state.lastTimestampMs, (...leap) =>
       this.#session?.timeLeapt(...leap),
     );
-    // Estimate when the previous leader stopped, on the same time scale as the log's timestamps. Its clock may differ from ours,
-    // so start from its last timestamp and add the idle time that this broker measured afterwards. Subtract two election
-    // timeouts, because detecting the loss of a leader can take that long.
+    // Estimate when the previous leader stopped, on the same clock as the log's timestamps. That leader's clock may differ from
+    // ours, so start from the timestamp of its last entry. Add the time that passed here between applying that entry and losing
+    // the leader. Subtract two election timeouts, because detecting the loss of a leader can take that long.
     const idleMs = this.#leaderlessSinceMs - 2 * electionTimeoutMs - this.#newest.appliedMs;
     const ledUntilMs = this.#newest.madeMs + Math.max(0, idleMs);
     const soon = clock.soon.bind(clock);

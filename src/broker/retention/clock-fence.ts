@@ -13,10 +13,10 @@ export interface Moment {
  * Decides whether a leader may use its wall clock for age-based retention, because a clock jump must not delete data (S10). The
  * wall clock is not trusted in these cases:
  *
- * - It has shifted relative to the monotonic clock since this broker became leader.
+ * - The wall clock has shifted relative to the monotonic clock since this broker became leader.
  * - The log holds timestamps that are ahead of the wall clock.
  * - The wall clock was ahead of the log's newest timestamp when this broker became leader. The log may just have been idle, but a
- * wrong clock looks the same. If the clock was ahead by some duration, it is distrusted for that same duration, up to `maxAgeMs`.
+ * wrong clock looks the same. The distrust lasts as long as the gap (one hour for a one-hour gap), and at most `maxAgeMs`.
  */
 export class ClockFence {
   readonly #began: Moment;

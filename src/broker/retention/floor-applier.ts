@@ -49,7 +49,7 @@ export class FloorApplier implements AsyncDisposable {
   #tick(): void {
     const { log, store, boundaries } = this.#deps;
     const { floor } = store.state;
-    // While a seed is replacing the log, `log.floor` is still the old log's floor, so wait for `floorMoving` to clear.
+    // Skip this check while the floor is already moving. For example, while a seed replaces the log, `log.floor` is outdated.
     if (this.#moving || log.floorMoving || floor.position <= log.floor.end) return;
     if (store.persistedIndex < floor.index || !boundaries.has(floor.position)) return;
     this.#moving = true;
@@ -62,9 +62,10 @@ export class FloorApplier implements AsyncDisposable {
 
   async #advance(wanted: Store['state']['floor']): Promise<void> {
     const { log, logger } = this.#deps;
-    // Deleting is safe, because no read has gone below the new floor since the leader's decision was applied (S20).
+    // Deleting the segments is safe, because the store stopped reading below the new floor when it applied that floor (S20).
     const floor = await log.advanceFloor(wanted);
-    // A seed replaced the log in the meantime, and the Raft core already has the new log's floor.
+    // If the log reports a different floor, a seed has replaced the log in the meantime. The Raft core already has that floor, so
+    // there is nothing to report.
     if (floor.end !== wanted.position) return;
     logger.info(
       { floor: floor.index, position: floor.end },

@@ -16,8 +16,8 @@ const segmentsPerMinute = 10;
 const seedHoldMs = 600_000;
 const minuteMs = 60_000;
 /**
- * How long retention must have distrusted the wall clock before it logs a warning. Shorter periods are normal if the log was idle
- * for a few minutes before this broker became leader.
+ * Retention logs a warning once it has distrusted the wall clock for this long. A shorter period of distrust is normal when a
+ * broker becomes leader after a few minutes without writes.
  */
 const doubtWarningMs = 10 * minuteMs;
 
@@ -179,8 +179,8 @@ export class Retention implements Disposable {
   }
 
   /**
-   * Returns the position of the last segment boundary below which all entries were written at or before the time `beforeMs`.
-   * Timestamps in the log never decrease, so it is enough to check the first entry after each boundary.
+   * Returns the CommitLog position up to which all segments are old, which means that they have no entry newer than the time
+   * `beforeMs`. Timestamps in the log never decrease, so a segment is old if the next segment's first entry is old.
    */
   async #oldTo(boundaries: readonly Boundary[], beforeMs: number): Promise<number> {
     let oldTo = 0;

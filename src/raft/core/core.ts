@@ -158,8 +158,9 @@ export class RaftCore {
   }
 
   /**
-   * Advances the core's time to `now`. The first call after a start counts as contact with a leader, so this node refuses to vote
-   * for one election timeout. A leader may be serving lease reads that rely on that refusal (R14).
+   * Advances the core's time to `now`. The first call after startup counts as contact with a leader, so this node refuses to vote
+   * for one election timeout. The refusal is needed because a leader may still hold a read lease based on a heartbeat that this
+   * node responded to before the restart (R14).
    */
   #advanceClock(now: Millis): void {
     const s = this.#s;
@@ -281,8 +282,8 @@ export class RaftCore {
 
   /**
    * Handles damage to the local log. A leader steps down, because it cannot replicate entries that it cannot read. The node does
-   * not campaign until all entries now in its log are committed (S17). In a broker group with one voter, nothing changes, because
-   * no other node has the entries.
+   * not campaign again until every entry that its log currently holds is committed (S17). If this node is the only voter, the
+   * method does nothing, because no other node could take over.
    */
   #onDamaged(): void {
     const s = this.#s;
@@ -368,8 +369,8 @@ export class RaftCore {
 }
 
 /**
- * Whether a higher term in this message makes the node adopt that term (R2). A vote request does not, because the node may refuse
- * it without adopting the term. A granted pre-vote does not, because it only echoes the term that this node requested.
+ * Whether this node must adopt the message's term if that term is higher than its own (R2). There are two exceptions. A vote or
+ * pre-vote request may be refused without adopting its term. A granted pre-vote only echoes the term that this node requested.
  */
 function changesTerm(m: Message): boolean {
   if (m.kind === 'voteReq' || m.kind === 'preVoteReq') return false;

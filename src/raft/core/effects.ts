@@ -56,8 +56,8 @@ export class Effects {
   }
 
   /**
-   * Drops all unsent messages after a disk failure. The results of linearizable reads are kept and still reach their callers
-   * (S15).
+   * Drops all unsent messages after a disk failure (S15). Read results are kept, so that callers that are waiting for a
+   * linearizable read still receive a result.
    */
   dropMessages(): void {
     this.messages = [];

@@ -12,13 +12,13 @@ const requests: ReadonlySet<Message['kind']> = new Set([
 ]);
 
 /**
- * Whether to accept a Raft message. It must be addressed to this node, and the sender's disk id must match the id in this node's
- * configuration (R0). The check applies to leaders too. Otherwise a majority that lost its disks could bootstrap a new, empty
- * broker group and make the remaining members discard their logs.
+ * Whether to accept a Raft message. The message must be addressed to this node, and the sender's disk id must match the id in
+ * this node's configuration (R0). Even messages from a leader are checked. Without the check, a majority that lost its disks
+ * could bootstrap a new, empty broker group and make the remaining members discard their logs.
  *
- * The exception is a member whose disk was replaced while this node was offline, called a successor. This node accepts a
- * successor's requests, so that the successor can lead or ask for a vote. It ignores the successor's responses until its own log
- * lists the new disk, because only listed disks may count towards a majority.
+ * The exception is a successor: a member whose disk was replaced while this node was offline. This node accepts a successor's
+ * requests, so that the successor can lead or ask for a vote. This node ignores a successor's responses until the local log lists
+ * the new disk, because only listed disks may count towards a majority.
  */
 export function isForUs(s: CoreState, m: Message): boolean {
   if (m.to !== s.id || m.from === s.id) return false;

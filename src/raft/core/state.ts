@@ -50,7 +50,7 @@ export interface Seed {
   sendAt: number;
 }
 
-/** The entries that this node acknowledged and then lost. Their indexes are greater than `after` and at most `upTo`. */
+/** The range of entries that this node acknowledged and then lost: `after < index <= upTo`. */
 export interface Forgotten {
   readonly after: Index;
   readonly upTo: Index;
@@ -143,7 +143,10 @@ export class CoreState {
   diskFull: DiskFullLevel = 'none';
   /** Set while this node fetches the state snapshot for a seed. The node rejects appends during that time. */
   seeding: (SeedOrder & { readonly leaderCommit: Index }) | undefined;
-  /** The leader's commit index when this node's last seed started. The node cannot campaign until its own commit index reaches it. */
+  /**
+   * After a seed, this node cannot campaign until its commit index reaches this index, which is the leader's commit index at the
+   * start of the seed.
+   */
   catchUpTo = toIndex(0);
   /** The log index of the configuration that removed this node from the broker group, as reported by another member (R60). */
   removedAt = toIndex(0);
@@ -155,15 +158,18 @@ export class CoreState {
   /** When this node last notified each non-member of its removal. Used to limit the rate of those notices. */
   readonly notices = new Map<NodeId, Millis>();
   /**
-   * How many times this node has tried to transfer leadership to the preferred broker, which determines the backoff. The count is
-   * reset when that broker leads, or when this node is drained and follows another leader (R51, R62).
+   * How many times this node has tried to transfer leadership to the preferred broker. Each attempt doubles the backoff. The
+   * count is reset when the preferred broker leads, or when this node is drained and follows another leader (R51, R62).
    */
   preferAttempts = 0;
   /** The number of Raft messages dropped because they were malformed, misaddressed, or sent from an unexpected disk id (R0). */
   dropped = 0;
   /** The index of the last entry that `RaftCore.drain` has handed to the driver for writing. */
   emittedLast: Index;
-  /** The last commit index that `RaftCore.drain` reported to the driver. Installing a seed sets it to the floor without a report. */
+  /**
+   * The last commit index that `RaftCore.drain` reported to the driver. Installing a seed sets this field to the floor's index,
+   * so that the driver is not asked to apply entries that the snapshot already includes.
+   */
   emittedCommit: Index;
 
   readonly #random: CoreDeps['random'];
@@ -267,9 +273,10 @@ export class CoreState {
   }
 
   /**
-   * Picks a random election deadline between one and two election timeouts from now, to make split votes rare (R5). If this node
-   * is the preferred leader and its log is up to date, the deadline is one heartbeat interval earlier, but still at least one
-   * timeout away (R19). If an operator has drained this node, the deadline is one timeout later (R62).
+   * Picks a random election deadline between one and two election timeouts from now, to make split votes rare (R5). Two cases
+   * shift the deadline:
+   * - An up-to-date preferred leader campaigns one heartbeat interval earlier, but waits at least one timeout (R19).
+   * - A node that an operator has drained campaigns one timeout later (R62).
    */
   resetElectionTimer(): void {
     const { electionTimeoutMs, heartbeatIntervalMs, preferredLeader } = this.options;

@@ -192,7 +192,7 @@ export type Message =
   | InstallFloorResponse
   | Removed;
 
-/** How full the disk is. `soft` refuses client data, and `hard` allows only entries that keep the broker group running (S16). */
+/** At `soft`, a leader refuses client data. At `hard`, it also tries to transfer leadership, and a follower refuses entries (S16). */
 export type DiskFullLevel = 'none' | 'soft' | 'hard';
 
 /** An event for the Raft core to handle. The current time is passed to `RaftCore.step` as a separate argument. */
@@ -218,7 +218,7 @@ export type Input =
   | { readonly kind: 'paused' }
   /** Entries in this node's log are damaged, and no other broker could take over leadership (S17). */
   | { readonly kind: 'damaged' }
-  /** The peer has a new disk that the configuration at `configIndex` does not list. That disk holds this broker group's log (R0). */
+  /** The peer's disk was replaced after the configuration at `configIndex`, and the new disk holds this broker group's log (R0). */
   | {
       readonly kind: 'diskSucceeded';
       readonly peer: NodeId;
@@ -289,7 +289,7 @@ export type StorageOp =
       readonly vote: NodeId | undefined;
     }
   | { readonly kind: 'truncate'; readonly seq: Seq; readonly from: Index }
-  /** Records that the log has lost this acknowledged entry. The log counts as damaged until the entry is stored again (S14). */
+  /** Records that the log has lost the acknowledged entry `index`. The log counts as damaged until it has the entry again (S14). */
   | { readonly kind: 'claim'; readonly seq: Seq; readonly index: Index; readonly term: Term }
   /** Writes entries that this follower received. `payload` is the Append's payload. Entries below `firstIndex` are skipped. */
   | {
@@ -335,7 +335,7 @@ export interface Output {
   )[];
   /** The node's new role, term, leader and removal status, or undefined if none of them has changed. */
   readonly soft: SoftState | undefined;
-  /** Set if the node must fetch a different seed, or none. The driver must then cancel any earlier fetch. */
+  /** Set if the driver must cancel any running seed download. If `order` is defined, the driver then starts that download. */
   readonly seed: { readonly order: SeedOrder | undefined } | undefined;
   readonly transfers: readonly TransferResult[];
 }
@@ -378,7 +378,7 @@ export interface RestoredState {
   readonly terms: readonly { readonly term: Term; readonly firstIndex: Index }[];
   /** The Raft configurations in the retained log, each with the index of its entry, in log order. */
   readonly configs: readonly { readonly index: Index; readonly config: GroupConfig }[];
-  /** Set if entries up to `claimedLast` are lost. The node must not lead, or vote for a candidate that lacks them (S14). */
+  /** Set if the log lost entries up to `claimedLast`. The node must neither lead nor vote for a candidate that lacks them (S14). */
   readonly faulty: { readonly claimedLast: Index; readonly claimedTerm: Term } | undefined;
 }
 

@@ -85,8 +85,8 @@ export interface RaftLog extends LogSizes {
   /** Removes entry `from` and all later entries. */
   truncate(seq: Seq, from: Index): void;
   /**
-   * Records that the log has lost this acknowledged entry. After each restart, `restored.faulty` reports the loss until the entry
-   * is stored again (S14).
+   * Durably records that the log has lost `entry`, which this node had acknowledged. After each restart, `restored.faulty`
+   * reports the loss until the entry is stored again (S14).
    */
   claim(seq: Seq, entry: { index: Index; term: Term }): void;
   /** Builds the batch for a new entry at the end of the log, queues the write, and returns the batch. */
@@ -100,8 +100,8 @@ export interface RaftLog extends LogSizes {
   /** Creates the content of an entry that stores a Raft configuration. */
   configDraft(config: GroupConfig, storeTimestampMs: number): BatchDraft;
   /**
-   * Queues batches from the leader, as returned by `parse`, for writing. Throws if their position or hash chain value does not
-   * continue from the log's last entry.
+   * Queues a write of batches that were received from the leader and decoded by `parse`. Throws if the batches do not directly
+   * follow the log's last entry, according to their CommitLog position and hash chain.
    */
   append(seq: Seq, batches: readonly BatchInfo[]): void;
   /** Splits received bytes into batches and verifies their checksums and lengths. Throws if they are damaged. */
@@ -120,8 +120,8 @@ export interface RaftLog extends LogSizes {
   /** Returns entries [from, to] from memory, or undefined if some of them are only on disk. */
   recent(from: Index, to: Index): readonly BatchInfo[] | undefined;
   /**
-   * Reads entries from memory or disk, starting at `from` and stopping at `to` or after about `bytesMax`. Returns at least one
-   * entry, unless `from` is at or below the floor or was removed during the read.
+   * Reads the entries [from, to] from memory or disk, but stops early after about `bytesMax` bytes. Returns an empty list only if
+   * entry `from` is at or below the floor, or was removed during the read.
    */
   read(from: Index, to: Index, bytesMax: number): Promise<readonly BatchInfo[]>;
 

@@ -37,9 +37,9 @@ type BrokerEvent = Extract<
 >;
 
 /**
- * While an earlier batch is uncommitted, the leader proposes another batch only if at least this many bytes are waiting. Less
- * data waits for the commit, because a Raft round costs about the same at any size. If all batches are committed, no minimum
- * applies.
+ * While an earlier batch is uncommitted, the leader proposes another batch only if at least this many bytes are waiting. A
+ * smaller batch is delayed until the earlier one commits, because a Raft round costs about the same at any size. If all batches
+ * are committed, no minimum applies.
  */
 const secondBatchBytesMin = 64 << 10;
 
@@ -75,7 +75,8 @@ export class RaftNode implements AsyncDisposable {
     this.#deps = deps;
     const { log } = deps;
     this.#served = new ServedFetches(deps.serveFetch);
-    // Applied entries are committed. After damage, the log may end before the applied index.
+    // Use the applied index as the initial commit index, because applied entries are committed. Cap it at the end of the log,
+    // because a damaged log may have lost applied entries.
     const applied = toIndex(Math.min(appliedIndex, log.restored.last));
     log.setCommit(applied);
     this.#core = new RaftCore(
@@ -260,8 +261,8 @@ export class RaftNode implements AsyncDisposable {
   }
 
   /**
-   * Handles a timer tick and processes the input queue at once. Most ticks have no work, so scheduling that step for later would
-   * cost more than running it.
+   * Queues a timer tick and processes the input queue synchronously. Most ticks cause no work, so deferring the processing would
+   * cost more than the processing itself.
    */
   #tick(): void {
     if (this.#stopped) return;
@@ -292,12 +293,12 @@ export class RaftNode implements AsyncDisposable {
   }
 
   /**
-   * Proposes the state machine's waiting data as one batch, and returns whether it did. This implements group commit, because
-   * data accumulates while earlier batches wait for their quorum (S5).
+   * Proposes the state machine's waiting data as one batch, and returns whether it proposed anything. Data accumulates while
+   * earlier batches wait for their quorum, which results in group commit (S5).
    *
-   * `before` is the applied index at the start of this turn. If the turn has applied more entries, a small batch waits for the
-   * next turn. The applied entries can make the broker lease messages to consumers, and those leases then join the batch instead
-   * of needing another Raft round.
+   * `before` is the applied index at the start of this turn (one pass over the input queue). If the turn applied any entries, a
+   * small batch is delayed until the next turn. Applying entries can make the broker lease messages to consumers, and the delay
+   * lets those leases join the batch, which saves a Raft round.
    */
   #gather(now: Millis, before: Index): boolean {
     if (this.#soft.value.role !== 'leader') return false;

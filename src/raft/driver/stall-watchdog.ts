@@ -9,17 +9,17 @@ const checkIntervalMs = 1000;
  */
 const timeoutMsMin = 15_000;
 /**
- * The watchdog waits at least this many election timeouts before it resets the connections to a stalled follower. A healthy
- * follower can go four election timeouts without acknowledging. Its acknowledgement may wait for two disk writes, and each write
- * may take two election timeouts before the follower reports that it is busy.
+ * The watchdog waits at least this many election timeouts before it resets the connections to a stalled follower. The value must
+ * exceed 4, because a healthy follower's acknowledgement may wait for two disk writes. Each write may take two election timeouts
+ * before the follower reports that it is busy.
  */
 const electionTimeoutsMin = 5;
 /** If a connection reset does not help a stalled follower, the wait before the next reset doubles, at most this many times. */
 const doublingsMax = 4;
 /**
- * Large appends are sent in pieces. If a follower receives more than this many pieces without acknowledging an entry, the
- * watchdog assumes that it is dropping them. The value exceeds the number of pieces in the largest frame plus a full flow control
- * window.
+ * Large appends are sent in pieces, and a follower normally does not count as stalled while pieces keep arriving. After this many
+ * pieces without an acknowledged entry, the watchdog assumes that the follower is dropping them. A healthy follower stays below
+ * the limit, even if it receives the largest frame and a full flow control window.
  */
 const piecesMax = 1024;
 
@@ -46,7 +46,7 @@ interface Lag {
    * so that suspensions of this process do not count.
    */
   ms: number;
-  /** The value of `ms` when the wait for the next connection reset began. */
+  /** The value of the `ms` field at which the current timeout started. The connections are reset when that timeout expires. */
   timeoutFromMs: number;
   resets: number;
   /**
@@ -86,7 +86,8 @@ export class StallWatchdog {
    */
   tick(now: number): void {
     if (now < this.#checkAt) return;
-    // Keeps the schedule when a tick is slightly late, but does not make up for missed checks.
+    // Schedule the next check from this check's planned time, so that late ticks cause no drift. After a long delay, schedule it
+    // from now instead, so that missed checks are skipped.
     this.#checkAt = (now - this.#checkAt < checkIntervalMs / 2 ? this.#checkAt : now) + checkIntervalMs;
     const { term, last, peers } = this.#deps.status();
     for (const [id, lag] of this.#lags) {

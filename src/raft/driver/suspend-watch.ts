@@ -29,8 +29,8 @@ export class SuspendWatch {
   }
 
   /**
-   * Returns whether the machine was suspended, like `check`, but always compares the clocks. Short suspensions add up, and are
-   * reported once their total exceeds the tolerance.
+   * Returns true once after each machine suspension. Unlike `check`, this method compares the clocks on every call. Short
+   * suspensions add up, and are reported once their total exceeds the tolerance.
    */
   checkNow(): boolean {
     const nowMs = this.#clock.monotonicMs();

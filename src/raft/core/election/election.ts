@@ -24,8 +24,8 @@ import {
 const termStartBytes = 128;
 
 /**
- * Whether this node may request votes (R6). The node must be a voter in its latest configuration. Older configurations can be
- * ignored, because a leader never removes itself and a voter is never demoted (R56).
+ * Whether this node may start an election (R6). Among other conditions, the node must be a voter in its latest configuration.
+ * There is no need to check older configurations, because a leader never removes itself and a voter is never demoted (R56).
  */
 export function mayCampaign(s: CoreState): boolean {
   if (s.poisoned || s.faulty !== undefined || s.stalled || s.role === 'leader') return false;
@@ -86,9 +86,12 @@ function requestVotes(s: CoreState, kind: VoteRequest['kind'], transfer: boolean
 }
 
 /**
- * Handles a vote or pre-vote request. This node grants it if no other leader has contacted it recently (R12), it has not voted
- * for another candidate in that term, and the candidate's log is at least as up to date as its own (R8). It does not check that
- * the candidate is a member, because its own configuration may be outdated (R9).
+ * Handles a vote or pre-vote request. This node grants the request if all of these conditions hold:
+ * - No other leader has contacted this node recently (R12).
+ * - This node has not voted for another candidate in the requested term.
+ * - The candidate's log is at least as up to date as this node's log (R8).
+ *
+ * The candidate need not be in this node's member list, because that list may be outdated (R9).
  */
 export function onVoteRequest(s: CoreState, m: VoteRequest): void {
   const lease = s.leaseHolds && s.leader !== m.from && !m.transfer;
@@ -211,7 +214,10 @@ function isVoterIn({ members }: GroupConfig, id: NodeId): boolean {
   return members.some((member) => member.id === id && member.role === 'voter');
 }
 
-/** Asserts that a majority elected this node. To check the election code independently, it counts members instead of `voterSets`. */
+/**
+ * Asserts that a majority elected this node. The check uses the member list instead of `voterSets`, so that it is independent of
+ * the code that counted the votes.
+ */
 function assertMajority(s: CoreState): void {
   const voters = s.configs.latest.members.filter((member) => member.role === 'voter');
   const granted = voters.filter((member) => s.votes.get(member.id) === true).length;
@@ -233,8 +239,10 @@ export function onTimeoutNow(s: CoreState, m: TimeoutNow): void {
 
 /**
  * Handles a peer that is presumed dead, because its stream broke and its port refuses connections. If the peer was the leader,
- * this node campaigns without waiting for the election timeout. It does not do so if lease reads are enabled, because a firewall
- * can also refuse connections to a live leader, and that leader could then serve stale reads (R45).
+ * this node campaigns without waiting for the election timeout.
+ *
+ * The early election is disabled when lease reads are enabled. The refused connections might come from a firewall in front of a
+ * live leader, and that leader would serve stale reads until its lease expired (R45).
  */
 export function onPeerGone(s: CoreState, peer: NodeId): void {
   if (s.leader !== peer || s.role === 'leader' || s.options.leaseReads) return;

@@ -16,8 +16,8 @@ export function becomeFollower(s: CoreState, leader: NodeId | undefined): void {
 
 /**
  * Makes this node a follower in a higher term, and saves the term and the optional `vote` in one write (R2). If the node was
- * already a follower, its election timer keeps running. Otherwise a candidate that cannot win could keep delaying the other
- * candidates (R10).
+ * already a follower, its election timer is not restarted. Restarting the timer would let a candidate that cannot win keep
+ * postponing the other nodes' elections (R10).
  */
 export function adoptTerm(s: CoreState, term: Term, vote?: NodeId): void {
   s.saveHardState(term, vote);

@@ -4,13 +4,15 @@ import type { CoreState } from '../state.ts';
 import type { Heartbeat } from '../types.ts';
 
 /**
- * Detects that this node has lost entries that it acknowledged, and possibly also its vote. This happens when the disk is
- * restored from a backup or a machine snapshot, or loses synced data. Each heartbeat names the last entry that this node
- * acknowledged to the leader. That entry cannot be truncated during the leader's term, so if it is missing, the node marks itself
- * as damaged (S14). Until it has caught up, a damaged node does not lead, and does not vote for a candidate that lacks the entry.
+ * Detects that this node has lost entries that it acknowledged, and possibly also its vote. Such a loss occurs when the disk
+ * loses synced data, or is restored from a backup or a machine snapshot.
+ *
+ * Each heartbeat names the last entry that this node acknowledged to the leader. Raft never truncates that entry during the
+ * leader's term, so a missing entry proves a loss, and the node marks itself as damaged (S14). Until it has caught up, a damaged
+ * node does not lead, and does not vote for a candidate that lacks the entry.
  */
 export function detectAmnesia(s: CoreState, { confirmed }: Heartbeat): void {
-  // Ignore an acknowledgement that this node sent before its disk was replaced, because it says nothing about the current disk.
+  // Ignore the heartbeat's `confirmed` entry if this node acknowledged it with an earlier disk that has since been replaced.
   if (confirmed?.diskId !== s.options.diskId) return;
   const { log, faulty } = s;
   const { index, term } = confirmed;

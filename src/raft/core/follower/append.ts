@@ -30,9 +30,9 @@ export function onLeaderContact(s: CoreState, from: NodeId): void {
 }
 
 /**
- * Handles an append from the leader. The follower accepts it if its own log has the preceding entry with the same term, which
- * proves that both logs match up to that entry. It truncates any conflicting entries before it stores the new ones (R32). It
- * rejects appends while it fetches a seed, because the seed will replace the log.
+ * Handles an append from the leader. The follower accepts the append if its log has the entry at `prevIndex` with the term
+ * `prevTerm`, which proves that both logs match up to that entry. The follower truncates any conflicting entries before it stores
+ * the new ones (R32). While the follower downloads a seed, it rejects all appends, because the seed will replace its log.
  */
 export function onAppend(s: CoreState, m: Append): void {
   onLeaderContact(s, m.from);
@@ -74,9 +74,11 @@ function countOf(m: Append): number {
 }
 
 /**
- * Finds the first entry in an append that this node's log lacks or has with a different term, and returns its index. Entries at
- * or below the floor are skipped, because they are committed (R30). Returns undefined if the log already has all of the entries.
- * The caller then truncates nothing, even if the log is longer, because the append may be stale (R32).
+ * Returns the index of the append's first new entry. An entry is new if the local log lacks that index or has a different term
+ * there. Entries at or below the floor are skipped, because they are committed (R30).
+ *
+ * Returns undefined if no entry is new. The caller must then truncate nothing, even if the local log is longer than the append,
+ * because the append may be a delayed older message (R32).
  */
 function firstNew(s: CoreState, m: Append): Index | undefined {
   const { log } = s;

@@ -28,8 +28,8 @@ export function onInstallFloor(s: CoreState, m: InstallFloor): void {
 }
 
 /**
- * Completes a seed without fetching a snapshot, because our log already matches the leader's log up to the floor. The entries up
- * to the floor are known to be committed.
+ * Completes a seed without fetching a snapshot, because the local log already matches the leader's log up to the leader's floor.
+ * Also advances the commit index to that floor, because a floor is always committed.
  */
 function fastForward(s: CoreState, { from, floor, seedId }: InstallFloor): void {
   mark('seedFastForward');

@@ -6,7 +6,7 @@ import { beginTransfer } from './transfer.ts';
 
 /**
  * Makes the leader step down if no quorum has responded for an election timeout, because another leader may exist. Stepping down
- * also stops this node's heartbeats. Otherwise the followers that still receive them could not elect a new leader (R15).
+ * also stops this node's heartbeats, which would keep any follower that still receives them from voting for a new leader (R15).
  */
 export function checkQuorum(s: CoreState, lead: LeaderState): void {
   if (s.now < lead.quorumGraceUntil) return;

@@ -30,9 +30,10 @@ export function sendHeartbeats(s: CoreState, lead: LeaderState): void {
 }
 
 /**
- * Handles a heartbeat response, which proves that the peer is alive but acknowledges no entries (R38). A peer that has restarted
- * may hold all entries but not yet have verified that they match the leader's log. The leader sends that peer an empty append to
- * trigger the check. Otherwise the peer would commit nothing until the next entry is appended (B60).
+ * Handles a heartbeat response, which proves that the peer is alive but acknowledges no entries (R38).
+ *
+ * After a restart, a peer may have every entry, but it cannot commit them until an append proves that its log matches the
+ * leader's log. The leader sends such a peer an empty append, so that the peer need not wait for the next new entry (B60).
  */
 export function onHeartbeatResponse(s: CoreState, lead: LeaderState, m: HeartbeatResponse): void {
   const peer = lead.peers.get(m.from);

@@ -13,8 +13,8 @@ export function followConfig(s: CoreState, lead: LeaderState): void {
   for (const member of members) {
     const { id, role, diskId } = member;
     const known = lead.peers.get(id);
-    // Reset a learner's progress when the configuration first records its disk id, because earlier responses may have come from a
-    // different disk.
+    // Keep an existing peer's progress, unless the peer is a learner whose disk id has just been recorded. That learner's earlier
+    // responses may have come from a different disk.
     if (id === s.id || (known !== undefined && (role === 'voter' || known.diskId === diskId))) continue;
     lead.peers.set(id, new PeerProgress(member, next, { now: s.now, options: s.options }));
   }

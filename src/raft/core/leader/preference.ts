@@ -36,9 +36,9 @@ export function followPreference(s: CoreState, lead: LeaderState): void {
 }
 
 /**
- * If an operator has drained this leader, transfers leadership to a voter that has nearly caught up (R62). Each attempt starts
- * with a different voter. Attempts back off exponentially, because a failed transfer blocks proposals for an election timeout.
- * Called once per tick.
+ * If an operator has drained this leader, transfers leadership to a voter that has nearly caught up (R62). Successive attempts
+ * rotate through the eligible voters. Attempts back off exponentially, because a failed transfer blocks proposals for an election
+ * timeout. Called once per tick.
  */
 export function transferIfDrained(s: CoreState, lead: LeaderState): void {
   if (!s.configs.isDrained(s.id) || s.now < lead.drainTransferAt) return;

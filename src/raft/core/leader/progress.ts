@@ -40,8 +40,8 @@ export class PeerProgress {
   /** The highest commit index sent to the peer. */
   sentCommit = toIndex(0);
   /**
-   * The highest entry index that this leader has sent to the peer. The leader caps the peer's acknowledgements at this index
-   * (R36).
+   * The highest entry index that this leader has sent to the peer. If the peer acknowledges a higher index, the leader uses this
+   * index instead (R36).
    */
   offered = toIndex(0);
   /** The highest entry that the peer has acknowledged to this leader. Unlike `match`, it does not decrease if the peer loses data. */
@@ -118,8 +118,9 @@ export class PeerProgress {
   }
 
   /**
-   * Remembers that the peer's disk has stored entry `index`. Heartbeats repeat this entry, so that the peer can detect lost data.
-   * An entry below the leader's floor is ignored, because it is committed and its term is no longer known.
+   * Records that the peer has acknowledged entry `index` on the disk `diskId`. Each heartbeat names the latest such entry, so
+   * that the peer can detect whether it has lost the entry. An entry below the leader's floor is not recorded, because it is
+   * committed and its term is no longer known.
    */
   confirm(index: Index, term: Term, diskId: string): void {
     const known = this.confirmed?.diskId === diskId ? this.confirmed.index : 0;
@@ -127,9 +128,9 @@ export class PeerProgress {
   }
 
   /**
-   * Handles a peer that has lost acknowledged entries above `match`, because its disk is damaged or is an older copy. This is the
-   * only place where `match` decreases (S14). Committed entries stay safe, because the peer cannot lead until it has received the
-   * lost entries again.
+   * Lowers the peer's match index after the peer has lost acknowledged entries, because its disk is damaged or was restored from
+   * an older copy. No other method lowers the match index (S14). Committed entries stay safe, because the peer cannot lead until
+   * it has received the lost entries again.
    */
   lost(match: Index): void {
     if (match >= this.#match) return;

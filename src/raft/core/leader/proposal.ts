@@ -68,8 +68,8 @@ function dataRefusal(
 }
 
 /**
- * Whether a new entry of size `bytes` would exceed the limit on uncommitted bytes or on bytes waiting for the disk. A limit
- * applies only if other entries already count towards it, so that one oversized entry is still accepted.
+ * Whether a new entry of size `bytes` would exceed the limit on uncommitted bytes or the limit on bytes waiting for the disk.
+ * Each limit is ignored while its current usage is zero, so that an entry larger than the limit can still be appended.
  */
 function isOverloaded(s: CoreState, lead: LeaderState, bytes: number): boolean {
   const { uncommittedBytesMax, unstableBytesMax } = s.options;

@@ -11,8 +11,9 @@ const driftShare = 0.01;
 export const leaseGuardMs = 50;
 
 /**
- * Starts a linearizable read (R43). Once a heartbeat round or the leader's lease confirms that this node still leads, the core
- * outputs the commit index for the read. The confirmation proves that no other node had committed more when the read started.
+ * Starts a linearizable read (R43). The core returns the read's commit index in `Output.reads`, once a heartbeat round or the
+ * read lease confirms that this node still leads. The confirmation proves that no other node had a higher commit index when the
+ * read started.
  */
 export function readIndex(s: CoreState, token: number): void {
   const { lead } = s;
@@ -63,7 +64,10 @@ export function confirmReads(s: CoreState): void {
   lead.reads = open;
 }
 
-/** Starts a new heartbeat round while reads are pending, so that a late response to an old round cannot confirm a newer read (R43). */
+/**
+ * Assigns a new round id to the next heartbeats if reads are pending. Ids are not reused, so that a late response to an earlier
+ * heartbeat cannot confirm a newer read (R43).
+ */
 export function renewReadRound(lead: LeaderState): void {
   if (lead.reads.length === 0 || lead.readId !== lead.sentReadId) return;
   mark('readRoundRepeated');
@@ -89,9 +93,9 @@ export function failReads(s: CoreState): void {
 }
 
 /**
- * Whether the leader's lease is valid, which means that no other leader can exist yet (R45). A node that receives a heartbeat
- * refuses to vote for other candidates for one election timeout. The lease therefore lasts almost that long from the send time of
- * the latest heartbeat that a quorum has responded to.
+ * Whether the leader's read lease is valid, which means that no other leader can exist yet (R45). The lease starts at the send
+ * time of the latest heartbeat that a quorum has responded to. It lasts slightly less than one election timeout, because a node
+ * that receives a heartbeat refuses to vote for other candidates for one election timeout.
  */
 function leaseValid(s: CoreState, lead: LeaderState): boolean {
   if (!s.options.leaseReads || lead.leaseGivenUp || lead.transfer !== undefined || s.stalled) return false;

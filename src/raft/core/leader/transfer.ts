@@ -64,9 +64,9 @@ export function advanceTransfer(s: CoreState, lead: LeaderState): void {
 }
 
 /**
- * Cancels a leadership transfer that has passed its deadline, and returns whether it did. This node remains the leader. If it had
- * already told the target to campaign (`timeoutNow`), it serves no more lease reads in this term, because the target may still
- * receive that message and win an election (R50).
+ * Cancels a leadership transfer that has passed its deadline, and returns true in that case. This node remains the leader. If
+ * this node has already sent `timeoutNow` to the target, it serves no more lease reads in this term. The target may still receive
+ * that message and win an election (R50).
  */
 export function expireTransfer(s: CoreState, lead: LeaderState): boolean {
   if (lead.transfer === undefined || s.now < lead.transfer.deadline) return false;

@@ -32,8 +32,10 @@ export class LogView {
   #lastSeq = toSeq(0);
   #writtenSeq = toSeq(0);
   /**
-   * Describes how each pending storage operation changes the log, oldest first. An append is stored as its last index, a
-   * truncation as the negative of its first removed index, and any other operation as 0.
+   * One number for each pending storage operation, oldest first, which encodes how the operation changes the log:
+   * - `n`: after the operation, the log ends at index `n`.
+   * - `-n`: the operation removes entry `n` and all later entries.
+   * - `0`: the operation changes no entries.
    */
   readonly #opEnds = new NumberQueue();
   readonly #opBytes = new NumberQueue();
@@ -102,8 +104,8 @@ export class LogView {
   }
 
   /**
-   * Returns the index of the last entry at or before `index` whose term is at most `term`. If there is none, returns an index
-   * below the floor.
+   * Searches backwards from entry `index`, and returns the index of the first entry found whose term is at most `term`. If there
+   * is no such entry, returns an index below the floor.
    */
   lastAtMost(index: Index, term: Term): number {
     const from = toIndex(Math.min(index, this.#last));
@@ -166,8 +168,9 @@ export class LogView {
   }
 
   /**
-   * Replaces the whole log with an empty log that starts after `floor`. Until the replacement is durable, only the old log's
-   * committed entries count as durable, because the state at the new floor includes those entries.
+   * Replaces the whole log with an empty log that starts after `floor`. Until the replacement is on disk, the durable index is
+   * capped at the old commit index. The old committed entries may still count, because the snapshot at the new floor includes
+   * them.
    */
   installFloor(floor: Floor, now: Millis): Seq {
     const { index } = floor;
@@ -247,10 +250,7 @@ export class LogView {
     if (this.#matched < index) this.#matched = index;
   }
 
-  /**
-   * Advances the applied index. An index below the floor is ignored, because it is a late report from before a seed replaced the
-   * log.
-   */
+  /** Advances the applied index. An index below the floor is ignored, because it refers to an old log that a seed has replaced. */
   appliedTo(index: Index): void {
     if (index < this.#floor.index) return;
     assert(

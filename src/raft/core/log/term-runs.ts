@@ -66,8 +66,8 @@ export class TermRuns {
   }
 
   /**
-   * Returns the index of the last entry at or before `index` whose term is at most `term`. If there is none, returns the floor's
-   * index minus 1 (R31, R37).
+   * Searches backwards from entry `index`, and returns the index of the first entry found whose term is at most `term`. If there
+   * is no such entry, returns `floor.index - 1` (R31, R37).
    */
   lastAtMost(index: Index, term: Term): number {
     let run = this.#runOf(index);
@@ -77,8 +77,8 @@ export class TermRuns {
   }
 
   /**
-   * Returns the position in the table of the term that entry `index` belongs to. The search starts at the end, because nearly all
-   * lookups are for recent entries.
+   * Returns the table position of the run (consecutive entries of one term) that contains entry `index`. The search starts at the
+   * end of the table, because nearly all lookups are for recent entries.
    */
   #runOf(index: Index): number {
     let run = this.#firsts.length - 1;

@@ -19,7 +19,7 @@ export class ConfigStack {
   #members = new Map<NodeId, Member>();
   /** The new disk id of each member whose disk was replaced after the active configuration was written. */
   readonly #successors = new Map<NodeId, string>();
-  /** The voters of the active configuration, as a list of sets. An election or a commit requires a majority of each set. */
+  /** The voters of the active configuration. Quorum functions accept several voter sets, but this list has only one. */
   voterSets: readonly VoterSet[] = [];
   /** The largest number of voters in any Raft configuration from the floor on. */
   peakVoters = 0;

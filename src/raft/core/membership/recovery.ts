@@ -7,10 +7,11 @@ import { toIndex, toTerm, type GroupConfig, type Member, type Message, type Term
 import { sendRemovalNotice } from './removal.ts';
 
 /**
- * Raft terms are divided into ranges of this size, called epochs. Elections alone can never use up an epoch. If a broker group
- * loses a majority of its disks, an operator lets one surviving broker continue alone in the next epoch. The new epoch's higher
- * terms supersede any entries that the lost members may have. NameServers also prefer the new epoch, because they follow the
- * highest term (R61).
+ * The number of Raft terms in an epoch. An epoch is a range of terms, so large that elections can never use it up.
+ *
+ * If a broker group loses a majority of its disks, an operator lets one surviving broker continue alone, starting at the first
+ * term of the next epoch. That broker's entries then have higher terms than any entry on the lost members, and supersede those
+ * entries. NameServers also prefer that broker, because they follow the highest term (R61).
  */
 const epochTerms = 1_000_000_000;
 
@@ -18,7 +19,7 @@ export function epochOf(term: Term): number {
   return Math.floor(term / epochTerms);
 }
 
-/** Returns the term in which a recovered broker group continues: the first term of the epoch (range of terms) after that of `last`. */
+/** Returns the first term of the next epoch (range of terms). A broker group that was in term `last` uses it after a recovery. */
 export function recoveredTerm(last: Term): Term {
   return toTerm((epochOf(last) + 1) * epochTerms);
 }
@@ -42,8 +43,8 @@ export function stepsToOne(before: GroupConfig, self: Member, format: number): r
   const voter: Member = { ...self, role: 'voter' };
   const others = before.members.filter(({ id }) => id !== self.id);
   const shrinking = others.map((_, at) => [voter, ...others.slice(at + 1)]);
-  // When a single-broker group is restored, no member is removed, but one step is still needed to record the broker's new disk
-  // id.
+  // If the broker was already the only member but has been restored onto a new disk, one step is still needed to record the new
+  // disk id.
   const isRebound = others.length === 0 && before.members[0]?.diskId !== self.diskId;
   const lists = self.role === 'voter' && !isRebound ? shrinking : [[voter, ...others], ...shrinking];
   return lists.map((members, at) => ({
@@ -68,17 +69,20 @@ export function recover(s: CoreState, steps: readonly ConfigProposal[]): Recover
     const { index } = appendOwn(s, { kind: 'config', bytes, payload });
     s.configs.push(index, config);
   }
-  // Stop waiting to catch up after an earlier seed, because the missing entries were lost with the other members.
+  // If this node was still catching up after a seed, let it campaign anyway. The entries that it was waiting for were lost with
+  // the other members.
   s.catchUpTo = toIndex(0);
   s.electionDeadline = s.now;
   return undefined;
 }
 
 /**
- * Whether to process a message, based on its epoch: the range of terms that changes when an operator recovers the broker group.
+ * Whether to process a message, based on the epoch of its term. An epoch is a range of terms, and a new one starts when an
+ * operator recovers the broker group from a lost majority.
+ *
  * If the sender is in an earlier epoch, this node only replies with a removal notice. If the sender is in a later epoch, this
- * node stops participating and keeps its data, because its log may conflict with the recovered broker group's log. A joining node
- * with an empty disk accepts any later epoch.
+ * node stops participating, because its log may conflict with the recovered log. The node keeps its data. A joining node with an
+ * empty disk accepts any later epoch.
  */
 export function isOfOurEpoch(s: CoreState, m: Message): boolean {
   const later = epochOf(m.term) - epochOf(s.term);

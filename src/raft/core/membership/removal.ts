@@ -55,8 +55,9 @@ export function sendRemovalNotice(s: CoreState, to: NodeId, configIndex: Index):
 }
 
 /**
- * Handles a member's notice that this node was removed from the broker group. The notice is accepted only if it refers to a later
- * configuration than this node has. This node then counts as removed until its own log reaches that configuration.
+ * Handles a member's notice that this node was removed from the broker group. The notice names a configuration, and is ignored
+ * unless that configuration is newer than this node's latest one. This node then counts as removed until its own log reaches the
+ * named configuration.
  */
 export function onRemoved(s: CoreState, m: Removed): void {
   if (s.role === 'leader' || s.configs.member(m.from) === undefined) return;

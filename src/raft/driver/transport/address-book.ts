@@ -1,6 +1,9 @@
 import type { Member, NodeId } from '../../core/types.ts';
 
-/** Limits how many peers with an open stream to this broker are remembered, including non-members. A broker group has few members. */
+/**
+ * The maximum number of inbound peers, members or not, whose advertised addresses this broker stores. The limit is small because
+ * a broker group has few members.
+ */
 const callersMax = 16;
 
 /** The disk id and addresses that a peer advertised when it opened a Raft stream to this broker. */
@@ -104,8 +107,8 @@ export class AddressBook {
   }
 
   /**
-   * Whether the peer is a member of the broker group. A broker advertises its address only to members. Otherwise two non-members
-   * would keep connecting back to each other, and their connections would never close.
+   * Whether the peer is a member of the broker group. A broker advertises its address only to members. If it also advertised to
+   * non-members, two brokers that do not list each other would keep connecting back to each other permanently.
    */
   isMember(peer: NodeId): boolean {
     return this.#members.has(peer);

@@ -46,7 +46,10 @@ const openerKeys = [
 ] as const;
 const responseKeys = ['flotilla-disk-id'] as const;
 const checkKey = 'flotilla-crc32';
-/** The client address has its own checksum header, because brokers of version 0.1.0 neither send nor check that address. */
+/**
+ * The client address has a separate checksum header. Including the address in the main checksum would break compatibility with
+ * brokers of version 0.1.0, which neither send nor check a client address.
+ */
 const clientKeys = ['flotilla-client-address'] as const;
 const clientCheckKey = 'flotilla-client-crc32';
 

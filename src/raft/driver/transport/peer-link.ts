@@ -36,11 +36,14 @@ const connectTurnsMax = 3;
  * connection from being mistaken for a dead one.
  */
 const echoEveryBytes = 256 << 10;
-/** The largest frame that a responsive link sends as one message instead of in pieces. The size fits the appends of a busy leader. */
+/**
+ * Frames up to this size are sent as one gRPC message, unless the link is considered slow. Larger frames are split into pieces.
+ * The limit is high enough for the appends of a busy leader.
+ */
 const quickWholeBytesMax = (1024 + 64) << 10;
 /**
- * If a liveness check receives no reply, the link may be slow. It then sends large frames in small pieces for this many further
- * checks, even if it reconnects in the meantime.
+ * A link is considered slow for this many liveness checks after a check receives no reply, even if the link reconnects in the
+ * meantime. A slow link sends large frames in small pieces.
  */
 const carefulTurnsMax = 60;
 
@@ -112,8 +115,8 @@ export class PeerLink {
    */
   #silentTurns = 0;
   /**
-   * While this count is above zero, the link is treated as slow and sends large frames in pieces. Each timely liveness check
-   * lowers it.
+   * The number of liveness checks for which the link is still considered slow. A slow link sends large frames in small pieces.
+   * Each check that receives a timely reply decrements the count.
    */
   #carefulTurns = 0;
   #bytesSinceEcho = 0;
@@ -146,8 +149,8 @@ export class PeerLink {
   }
 
   /**
-   * A counter that increases while a large frame, which is sent in pieces, is reaching the peer. It counts the peer's
-   * confirmations of pieces and of data queued before them. A reconnect does not reset it.
+   * A progress counter for large frames, which are sent in pieces. It increases each time the peer confirms a piece, or confirms
+   * other data that was queued ahead of a piece. A reconnect does not reset the counter.
    */
   get deliveredPieces(): number {
     return this.#deliveredPieces;
@@ -251,9 +254,10 @@ export class PeerLink {
   }
 
   /**
-   * Replaces the connection if the peer has been silent for too long. Otherwise, asks the peer to echo an empty message. While an
-   * earlier echo is outstanding, no new one is requested unless more data was sent since. If the earlier echo was lost, later
-   * echoes would hide the loss and keep the damaged connection open permanently.
+   * Replaces the connection if the peer has been silent for too long. Otherwise, asks the peer to echo an empty message.
+   *
+   * While an echo is outstanding, the link requests another only if it has sent more data. The outstanding echo may have been
+   * lost, and replies to further requests would then hide the loss and keep the damaged connection open permanently.
    */
   #checkLiveness(stream: ClientDuplexStream<Buffer, Buffer>): void {
     if (this.#silentTurns > 0) this.#carefulTurns = carefulTurnsMax;

@@ -143,8 +143,9 @@ export interface LinkIdentity {
 }
 
 /**
- * Decodes a Raft message, and returns the bytes after its fixed-size part as `frame`. An Append's entry lists and a seed offer's
- * configuration are left empty. The caller must fill them in from `frame`, using `withBatches` or `withFloor`.
+ * Decodes a Raft message, and returns the bytes after its fixed-size part as `frame`. Two kinds of message are returned
+ * incomplete, and the caller must complete them from `frame`. An Append needs `withBatches` to list its entries, and a seed offer
+ * needs `withFloor` to add its Raft configuration.
  */
 export function decodeRaftMessage(payload: Buffer, link: LinkIdentity): { message: Message; frame: Buffer } {
   const kind = kinds[payload[0] ?? 255];
@@ -177,8 +178,8 @@ interface Parts {
 }
 
 /**
- * Decodes the field in which a heartbeat names the follower's last acknowledged entry. The disk id in that field needs no
- * checksum, because a corrupted id matches no disk, so the follower ignores the field.
+ * Decodes a heartbeat's `confirmed` field, which names the follower's last acknowledged entry. The field's disk id needs no
+ * checksum. A corrupted id does not match the follower's disk, and the follower then ignores the whole field.
  */
 function decodeConfirmed({ field, rest }: Parts): Confirmed | undefined {
   if (field(3) === 0) return undefined;
