@@ -64,7 +64,8 @@ export class AccessProcessor {
     const { settingsSync, state, workQueue, closed } = this.#context;
     const problem = closed ? notLeader : settingsSync.isOff ? noVersions : undefined;
     if (problem !== undefined) return reply(problem);
-    // Applied state is always committed, so this reply does not need a leadership confirmation.
+    // The applied state already includes this user record. Applied state is committed, so the reply needs no leadership
+    // confirmation.
     if (!state.access.records.isChangedBy(decodeUserRecord(change.record))) return reply(done(null));
     const record = encodeCommand({ kind: 'changeAccess', change });
     const work = commandWork({

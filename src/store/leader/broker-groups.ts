@@ -30,8 +30,8 @@ export class BrokerGroupProcessor {
   }
 
   /**
-   * Records that this leader's broker group exists, even if an operator has marked it as forgotten. The record gets the lowest
-   * version that still takes effect, so that an operator's concurrent change wins.
+   * Records that this leader's broker group exists, even if an operator removed its record with `forget`. The new record's
+   * version is only 1 ms above the previous version, so that a concurrent change by an operator wins.
    */
   announce(reply: Reply<null>): void {
     const { groupName: name, state } = this.#context;
@@ -52,7 +52,7 @@ export class BrokerGroupProcessor {
 
   /**
    * Sets a broker group's mode, and replies with the record that the other broker groups must adopt. If `record` already has a
-   * version, another broker group has accepted the change, and the record is adopted unchanged.
+   * version, the change was first accepted by another broker group, so this method stores the record unchanged.
    */
   setMode(record: BrokerGroupRecord, reply: Reply<BrokerGroupRecord>): void {
     const { settingsSync, state, reads, format, groupName } = this.#context;

@@ -13,7 +13,7 @@ import { noVersions, notLeader, overloaded } from './refusals.ts';
 import { type GroupSettings, type GroupStatus, type GroupPart, settingsFault } from '../../model/groups.ts';
 
 const groupPattern = /^[%|a-zA-Z0-9_-]{1,255}$/;
-/** `list` yields to the event loop each time it has computed the backlog age of this many consumer groups. */
+/** How many consumer groups `list` processes before it yields to the event loop, so that a long list does not block other requests. */
 const groupsPerTurn = 64;
 
 /** Handles changes to consumer groups and queries about them. */
@@ -77,9 +77,9 @@ export class ConsumerGroupProcessor {
   }
 
   /**
-   * Applies a consumer group change that other broker groups have applied but this broker group missed. For a missed deletion,
-   * the consumer group's progress is kept if the consumer group may have been recreated since. The method assumes a recreation if
-   * the consumer group has active clients, or if an earlier deletion is already recorded.
+   * Applies a consumer group change that this broker group missed and has now received from another broker group. A missed
+   * deletion removes only the settings and keeps the progress if the consumer group may have been recreated in the meantime. The
+   * signs of a recreation are that the consumer group has active clients, or that an earlier deletion is already recorded.
    */
   catchUp(change: GroupChange, reply: Reply<null>): void {
     const { group, kind } = change;

@@ -54,15 +54,15 @@ export interface SessionContext extends StoreParts {
   /** Topics and consumer groups with a deletion in flight. */
   readonly deleting: { readonly topics: Set<string>; readonly groups: Set<string> };
   /**
-   * The consumer group progress records that an in-flight reset is about to change. Until the reset is applied, their leases may
-   * be acknowledged or expire, but must not be changed in any other way.
+   * The per-queue progress of the consumer groups that are being reset. Until the reset is applied, the leases in these objects
+   * may be acknowledged or may expire, but must not change in any other way.
    */
   readonly resetting: Set<QueueProgress>;
   /** Whether the disk is almost full, in which case new messages are refused (S16). */
   diskFull: boolean;
   /**
-   * A message may be copied to the end of the log only if it lies below this CommitLog position. Copying such a message lets
-   * retention delete the message's old segment (S16).
+   * Restricts message copies, such as dead letters, while the disk is critically full (S16). Only messages below this CommitLog
+   * position may be copied, because copying them lets retention delete the oldest segment. The value is Infinity at other times.
    */
   copiesBelow: number;
   /** Called when the clients of a consumer group start to use different filters for a topic. */

@@ -26,8 +26,8 @@ export function groupQueues(
 }
 
 /**
- * Counts a consumer group's unexpired leases on one queue, ignoring offsets below `kept`, which retention has deleted. The
- * messages of a crashed consumer stop counting once their leases expire.
+ * Counts a consumer group's unexpired leases on one queue. A crashed consumer's leases therefore count only until they expire.
+ * @param kept the queue's first retained offset; leases below this offset are ignored
  */
 function countLiveLeases(
   { clients, clock }: SessionContext,

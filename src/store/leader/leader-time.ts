@@ -1,6 +1,9 @@
 import type { Clock } from '../../runtime/clock.ts';
 
-/** If the leader's clock is ahead of the wall clock by less than this limit, it runs slower until the wall clock catches up. */
+/**
+ * The largest lead over the wall clock that the leader's clock corrects. While its lead is below this limit, the leader's clock
+ * runs slower until the wall clock catches up.
+ */
 const slewMsMax = 60_000;
 const slewRate = 0.9;
 const leapMsMin = 1_000;

@@ -33,7 +33,7 @@ interface Read {
   wakes: number;
 }
 
-/** The records that one scan of the queues has found, and how much of the scan's size and work limits is left. */
+/** The records that one scan of the queues has found so far. `allowance` tracks how much more the scan may read and return. */
 interface Found {
   readonly records: Buffer[];
   readonly allowance: Allowance;
@@ -146,8 +146,8 @@ export class MessageReads {
   }
 
   /**
-   * Reads the requested queues until it has found messages, has reached the end of every queue, or has reached the scan's work
-   * limit.
+   * Scans the requested queues for messages. The scan ends when it has found messages, reached the end of every queue or used up
+   * its `Allowance`.
    */
   async #scan(read: Read): Promise<Found> {
     const { maxMessages, maxBytes } = read.request;

@@ -3,8 +3,8 @@ import { askFormerMs } from '../../model/placement.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 
 /**
- * A margin that is added to the remaining cooldown shown in a refusal. A topic's home needs up to one second to announce a slice
- * move, and another second to announce the end of the cooldown.
+ * Extra time that a refusal adds when it tells the user how long a topic's cooldown will last. The topic's home needs up to one
+ * second to announce a slice move, and another second to announce the end of the cooldown.
  */
 const settlingMs = 2000;
 

@@ -78,8 +78,9 @@ export interface BrokerGroupLeader {
   /** Records that the client has signed off. Its waiting receives end, and its auto-renewed leases expire soon afterwards. */
   clientGone(clientId: string): void;
   /**
-   * Reports that these clients may have missed receive responses in the last `withinMs`. The leader stops renewing their leases
-   * from that period, because the messages would otherwise stay hidden for as long as the clients are connected.
+   * Reports that these clients may have missed receive responses during the last `withinMs`. The leader stops renewing the leases
+   * that it granted to them in that period. Otherwise the leased messages would stay hidden for as long as the clients are
+   * connected.
    */
   responsesLost(clientIds: Iterable<string>, withinMs: number): void;
 }
@@ -209,7 +210,10 @@ export class LeaderSession implements BrokerGroupLeader {
     this.#doubtfulLeases = new DoubtfulLeases(this.#context, ledUntilMs - leaseLimits.lostResponsesMs);
   }
 
-  /** A callback that signals that a request is waiting for the log, so that the session's owner can call `gather`. */
+  /**
+   * The callback that the session invokes when a request is ready to be written to the log. The session's owner should then call
+   * `gather`.
+   */
   get onWork(): () => void {
     return this.#context.workQueue.onWork;
   }
@@ -263,16 +267,16 @@ export class LeaderSession implements BrokerGroupLeader {
   }
 
   /**
-   * Sets the CommitLog position below which a message must lie to be dead-lettered. Any finite value also pauses the delivery of
-   * delayed messages (S16).
+   * Restricts writes while the disk is critically full (S16). Only messages below this CommitLog position may be dead-lettered,
+   * and the delivery of delayed messages pauses. Infinity lifts both restrictions.
    */
   set copiesBelow(position: number) {
     this.#context.copiesBelow = position;
   }
 
   /**
-   * Builds the next log entry to propose from the waiting requests, with at most about `bytesMax` bytes. Returns undefined if no
-   * request is waiting, or if the previous result has not been passed to `proposed` or `refused` yet.
+   * Builds the next log entry to propose from the waiting requests. `bytesMax` is the entry's approximate size limit. Returns
+   * undefined if no request is waiting, or if the previous draft has not been passed to `proposed` or `refused` yet.
    */
   gather(bytesMax: number): BatchDraft | undefined {
     return this.#context.closed ? undefined : this.#context.workQueue.gather(bytesMax);
@@ -321,7 +325,8 @@ export class LeaderSession implements BrokerGroupLeader {
   resign(): void {
     if (this.#context.closed) return;
     this.#context.closed = true;
-    // Receives with a lease in flight end with an unknown outcome. The other receives have no lease, so they are refused below.
+    // Resign the work queue first, so that receives with a lease command in flight get an unknown outcome. The remaining receives
+    // have leased nothing, so `receives.resign` can refuse them.
     this.#context.workQueue.resign();
     this.sends.tick();
     this.#delays.resign();

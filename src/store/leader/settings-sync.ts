@@ -11,14 +11,14 @@ import { changeOf } from '../groups.ts';
 import type { ReplicatedState } from '../state.ts';
 import type { ReadProcessor } from './reads.ts';
 
-/** The checksums of a broker group's tables of users, consumer group settings and broker groups. */
+/** The checksums of three tables that a broker group syncs with the others: users, consumer group settings and known broker groups. */
 export interface RecordSumsOfGroup {
   readonly users: Buffer;
   readonly groups: Buffer;
   readonly brokerGroups: Buffer;
 }
 export interface RecordQuery extends RecordSumsOfGroup {
-  /** Each table is split into `partCount` hash buckets, called parts. The comparison starts at the part with this index. */
+  /** The index of the first hash bucket to compare. Each table is split into `partCount` hash buckets, called parts. */
   readonly part: number;
 }
 /** The response to a comparison of settings between two broker groups. It holds the records that the requester may lack. */
@@ -58,8 +58,8 @@ interface SettingsSyncContext {
 export class SettingsSync {
   readonly #context: SettingsSyncContext;
   /**
-   * The requests that wait until the new leader has compared its settings with the other broker groups, or undefined if no
-   * comparison is running. Gateways bound the number of requests.
+   * The requests that a new leader holds back while it compares its settings with the other broker groups. Undefined if no
+   * comparison is running. The array needs no size limit, because gateways limit the number of requests.
    */
   #waiting: (() => void)[] | undefined;
   #waitsUntilMs = 0;
@@ -69,7 +69,7 @@ export class SettingsSync {
     this.#context = context;
   }
 
-  /** Whether settings sync is off, because the stored data must stay readable by older releases. Records then have no versions. */
+  /** Whether settings sync is off because the broker group uses a data format older than 3, which has no record versions. */
   get isOff(): boolean {
     return this.#context.format() < dataFormats.spread;
   }
@@ -112,8 +112,9 @@ export class SettingsSync {
   }
 
   /**
-   * Returns `{ stamp }` with the version for a change that is about to be proposed, or an empty object while settings sync is off.
-   * @param knownMs the highest timestamp among the versions in the record that is being changed
+   * Returns `{ stamp }`, where `stamp` is the version for a change that is about to be proposed. Returns an empty object while
+   * settings sync is off.
+   * @param knownMs the newest version timestamp in the record that is being changed; the new version is always later
    */
   stamp(nowMs: number, knownMs: number): { readonly stamp?: RecordVersion } {
     return this.isOff ? {} : { stamp: this.newVersion(nowMs, knownMs) };

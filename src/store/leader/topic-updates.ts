@@ -52,8 +52,9 @@ function typeProblem({ config }: TopicState, { name, type }: TopicUpdate): Outco
 }
 
 /**
- * Appends one topic update to the Raft log. Earlier messages use the old number of queues, and later messages use the new number.
- * The mapping of message groups to queues therefore changes exactly at the update's position in the log.
+ * Appends one topic update to the Raft log. If the update adds queues, messages before it in the log use the old number of
+ * queues, and messages after it use the new number. The mapping of message groups to queues therefore changes at exactly that
+ * position.
  */
 class UpdateWork implements Work {
   readonly bytes = updateBytes;
@@ -95,7 +96,8 @@ class UpdateWork implements Work {
   }
 
   applied(): void {
-    // If the topic was deleted right after this command, its tombstone keeps the settings and the change still took effect.
+    // The topic may have been deleted right after this command. The update still took effect, and `#topic` keeps the updated
+    // settings.
     this.#reply(this.#topic === undefined ? noTopic(this.#update.name) : done(this.#topic.config));
   }
 
@@ -113,7 +115,8 @@ function queuesProblem(topic: TopicState, tail: Tail, wanted: number): Outcome<n
       `topic ${name} has ${now} queues, and the number of queues cannot be reduced`,
     );
   if (wanted === now || type !== 'FIFO') return undefined;
-  // Only gateways of older releases reach this case. Newer gateways request a placement with more queues instead.
+  // Only gateways of older releases send this update for a FIFO topic that spans broker groups. Newer gateways request a
+  // placement with more queues instead.
   if (isSharedInOrder(topic.config))
     return refused(
       'INVALID_ARGUMENT',

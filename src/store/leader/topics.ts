@@ -141,7 +141,7 @@ export class TopicProcessor {
     return { config, pending, expired: this.#expired(config), queues };
   }
 
-  /** Counts the messages that are kept for a TRANSACTION topic's expired transactions. They are stored in a separate topic. */
+  /** Counts the retained messages of a TRANSACTION topic's expired transactions, which are stored in a separate topic. */
   #expired({ name, type }: TopicConfig): number {
     const kept =
       type === 'TRANSACTION' ? this.#context.state.topics.get(resourceKey(expiredTopicOf(name))) : undefined;
@@ -232,8 +232,8 @@ function existsElsewhere(topic: string, holders: readonly string[]): Outcome<nev
 }
 
 /**
- * Whether an existing topic was configured with the same choice of broker groups (`Placement.goal`) as the request. The function
- * compares goals because the topic's actual broker groups may have changed since its creation.
+ * Whether an existing topic and a request to create it specify the same choice of broker groups (`Placement.goal`). The function
+ * does not compare the topic's actual broker groups, because they may have changed since the topic was created.
  */
 function hasSameGoal({ placement }: TopicConfig, wanted: TopicConfig['placement']): boolean {
   const [known, goal] = [placement?.goal.toSorted() ?? [], wanted?.goal.toSorted() ?? []];

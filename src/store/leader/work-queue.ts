@@ -12,8 +12,8 @@ export interface DraftBuilder {
   recordCount: number;
   bytes: number;
   /**
-   * Whether the log entry must be written even if the disk is full. Storing a producer's messages clears it
-   * (`BatchDraft.essential`).
+   * Whether the log entry must be written even if the disk is full (see `BatchDraft.essential`). The flag starts as true, and is
+   * set to false when a producer's messages are added to the entry.
    */
   essential: boolean;
   /** The wall clock time in ms, which also becomes the log entry's store timestamp. */
@@ -39,7 +39,10 @@ export interface Work {
   failed(outcome: Outcome<never>): void;
 }
 
-/** The fraction of `maxPendingBytes` that sends may not use, so that leases and acks still get through when producers are too fast. */
+/**
+ * The fraction of `maxPendingBytes` that is reserved for requests other than sends, so that fast producers cannot block leases
+ * and acks.
+ */
 const reservedPart = 1 / 8;
 
 /** Queues the leader's requests for the log, batches them into log entries, and completes each request when its entry is applied. */
@@ -108,8 +111,9 @@ export class WorkQueue {
   }
 
   /**
-   * Builds the next log entry to propose, with at most about `bytesMax` bytes but at least one request. Returns undefined if
-   * there is nothing to propose, or if the previous result has not been passed to `proposed` or `refused` yet.
+   * Builds the next log entry to propose. `bytesMax` is the entry's approximate size limit, but the entry always holds at least
+   * one request. Returns undefined if there is nothing to propose, or if the previous draft has not been passed to `proposed` or
+   * `refused` yet.
    */
   gather(bytesMax: number): BatchDraft | undefined {
     if (this.#gathered !== undefined) return undefined;

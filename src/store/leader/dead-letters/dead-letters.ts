@@ -108,7 +108,10 @@ export class DeadLetterProcessor {
     });
   }
 
-  /** Creates the consumer group's dead-letter topic if necessary. Calls `then` with undefined on success, or with the failure. */
+  /**
+   * Creates the consumer group's dead-letter topic if necessary. Passes undefined to the callback `then` if the topic now exists,
+   * and the failure otherwise.
+   */
   #withTopic(
     group: string,
     then: (outcome: Exclude<Outcome<never>, { kind: 'done' }> | undefined) => void,

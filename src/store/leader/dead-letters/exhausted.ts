@@ -14,17 +14,17 @@ const pauseMs = 1000;
 const leaderClientId = '';
 
 /**
- * Moves a message to the dead-letter topic when the lease of its last allowed delivery has expired. To ensure that no message is
- * both acknowledged and dead-lettered, the leader first leases the message to itself. A consumer's ack that precedes this lease
- * in the log cancels the move. A later ack has no effect, because it names an old lease generation.
+ * Moves a message to the dead-letter topic when the lease of its last allowed delivery has expired. The leader first leases the
+ * message to itself, so that a consumer cannot acknowledge the message during the move. If a consumer's ack precedes the leader's
+ * lease in the log, the move is cancelled. A later ack has no effect, because it refers to a lease that has been replaced.
  */
 export class ExhaustedLeases {
   readonly #context: SessionContext;
   readonly #deadLetters: DeadLetterProcessor;
   readonly #inFlight = new Map<QueueProgress, Set<number>>();
   /**
-   * For each queue, when the pause after a failed dead-lettering ends. Pauses are per queue, because a failure in one queue must
-   * not delay another queue, whose messages may be holding back retention.
+   * For each queue, the time until which dead-lettering is paused after a failure. Each queue has its own pause, so that one
+   * failing queue does not delay the others, whose messages may be blocking retention.
    */
   readonly #pausedUntilMs = new WeakMap<QueueProgress, number>();
   #count = 0;
@@ -50,7 +50,8 @@ export class ExhaustedLeases {
       offsets.delete(offset);
       if (offsets.size === 0) this.#inFlight.delete(progress);
       if (!isDone) this.#pausedUntilMs.set(progress, this.#context.clock() + pauseMs);
-      // Force a new scan, because other messages without remaining attempts may have been skipped during this move.
+      // Force a new scan for expired leases, because other messages that are out of attempts may have been skipped during this
+      // move.
       progress.nextExpiryMs = 0;
     });
   }

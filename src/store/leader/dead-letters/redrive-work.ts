@@ -35,10 +35,7 @@ interface Step {
   readonly toNext: number;
 }
 
-/**
- * The refusal for a redrive that conflicts with a consumer that is receiving the same dead letters. The caller may retry the
- * request.
- */
+/** The retryable refusal for a redrive of dead letters that a consumer is receiving at the same time. */
 export const deadLettersInUse = refused(
   'OVERLOADED',
   'no dead letters were redriven, because a consumer in the group is receiving them; retry later',
@@ -104,7 +101,7 @@ export class RedriveWork implements Work {
   #send(deadLetter: DeadLetter, draft: DraftBuilder): void {
     const { target, copy, place } = deadLetter;
     if (target === undefined || copy === undefined || place === undefined) return;
-    // Another broker group has already stored the copy.
+    // If the target queue is in another broker group, the redriven message was sent there before this log entry was built.
     if (place.brokerGroup !== this.#at.sends.context.groupName) return;
     const reply = (outcome: Outcome<SendResult>): void => {
       if (outcome.kind !== 'done') deadLetter.problem = outcome.message;

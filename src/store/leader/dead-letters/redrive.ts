@@ -31,8 +31,8 @@ const bytesMax = 4 * 1024 * 1024;
 interface Step {
   readonly letters: DeadLetter[];
   /**
-   * The offset of the consumer group's next undelivered dead letter before (`fromNext`) and after (`toNext`) this batch is
-   * redriven.
+   * `fromNext` is the consumer group's first undelivered offset in the dead-letter queue. Redriving this batch advances that
+   * offset to `toNext`.
    */
   readonly fromNext: number;
   toNext: number;
@@ -124,8 +124,8 @@ export class RedriveProcessor {
   }
 
   /**
-   * Queues a redrive batch for the log. Replies with NOT_LEADER instead if leadership ended while messages were being sent to
-   * other broker groups, because a closed leader session would never reply to queued work.
+   * Adds a redrive batch to the work queue. Leadership may have ended while the batch's messages were being sent to other broker
+   * groups. In that case the method replies with NOT_LEADER, because the work queue is no longer processed.
    */
   #log(work: RedriveWork, reply: Reply<never>): void {
     if (this.#context.closed) reply(notLeader);
@@ -178,7 +178,7 @@ export class RedriveProcessor {
         break;
       }
       if (deadLetter !== undefined) step.letters.push(deadLetter);
-      // Advancing the next offset also skips any offsets that retention has removed.
+      // Move the consumer group past this offset, even if retention has already removed the dead letter.
       if (offset >= fromNext) step.toNext = offset + 1;
     }
     return step;
@@ -187,8 +187,8 @@ export class RedriveProcessor {
   #range(request: RedriveRequest, topic: TopicState, fromNext: number): Range {
     const kept = minOffset(topic, this.#context.queues, request.queueId);
     const from = Math.max(request.from, kept);
-    // Only a dry run may start beyond the consumer group's next offset. A real redrive would lose the dead letters that it
-    // skipped.
+    // Only a dry run may skip undelivered dead letters below `request.from`. In a real redrive, they would count as consumed and
+    // be lost.
     const fresh = request.dryRun ? Math.max(from, fromNext) : Math.max(kept, fromNext);
     return { from, fresh, until: Math.min(request.until, topic.maxOffset(request.queueId)) };
   }

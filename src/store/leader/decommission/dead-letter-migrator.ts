@@ -11,15 +11,18 @@ import type { SessionContext } from '../context.ts';
 import { isEverywhere } from '../placements/dealing.ts';
 
 /**
- * The internal consumer group under which a broker group that is being decommissioned receives the messages of expired
- * transactions in order to migrate them. Unlike dead letters, those messages belong to no consumer group.
+ * The internal consumer group that the migrator uses to receive the messages of expired transactions during a decommission.
+ * Unlike dead letters, those messages have no consumer group of their own.
  */
 export const migrationGroup = '%CARRY%';
 /** How long the migrator leases dead letters. The lease lasts longer than a send to another broker group can take. */
 const invisibleMs = 15_000;
 const everything = { kind: 'tag', expression: '*' } as const;
 
-/** Leased dead letters of one topic that are ready to be migrated. `parcels` holds one send request per destination broker group. */
+/**
+ * A batch of leased dead letters from one topic, ready to be migrated. `parcels` holds one send request per destination broker
+ * group.
+ */
 export interface DeadLetterBatch {
   readonly parcels: readonly { readonly brokerGroup: string; readonly request: SendRequest }[];
   /** Acknowledges the dead letters locally. The caller must first wait until every destination broker group has stored its share. */
@@ -84,7 +87,7 @@ export class DeadLetterMigrator {
       this.#processors.receives.receive(
         { ...request, autoRenew: false, clientId: migrationGroup, attemptId: '' },
         (outcome) => {
-          // Disconnect at once, so that the migrator does not count as an active client and block the consumer group's deletion.
+          // Sign the migrator off at once. As an active client, it would block the deletion of the consumer group.
           this.#context.clients.gone(migrationGroup, this.#context.clock());
           resolve(outcome.kind === 'done' ? outcome.value : []);
         },

@@ -13,7 +13,7 @@ import { isEverywhere } from '../placements/dealing.ts';
 import type { TopicProcessor } from '../topics.ts';
 import { MigrationWork, type MigratingMessage } from './migration-work.ts';
 
-/** The maximum number and total size of the messages for which one call of `begin` starts a migration. */
+/** The maximum number and total size of the messages that one call of `begin` starts to migrate. */
 const batchMax = 4000;
 const batchBytesMax = 4 * 1024 * 1024;
 /**
@@ -21,7 +21,7 @@ const batchBytesMax = 4 * 1024 * 1024;
  * exceed this size. A request of this size fits in a log entry even with the smallest segment size.
  */
 const parcelBytesMax = 512 * 1024;
-/** The maximum number of slots in a table of pending messages that one search for messages to migrate scans. */
+/** Limits one search for messages to migrate. The search scans at most this many slots in each table of pending messages. */
 const searchedMax = 20_000;
 
 /** Delayed or uncommitted messages of one topic that are sent to another broker group in one request. */
@@ -45,7 +45,7 @@ export class MigrationProcessor {
   readonly #context: SessionContext;
   readonly #processors: { readonly sends: SendProcessor; readonly topics: TopicProcessor };
   readonly #kinds: readonly PendingRecords[];
-  /** For each table (delayed messages and open transactions), the slot at which the last search for messages to migrate stopped. */
+  /** Where the next search for messages to migrate resumes. Maps each table (delayed messages or open transactions) to a slot. */
   readonly #searched = new Map<PendingRecords, number>();
 
   constructor(
@@ -116,8 +116,8 @@ export class MigrationProcessor {
   }
 
   /**
-   * Stores delayed messages, open transactions or dead letters that another broker group migrates here. Duplicates are not stored
-   * again.
+   * Stores the delayed messages, open transactions or dead letters that arrive from a broker group that is being decommissioned.
+   * Skips duplicates.
    */
   take(request: SendRequest, reply: Reply<SendResult>): void {
     const { sends, topics } = this.#processors;
@@ -185,7 +185,10 @@ export class MigrationProcessor {
     return chosen;
   }
 
-  /** Returns the pending message in a table slot if it should migrate, because its slice now belongs to another broker group. */
+  /**
+   * Returns the delayed or uncommitted message in a table slot if the message should migrate, and undefined otherwise. A message
+   * should migrate if its slice now belongs to another broker group.
+   */
   #leaving(pending: PendingRecords, slot: number): MigratingMessage | undefined {
     const { messages } = pending;
     const waiting = pending.at(slot);
@@ -198,7 +201,10 @@ export class MigrationProcessor {
     return isHere ? undefined : { pending, waiting, idHash, part };
   }
 
-  /** Whether a destination may be chosen for the message: it has none yet, or its destination broker group is permanently gone. */
+  /**
+   * Whether the leader may assign a destination broker group to the message. Returns true if the message has no destination yet,
+   * or if its destination is permanently gone.
+   */
   #mayMigrate(pending: PendingRecords, slot: number): boolean {
     const part = pending.messages.migratedTo(slot);
     const placement = this.#context.state.topics.get(pending.messages.topicAt(slot))?.config.placement;

@@ -101,7 +101,10 @@ export class RemainsProcessor {
     };
   }
 
-  /** Yields the existing topics. Topics for dead letters and expired transactions are omitted, because their messages are migrated. */
+  /**
+   * Yields the topics to check for remains. Topics for dead letters and expired transactions are omitted, because
+   * `DeadLetterMigrator` moves and counts their messages.
+   */
   *#topics(): Generator<TopicState> {
     for (const topic of this.#context.state.topics.all())
       if (!topic.deleted && !isEverywhere(topic.config.name)) yield topic;

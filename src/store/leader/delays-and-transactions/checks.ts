@@ -9,7 +9,7 @@ import type { PendingRecords, Waiting } from './pending-records.ts';
 import { notLeader, overloaded } from '../refusals.ts';
 import { messageRecord, messageView } from '../../../model/message/message-record.ts';
 
-/** The maximum number and total size of the transactions in one response to a gateway's poll for checks. */
+/** The maximum number and total size of the transaction checks that the leader returns to a polling gateway in one response. */
 const checksMax = 32;
 const checkBytesMax = 4 * 1024 * 1024;
 /** The maximum number of transaction checks that gateways have received but have not yet reported as delivered to a producer. */
@@ -22,8 +22,8 @@ const handedMs = 10_000;
 /** The maximum number of transactions that one tick marks as due for a check. */
 const dueMax = 10_000;
 /**
- * How often the leader removes ended transactions from its list of due checks, where they accumulate while no producer is
- * reachable.
+ * How often the leader removes ended transactions from its list of due checks. Without this cleanup, the list would keep growing
+ * while no producer is reachable.
  */
 const sweepMs = 30_000;
 
@@ -43,16 +43,17 @@ export class CheckProcessor {
   readonly #expiries: ExpiryProcessor;
   readonly #polls = new Set<CheckPoll>();
   /**
-   * The transactions that are due for a check, by topic. Each inner map goes from the message's unique number to its slot in the
-   * table of open transactions, oldest first. Topics are served round-robin.
+   * The transactions that are due for a check, by topic and oldest first. Each inner map's key is the number that uniquely
+   * identifies a pending message, and its value is the message's slot in the table of open transactions. Topics are served
+   * round-robin.
    */
   readonly #due = new Map<string, Map<number, number>>();
   #sweepAtMs = 0;
-  /** Whether any transaction has become due for a check since the gateways' waiting polls were last served. */
+  /** Whether a transaction has become due for a check since the last tick. If so, the next tick serves the gateways' waiting polls. */
   #anyDue = false;
   /**
-   * The transaction checks that were handed to gateways, oldest first, keyed by the message's unique number. A check becomes due
-   * again at `untilMs` unless the gateway reports that it reached a producer.
+   * The transaction checks that were handed to gateways, oldest first. The key is the number that uniquely identifies the pending
+   * message. A check becomes due again at `untilMs` unless the gateway reports that the check reached a producer.
    */
   readonly #handed = new Map<number, { readonly slot: number; readonly untilMs: number }>();
 
@@ -98,7 +99,10 @@ export class CheckProcessor {
     if (!context.workQueue.push(work)) reply(overloaded);
   }
 
-  /** Removes the checks that a gateway has reported from `#handed`, provided that the transaction's next check has been scheduled. */
+  /**
+   * Stops tracking the checks that a gateway has delivered to a producer. A check stays in `#handed` if its transaction's next
+   * check has not been scheduled.
+   */
   #forgetHanded(entries: readonly CheckedEntry[]): void {
     const { messages } = this.#pending;
     for (const { idHash } of entries) {
@@ -155,7 +159,10 @@ export class CheckProcessor {
     }
   }
 
-  /** Whether the transaction still needs its current check. It does not if it has ended, or if its next check has been scheduled. */
+  /**
+   * Whether the transaction still needs its current check. Returns false if the transaction has ended or its next check is
+   * already scheduled.
+   */
   #isOpen(waiting: Waiting): boolean {
     return this.#pending.waits(waiting) && this.#pending.messages.isTaken(waiting.slot);
   }
@@ -177,7 +184,8 @@ export class CheckProcessor {
         const waiting = { slot, number, bytes: this.#pending.messages.bytesAt(slot) };
         if (!this.#isOpen(waiting)) continue;
         this.#handed.set(number, { slot, untilMs: this.#context.clock() + handedMs });
-        // The transaction is about to end. If the log entry that ends it fails, the check becomes due again after `handedMs`.
+        // Skip the check if a log entry in flight ends the transaction. If that entry fails, the check becomes due again after
+        // `handedMs`.
         if (this.#pending.ending.has(number)) continue;
         picked.push(waiting);
         bytes += waiting.bytes;
@@ -217,7 +225,10 @@ export class CheckProcessor {
   }
 }
 
-/** Converts a transaction's uncommitted message to an ordinary message record with queue id and offset zero. */
+/**
+ * Returns a copy of an uncommitted message as an ordinary message record. The queue id and offset are set to 0, because the
+ * message is not in a queue yet.
+ */
 function unplaced(record: Buffer): Buffer {
   const copy = Buffer.from(record);
   copy.writeUInt8(recordKind.message, messageRecord.kind);

@@ -4,21 +4,21 @@ import type { DraftBuilder, Work } from '../work-queue.ts';
 import { PendingRecords, Placement, type Waiting } from './pending-records.ts';
 import type { SendProcessor } from '../send/sends.ts';
 
-/** The maximum number and total size of the due messages that the leader moves into their queues concurrently. */
+/** Limits the number and total size of the delayed messages that the leader is moving into their queues at any one time. */
 const inFlightMax = 1000;
 const inFlightBytesMax = 8 * 1024 * 1024;
-/** How long the leader stops moving due messages into queues after a record could not be read or the work queue was full. */
+/** How long the leader pauses the delivery of delayed messages if it cannot read a record or if its work queue is full. */
 const pauseMs = 1000;
 
 /**
- * Moves delayed messages into their queues when they are due. Each move is one log record. The leader decides whether to write
- * that record based only on the applied state and its own log entries in flight. A message therefore enters its queue exactly
- * once, however often the leader changes.
+ * Moves delayed messages into their queues when they are due, by writing one log record per message. The leader writes the record
+ * only if the applied state shows the message as pending and no log entry in flight already delivers or cancels the message. Each
+ * message therefore enters its queue exactly once, however often the leader changes.
  */
 export class DelayProcessor {
   readonly context: SessionContext;
   readonly pending: PendingRecords;
-  /** The due messages that this leader is moving into their queues, keyed by each message's unique number. */
+  /** The delayed messages that this leader is moving into their queues, keyed by `Waiting.number`. */
   readonly #taken = new Map<number, Waiting>();
   #takenBytes = 0;
   #pausedUntilMs = 0;

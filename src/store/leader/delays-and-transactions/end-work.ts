@@ -13,8 +13,8 @@ interface Ending {
   add(draft: DraftBuilder, waiting: Waiting): Outcome<never> | undefined;
   undo?(): void;
   /**
-   * Derives the response from the applied state. Used if this request wrote no record, because another request ended the
-   * message's wait first or because the message was never pending.
+   * Derives the response from the applied state if this request wrote no record. That happens if the message was not pending, or
+   * if another operation was already delivering, cancelling or migrating the message.
    */
   verdict(): Outcome<null>;
 }
@@ -27,7 +27,7 @@ export class EndWork implements Work {
   readonly bytes: number;
   readonly #pending: PendingRecords;
   readonly #ending: Ending;
-  /** The unique number of the pending message for which `emit` added a record, or undefined if it added none. */
+  /** Identifies the pending message (`Waiting.number`) once `emit` has added a record for it. Undefined if `emit` added no record. */
   #number: number | undefined;
 
   constructor(pending: PendingRecords, ending: Ending) {

@@ -90,8 +90,8 @@ export class ExpiryProcessor {
   }
 
   /**
-   * Puts the transactions that were waiting to expire back on the check schedule when leadership ends, so that this broker finds
-   * them if it becomes leader again.
+   * Called when leadership ends. Returns the transactions that were about to be expired to the check schedule, so that this
+   * broker finds them again if it is re-elected.
    */
   resign(): void {
     for (const { waiting } of this.#ending.values())
@@ -140,7 +140,7 @@ class ExpireWork implements Work {
 
   emit(draft: DraftBuilder): boolean {
     const { pending } = this.#processor;
-    // If another request is about to end the transaction, try again later, because that request may still fail.
+    // If another request is already ending the transaction, retry the expiry later, because the other request may still fail.
     this.#refused = !pending.mayEnd(this.#waiting);
     if (!this.#refused) this.#copy.emit(draft);
     if (this.#refused) {

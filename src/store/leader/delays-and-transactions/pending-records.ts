@@ -8,13 +8,13 @@ import type { DraftBuilder, Work } from '../work-queue.ts';
 import type { SendProcessor } from '../send/sends.ts';
 import { messageRecord, messageView } from '../../../model/message/message-record.ts';
 
-/** The maximum number and total size of the pending messages that the leader copies to the end of the log in one batch. */
+/** Limits the number and total size of the delayed or uncommitted messages in one batch of `storeAgain`. */
 const inFlightMax = 1000;
 const inFlightBytesMax = 8 * 1024 * 1024;
 
 /**
- * A reference to a delayed or uncommitted message, by its table slot and unique number. The message may no longer be pending when
- * the reference is used.
+ * A reference to a delayed or uncommitted message. `slot` is the message's index in the table of pending messages. Slots are
+ * reused, so `number` identifies the message uniquely. The message may no longer be pending when the reference is used.
  */
 export interface Waiting {
   readonly slot: number;
@@ -23,14 +23,14 @@ export interface Waiting {
 }
 
 /**
- * Gives the leader access to one kind of pending message: delayed messages or open transactions. The class reads their records,
- * and rewrites the records at the end of the log before retention deletes their segment.
+ * Gives the leader access to one kind of pending message: delayed messages or open transactions. The class reads the messages'
+ * records from the log. It also copies old records to the end of the log, so that retention can delete their segments.
  */
 export class PendingRecords {
   readonly context: SessionContext;
   readonly sends: SendProcessor;
   readonly messages: PendingMessages;
-  /** The unique numbers of the pending messages for which a delivery, recall, commit, rollback or migration is in flight. */
+  /** Identifies (by `Waiting.number`) the pending messages that have a delivery, recall, commit, rollback or migration in flight. */
   readonly ending = new Set<number>();
   readonly #kind: number;
 
@@ -62,8 +62,8 @@ export class PendingRecords {
   }
 
   /**
-   * Whether the message is still pending, and no log entry in flight delivers, cancels or migrates the message or deletes its
-   * topic.
+   * Whether the message is still pending and no log entry in flight affects it. An entry affects the message if the entry
+   * delivers, cancels or migrates the message, or deletes its topic.
    */
   isIdle(waiting: Waiting): boolean {
     return this.waits(waiting) && !this.ending.has(waiting.number) && this.topicOf(waiting) !== undefined;
@@ -89,7 +89,7 @@ export class PendingRecords {
     try {
       record = log.readRecord(position, waiting.bytes);
     } catch {
-      // The log reports its own damage and starts the repair.
+      // The error needs no handling here, because the CommitLog itself reports damaged records and starts their repair.
       return use(undefined);
     }
     if (record !== undefined) return checked(record);
@@ -177,8 +177,8 @@ export class Placement {
   }
 
   /**
-   * Removes the message from the set of messages with an operation in flight. The caller must call this method once the record
-   * has been applied or has failed.
+   * Clears the message's in-flight mark in `PendingRecords.ending`. The caller must call this method once the log entry with the
+   * new record has been applied or has failed.
    */
   end(): void {
     this.#pending.ending.delete(this.#waiting.number);

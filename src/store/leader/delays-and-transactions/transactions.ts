@@ -20,9 +20,9 @@ const rollbackBytes = 64;
 const unreadable = refused('STORAGE_FAILED', "the transaction's message cannot be read; retry later");
 
 /**
- * Commits and rolls back transactions. Each commit or rollback is one log record. The leader decides whether to write that record
- * based only on the applied state and its own log entries in flight. A transaction therefore ends exactly once, however often the
- * leader changes.
+ * Commits and rolls back transactions, by writing one log record per transaction. The leader writes the record only if the
+ * applied state shows the transaction as open and no log entry in flight already ends the transaction. Each transaction therefore
+ * ends exactly once, however often the leader changes.
  */
 export class TransactionProcessor {
   readonly context: SessionContext;
@@ -65,7 +65,7 @@ export class TransactionProcessor {
           return undefined;
         }
         const topic = pending.topicOf(waiting);
-        // The record is missing if the transaction began after this request arrived.
+        // The message record was not read if the transaction's message was stored only after this commit request arrived.
         if (record === undefined || topic === undefined) return unreadable;
         const refusal = pending.sends.refusal();
         if (refusal !== undefined) return refusal;

@@ -15,7 +15,10 @@ const { autoRenewMaxMs, invisibleMaxMs } = leaseLimits;
 /** The refusal for a receipt handle that is no longer valid. */
 export const deadHandle = refused('RECEIPT_INVALID', 'the receipt handle is malformed, expired or replaced');
 
-/** Returns the receipt handle for the lease's current generation. */
+/**
+ * Builds the receipt handle for a lease. The handle becomes invalid when the lease is replaced, because it includes the lease's
+ * generation number.
+ */
 export function handleOf(brokerGroup: string, at: { queueId: number; offset: number }, lease: Lease): string {
   const deadlineMs = lease.autoRenew ? lease.leasedAtMs + autoRenewMaxMs : lease.deadlineMs;
   return formatHandle({ brokerGroup, ...at, generation: lease.generation, deadlineMs });
@@ -53,7 +56,8 @@ export class AckProcessor {
       reply(notLeader);
       return;
     }
-    // `open` starts at 1 for the request itself, so that a batch that fails immediately cannot complete the request early.
+    // `open` counts the unfinished acks. It starts at 1, so that the request cannot complete before the loop has queued all its
+    // acks.
     const ack: OpenAck = { results: [], reply, open: 1, effective: false, failure: undefined };
     for (const entry of request.entries) this.#entry(request, entry, ack);
     close(ack, undefined);
@@ -92,9 +96,9 @@ export class AckProcessor {
   }
 
   /**
-   * Whether an ack for a message that has no lease counts as a retry of a successful ack. The state keeps no record of
-   * acknowledged leases, so the leader cannot be sure. It assumes a retry if the receipt handle has not expired and names a lease
-   * generation that has been issued.
+   * Whether an ack for a message without a lease should succeed as the retry of an earlier ack. The leader cannot be sure,
+   * because the state keeps no record of acknowledged leases. The leader assumes a retry if the receipt handle has not expired
+   * and its generation number is not higher than the newest one issued.
    */
   #isAckRetry({ generation, deadlineMs }: ReceiptHandle, nowMs: number): boolean {
     return generation <= this.#context.state.generation && nowMs < deadlineMs;
@@ -191,15 +195,15 @@ export function checkInvisible(invisibleMs: number): Outcome<never> | undefined 
 }
 
 /**
- * Whether the receipt handle is valid for the lease: it names the lease's current generation, and the lease has not expired. An
- * auto-renewed lease has no fixed deadline, so only its generation is checked.
+ * Whether the receipt handle is still valid for the lease. The handle and the lease must have the same generation number, and the
+ * lease must not have expired. An auto-renewed lease has no fixed deadline, so only its generation is checked.
  */
 export function isLive(lease: Lease, handle: ReceiptHandle, nowMs: number): boolean {
   return lease.generation === handle.generation && (lease.autoRenew || nowMs < lease.deadlineMs);
 }
 
 function close(ack: OpenAck, failure: Outcome<never> | undefined): void {
-  // An unknown outcome takes precedence over a refusal, because some of the entries may have taken effect.
+  // Never replace an unknown outcome with a refusal, because a refusal would tell the client that none of its acks took effect.
   if (failure !== undefined && ack.failure?.kind !== 'unknown') ack.failure = failure;
   ack.open -= 1;
   if (ack.open > 0) return;
@@ -251,7 +255,8 @@ class AckBatch implements Work {
     for (let i = 0; i < this.#requests.length; i++) {
       const ack = this.#requests[i];
       if (ack === undefined) continue;
-      // If the message is still leased, its generation changed before the ack was applied.
+      // If the message is still leased, the ack had no effect, because a new lease replaced the old one before the ack was
+      // applied.
       const acked = leases?.has(this.#entries[i * 2] ?? 0) === false;
       ack.results[this.#positions[i] ?? 0] = acked ? 'ok' : 'invalid';
       ack.effective = true;

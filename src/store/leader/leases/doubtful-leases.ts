@@ -3,7 +3,10 @@ import type { Lease, QueueProgress } from '../../progress.ts';
 import { commandWork } from '../command-work.ts';
 import type { SessionContext } from '../context.ts';
 
-/** The minimum time between two scans for leases whose receive responses may have been lost, however many connections break. */
+/**
+ * The minimum interval between scans for leases whose receive responses may have been lost. It limits the cost of scanning when
+ * many connections break.
+ */
 const checkIntervalMs = 1000;
 const entriesMax = 1000;
 
@@ -20,8 +23,8 @@ export class DoubtfulLeases {
   readonly #unlogged: DoubtLeasesCommand[] = [];
 
   /**
-   * @param fromMs leases granted at or after this time are no longer renewed, because the previous leader's responses may have
-   * been lost
+   * @param fromMs the start of the period in which the previous leader's receive responses may have been lost; existing leases
+   * that were granted at or after this time are no longer renewed
    */
   constructor(context: SessionContext, fromMs: number) {
     this.#context = context;

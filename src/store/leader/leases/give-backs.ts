@@ -31,9 +31,9 @@ interface Terms {
 }
 
 /**
- * Handles requests to give back (nack) many messages at once. The log records a give-back as a new lease with the same attempt
- * number, which expires when the messages should be redelivered. A give-back therefore needs only one command, which older
- * releases can also apply. If the consumer never started to process the messages, the delivery does not count as an attempt.
+ * Handles requests to give back (nack) many messages at once. The log records a give-back as a new lease that keeps the attempt
+ * number and expires at the redelivery time. This encoding needs only one command, and older releases can apply that command too.
+ * If the consumer never started to process the messages, the delivery does not count as an attempt.
  */
 export class GiveBackProcessor {
   readonly #context: SessionContext;
@@ -67,8 +67,8 @@ export class GiveBackProcessor {
     const { offset, generation } = handle;
     const lease = progress.leases.get(offset);
     const attempts = lease !== undefined && isLive(lease, handle, clock()) ? lease.attempt : 1;
-    // After the last attempt, dead-letter the message now. If the move waited for the lease to expire, the error text would be
-    // lost.
+    // If this was the last attempt, dead-letter the message now. Waiting for the lease to expire would lose the consumer's error
+    // text.
     const isLast = count === 1 && error !== '' && attempts >= maxAttemptsOf(state, topic, group);
     const invisibleMs = isByPolicy
       ? retryDelayMs(state.groups.settings(group).retry, attempts)

@@ -106,9 +106,9 @@ function encodeLease({ request, topic }: Wanted, picked: Picked, nowMs: number):
 }
 
 /**
- * Whether the message's current lease is the one that the leader requested for this receive. The message can have a different
- * lease if a consumer gave back this message, or an earlier message of its message group, in the meantime. The two leases then
- * differ in client, attempt number or attempt id.
+ * Whether the message's current lease is the one that the leader requested for this receive. After the leader picked the message,
+ * a consumer may have given back this message or an earlier one of its message group. A give-back also creates a lease, but that
+ * lease has a different client id, attempt number or attempt id.
  */
 export function isGranted(lease: Lease, pick: Pick, { clientId, attemptId }: ReceiveRequest): boolean {
   const isNew = lease.generation !== pick.replaced && lease.operationId === '';

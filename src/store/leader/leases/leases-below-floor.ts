@@ -10,8 +10,9 @@ const entriesMax = 1000;
 
 /**
  * Acknowledges leased messages that retention has deleted. These messages cannot be redelivered, so their leases would otherwise
- * stop the consumer group's committed offset from ever advancing. This can happen even in a topic that keeps unconsumed messages:
- * the topic's setting may have been `drop` earlier, or a consumer group may have started while the floor was being advanced.
+ * block the consumer group's committed offset permanently. Retention can delete leased messages even in a topic that keeps
+ * unconsumed messages. The topic's `unconsumed` setting may have been `drop` earlier, or a consumer group may have started while
+ * the floor was being advanced.
  */
 export class LeasesBelowFloor {
   readonly #context: SessionContext;
@@ -45,7 +46,7 @@ export class LeasesBelowFloor {
         bytes: 64 + entries.length * 8,
         encode: () => encodeCommand({ kind: 'ack', ...ref, entries }),
         applied: () => undefined,
-        // The next scan finds these leases again.
+        // A failure needs no retry, because the next scan finds these leases again.
         failed: () => undefined,
       }),
     );

@@ -5,10 +5,10 @@ import type { ClientRegistry } from './clients.ts';
 export const recheckMs = 1000;
 
 /**
- * Returns the offsets of the messages in a FIFO queue that may be redelivered, in ascending order. A message group is skipped
- * entirely while any of its leases is unexpired, because a consumer may still be processing that message. A message that has used
- * all its attempts is not returned but is passed to the `exhausted` callback. That message blocks the rest of its message group
- * until it is dead-lettered.
+ * Returns the offsets of the messages in a FIFO queue that may be redelivered, in ascending order. A message group is skipped if
+ * any of its messages has an unexpired lease, because a consumer may still be processing the leased message. A message that has
+ * used all its attempts is passed to the `exhausted` callback instead of being returned. Such a message blocks the rest of its
+ * message group until it is dead-lettered.
  */
 export function expiredInOrder(
   progress: QueueProgress,
@@ -51,8 +51,8 @@ function earliest(times: Iterable<number>): number {
 }
 
 /**
- * Returns those offsets in `wanted` whose messages can be delivered together without overtaking an earlier, unacknowledged
- * message of the same message group.
+ * Filters `wanted` to preserve FIFO order. An offset is dropped if its message group has an earlier unacknowledged message that
+ * is not in `wanted`.
  */
 export function withoutOvertaking({ leases }: QueueProgress, wanted: readonly number[]): number[] {
   const among = new Set(wanted);
@@ -68,27 +68,30 @@ export function withoutOvertaking({ leases }: QueueProgress, wanted: readonly nu
 /** Decides which new messages of a FIFO queue may be delivered. The caller must pass the messages in offset order. */
 export class MessageOrder {
   /**
-   * The hashes of the blocked message groups. A message group is blocked if it has an unacknowledged message outside this
-   * delivery.
+   * The hashes of the message groups whose new messages must wait. Each of these message groups has an unacknowledged message
+   * that the current receive response does not include.
    */
   readonly #blocked = new Set<number>();
   #room: number;
 
-  /** @param room how many more messages may be made to wait behind an earlier message of their message group */
+  /** @param room how many more messages the queue may hold back behind earlier messages of their message groups */
   constructor(room: number) {
     this.#room = room;
   }
 
-  /** Blocks every message group that has an unacknowledged message outside the current delivery. */
+  /**
+   * Blocks each message group that has an unacknowledged message whose offset is not in `delivered`, the current receive's
+   * offsets.
+   */
   keep({ leases }: QueueProgress, delivered: ReadonlySet<number>): void {
     for (const [offset, { messageGroup }] of leases)
       if (!delivered.has(offset)) this.#blocked.add(messageGroup);
   }
 
   /**
-   * Decides whether a new message is delivered now or waits for an earlier message of its message group, and appends the decision
-   * to `fresh` in the format of the `leaseFifo` command. Returns 'noRoom' if the message would have to wait but the limit on
-   * waiting messages is reached. The caller must then stop at this offset.
+   * Decides whether a new message is delivered now ('taken') or held back behind an earlier message of its message group
+   * ('waits'). Appends the decision to `fresh`, in the format of the `leaseFifo` command. Returns 'noRoom' if the message must
+   * wait but the queue cannot hold back any more messages. The caller must then stop at this offset.
    */
   place(messageGroup: number, offset: number, fresh: number[]): 'taken' | 'waits' | 'noRoom' {
     if (!this.#blocked.has(messageGroup)) {

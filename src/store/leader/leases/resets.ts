@@ -29,16 +29,16 @@ interface Reset {
   readonly reply: Reply<readonly ResetQueue[]>;
 }
 
-/** How long a reset waits for the receive requests in progress to finish. */
+/** How long a consumer group reset waits for in-progress receive requests to finish before the reset is refused. */
 const timeoutMs = 5000;
 const gone = refused('CHANGE_REFUSED', 'the topic or the consumer group is being deleted');
 const reserved = refused('CHANGE_PENDING', 'another reset of the consumer group is in progress');
 
 /**
- * Resets a consumer group to given offsets. The log records a reset as two commands, which older releases can also apply. The
- * first command acknowledges all of the consumer group's leases. The second is a lease command that leases nothing but moves the
- * next offset to the target. The leases must not change before these commands are applied, so a reset first blocks receives and
- * lease changes, and waits for the log entries in flight.
+ * Resets a consumer group to given offsets. For each queue, the log records two ordinary commands, so older releases can apply a
+ * reset too. The first command acknowledges all of the consumer group's leases. The second is a lease command that leases nothing
+ * but moves the consumer group's next offset to the target. The leases must not change before these commands are applied. A reset
+ * therefore first blocks receives and lease changes, and then waits for the log entries in flight.
  */
 export class ResetProcessor {
   readonly #context: SessionContext;
@@ -159,9 +159,9 @@ export class ResetProcessor {
   }
 
   /**
-   * If the consumer group is new and is configured to start at the end of the topic, commits its start offsets for the queues
-   * that the reset does not name. After the reset, the consumer group no longer counts as new, so it would otherwise consume those
-   * queues from their first message.
+   * Sets the start offsets of the queues that a reset does not name, if the consumer group is new and is configured to start at
+   * the latest message. After the reset, the consumer group no longer counts as new. Without start offsets, it would consume
+   * those queues from their first message.
    */
   #beginOthers(draft: DraftBuilder, { topic, group, targets }: Reset): void {
     if (topic.groups.has(group) || !beginsAtTheEnd(this.#context, { topic, group })) return;
@@ -193,8 +193,8 @@ function faultOf(topic: TopicState, positions: GroupReset['positions']): string 
 }
 
 /**
- * Returns the offset from which the reset moves the consumer group: its current next offset, or the target offset if it has no
- * progress on the queue.
+ * Returns the consumer group's next offset before the reset. If the consumer group has no progress on the queue, returns the
+ * reset's target offset.
  */
 function from({ progress, queueOffset }: Target): { readonly fromNext: number } {
   return { fromNext: progress?.next ?? queueOffset };

@@ -7,15 +7,15 @@ interface SeenProgress {
   readonly topic: TopicState;
   readonly group: string;
   readonly queueId: number;
-  /** Undefined if the consumer group has no progress on the queue yet, in which case it starts at the offset `fromNext`. */
+  /** The observed progress. Undefined if the consumer group has not consumed the queue yet and will start at the offset `fromNext`. */
   readonly progress: QueueProgress | undefined;
   readonly fromNext: number;
 }
 
 /**
- * Whether a command that is based on the observed progress may still be added to the log. Returns false once the topic or the
- * consumer group has been deleted or is being deleted. A lease command would then recreate the consumer group's progress at a
- * stale offset, which could skip unacknowledged messages or refer to the deleted topic.
+ * Whether a command that the leader prepared from `seen` may still be added to the log. Returns false if the topic or the
+ * consumer group has since been deleted or is being deleted. After a deletion, a lease command would recreate the consumer
+ * group's progress at a stale offset. The recreated progress could skip unacknowledged messages or refer to the deleted topic.
  */
 export function isAsSeen({ deleting }: SessionContext, seen: SeenProgress): boolean {
   const { topic, group, queueId, progress, fromNext } = seen;

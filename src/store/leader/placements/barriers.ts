@@ -19,15 +19,15 @@ export interface MovedQueues {
   readonly brokerGroup: string;
   readonly topic: string;
   /**
-   * The version of the placement that moved the queues. The former owner keeps accepting messages until it has stored this
-   * version, so it cannot report final end offsets before then.
+   * The version of the placement that moved the queues. The former owner cannot report final end offsets until it has stored this
+   * placement, because it still accepts messages for the queues until then.
    */
   readonly version: number;
   /** The ids that the moved queues have in the broker group that owned them before. */
   readonly queueIds: readonly number[];
 }
 
-/** The broker groups of a topic that still exist, and the topic's number of queues. */
+/** A topic's number of queues, and those of its broker groups that are still in the cluster. */
 export interface Survivors {
   readonly queues: number;
   readonly parts: readonly { readonly name: string; readonly part: number }[];
@@ -35,14 +35,14 @@ export interface Survivors {
 
 /**
  * Keeps FIFO topics in order when their queues move to another broker group. The new owner requests the queues' end offsets from
- * the former owner, and accepts messages only after the response. An ordering barrier then holds the new messages back from each
- * consumer group until it has consumed the former owner's queues up to those offsets. The new owner polls the former owner to
- * find out when that has happened (`src/broker/barrier-poller.ts`).
+ * the former owner, and accepts messages only after the response. The new owner then sets an ordering barrier: a consumer group
+ * receives no new messages until it has consumed the former owner's queues up to the end offsets. The new owner polls the former
+ * owner for each consumer group's progress (`src/broker/barrier-poller.ts`).
  */
 export class BarrierProcessor {
   /**
-   * Called while a topic has queues that are moving to this broker group and do not accept messages yet. It may be called
-   * repeatedly.
+   * Called when FIFO queues are moving to this broker group and cannot accept messages until the former owner reports their end
+   * offsets. It may be called repeatedly for one move.
    */
   onArriving: (topic: string) => void = () => undefined;
   readonly #context: SessionContext;
@@ -54,7 +54,7 @@ export class BarrierProcessor {
   }
 
   /**
-   * Sets the callback for when a consumer group waits at an ordering barrier and the former owner must be polled (see
+   * Sets the callback that starts polling a moved queue's former owner when a consumer group waits at an ordering barrier (see
    * `PassedBarriers`).
    */
   set onWanted(listener: (topic: string, group: string) => void) {
@@ -100,9 +100,9 @@ export class BarrierProcessor {
   }
 
   /**
-   * If the former owner of moved queues is permanently gone, returns the topic's remaining broker groups, which must be queried
-   * instead. Otherwise returns undefined. Any of those broker groups may hold earlier messages, and the record of which ones do
-   * was lost with the former owner.
+   * Returns the broker groups to query for end offsets if the former owner of the moved queues is permanently gone. Returns
+   * undefined if the former owner still exists. Only the former owner recorded which broker groups hold the queues' earlier
+   * messages, so all of the topic's remaining broker groups must be queried.
    */
   survivors({ brokerGroup, topic }: MovedQueues): Survivors | undefined {
     const { brokerGroups, topics } = this.#context.state;
@@ -113,8 +113,8 @@ export class BarrierProcessor {
   }
 
   /**
-   * Replies with the offsets at which each moved queue ends, both in this broker group and in every broker group that owned the
-   * queue earlier. The queue's new owner sends this request. The results are in request order.
+   * Serves a new owner's request for the end offsets of moved queues. For each queue, in request order, the reply lists the end
+   * offset in this broker group and the end offsets in the queue's earlier owners.
    */
   ends(
     { topic: name, version, queueIds }: MovedQueues,
@@ -140,8 +140,8 @@ export class BarrierProcessor {
   }
 
   /**
-   * Opens queues that have moved to this broker group for writes, and records the end offsets that their former owner has
-   * reported.
+   * Completes a move of FIFO queues to this broker group. Records the end offsets that the former owner has reported, and lets
+   * the queues accept messages.
    */
   take(
     { topic: name, version, queueIds }: MovedQueues,
@@ -168,7 +168,8 @@ export class BarrierProcessor {
       const isBehind = growthAhead(topic, group) !== undefined;
       return done(
         ends.map((end) => {
-          // If the end offset is beyond the local queue's end, the offset came from a lost broker group that had the same name.
+          // An end offset beyond the local queue's end refers to a lost broker group that had the same name, so its messages are
+          // gone.
           if (this.#isGone(topic, end) || end.end > topic.maxOffset(end.queueId)) return 'gone';
           const committed = topic.progress(group, end.queueId)?.committed ?? topic.baseOffset(end.queueId);
           return !isBehind && committed >= end.end ? 'passed' : 'waits';
@@ -178,8 +179,8 @@ export class BarrierProcessor {
   }
 
   /**
-   * Removes the ordering barriers that wait for broker groups that have left the cluster. A new broker group may reuse such a
-   * name, and its offsets would start from the beginning.
+   * Removes the ordering barriers that depend on broker groups that have left the cluster. Such a barrier must not remain,
+   * because a new broker group with the same name would number its offsets from the beginning.
    */
   openGone(): void {
     const { topics, brokerGroups } = this.#context.state;
@@ -193,8 +194,8 @@ export class BarrierProcessor {
   }
 
   /**
-   * Returns the queries to send to the former owners of a topic's queues, to ask whether a consumer group has consumed their
-   * messages.
+   * Returns the queries to send to the former owners of a topic's moved queues. Each query asks whether the consumer group has
+   * consumed the messages that remain at one former owner.
    */
   queries(topic: string, group: string): readonly BarrierQuery[] {
     return this.#context.barriers.queries(topic, group);
@@ -210,7 +211,7 @@ export class BarrierProcessor {
     if (closed || topic === undefined) return;
     barriers.recordResponses(query, responses);
     const ends = query.ends.filter((_end, at) => responses[at] === 'gone');
-    // A failed command needs no retry, because the next response reports the same end offsets.
+    // Remove the barriers whose earlier messages are gone. If the command fails, the next response triggers it again.
     if (ends.length > 0)
       logTopicCommand(this.#context, { kind: 'openGates', name: query.topic, ends }, () => undefined);
     this.#receives.wake(topic);

@@ -12,7 +12,10 @@ export interface Situation {
   isAway(group: string): boolean;
   /** The broker groups that can accept slices now, because both `isClosed` and `isAway` are false for them. */
   readonly ready: readonly string[];
-  /** The broker groups that have been in `ready` for so long that they can be added to topics that should use all broker groups. */
+  /**
+   * The broker groups in `ready` that have had a leader for at least `steadyMs`. Only these are added to existing topics whose
+   * goal is `all`.
+   */
   readonly steady: readonly string[];
 }
 
@@ -26,9 +29,11 @@ export function isEverywhere(topic: string): boolean {
 
 /**
  * Computes the next placement for a topic whose home is the local broker group. Returns undefined if nothing should change. The
- * function moves as few slices as possible. Slices move away from closed broker groups and back to reopened ones. If the topic
- * should use all broker groups, slices also move to new ones. If the home is closed, another broker group becomes the home.
- * Nothing changes while an affected broker group is unavailable (`isAway`), because it would miss the new placement.
+ * function moves as few slices as possible:
+ * - Slices move away from closed (drained or gone) broker groups, and back to reopened ones.
+ * - If the topic's goal is `all`, slices also move to new broker groups.
+ * - If the home is closed, another broker group becomes the home.
+ * - Nothing changes while a current or future owner is unavailable (`isAway`), because that owner would miss the new placement.
  */
 export function nextPlacement(
   config: TopicConfig,
@@ -64,15 +69,18 @@ function areSame(some: readonly string[], others: readonly string[]): boolean {
   return some.length === others.length && some.every((group) => others.includes(group));
 }
 
-/** Whether a new placement can be delivered: `wanted` is not empty, and every current and future owner of slices is available. */
+/**
+ * Whether all current owners (`owners`) and future owners (`wanted`) of a topic's slices are available to store a new placement.
+ * Returns false if `wanted` is empty.
+ */
 function canLearn(owners: readonly string[], wanted: readonly string[], situation: Situation): boolean {
   return wanted.length > 0 && ![...owners, ...wanted].some((group) => situation.isAway(group));
 }
 
 /**
  * Whether the broker group `group` may change the topic's placement now. Normally only the topic's home may do so, and only after
- * the previous move's cooldown. If the home is permanently gone, the surviving broker group that `inOrderFor` ranks first takes
- * its place.
+ * the previous move's cooldown. If the home is permanently gone, the surviving broker groups choose a successor by rendezvous
+ * hashing (`inOrderFor`).
  */
 function mayDecide(topic: string, placement: Placement, group: string, situation: Situation): boolean {
   const home = homeOf(placement);

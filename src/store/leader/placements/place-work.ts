@@ -19,8 +19,8 @@ export class PlaceWork implements Work {
   readonly #sends: SendProcessor;
   readonly #config: TopicConfig;
   /**
-   * The version of the placement that the new placement was derived from. The change is refused if that version is no longer
-   * current. If undefined, the new placement may replace any older placement.
+   * The placement version on which this change is based. The change is refused if that version is no longer current. If this
+   * field is undefined, the new placement may replace any older placement.
    */
   readonly #replaces: number | undefined;
   readonly #reply: Reply<TopicConfig>;
@@ -51,11 +51,12 @@ export class PlaceWork implements Work {
       this.#reply(refused('CHANGE_PENDING', `another change to topic ${name} is in progress; retry later`));
       return false;
     }
-    // This placement or a newer one may be in flight, so reply only after the entries in flight are applied.
+    // This placement or a newer one is already applied or in flight. Write nothing, and reply once the entries in flight are
+    // applied.
     if (placement.version <= tail.placement) return true;
     this.#before = { placement: tail.placement, queues: tail.queues };
     tail.placement = placement.version;
-    // Each queue of a FIFO topic is a slice.
+    // In a FIFO topic each queue is a slice, so a placement with more slices also adds queues.
     if (type === 'FIFO') tail.queues = Math.max(tail.queues, this.#config.queues);
     const part = placement.groups.indexOf(this.#sends.context.groupName);
     addRecord(draft, encodeCommand({ kind: 'placeTopic', config: this.#config, part }));

@@ -67,7 +67,10 @@ export interface TopicGrowth {
 /** A topic's configuration with its new placement, which the topic's home sends to the topic's other broker groups. */
 export interface PlacedTopic {
   readonly config: TopicConfig;
-  /** The topic's consumer groups. A broker group that is new to the topic makes these consumer groups start at its first message. */
+  /**
+   * The topic's consumer groups. In a broker group that is new to the topic, they start at the first message, so that they miss
+   * nothing.
+   */
   readonly consumers: readonly string[];
 }
 
@@ -123,7 +126,7 @@ export class PlacementProcessor {
     const { state, reads, clock } = this.#context;
     const config = state.topics.get(name)?.config;
     if (this.#context.closed) return reply(notLeader);
-    // If the topic is missing or not shared, the caller refers to a deleted topic that had the same name.
+    // Callers send this request only for a FIFO topic that spans broker groups. If there is none, that topic has been deleted.
     if (config?.placement === undefined || !isSharedInOrder(config))
       return reads.read(reply, () => noTopic(name));
     if (config.queues === queues) return reads.read(reply, () => done(config));
@@ -143,10 +146,7 @@ export class PlacementProcessor {
     return this.#problem(config) ?? (format() < needed ? noFormat(groupName, needed) : undefined);
   }
 
-  /**
-   * Yields the topics whose placement this broker group should change now, by moving slices or the home role to other broker
-   * groups.
-   */
+  /** Yields the topics for which this broker group should now commit a new placement, because their slices or their home must move. */
   *due(situation: Situation): Iterable<TopicConfig> {
     const { state, groupName, clock, format } = this.#context;
     if (format() < dataFormats.moves) return;
@@ -186,8 +186,8 @@ export class PlacementProcessor {
   }
 
   /**
-   * Whether this broker group still needs to store the given placement: the placement includes this broker group, belongs to an
-   * unfinished move, and is newer than the local one.
+   * Whether this broker group still needs to store the given placement. Returns true if the placement includes this broker group,
+   * is newer than the local placement, and is still in its cooldown.
    */
   lacks(name: string, { groups, version, formerOwners }: Placement): boolean {
     const { groupName, state } = this.#context;
@@ -234,20 +234,26 @@ export class PlacementProcessor {
     return (this.#context.state.topics.get(name)?.barriers.arriving.size ?? 0) === 0;
   }
 
-  /** Whether this broker group has deleted the topic. If so, a placement from a home that still has the topic must not recreate it. */
+  /**
+   * Whether this broker group has deleted the topic. The home may not have deleted the topic yet, and a placement that the home
+   * sends must not recreate the topic here.
+   */
   #isDeletedHere({ name, placement }: TopicConfig): boolean {
     const { topics } = this.#context.state;
     if (topics.get(name) !== undefined) return this.#sends.topic(name) === undefined;
     const deletedConfig = topics.deletedConfig(name);
-    // After a move, every owner has the topic, so an owner without the topic must have deleted it. A non-owner that never had the
-    // topic may be a new broker group that reuses the name of a lost one.
+    // Once a move has finished, every slice owner has created the topic, so an owner without the topic must have deleted it. A
+    // broker group that owns no slices may never have had the topic, because it may be new and reuse a lost broker group's name.
     if (placement?.formerOwners.length === 0)
       return deletedConfig !== undefined || ownersOf(placement).includes(this.#context.groupName);
-    // If the versions differ, the placement belongs to another topic with the same name.
+    // During a move, a version that differs from the deleted topic's version indicates another topic with the same name.
     return deletedConfig !== undefined && versionOf(deletedConfig) === placement?.version;
   }
 
-  /** Commits start offsets at the topic's first message for each given consumer group that has no progress on the topic yet. */
+  /**
+   * Makes the given consumer groups start at the topic's first message, and commits their start offsets. Skips the consumer
+   * groups that already have progress on the topic.
+   */
   #begin(name: string, consumers: readonly string[], reply: Reply<null>): void {
     const topic = this.#sends.topic(name);
     const beginners = topic === undefined ? [] : consumers.filter((group) => !topic.groups.has(group));
@@ -265,7 +271,7 @@ export class PlacementProcessor {
     }
   }
 
-  /** Yields the topics that are in the cooldown after a slice move, each as the update to send to its other broker groups. */
+  /** Yields a `PlacedTopic` update for each topic that is in the cooldown after a slice move. */
   *moving(): Iterable<PlacedTopic> {
     for (const config of this.#context.state.topics.live.values())
       if ((config.placement?.formerOwners.length ?? 0) > 0) yield this.#asPlaced(config);
@@ -320,7 +326,7 @@ export class PlacementProcessor {
 
   /**
    * Ends the cooldown after a slice move by removing the former owners from the topic's placement. The caller must ensure that
-   * the topic's other broker groups have already stored this change.
+   * the topic's other broker groups have already stored the placement without the former owners.
    */
   settle({ config }: PlacedTopic, reply: Reply<TopicConfig>): void {
     if (this.#context.closed || config.placement === undefined) return reply(notLeader);
@@ -334,9 +340,10 @@ export class PlacementProcessor {
 }
 
 /**
- * Whether a broker group has missed `placement`, judging by the topic configuration that it reports (`shown`). If it reports no
- * such topic, the result depends on whether it owns slices. An owner is just creating or deleting the topic, so it has missed
- * nothing. A non-owner must be a new broker group that reuses the name of a lost one, so it has missed the placement.
+ * Whether a broker group has missed `placement`. `shown` is the topic configuration that the broker group reports, or undefined
+ * if it does not report the topic. A slice owner without the topic is still creating or deleting the topic, so it has missed
+ * nothing. Any other broker group without the topic has missed the placement, because it must be new and reuse a lost broker
+ * group's name.
  */
 function hasMissed(brokerGroup: string, shown: TopicConfig | undefined, placement: Placement): boolean {
   if (shown === undefined) return !ownersOf(placement).includes(brokerGroup);
@@ -354,13 +361,14 @@ function changed(
   const next = { ...spread(now, wanted, Math.max(nowMs, now.version + 1), slices), goal };
   if (!movesNothing(next)) return next;
   if (goal.toSorted().join() === now.goal.toSorted().join()) return undefined;
-  // Only the goal changes, so a move in progress keeps its former owners.
+  // No slice moves and only `goal` changes. Keep the former owners, so that the cooldown of an earlier move continues.
   return now.formerOwners.length > 0 ? { ...next, formerOwners: now.formerOwners } : next;
 }
 
 /**
  * Returns a refusal if the topic is still in the cooldown after its previous slice move. A change that moves no slices is allowed
- * during the cooldown. FIFO topics are an exception, because any change would restart the handover of their moved queues.
+ * during the cooldown, unless the topic is FIFO. In a FIFO topic, any new placement would restart the handover of the moved
+ * queues.
  */
 function unfinished(config: TopicConfig, next: Placement, nowMs: number): Outcome<never> | undefined {
   const isSame = config.type !== 'FIFO' && config.placement?.owners.join() === next.owners.join();

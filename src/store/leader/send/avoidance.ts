@@ -7,9 +7,9 @@ export function avoidMsAfter(table: AvoidTable, latencyMs: number): number {
 }
 
 /**
- * Detects when this broker group commits so slowly that sends should be redirected to the other broker groups of their topic. The
- * detector measures the latency of one send at a time, from acceptance to commit. While the measured send is uncommitted, its age
- * counts as the latency.
+ * Detects when this broker group commits so slowly that sends should be redirected to other broker groups that host their topic.
+ * The class samples one send at a time, and measures the time from its acceptance to its commit. Until the sampled send commits,
+ * the time that it has waited so far counts as the latency.
  */
 export class Avoidance {
   /**

@@ -9,10 +9,11 @@ import { findInIncarnation } from '../../topic-incarnations.ts';
 import type { TopicState } from '../../topics.ts';
 import type { SessionContext } from '../context.ts';
 
-// Deduplication. A message is identified by the hash of its topic and id. It is a duplicate if that hash belongs to a pending
-// message, is in the replicated dedup window, or is part of a batch that is still in flight.
+// Deduplication. A message is identified by the hash of its topic and id. The leader detects a duplicate by looking up that hash
+// in three places: the tables of delayed and uncommitted messages, the replicated dedup window of recently stored ids, and the
+// log entries in flight.
 
-/** The topic types whose messages may be stored before they enter a queue. */
+/** The topic types whose messages can be pending: stored in the log, but not in a queue until they are due or committed. */
 export type PendingType = 'DELAY' | 'TRANSACTION';
 
 export interface DedupState {

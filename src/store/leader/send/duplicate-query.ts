@@ -6,7 +6,10 @@ import { isKnown } from './dedup.ts';
 import type { SendProcessor } from './sends.ts';
 
 const nothing: SendResult = { queueIds: [], queueOffsets: [] };
-/** The refusal to use while an earlier attempt at the same send may still be stored. Gateways retry NO_LEADER until their deadline. */
+/**
+ * The refusal for a duplicate check while an earlier attempt at the same send is in flight and may yet commit. The code is
+ * NO_LEADER because gateways retry that code until their deadline.
+ */
 const undecided = refused(
   'NO_LEADER',
   'an earlier attempt to send this message is not committed yet and may still succeed; retry with the same message id',
@@ -25,7 +28,8 @@ export function queryDuplicate(sends: SendProcessor, request: SendRequest, reply
   reads.read<boolean>(
     (outcome) => {
       if (outcome.kind !== 'done') reply(outcome);
-      // Placement -1 is always stale, so if the id has just left the dedup window, the send is refused instead of stored twice.
+      // Resend the duplicate to get the original response. Placement version -1 is always stale, so if the id has just left the
+      // dedup window, the send is refused instead of stored twice.
       else if (outcome.value) sends.send({ ...request, placement: -1 }, reply);
       else if (sends.redirected.has(request)) reply(sendElsewhere);
       else reply(sends.pending.mayHave(request) ? undecided : done(nothing));

@@ -4,8 +4,8 @@ import type { Reply, SendRequest, SendResult } from '../../api.ts';
 type Records = Pick<SendRequest, 'records'>;
 
 /**
- * Tracks the sends that the leader has accepted but not yet replied to. A send is identified by the id of its first message. The
- * dedup window cannot serve this purpose, because it lacks the sends that are still waiting for their quota or for a log entry.
+ * Tracks the sends that the leader has accepted but not yet replied to. A send is identified by the id of its first message.
+ * Unlike the dedup window, this class also covers the sends that are still waiting for their quota or for a log entry.
  */
 export class PendingSends {
   readonly #counts = new Map<number, number>();
@@ -32,8 +32,8 @@ export class PendingSends {
 }
 
 /**
- * Returns the first 3 bytes of the first message's id hash, as a small integer that a Map stores without allocating. Returns 0 if
- * the buffer is too short, which is possible because the request is validated later.
+ * Returns the map key for a send: the first 3 bytes of its first message's id hash. A Map stores such a small integer without
+ * allocating. The request has not been validated yet, so the buffer may be too short, in which case the key is 0.
  */
 function keyOf({ records }: Records): number {
   return records.length < messageRecord.fixedBytes ? 0 : records.readUIntLE(messageRecord.idHash, 3);

@@ -2,7 +2,7 @@ import { messageRecord } from '../../../model/message/message-record.ts';
 import type { SendRequest } from '../../api.ts';
 import { DedupWindow } from '../../dedup-window.ts';
 
-/** The leader remembers that it redirected a send to another broker group for at least this long, and for at most twice as long. */
+/** The minimum time for which the leader remembers a send that it redirected to another broker group. The maximum is twice as long. */
 export const rememberedMs = 60_000;
 /**
  * The maximum number of redirected sends that the leader remembers per minute. At this limit, it stops redirecting until the next
@@ -44,7 +44,7 @@ export class RedirectedSends {
 
   /**
    * Whether the leader recently redirected this send to another broker group.
-   * @param since an earlier value of `count`; sends that were redirected before `count` had this value are ignored
+   * @param since a value that `count` had earlier; only the redirects made since then are considered
    */
   has({ records }: Pick<SendRequest, 'records'>, since = 0): boolean {
     for (const ids of this.#minutes) {
@@ -54,7 +54,7 @@ export class RedirectedSends {
     return false;
   }
 
-  /** Once a minute, forgets the sends that were redirected before the minute that has just ended. Called about every 50 ms. */
+  /** Discards the older of the two one-minute windows of redirected sends when the current minute ends. Called about every 50 ms. */
   tick(): void {
     if (this.#minutes.length > 0 && this.#clock() >= this.#minuteEndsMs) this.#rotate();
   }

@@ -45,7 +45,8 @@ export class RedirectProcessor {
     const { isRedirectable = false, placement = 0 } = request;
     if (!isRedirectable || context.closed || topic === undefined || topic.config.type === 'FIFO')
       return false;
-    // A send with a stale placement must get SLICE_MOVED instead, and a duplicate must get the original's response.
+    // Do not redirect a send with a stale placement, which must get SLICE_MOVED, or a duplicate, which must get the original
+    // response.
     if (placement < this.#sends.tail(topic).placement || isKnown(this.#sends, request)) return false;
     if (!this.#sends.redirected.add(request)) return false;
     context.traffic.elsewhere[reason] += 1;

@@ -24,7 +24,8 @@ export function checkMessages(request: SendRequest, topic: TopicState): Outcome<
   if (permission === 'NONE' || permission === 'READ') {
     return refused('TOPIC_FORBIDDEN', `topic ${name} is not writable`);
   }
-  // A dead letter names the topic to redrive it to. A client could forge a dead letter to write to a forbidden topic.
+  // Clients may not write to dead-letter topics. A dead letter names the topic that a redrive writes to, so a forged dead letter
+  // would let a client write to a forbidden topic.
   if (name.includes('%DLQ%') && groupOfDeadLetters(name) !== undefined)
     return refused(
       'TOPIC_FORBIDDEN',

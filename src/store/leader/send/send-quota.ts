@@ -57,7 +57,7 @@ export class SendQuota {
     this.#bytes = maxSendBytes === undefined ? undefined : new Bucket(maxSendBytes * share, nowMs);
   }
 
-  /** Returns the quota that is currently exhausted, if any. */
+  /** Returns the name of the exhausted quota, or undefined if neither quota is exhausted. */
   usedUp(nowMs: number): 'send-rate' | 'send-bytes' | undefined {
     if (this.#messages?.isEmpty(nowMs) === true) return 'send-rate';
     return this.#bytes?.isEmpty(nowMs) === true ? 'send-bytes' : undefined;

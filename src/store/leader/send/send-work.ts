@@ -26,13 +26,14 @@ export interface SendHost extends DedupState {
   /** Returns a refusal if the leader currently accepts no messages. */
   refusal(): Outcome<never> | undefined;
   /**
-   * Returns a refusal if the leader cannot store a copy, such as a dead letter, of the message at this CommitLog position now. A
-   * copy is accepted even on a full disk if it lets retention delete the original.
+   * Returns a refusal if the leader cannot store a copy of a message, such as a dead letter, now. A copy is accepted even on a
+   * full disk if it lets retention delete the original.
+   * @param position the CommitLog position of the original message
    */
   copyRefusal(position?: number): Outcome<never> | undefined;
   /**
-   * Returns a refusal if a copied message, such as a dead letter, is too large to share a log entry with the commands that follow
-   * it.
+   * Returns a refusal if a copy of a message, such as a dead letter, is too large. The copy must leave room in its log entry for
+   * the accompanying commands, such as the ack of the original.
    */
   copyTooLarge(request: SendRequest): Outcome<never> | undefined;
   /** Returns the topic, or undefined if it does not exist or is being deleted. */
@@ -62,7 +63,10 @@ export class SendWork implements Work {
    * remain delayed or uncommitted.
    */
   readonly #kind: 'copy' | 'carried' | undefined;
-  /** How many sends the leader had redirected when this send arrived. It lets the leader detect a retry that was redirected later. */
+  /**
+   * The value of `RedirectedSends.count` when this send arrived. The leader uses the value to detect whether a retry of this send
+   * was redirected to another broker group afterwards.
+   */
   readonly #redirectedBefore: number;
   /** The CommitLog position of the original message, if this send stores a copy that lets retention delete the original. */
   #frees: number | undefined;
@@ -74,7 +78,7 @@ export class SendWork implements Work {
   #duplicatesInFlight = false;
   /** The refusal to reply with if a message reuses the id of a recalled message or of an ended transaction. */
   #endedId: Outcome<never> | undefined;
-  /** The number of the request's messages that are stored as delayed or uncommitted instead of entering a queue, and their type. */
+  /** How many of the request's messages are stored as delayed or uncommitted, and so do not enter a queue yet. */
   #pending = 0;
   #pendingType: PendingType = 'DELAY';
 
@@ -100,8 +104,8 @@ export class SendWork implements Work {
 
   /**
    * Creates a `SendWork` that stores a copy of one message, such as a dead letter. The copy enters a queue immediately, because
-   * any delay or transaction of the original is already over. The caller must run the result inside another `Work` whose `bytes`
-   * include the copy.
+   * any delay or transaction of the original is already over. The caller must wrap the returned object in another `Work`, and
+   * must count the copy's size in the wrapper's `bytes`.
    */
   static ofCopy(
     processor: SendHost,
@@ -148,8 +152,8 @@ export class SendWork implements Work {
   }
 
   /**
-   * Returns a refusal if a retry of this send was redirected to another broker group while this send waited for the log.
-   * Otherwise both broker groups would store the message.
+   * Returns a refusal if a retry of this send was redirected to another broker group while this send waited in the work queue.
+   * Without the refusal, both broker groups would store the message.
    */
   #redirectedMeanwhile(): Outcome<never> | undefined {
     const isRedirected = this.#processor.redirected.has(this.#request, this.#redirectedBefore);
@@ -164,9 +168,9 @@ export class SendWork implements Work {
   }
 
   /**
-   * Whether the send must be refused because its messages may now belong to another broker group, for example because the gateway
-   * routed it by an outdated placement. A send whose first message is a duplicate is not refused for that reason, because it is
-   * already stored here.
+   * Whether the send must be refused because its messages may now belong to another broker group. That happens if the gateway
+   * routed the send by an outdated placement, or if this broker group does not own the target FIFO queue. An outdated placement
+   * is ignored if the first message is a duplicate, because this broker group has already stored the send.
    */
   #isElsewhere(topic: TopicState, tail: Tail): boolean {
     // Any broker group may store a copied or migrated message, unless its topic is FIFO.

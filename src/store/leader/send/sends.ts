@@ -27,8 +27,8 @@ export class SendProcessor implements SendHost {
   readonly inFlight = new DedupWindow(maxIdsInFlight);
   readonly redirected: RedirectedSends;
   /**
-   * The sends in flight to topics that span several broker groups. Other topics need no tracking, because retries of their sends
-   * always reach this broker group.
+   * Tracks the in-flight sends for topics that span several broker groups. Sends to other topics need no tracking, because their
+   * retries always reach this broker group.
    */
   readonly pending = new PendingSends();
   ackEarly = false;

@@ -3,14 +3,17 @@ import { maySpend, type Share } from '../../share.ts';
 
 /** How long a send may wait for its quota. The limit is well below the 3 s timeout of the official RocketMQ clients. */
 const waitMaxMs = 1000;
-/** The maximum total size of the sends that wait for a quota, across all topics. Each send also counts a fixed overhead. */
+/** The maximum total size of the sends that wait for a quota, across all topics. Each send's size includes `overheadBytes`. */
 const bytesMax = 16 * 1024 * 1024;
 const overheadBytes = 256;
 
 interface SlowedSend {
   readonly request: SendRequest;
   readonly reply: Reply<SendResult>;
-  /** How many sends the leader had redirected when this send arrived. It lets the leader detect a retry that was redirected later. */
+  /**
+   * The value of `RedirectedSends.count` when this send arrived. The leader uses the value to detect whether a retry of this send
+   * was redirected to another broker group afterwards.
+   */
   readonly redirectedBefore: number;
 }
 

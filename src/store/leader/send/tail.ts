@@ -5,7 +5,10 @@ import type { Share } from '../../share.ts';
 import type { TopicState } from '../../topics.ts';
 import type { SendQuota } from './send-quota.ts';
 
-/** The leader's view of where a topic's next messages go. Unlike the applied state, it includes the log entries in flight. */
+/**
+ * The state that the leader needs to assign queues and offsets to a topic's next messages. Unlike the applied state, this state
+ * includes the effects of the log entries in flight.
+ */
 export interface Tail {
   readonly firstQueue: number;
   /** The next offset of each queue, in queue id order. */

@@ -1,6 +1,6 @@
 import type { ReceiveRequest } from '../../api.ts';
 
-/** The maximum number of messages in one receive response, unless the request sets `runBytes`. */
+/** The maximum number of messages in one receive response, unless the request enables large batches by setting `runBytes`. */
 export const maxBatch = 32;
 /** The maximum number of messages in one receive response if the request sets `runBytes`, which allows large batches. */
 const maxRunBatch = 8192;
@@ -47,8 +47,8 @@ export class Allowance {
   }
 
   /**
-   * Counts one message read against the scan limits. `at` and `bytes` are the CommitLog position and size of the message's
-   * record. A pack's bytes are counted only once for all its messages.
+   * Charges the read of one message to the receive's scan limits. `at` and `bytes` are the CommitLog position and size of the
+   * message's record. A pack's bytes are charged only once for all its messages.
    */
   read(at: number, bytes: number): void {
     this.#reads -= 1;

@@ -16,8 +16,8 @@ import type { ReceiveJobs } from './receive-jobs.ts';
 /** The space in a log entry that is reserved for the lease commands of one receive. */
 const leaseRoomBytes = 32 << 10;
 /**
- * The maximum number of queues from which one receive leases messages in the log entry that stores them. Each queue needs a lease
- * command, and this many commands fit in `leaseRoomBytes`.
+ * The maximum number of queues from which `ArrivalLeases` picks messages for one receive. Each queue needs its own lease command,
+ * and this many commands fit in `leaseRoomBytes`.
  */
 const queuesMax = 32;
 
@@ -28,7 +28,10 @@ interface Arrivals {
   readonly records: Buffer[];
 }
 
-/** The messages picked from one queue for a receive. `room` is how many more messages the queue's lease limit allows. */
+/**
+ * The messages picked from one queue for a receive. `room` is how many more messages may be picked before the queue reaches its
+ * lease limit.
+ */
 interface Share {
   readonly picked: Picked;
   room: number;
@@ -94,8 +97,8 @@ export class ArrivalLeases {
   }
 
   /**
-   * Finds the consumer groups that have an idle receive waiting on the topic, and returns their `PollQueue` objects. Returns none
-   * for FIFO and PRIORITY topics, whose messages are never leased in the log entry that stores them.
+   * Returns the `PollQueue` of each consumer group that has an idle receive waiting on the topic. Returns an empty list for FIFO
+   * and PRIORITY topics, because their messages are leased only after they have been committed.
    */
   #waitingFor(topic: TopicState): readonly PollQueue[] {
     const { type } = topic.config;
@@ -118,7 +121,7 @@ export class ArrivalLeases {
     const allowance = new Allowance(request);
     for (const record of records) {
       const inPack = isPack(record);
-      // Skip packs if the client does not accept them. It later receives their messages individually, from the queue.
+      // Skip packs if the client does not accept packs. A later pick from the queue delivers their messages individually.
       if (inPack && request.runBytes === undefined) continue;
       const count = inPack ? record.readUInt32LE(packRecord.count) : 1;
       if (count > allowance.messages || !allowance.fits(record.length)) break;

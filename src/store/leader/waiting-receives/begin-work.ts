@@ -15,7 +15,8 @@ export function beginsAtTheEnd(
   if (isKnownElsewhere || isEarly || state.groups.settings(group).consumeFrom !== 'latest') return false;
   // Never skip dead letters, because a skipped dead letter could not be redriven.
   if (groupOfDeadLetters(topic.config.name) !== undefined) return false;
-  // If the topic was just spread to this broker group, skip nothing: the consumer group may already have started in another one.
+  // Skip nothing if the topic was just spread to this broker group, because the consumer group may already be consuming the topic
+  // in another broker group.
   const { placement } = topic.config;
   return placement === undefined || !isNewPart(placement, placement.groups.indexOf(groupName));
 }
@@ -44,7 +45,7 @@ export class BeginWork implements Work {
   readonly #beginner: Beginner;
   readonly #end: (refusal: Outcome<never> | undefined) => void;
 
-  /** @param end called once, with the failure or with undefined on success */
+  /** @param end called once when the work finishes; its argument is the failure, or undefined on success */
   constructor(
     context: SessionContext,
     beginner: Beginner,
@@ -62,7 +63,7 @@ export class BeginWork implements Work {
     // The topic or consumer group is being deleted, so log nothing. The caller tries again once the deletion is applied.
     if (deleting.topics.has(topic.config.name) || deleting.groups.has(group)) return true;
     if (!beginsAtTheEnd(this.#context, this.#beginner)) {
-      // Progress on one queue is enough, because a queue without progress is consumed from its first message.
+      // A start offset on one queue is enough to register the consumer group. The other queues default to their first message.
       addBeginning(draft, this.#beginner, topic.firstQueue, topic.baseOffset(topic.firstQueue));
       return true;
     }

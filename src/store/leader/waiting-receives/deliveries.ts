@@ -17,8 +17,8 @@ interface Run {
 }
 
 /**
- * Builds the deliveries for a receive response, once its lease command has been applied. A picked message is left out if its
- * lease was not granted, which happens if an ack or a lease change was applied after the leader picked the message.
+ * Builds one queue's deliveries for a receive response, once the lease command has been applied. A picked message is left out if
+ * its lease was not granted. That happens if an ack or a lease change was applied after the leader picked the message.
  */
 export function deliveriesOf(
   { queueId, picks }: Picked,
@@ -51,14 +51,14 @@ function addSingle(runs: Run[], pick: Pick, leases: Leases, request: ReceiveRequ
   else runs.push({ offset, lease, records: [record] });
 }
 
-/** Whether one receipt handle can cover both leases, with only the queue offset differing. */
+/** Whether two leases have the same generation and attempt number, so that their messages can share one receipt handle. */
 function isSameLease(one: Lease, other: Lease): boolean {
   return one.generation === other.generation && one.attempt === other.attempt;
 }
 
 /**
- * Adds one element to `runs` for each range of consecutive messages in a pack whose leases were granted. Usually one range covers
- * the whole pack.
+ * Appends the successfully leased messages of a picked pack to `runs`, as one `Run` per range of consecutive messages. Usually
+ * one range covers the whole pack.
  */
 function addPack(runs: Run[], pick: Pick, leases: Leases, request: ReceiveRequest): void {
   const isOurs = (lease: Lease | undefined): lease is Lease =>

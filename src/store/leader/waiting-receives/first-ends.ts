@@ -16,15 +16,15 @@ export interface Beginner {
 }
 
 /**
- * For how long after an election a consumer group may start at the end offsets that were recorded at the election. Consumers find
- * a new leader well within this time.
+ * How long `FirstEnds` uses the end offsets that it recorded at the start of the leader's term. Consumers find a new leader well
+ * within this time.
  */
 const youngMs = 60_000;
 
 /**
- * Remembers where each queue ended at the start of this leader's term, for topics that span several broker groups. While this
- * broker group had no leader, a new consumer group may have started at the latest message in the other broker groups. Here, that
- * consumer group starts at the remembered offsets, so that it receives every message stored since the term began.
+ * Remembers each queue's end offset at the start of this leader's term, for topics that span several broker groups. A new
+ * consumer group may have started at the latest message in the other broker groups while this broker group had no leader. Such a
+ * consumer group starts at the remembered offsets in this broker group, so that it misses no message stored since the term began.
  */
 export class FirstEnds {
   readonly #sinceMs: number;

@@ -2,13 +2,13 @@ import type { Growth } from '../../growth.ts';
 import type { TopicState } from '../../topics.ts';
 
 /**
- * Returns the oldest point at which queues were added to a FIFO topic and before which the consumer group still has
- * unacknowledged messages. Returns undefined if there is no such point. Acks are permanent, so a point that the consumer group
- * has passed stays passed.
+ * Returns the oldest growth that a consumer group has not passed, or undefined if it has passed them all. A growth is an increase
+ * in a FIFO topic's number of queues. A consumer group passes a growth by acknowledging every message that was stored before the
+ * growth. Acks are permanent, so a passed growth stays passed.
  */
 export function growthAhead(topic: TopicState, group: string): Growth | undefined {
   let ahead: Growth | undefined;
-  // End offsets only increase, so a consumer group that has passed one growth has also passed all older growths.
+  // Search from the newest growth backwards. A consumer group that has passed one growth has also passed all older ones.
   for (let at = topic.growths.length - 1; at >= 0; at--) {
     const growth = topic.growths[at];
     if (growth === undefined || isPassed(topic, group, growth)) break;
@@ -23,8 +23,9 @@ function isPassed(topic: TopicState, group: string, { ends }: Growth): boolean {
 }
 
 /**
- * Returns the offset below which a queue's messages may be delivered to a consumer group. If queues were added to the topic at
- * the point `ahead`, later messages are held back until the consumer group has acknowledged all earlier ones.
+ * Returns the offset below which a queue's messages may be delivered to a consumer group. After queues are added to a FIFO topic,
+ * new messages are held back until the consumer group has acknowledged all earlier messages.
+ * @param ahead the result of `growthAhead` for the consumer group
  */
 export function openEnd(topic: TopicState, ahead: Growth | undefined, queueId: number): number {
   const end = topic.maxOffset(queueId);

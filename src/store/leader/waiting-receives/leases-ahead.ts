@@ -18,8 +18,8 @@ export interface QueueAhead {
 const nothing: QueueAhead = { leases: 0, next: undefined, messages: 0, hasAgain: false };
 
 /**
- * Tracks a consumer group's lease commands on a topic that are not applied yet, by queue. Each command starts at the offset where
- * the previous command ends, so a queue can deliver more than one batch per commit round trip.
+ * Tracks the lease commands that one consumer group has in flight for each queue of a topic. Each command starts at the offset
+ * where the previous command ends, so the leader can lease a queue's next batch without waiting for the previous batch to commit.
  */
 export class LeasesAhead {
   /** Maps each queue id to the queue's lease commands in flight, oldest first. */
@@ -59,8 +59,8 @@ export class LeasesAhead {
   }
 
   /**
-   * Removes a lease command that will not be appended to the Raft log. The queue's later commands are removed too, because their
-   * offsets depend on it.
+   * Removes a lease command that will not be appended to the Raft log. Also removes the queue's later commands, because each one
+   * starts at the offset where its predecessor ends.
    */
   dropped(picked: Picked): void {
     if (this.#remove(picked, Number.POSITIVE_INFINITY) > 1) mark('leaseDroppedWithAnother');

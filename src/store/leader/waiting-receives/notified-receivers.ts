@@ -8,12 +8,12 @@ export interface Peek {
 }
 
 /**
- * After the leader has notified a peeking consumer that messages are available, it expects the receive request within this time.
- * After that, it assumes that the consumer has found messages elsewhere or has disconnected.
+ * How long the leader expects a receive request from a consumer after telling it, in response to a peek, that messages are
+ * available. After this time, the leader assumes that the consumer has found messages elsewhere or has disconnected.
  */
 const receiveTimeoutMs = 100;
 
-/** Counts the consumers whose peek reported that messages are available, but whose receive request has not arrived yet. */
+/** Counts the consumers that the leader has notified of available messages, and whose receive requests have not arrived yet. */
 export class NotifiedReceivers {
   #count = 0;
   #untilMs = 0;

@@ -8,8 +8,8 @@ import type { TopicState } from '../../topics.ts';
 import { openEnd } from './growth-ahead.ts';
 
 /**
- * A request to the broker group that formerly owned some FIFO queues. It asks whether a consumer group has consumed all the
- * messages that those queues still hold there.
+ * A request to the former owner of moved FIFO queues. It asks whether a consumer group has consumed all the messages that the
+ * former owner stored in those queues.
  */
 export interface BarrierQuery {
   readonly brokerGroup: string;
@@ -19,27 +19,32 @@ export interface BarrierQuery {
 }
 
 /**
- * A former owner's reply about one moved queue: the consumer group still has messages to consume there ('waits'), or has
- * consumed them all ('passed'). 'gone' means that retention has removed the messages, so no consumer group has to wait for them.
+ * A former owner's response about a consumer group's progress on one moved FIFO queue:
+ * - 'waits': the consumer group has not consumed all the messages that the former owner holds.
+ * - 'passed': the consumer group has consumed them all.
+ * - 'gone': retention has removed the messages, so no consumer group has to wait for them.
  */
 export type BarrierResponse = 'waits' | 'passed' | 'gone';
 
 /** What the former owners of a topic's queues have reported about one consumer group's progress. */
 interface BarrierReports {
-  /** For each ordering barrier, when the former owner last reported that the consumer group had consumed all earlier messages. */
+  /**
+   * For each ordering barrier, the time of the former owner's latest report that the consumer group has consumed all earlier
+   * messages.
+   */
   readonly passedMs: Map<OrderingBarrier, number>;
   /** When the consumer group last requested messages that an ordering barrier may be holding back. */
   wantedMs: number;
 }
 
 /**
- * How often the leader rechecks that a consumer group has passed an ordering barrier, because a reset can move the consumer group
- * back. The barrier counts as passed until a response reports otherwise.
+ * How often the leader asks a former owner again about an ordering barrier that a consumer group has already passed. The recheck
+ * is needed because a reset can rewind the consumer group. The barrier counts as passed until a response reports otherwise.
  */
 const recheckMs = 10_000;
 /**
- * The leader stops polling former owners about a consumer group once it has not requested messages for this long. A waiting
- * receive counts as a new request on every tick.
+ * If a consumer group has not requested messages for this long, the leader stops polling former owners for the consumer group's
+ * progress. A waiting receive counts as a new request on every tick.
  */
 const stillWantedMs = 1000;
 
@@ -57,8 +62,8 @@ export class PassedBarriers {
   readonly #state: Pick<ReplicatedState, 'topics' | 'brokerGroups'>;
   readonly #clock: () => number;
   /**
-   * The former owners' reports for each consumer group and topic. The key is the consumer group's progress array, so that a
-   * recreated consumer group starts without reports.
+   * The former owners' reports for each consumer group and topic. The key is the array that holds the consumer group's progress
+   * on the topic. A recreated consumer group has a new array, so it inherits no reports.
    */
   readonly #reports = new WeakMap<readonly (QueueProgress | undefined)[], BarrierReports>();
 
@@ -69,7 +74,8 @@ export class PassedBarriers {
 
   /**
    * Returns the offset below which a queue's messages may be delivered to the consumer group without breaking FIFO order.
-   * @param growth the oldest addition of queues before which the consumer group still has unacknowledged messages
+   * @param growth the oldest increase in the topic's queue count that still holds messages back from the consumer group (see
+   * `growthAhead`)
    */
   openEnd(
     { topic, group }: { readonly topic: TopicState; readonly group: string },
@@ -104,7 +110,7 @@ export class PassedBarriers {
         const barrier = topic.barriers
           .of(queueId)
           .find((one) => passedMs?.has(one) !== true && !this.#isGone(topic, one));
-        // A consumer group that has already received messages from behind the barrier has passed it.
+        // Count only undelivered messages, because the consumer group may already have received messages from beyond the barrier.
         const from = Math.max(barrier?.from ?? Infinity, topic.progress(group, queueId)?.next ?? 0);
         held += Math.max(0, topic.maxOffset(queueId) - from);
       }
@@ -128,15 +134,18 @@ export class PassedBarriers {
     return reports;
   }
 
-  /** Whether the consumer group can be assumed to have passed the ordering barrier without asking the queue's former owner again. */
+  /**
+   * Whether the leader can treat the ordering barrier as passed without a new query. Returns true if the former owner has left
+   * the cluster, or has reported within `recheckMs` that the consumer group passed the barrier.
+   */
   #isKnownPassed(topic: TopicState, barrier: OrderingBarrier, { passedMs }: BarrierReports): boolean {
     if (this.#isGone(topic, barrier)) return true;
     return this.#clock() - (passedMs.get(barrier) ?? -Infinity) < recheckMs;
   }
 
   /**
-   * Returns the queries that ask the former owners of a topic's queues whether the consumer group has consumed their messages.
-   * There are none if the consumer group has passed every ordering barrier or has no receive waiting.
+   * Returns one query for each former owner that the leader must poll for the consumer group's progress on moved queues. The
+   * result is empty if the consumer group has passed every ordering barrier or has no receive waiting.
    */
   queries(name: string, group: string): readonly BarrierQuery[] {
     const topic = this.#state.topics.get(name);

@@ -6,7 +6,7 @@ export interface Pick {
   readonly offset: number;
   readonly count: number;
   readonly attempt: number;
-  /** The generation of the lease to replace, or 0 if the message has no lease. */
+  /** The generation number of the existing lease that the new lease will replace, or 0 if the message has no lease. */
   readonly replaced: number;
   readonly record: Buffer;
 }

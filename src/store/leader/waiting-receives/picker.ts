@@ -38,7 +38,10 @@ export class Picker {
     this.#reader = new QueueReader(context);
   }
 
-  /** Picks the messages of this queue for a retried receive: those that are already leased under the request's attempt id. */
+  /**
+   * Picks this queue's messages for a retried receive. These are the messages that were leased to the original request, which had
+   * the same attempt id.
+   */
   async pickRetry(poll: Poll, source: Source): Promise<Picked> {
     const picked = nothingOf(poll, source);
     const { progress } = picked;
@@ -77,8 +80,8 @@ export class Picker {
   }
 
   /**
-   * Whether the consumer group has an expired lease on the queue. The leases are scanned only if the earliest expiry may have
-   * passed.
+   * Whether the consumer group has an expired lease on the queue. Skips the scan until the queue's cached `nextExpiryMs` is
+   * reached.
    */
   hasExpiredLease(topic: TopicState, progress: QueueProgress): boolean {
     return findExpiredLeases(this.#context, { topic, progress, max: 1 }).length > 0;
@@ -101,7 +104,8 @@ export class Picker {
     picked: Picked,
   ): Promise<void> {
     const { topic, queueId, allowance, offsets, step } = wanted;
-    // Capture the leases before any await, because the command must replace exactly these leases or none.
+    // Capture the leases before any await. If a lease changes during the reads, the lease command must not replace the newer
+    // lease.
     const seen = offsets.map((offset) => leases.get(offset));
     for (let i = 0; i < offsets.length;) {
       const first = offsets[i] ?? 0;
@@ -137,7 +141,7 @@ export class Picker {
     const { topic, queueId, allowance } = at;
     const name = topic.config.name;
     const start = Math.max(picked.next, minOffset(topic, this.#context.queues, queueId));
-    // Messages below the floor are skipped permanently, even if no message follows them.
+    // Advance the consumer group past the messages below the floor, even if this receive finds no message to deliver.
     picked.next = start;
     const { group } = request;
     const open = this.#context.barriers.openEnd({ topic, group }, queueId, growthAhead(topic, group));
@@ -221,8 +225,8 @@ function nothingOf({ request }: Poll, { topic, queueId, ahead }: Source): Picked
 }
 
 /**
- * Picks a new message, or marks it as waiting if FIFO order requires that. Returns false if a limit leaves no room for the
- * message.
+ * Picks a message for its first delivery, or holds it back behind an earlier message of its FIFO message group. Returns false if
+ * a limit prevents both, in which case the scan must stop.
  */
 function takeFresh(picked: Picked, room: Room, offset: number, { record, count }: StoredRun): boolean {
   if (!room.allowance.fits(record.length)) return false;

@@ -17,7 +17,7 @@ const visitsMax = 32;
 interface Job {
   readonly queue: PollQueue;
   readonly poll: Poll;
-  /** The other queues that have messages to deliver. Another receive request may lock them first. */
+  /** The queues that have messages to deliver and that this job has not locked. Another receive request may lock them first. */
   readonly open: Set<number>;
   /** The queues that are locked for this receive request, so that no other request picks messages from them. */
   readonly held: Set<number>;
@@ -28,15 +28,18 @@ interface Job {
 interface JobParts {
   readonly table: PollTable;
   readonly picker: Picker;
-  /** Gives back a delivery whose receive was cancelled while the lease was in flight, so that other consumers get it immediately. */
+  /**
+   * Gives back messages that were leased for a receive that has since been cancelled, so that other consumers get them
+   * immediately.
+   */
   readonly giveBack: (request: ReceiveRequest, delivery: Delivery) => void;
   /** Serves any other waiting receive requests of the consumer group and topic that can be served now. */
   readonly pump: (queue: PollQueue) => void;
 }
 
 /**
- * Serves receive requests. Each job picks messages for one request from one queue after another, leases them all in one log
- * entry, and replies.
+ * Serves receive requests, with one job per request. A job picks messages from the topic's queues in turn, leases all the picked
+ * messages in one log entry, and replies.
  */
 export class ReceiveJobs {
   readonly #context: SessionContext;
@@ -65,13 +68,13 @@ export class ReceiveJobs {
   }
 
   /**
-   * Leases new messages to a waiting receive in the log entry that stores them. The caller must add the returned `LeaseWork` to
-   * that entry while it is being built.
+   * Creates the `LeaseWork` that leases newly sent messages to a waiting receive. The caller must add the result to the log entry
+   * that stores those messages, while the entry is being built.
    */
   leaseArrivals(queue: PollQueue, poll: Poll, found: readonly Picked[]): LeaseWork {
     const job: Job = { queue, poll, open: new Set(), held: new Set(), found: [] };
     poll.active = true;
-    // If the draft is refused, the receive simply keeps waiting. Only an unknown outcome makes the receive fail.
+    // If the log entry is refused, nothing was leased, so the receive keeps waiting. Only an unknown outcome fails the receive.
     const waitOn = (): void => {
       release(job);
       this.#continue(queue, poll, true);
@@ -93,7 +96,8 @@ export class ReceiveJobs {
     const work = this.#lease(job, found, {
       failed: (outcome) => this.#fail(job, outcome),
       stale: () => {
-        // Wait for the next tick, because picking again during a deletion would find the same messages.
+        // No lease command was written. Retry on the next tick, because during a deletion an immediate retry would fail the same
+        // way.
         release(job);
         this.#continue(queue, poll, true);
       },
@@ -165,8 +169,8 @@ export class ReceiveJobs {
   }
 
   /**
-   * Runs after an attempt to serve a receive request. Unless `idle` is set, serves the consumer group's other waiting requests.
-   * Then replies to this request with no messages if its deadline has passed.
+   * Runs after an attempt to serve a receive request. First serves the consumer group's other waiting requests, unless `idle`
+   * indicates that the attempt made no progress. Then, if this request's deadline has passed, replies with no messages.
    */
   #continue(queue: PollQueue, poll: Poll, idle: boolean): void {
     if (!idle) this.#parts.pump(queue);
@@ -199,8 +203,8 @@ function hold({ queue, open, held }: Job, queueId: number): void {
 }
 
 /**
- * Records a job's lease commands as in flight. Also unlocks each queue from which other receives can safely lease further
- * messages before those commands are applied.
+ * Records a job's lease commands as in flight. Also unlocks the job's queues where that is safe, so that other receives can lease
+ * the next messages without waiting for these commands to be applied.
  */
 function markInFlight(job: Job, found: readonly Picked[]): void {
   const { queue, held } = job;
@@ -226,8 +230,8 @@ function inOrder({ topic }: PollQueue): boolean {
 }
 
 /**
- * Finds a waiting receive that has the same attempt id as a cancelled receive. That retry can take over the cancelled receive's
- * messages.
+ * Finds a waiting retry of a cancelled receive, by its attempt id. The retry can take over the messages that were leased for the
+ * cancelled receive.
  */
 function waitingRetryOf({ polls }: PollQueue, { request }: Poll): Poll | undefined {
   if (request.attemptId === '') return undefined;

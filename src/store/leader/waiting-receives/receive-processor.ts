@@ -70,10 +70,7 @@ export class ReceiveProcessor {
     };
   }
 
-  /**
-   * Replies as soon as a receive would get messages, without leasing any. A new consumer group's start offsets are committed
-   * first.
-   */
+  /** Replies as soon as messages are available, without leasing any. For a new consumer group, first commits the start offsets. */
   peek(request: PeekRequest, reply: Reply<PeekResult>): () => void {
     const admitted = this.#admit(request, reply);
     if (admitted === undefined) return () => undefined;
@@ -93,7 +90,7 @@ export class ReceiveProcessor {
     return () => undefined;
   }
 
-  /** Validates a receive or peek and finds the `PollQueue` in which it waits. If it is refused, replies and returns undefined. */
+  /** Validates a receive or peek and returns its `PollQueue`. If the request is refused, sends the reply and returns undefined. */
   #admit(
     request: ReceiveRequest,
     reply: Reply<never>,
@@ -176,7 +173,7 @@ export class ReceiveProcessor {
     return this.#table.all().filter(({ subscriptions }) => subscriptions.sides(isAlive).length > 1).length;
   }
 
-  /** If the receive is a retry, returns the queues whose messages are still leased to the earlier request with its attempt id. */
+  /** Returns the queues with messages that are still leased under the request's attempt id. Only a retry has such queues. */
   #findRetryQueues({ group, attemptId }: ReceiveRequest, topic: TopicState): number[] {
     const found: number[] = [];
     if (attemptId === '') return found;
@@ -253,7 +250,7 @@ export class ReceiveProcessor {
     this.#notifyReceivers(queue, ready.open);
   }
 
-  /** Replies to waiting peeks that messages are available, but to at most one peek per queue that has messages. */
+  /** Notifies waiting peeks that messages are available. The number of notified peeks is limited to the number of `open` queues. */
   #notifyReceivers(queue: PollQueue, open: ReadonlySet<number>): void {
     if (open.size === 0 || queue.peeks.size === 0) return;
     const nowMs = this.#context.clock();
@@ -332,7 +329,7 @@ export class ReceiveProcessor {
       if (queue.hasWaitedEnough(peek, nowMs)) this.#table.endPeek(queue, peek, done(nothing));
   }
 
-  /** Fails all of a consumer group's waiting peeks on a topic, and those of its waiting receives for which `isOver` is true. */
+  /** Fails a consumer group's waiting peeks and receives on a topic. A receive is failed only if `isOver` returns true for it. */
   #endAll(queue: PollQueue, outcome: Outcome<never>, isOver: (poll: Poll) => boolean = () => true): void {
     for (const poll of queue.polls) if (isOver(poll)) this.#table.finish(queue, poll, outcome);
     for (const peek of queue.peeks) this.#table.endPeek(queue, peek, outcome);
@@ -363,7 +360,7 @@ export class ReceiveProcessor {
   }
 }
 
-/** Builds the response to a peek from `open`, the queues that have messages, in serving order. */
+/** Builds the response to a peek. `open` lists the queues that have messages, in the order in which they are served. */
 function findingOf({ config }: TopicState, open: ReadonlySet<number>): PeekResult {
   const [first] = open;
   if (first === undefined) return nothing;
@@ -371,14 +368,14 @@ function findingOf({ config }: TopicState, open: ReadonlySet<number>): PeekResul
 }
 
 /**
- * Returns how many new messages a queue must have to justify another lease command. Each command has a fixed cost, so a command
- * may follow another command in flight only with a full batch.
+ * Returns the minimum number of new messages that justifies a lease command on a queue. Each command has a fixed cost, so while
+ * one command is in flight, the next command requires a full batch.
  */
 function leastBehind({ leases }: QueueAhead): number {
   return leases === 0 || buggify('smallLease') ? 1 : maxBatch;
 }
 
-/** Returns the queues from which to serve a receive: those of its earlier batch for a retry, otherwise the first in `open`. */
+/** Chooses the queues for a receive. A retry uses the queues of its original batch; other receives use the first `open` queue. */
 function choose(queue: PollQueue, poll: Poll, open: ReadonlySet<number>): readonly number[] {
   const { retryQueues } = poll;
   if (retryQueues.length > 0)
@@ -387,7 +384,7 @@ function choose(queue: PollQueue, poll: Poll, open: ReadonlySet<number>): readon
   return [];
 }
 
-/** Whether the limit on leases per queue keeps the receive from getting any message until a consumer sends an ack. */
+/** Whether the receive can get no message until a consumer sends an ack, because the queues with messages are at the lease limit. */
 function isStuck(
   queue: PollQueue,
   poll: Poll,

@@ -19,7 +19,7 @@ export class Poll {
   readonly request: ReceiveRequest;
   readonly filter: MessageFilter | undefined;
   readonly deadlineMs: number;
-  /** If this receive is a retry, the queues whose messages are still leased to the earlier request with the same attempt id. */
+  /** For a retried receive, the queues that hold messages still leased to the original request. Empty for other receives. */
   retryQueues: readonly number[] = [];
   /** Whether the leader is currently picking or leasing messages for this receive. */
   active = false;
@@ -61,8 +61,8 @@ export class PollQueue {
   readonly peeks = new Set<Peek>();
   readonly notified = new NotifiedReceivers();
   /**
-   * The ids of the locked queues. A queue is locked while a receive picks messages from it. It stays locked if the resulting
-   * lease command must be applied before another receive may pick messages.
+   * The ids of the locked queues. A queue is locked while a receive picks messages from it. In some cases, such as in a FIFO
+   * topic, the queue stays locked until the receive's lease command is applied.
    */
   readonly busy = new Set<number>();
   /** The ids of the queues that a consumer group reset is using, or will use as soon as the receives in progress finish. */
@@ -91,9 +91,9 @@ export class PollQueue {
   }
 
   /**
-   * Whether a waiting receive or peek should end now without messages. A request normally ends at its deadline. It ends early if
-   * the topic has since been spread to more broker groups, because a gateway polls only the broker groups that it knew when the
-   * request arrived. The client's next request then covers all of them.
+   * Whether a waiting receive or peek should end now without messages. A request normally ends at its deadline, but ends early if
+   * the topic has since been spread to more broker groups. A gateway polls only the broker groups that hosted the topic when the
+   * request arrived. Ending early lets the client's next request cover the new broker groups too.
    */
   hasWaitedEnough({ deadlineMs, request }: Poll | Peek, nowMs: number): boolean {
     const parts = partsOf(this.topic);
@@ -109,10 +109,7 @@ export class PollQueue {
     return this.polls.size + this.peeks.size > 0;
   }
 
-  /**
-   * Whether no receive may pick messages from the queue now, because it is locked, reserved or at its limit of lease commands in
-   * flight.
-   */
+  /** Whether the queue is unavailable to receives, because it is locked, is reserved, or has `leasesMax` lease commands in flight. */
   isTaken(queueId: number): boolean {
     return this.isHeld(queueId) || this.ahead.of(queueId).leases === leasesMax;
   }
@@ -166,8 +163,8 @@ export class PollTable {
   }
 
   /**
-   * Whether the consumer group may add another waiting request on the topic. The limit `parkedMax` is shared by all consumer
-   * groups. For fairness, a consumer group may use only as much of that limit on one topic as remains free.
+   * Whether the consumer group may add another waiting request on the topic. All consumer groups share `parkedMax` slots for
+   * waiting requests. For fairness, a consumer group may not occupy more slots on one topic than are currently free.
    */
   hasRoom({ topic, group }: Pick<PollQueue, 'topic' | 'group'>, parkedMax: number): boolean {
     const queue = this.#queues.get(topic)?.get(group);
