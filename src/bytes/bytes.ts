@@ -89,8 +89,9 @@ export class Writer {
   }
 
   /**
-   * Fills in the length prefix that `lengthRoom` reserved with the number of bytes written since then. `start` is the value that
-   * `lengthRoom` returned. The varint is padded to 4 bytes, which protobuf allows.
+   * Fills in a length prefix that `lengthRoom` reserved. The length is the number of bytes written since that call. The varint is
+   * padded to 4 bytes, which protobuf allows.
+   * @param start the value that `lengthRoom` returned
    */
   patchLength(start: number): this {
     let rest = this.length - start;
@@ -195,8 +196,9 @@ export class Reader {
   }
 
   /**
-   * Reads the number of items in a list. Throws `DecodeError` if the remaining bytes are too few for that many items, given that
-   * each item needs at least `itemBytes` bytes.
+   * Reads the length prefix of a list, and returns the number of items.
+   * @param itemBytes the minimum size of one item
+   * @throws DecodeError if the rest of the input is too short to hold that many items
    */
   count(itemBytes: number): number {
     const count = this.varint();

@@ -1,21 +1,19 @@
 import { Reader, Writer } from './bytes.ts';
 import { skipField } from './protobuf.ts';
 
-/** Describes the fields of a protobuf message type whose values are themselves messages. The map is keyed by wire tag. */
+/** Describes the embedded messages of a protobuf type: the fields whose values are themselves messages. The keys are field tags. */
 export type EmbeddedMessages = ReadonlyMap<number, EmbeddedMessage>;
 
 export interface EmbeddedMessage {
-  /**
-   * Whether the protobuf field is `repeated`, so that each occurrence is a separate message and must not be merged with the
-   * others.
-   */
+  /** Whether the protobuf field is `repeated`. Each occurrence of a repeated field is a separate message, so none are merged. */
   readonly isRepeated: boolean;
   readonly embedded: EmbeddedMessages;
 }
 
 /**
- * Returns false if a non-repeated protobuf field of message type occurs more than once, at any depth. The protobuf specification
- * says to merge such occurrences, but protobufjs keeps only the last one.
+ * Returns true if a protobuf message can be decoded without merging any fields. Merging is needed if a non-repeated embedded
+ * message occurs more than once, at any depth. The protobuf specification requires the merge, but protobufjs keeps only the last
+ * occurrence.
  * @throws DecodeError
  */
 export function isWhole(message: Buffer, embedded: EmbeddedMessages): boolean {

@@ -46,7 +46,7 @@ export class FieldCursor {
     return this.#varint() | 0;
   }
 
-  /** The value of the current varint field as an int64, or -1 if it is negative. */
+  /** Returns the value of the current varint field as an int64. Any negative value is returned as -1. */
   int64(): number {
     let value = 0;
     for (let i = 0, scale = 1; i < 9; i++, scale *= 0x80) {

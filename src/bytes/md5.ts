@@ -1,8 +1,8 @@
 import { hash } from 'node:crypto';
 
 /**
- * Inputs of at least this many bytes are hashed with node:crypto. At that size it is faster than this module, despite its
- * allocations.
+ * Inputs of at least this many bytes are hashed with node:crypto. Although node:crypto allocates memory, it is faster than this
+ * module for long inputs.
  */
 const longBytes = 128;
 const blockBytes = 64;
@@ -10,8 +10,8 @@ const blockBytes = 64;
 const lengthAt = 56;
 
 /**
- * The numbers of MD5's 64 steps, which form four rounds of 16. The tables below hold each step's additive constant, rotation and
- * input word index (RFC 1321).
+ * The step indexes 0 to 63 of MD5, which runs four rounds of 16 steps. The tables below give the additive constant, the rotation
+ * and the input word index for each step (RFC 1321).
  */
 const steps = Array.from({ length: 64 }, (_, i) => i);
 const addends = Int32Array.from(steps, (i) => Math.floor(Math.abs(Math.sin(i + 1)) * 2 ** 32));

@@ -30,7 +30,7 @@ export function writePacked(writer: Writer, values: readonly number[]): void {
   writer.patchLength(start);
 }
 
-/** Reads a packed repeated field and appends its values to `into`, because the field may occur several times. */
+/** Reads a packed repeated field and appends its values to `into`. A field may occur several times, so earlier values are kept. */
 export function readPacked(reader: Reader, into: number[]): void {
   const packed = reader.sub(reader.varint());
   while (packed.remaining > 0) into.push(packed.varint());

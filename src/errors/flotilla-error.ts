@@ -12,7 +12,7 @@ export class FlotillaError extends Error {
    * error.
    */
   readonly next: string;
-  /** Machine-readable details. The property is absent if there are none, so that Node.js does not print it as undefined. */
+  /** Machine-readable details of the error. An error without details lacks this property, so Node.js does not print `undefined`. */
   declare readonly details: ErrorDetails | undefined;
   /** The id of the message whose send failed. If you send the message again with this id, the cluster stores it only once. */
   declare readonly messageId: string | undefined;
@@ -30,8 +30,8 @@ export class FlotillaError extends Error {
   }
 
   /**
-   * Returns whether the value is a FlotillaError and, if codes are given, has one of them. Also recognizes errors created by
-   * another copy of the package.
+   * Returns whether the value is a FlotillaError. If you pass `codes`, the error's code must also be one of them. The check also
+   * recognizes errors created by another copy of the package.
    */
   static is(value: unknown, ...codes: readonly ErrorCode[]): value is FlotillaError {
     if (!(value instanceof Error) || value.name !== 'FlotillaError' || !('code' in value)) return false;

@@ -34,8 +34,8 @@ export function didYouMean(wanted: string, names: readonly string[]): string {
 const letters = (text: string): string => text.toLowerCase().replaceAll(/[^a-z0-9]/g, '');
 
 /**
- * Returns the configuration key that a misspelled environment variable probably refers to, or undefined if none is similar. The
- * comparison tolerates one underscore instead of two, one or two wrong letters, and a missing section prefix.
+ * Returns the configuration key that a misspelled environment variable probably refers to, or undefined if no key is similar. A
+ * name still matches if it has `_` instead of `__`, has one or two wrong letters, or lacks the key's section prefix.
  */
 export function typoOf(name: string, keys: Iterable<string>): string | undefined {
   const typed = letters(name);

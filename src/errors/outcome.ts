@@ -12,7 +12,7 @@ export type Outcome<T> =
 export type Failure = Exclude<Outcome<never>, { readonly kind: 'done' }>;
 export type Refusal = Extract<Outcome<never>, { readonly kind: 'refused' }>;
 
-/** An outcome that is either `done` or `refused`. Local checks return this type, because their result is never `unknown`. */
+/** An outcome that is either `done` or `refused`. Validation within a process returns this type, because no response can be lost. */
 export type Checked<T> = Exclude<Outcome<T>, { readonly kind: 'unknown' }>;
 
 export function done<T>(value: T): Checked<T> {

@@ -1,7 +1,7 @@
 /**
- * The unusual behaviors that tests can force by means of `buggify`. Each one is legal but rare in production, such as sending
- * less than would fit, refusing a request, or acting late. Tests force them often, to reach states that would otherwise hardly
- * ever occur. Each name is used in exactly one place in the code.
+ * The names of the unusual behaviors that tests can force through `buggify`, such as sending a short batch, refusing a request or
+ * acting late. These behaviors are correct, but rare in production. Tests force them often in order to reach rare states. Each
+ * name is used in exactly one place in the code.
  */
 export const rareChoices = [
   /** The leader sends a Raft append message with only one entry, although more would fit. */
@@ -12,29 +12,38 @@ export const rareChoices = [
   'busyFollower',
   /** A leader refuses a proposal although it has capacity. */
   'refuseProposal',
-  /** For the lifetime of the process, the leader allows only one append message, or only a few bytes, in flight per follower. */
+  /**
+   * The leader's replication window is tiny for the lifetime of the process. With `narrowWindow`, only 2 append messages may be
+   * in flight per follower. With `narrowByteWindow`, only 4 KiB may be in flight.
+   */
   'narrowWindow',
   'narrowByteWindow',
   /** A replica delays applying committed entries, or applies them one at a time. */
   'applyLater',
   'applyOne',
-  /** A replica refuses another member's request to fetch stored bytes, or returns only a few of the bytes. */
+  /** When another replica fetches log or snapshot data, this replica refuses (`refuseFetch`) or returns less data (`shortFetch`). */
   'refuseFetch',
   'shortFetch',
   /** The log evicts batches from its memory cache as soon as they are on disk. */
   'emptyCache',
-  /** The log defers writing the flush mark, which records how far the log is synced, until the next writes or until it is idle. */
+  /**
+   * The log postpones writing its flush mark, which records how far the log is synced. It writes the mark after a later sync or
+   * when idle.
+   */
   'lateMark',
   /** The log rolls over to a segment that was not preallocated. */
   'unpreparedRoll',
-  /** The leader proposes a command that leases only a few messages, while another lease command for that queue is still in flight. */
+  /**
+   * The leader leases a small batch of messages while an earlier lease command for the same queue is in flight. Normally it would
+   * wait for a full batch.
+   */
   'smallLease',
 ] as const;
 export type RareChoice = (typeof rareChoices)[number];
 
 let decider: ((choice: RareChoice) => boolean) | undefined;
 
-/** Installs a test's function that decides whether each `buggify` call returns true. Pass undefined to make all calls return false. */
+/** Installs the function with which a test decides the result of each `buggify` call. With undefined, every call returns false. */
 export function decideRareChoices(decide: ((choice: RareChoice) => boolean) | undefined): void {
   decider = decide;
 }

@@ -1,7 +1,7 @@
 /**
- * The names of all coverage marks. A mark identifies a rare state that the tests must reach, because a test suite proves nothing
- * about a state that it never reaches. The code calls `mark(name)` when it enters such a state. Outside tests there is no
- * listener, and the call costs one comparison.
+ * The names of all coverage marks. A mark identifies a rare state that the tests must reach, so that the state does not go
+ * untested. The code calls `mark(name)` when it enters the state. Outside tests, no listener is installed, so the call costs only
+ * one comparison.
  */
 export const markNames = [
   // elections

@@ -24,15 +24,21 @@ interface AdminHttpOptions {
   readonly checks: HealthChecks;
   readonly metrics: Metrics;
   /**
-   * Called for each new connection. The callback closes the socket if the process has too many open. @default accepts all
-   * connections
+   * Called for each new connection. The callback closes the socket if the process is close to its open file limit.
+   * @default accepts all connections
    */
   readonly admit?: (socket: Socket) => void;
   /** Creates the TLS layer, which passes each decrypted connection to `accept`. @default all connections are plaintext */
   readonly front?: ((accept: (socket: Socket) => void) => ConnectionFront) | undefined;
-  /** The maximum number of open connections. Above it, the server closes the connection that has been idle the longest. @default 64 */
+  /**
+   * The maximum number of open connections. When a new connection exceeds the limit, the server closes the connection that has
+   * been idle the longest. @default 64
+   */
   readonly connectionsMax?: number;
-  /** The time allowed for a client to send the headers of a request, including the first request on a connection. @default 5000 */
+  /**
+   * How long a client may take to send a request's headers. The timeout also applies to a connection's first request. @default
+   * 5000
+   */
   readonly headersTimeoutMs?: number;
 }
 
@@ -140,7 +146,7 @@ async function respond(
 
 function listen(server: Server, address: string): Promise<void> {
   return new Promise((resolve, reject) => {
-    // This listener stays registered so that an error on one connection does not bring down the port.
+    // Keep this listener after startup, because an unhandled `error` event would crash the process.
     server.on('error', (error: NodeJS.ErrnoException) => {
       const code = error.code === 'EADDRINUSE' ? 'PORT_IN_USE' : 'INTERNAL';
       reject(new FlotillaError(code, `cannot listen on ${address}`, { cause: error }));

@@ -1,5 +1,5 @@
 /**
- * The type, help text and label names of a metric. By convention, a metric's name includes its unit, and a counter's ends in
+ * The type, help text and label names of a metric. By convention, metric names include the unit, and counter names end in
  * `_total`.
  */
 interface Declaration {

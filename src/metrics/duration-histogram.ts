@@ -4,7 +4,10 @@ const boundsSeconds = [
   0.5, 1, 2.5, 5, 10,
 ] as const;
 
-/** The length of a histogram's backing array: one count per bucket, one count for values above the last bucket, and the sum. */
+/**
+ * The length of a histogram's backing array. The array holds a count for each of the 20 buckets, a count of the durations above
+ * the last bucket, and the sum of all durations.
+ */
 export const histogramCells = 22;
 const sumCell = histogramCells - 1;
 
@@ -48,12 +51,16 @@ export class DurationHistogram {
     return new DurationHistogram(this.#cells.slice());
   }
 
-  /** Returns a histogram of the observations that were added after the copy `earlier` was made. */
+  /** Returns a histogram of only the observations added since `earlier`, which must be a copy of this histogram. */
   since(earlier: DurationHistogram): DurationHistogram {
     return new DurationHistogram(this.#cells.map((cell, at) => cell - (earlier.#cells[at] ?? 0)));
   }
 
-  /** Estimates the quantile `part` (0 to 1) by linear interpolation within its bucket. Returns undefined if the histogram is empty. */
+  /**
+   * Estimates a quantile of the durations, in ms, by linear interpolation within a bucket. Returns undefined if the histogram is
+   * empty.
+   * @param part the quantile, from 0 to 1
+   */
   quantileMs(part: number): number | undefined {
     const wanted = this.count * part;
     if (wanted === 0) return undefined;

@@ -15,8 +15,8 @@ export interface HealthChecks {
   /** Startup checks, which pass when the process has recovered its data. Until then, the failure reason reports the progress. */
   readonly startup: readonly Check[];
   /**
-   * Returns problems that the readiness probe lists but does not fail on, because taking this process out of service would not
-   * help.
+   * Returns warnings to include in the readiness probe's response. They do not fail the probe, because taking this process out of
+   * service would not fix them.
    */
   readonly warnings?: () => readonly string[];
 }

@@ -11,8 +11,9 @@ interface SendLatency {
 const checkIntervalMs = 5000;
 
 /**
- * Computes the send latency of the last 5 to 10 seconds, so that a broker can report it without a Prometheus server. It copies
- * the cumulative latency histogram every 5 seconds and subtracts the older copy from the current histogram.
+ * Computes the send latency of the last 5 to 10 seconds, so that a broker can report it without a Prometheus server. The class
+ * copies the cumulative latency histogram every 5 seconds and keeps the last two copies. Subtracting the older copy from the live
+ * histogram leaves the recent sends.
  */
 export class RecentSends implements Disposable {
   readonly #sendTimes: SendTimes;

@@ -6,29 +6,35 @@ type Counts<Field extends string> = Record<Field, number>;
 interface Tally<Field extends string> {
   readonly labels: Labels;
   readonly counts: Counts<Field>;
-  /** A copy of the item's counters, taken at the last metrics scrape. */
+  /** A copy of `counts`, taken at the last metrics scrape. */
   scraped: Readonly<Counts<Field>>;
   /**
-   * The item's counter values at the time when it was given its own time series. That series reports only the increase since
-   * then. Undefined while the item is aggregated under the label `(others)`.
+   * The values that `counts` had when this item (such as a topic) got its own time series. The series reports `counts` minus
+   * these values. Undefined while the item has no series and is aggregated under the label `(others)`.
    */
   base: Readonly<Counts<Field>> | undefined;
-  /** How busy the item has been recently. Each scrape decays this value and adds the increase of the item's `busy` counter. */
+  /**
+   * The activity score that ranks this item (such as a topic). Each scrape multiplies the score by `cooling`, and then adds the
+   * growth of the `busy` counter since the previous scrape.
+   */
   heat: number;
 }
 
 interface TalliesOptions<Field extends string> {
   readonly labels: readonly string[];
   readonly zero: Readonly<Counts<Field>>;
-  /** The name of the counter by which items are ranked. The items for which it grows fastest get their own time series. */
+  /** The name of the counter that measures how busy an item (such as a topic) is. Only the busiest items get their own time series. */
   readonly busy: NoInfer<Field>;
 }
 
-/** The label value under which items without their own time series are aggregated. It is not a valid topic or consumer group name. */
+/** The label value of the shared time series, which sums up the less busy topics or consumer groups. No real name can equal it. */
 export const others = '(others)';
-/** The decay factor that each metrics scrape applies to an item's activity score (`heat`). */
+/** At each metrics scrape, the activity score (`heat`) of every tracked item is multiplied by this factor, so old activity fades. */
 const cooling = 0.9;
-/** To take over another item's time series slot, an item must be this many times as busy. The margin prevents flapping. */
+/**
+ * Only the busiest items (such as topics) have their own time series. To displace one of them, another item must be this many
+ * times as busy. The margin prevents flapping.
+ */
 const advantage = 2;
 
 function scoreOf({ heat, base }: Tally<string>): number {
@@ -37,8 +43,8 @@ function scoreOf({ heat, base }: Tally<string>): number {
 
 /**
  * Keeps a set of counters for each of many items, such as topics. To keep metrics scrapes small, only the busiest items get their
- * own time series, and the rest are aggregated under the label `(others)`. When an item moves to a different series, its earlier
- * counts stay in the old series, so no reported counter ever decreases.
+ * own time series. The rest are aggregated under the label `(others)`. When an item gains or loses its own series, its earlier
+ * counts are not transferred, so no reported counter ever decreases.
  */
 export class Tallies<Field extends string> {
   readonly #options: TalliesOptions<Field>;
@@ -91,7 +97,7 @@ export class Tallies<Field extends string> {
     }
   }
 
-  /** Returns the activity score of the item at rank `place`, which is the lowest score that still gets its own time series. */
+  /** Returns the activity score that an item (such as a topic) needs in order to be among the `place` busiest items. */
   #scoreOf(place: number): number {
     if (this.#all.size <= place) return -Infinity;
     const scores = Float64Array.from(this.#all.values(), scoreOf).sort();
@@ -99,8 +105,8 @@ export class Tallies<Field extends string> {
   }
 
   /**
-   * Starts a separate time series for the item, and returns the counter values to subtract from its samples. The counts that the
-   * item accumulated earlier stay in the aggregated `(others)` series.
+   * Gives an item (such as a topic) its own time series. Returns the baseline to subtract from the item's counters in the new
+   * series. Counts that were already reported under `(others)` are thus not reported twice.
    */
   #begin(tally: Tally<Field>): Readonly<Counts<Field>> {
     const { zero } = this.#options;

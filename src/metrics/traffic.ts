@@ -11,7 +11,7 @@ interface StoredRequest {
 interface Delivered {
   readonly messages: number;
   readonly bytes: number;
-  /** How many of the delivered messages had been delivered to the consumer group before. */
+  /** The number of redeliveries among `messages`. */
   readonly redelivered: number;
 }
 

@@ -10,7 +10,7 @@ export interface SeedingStatus {
 /** The clients that have sent, received or acknowledged messages through a broker in the last 35 seconds. */
 export interface BusyClients {
   readonly count: number;
-  /** The client ids of some of the recently active clients. The list may be shorter than `count`. */
+  /** A sample of the recently active clients' ids. The list may have fewer than `count` entries. */
   readonly ids: readonly string[];
 }
 
@@ -29,7 +29,7 @@ export interface BrokerStatus {
   readonly floorIndex: number;
   readonly durability: 'fsync' | 'page-cache';
   readonly ready: boolean;
-  /** Whether the broker found damaged log entries at startup that are not repaired yet. Such a broker cannot become the leader. */
+  /** True if the broker found damaged log entries at startup and has not repaired them yet. A faulty broker cannot become leader. */
   readonly faulty: boolean;
   /** The number of ranges of log entries that are currently damaged on the broker's disk. */
   readonly damagedRanges: number;
@@ -37,14 +37,17 @@ export interface BrokerStatus {
   readonly seeding: SeedingStatus | undefined;
   /**
    * The broker's membership in its broker group. Besides `voter` and `learner`, the values are:
-   * - `none`: the broker, with its current disk, is not a member or has not been added yet.
+   * - `none`: the broker has not been added yet, or it was added with a different disk.
    * - `removed`: the broker has learned that it was removed.
    * - `retired`: the whole broker group has left the cluster.
    */
   readonly membership: 'voter' | 'learner' | 'none' | 'removed' | 'retired';
   /** The broker's problems, such as a full disk, described in one sentence each. */
   readonly problems: readonly string[];
-  /** The broker's clock at the time of the response, in ms since 1970. 0 for older releases, which do not report it. */
+  /**
+   * The broker's wall-clock time when it responded, in ms since 1970. The value is 0 if the broker's release is too old to report
+   * it.
+   */
   readonly clockMs: number;
   /** The Flotilla version that the broker runs. Older releases omit this field and all fields below it. */
   readonly version?: string | undefined;

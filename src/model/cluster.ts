@@ -29,12 +29,18 @@ export interface BrokerGroupInfo {
   readonly leader: string | undefined;
   /** The broker group's brokers. They are sorted by name, so that responses built from this list have a stable order. */
   readonly brokers: readonly BrokerInfo[];
-  /** The names of all members, including those that are down and therefore missing from `brokers`. Older releases report none. */
+  /**
+   * The names of all members of the broker group. Unlike `brokers`, this list includes members that are down. Older releases do
+   * not report the list.
+   */
   readonly members?: readonly string[];
   readonly topics: ReadonlyMap<string, TopicConfig>;
-  /** The newest data format that both the broker group and its NameServers can use. If the field is absent, the format is 1. */
+  /**
+   * The broker group's data format, as reported through a NameServer. An outdated NameServer may report an older format. @default
+   * 1
+   */
   readonly format?: number;
-  /** True if no leader of the broker group has reported its topics yet, so `topics` may be incomplete. */
+  /** True if `topics` may be incomplete, because no leader of this broker group has reported the topic list yet. */
   readonly hasUnknownTopics?: boolean;
   /** Whether the broker group is open, or is being drained or decommissioned. @default open */
   readonly mode?: BrokerGroupMode;
@@ -51,8 +57,8 @@ export interface ClusterView {
 }
 
 /**
- * Returns whether the process has finished discovering the cluster. Until it has, a broker group or topic may exist even though
- * it is missing from the view.
+ * Returns whether this process has finished discovering the cluster. If the result is false, the view may still lack broker
+ * groups and topics that exist.
  */
 export function isComplete({ groups, isProvisional = false }: ClusterView): boolean {
   return groups.length > 0 && !isProvisional;
@@ -72,7 +78,7 @@ export function hasOtherOpen({ groups }: ClusterView, without: string): boolean 
   return groups.some((group) => group.name !== without && isOpen(group));
 }
 
-/** Parses a broker group mode received over the network. An empty or unknown value, as from a newer release, becomes `open`. */
+/** Parses a broker group mode received over the network. Returns `open` if the text is empty or names a mode from a newer release. */
 export function modeFrom(text: string): BrokerGroupMode {
   return brokerGroupModes.find((mode) => mode === text) ?? 'open';
 }
@@ -82,7 +88,10 @@ export function absentMembers({ brokers, members = [] }: BrokerGroupInfo): reado
   return members.filter((member) => brokers.every(({ name }) => name !== member));
 }
 
-/** Returns the broker group's live brokers to which clients may be routed. Drained brokers are included only if no other is live. */
+/**
+ * Returns the brokers of a broker group that clients may be routed to: those that are live and not drained. If all live brokers
+ * are drained, returns the drained brokers instead.
+ */
 export function routedBrokers({ brokers }: Pick<BrokerGroupInfo, 'brokers'>): readonly BrokerInfo[] {
   const live = brokers.filter((broker) => broker.live);
   const open = live.filter((broker) => broker.drained !== true);

@@ -7,7 +7,8 @@ import type { TopicType } from './topics.ts';
  * 3. Commands for topics that are spread across broker groups, and for draining members.
  * 4. Commands for changing a broker group's mode, and for moving the queues of FIFO topics between broker groups.
  * 5. Commands for adding queues to FIFO topics that are spread across broker groups.
- * 6. Commands for recording the progress of the cooldown after a move, and for releasing a lease without counting an attempt.
+ * 6. Commands for tracking the 60-second cooldown after a topic's slices move, and for ending a lease without counting an
+ * attempt.
  *
  * A broker group can upgrade to a format once all of its members support it, and can never downgrade. A Flotilla release refuses
  * to open a data directory whose format it does not support.
@@ -23,7 +24,7 @@ export const dataFormats = {
   newest: 6,
 } as const;
 
-/** Returns the minimum data format that broker groups need before a topic of this type can be spread across them. */
+/** Returns the data format that a broker group needs in order to share a topic of this type with other broker groups. */
 export function formatToShare(type: TopicType): number {
   return type === 'FIFO' ? dataFormats.moves : dataFormats.spread;
 }

@@ -4,7 +4,7 @@ export interface DeadLetterQueue {
   readonly group: string;
   readonly topic: string;
   readonly queueId: number;
-  /** The offset at which the queue's remaining dead letters start. They have offsets in the range [from, end). */
+  /** The offset of the first dead letter that remains in the queue. All remaining dead letters are in the offset range [from, end). */
   readonly from: number;
   readonly end: number;
   /** The number of dead letters that were neither redriven nor acknowledged. */
@@ -23,11 +23,9 @@ export interface RedriveRequest {
   readonly dryRun: boolean;
 }
 export interface RedriveResult {
-  /**
-   * The number of dead letters that were redriven, or that a dry run would redrive. `skipped` counts the dead letters that could
-   * not be redriven.
-   */
+  /** The number of dead letters that were redriven. In a dry run, the number that would have been redriven. */
   readonly moved: number;
+  /** The number of dead letters that could not be redriven. */
   readonly skipped: number;
   /** The queue offset at which the next redrive request should start. It equals the request's `until` if no dead letters are left. */
   readonly next: number;

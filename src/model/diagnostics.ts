@@ -5,7 +5,7 @@ export interface CertificateStatus {
   readonly notAfterMs: number;
 }
 
-/** A connection between two processes that keeps failing. */
+/** A connection to another process that fails repeatedly. */
 export interface FailedConnection {
   /** A description of the failure, such as `cannot connect to broker "b1" at 10.0.0.2:10912`. */
   readonly what: string;
@@ -17,7 +17,7 @@ export interface FailedConnection {
 /** What a broker or NameServer reports about its certificates, keys and connections. */
 export interface Diagnostics {
   readonly certificates: readonly CertificateStatus[];
-  /** One error message for each set of TLS files that changed on disk and that the process could not reload. */
+  /** The errors from failed attempts to reload TLS files after the files changed on disk. There is one error per set of files. */
   readonly rejectedFiles: readonly string[];
   readonly failedConnections: readonly FailedConnection[];
   /** The number of enabled users whose secret keys the process cannot decrypt. */

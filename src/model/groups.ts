@@ -31,8 +31,8 @@ export interface GroupSummary {
   readonly configured: boolean;
   readonly topics: number;
   /**
-   * The number of unacknowledged messages, summed over all queues that the consumer group consumes. `leased` is how many of those
-   * messages consumers currently hold.
+   * The number of messages that the consumer group has not acknowledged, summed over all queues that it consumes. The count
+   * includes the messages that are currently leased to consumers (`leased`).
    */
   readonly lag: number;
   readonly leased: number;
@@ -46,8 +46,8 @@ export interface GroupSummary {
 /** The summary of a consumer group as reported by one broker group. The gateway merges the summaries of all broker groups. */
 export interface GroupPart extends GroupSummary {
   /**
-   * The names of the topics that are counted in `topics` and are also hosted by other broker groups. The gateway uses the names
-   * to count each topic only once when it merges summaries. @default none
+   * The names of the consumer group's topics that other broker groups also host. Several summaries include such a topic in their
+   * `topics` count, so the gateway needs the names to count the topic only once. @default none
    */
   readonly shared?: readonly string[];
 }
@@ -61,7 +61,7 @@ export interface GroupStatus {
     /** The consumer group has acknowledged every message below this offset, except for messages that retention has deleted. */
     readonly committedOffset: number;
     readonly maxOffset: number;
-    /** The number of stored messages that are not acknowledged. `leased` is how many of these messages consumers currently hold. */
+    /** The number of unacknowledged messages in the queue, including those that are currently leased to consumers (`leased`). */
     readonly lag: number;
     readonly leased: number;
   }[];
@@ -139,8 +139,8 @@ function isWhole(value: number, least: number, most: number): boolean {
 }
 
 /**
- * Estimates a queue's lag from its offsets, for brokers of older releases that do not report the lag. The result is an upper
- * bound.
+ * Returns an upper bound for a queue's lag, computed from its offsets. This is a fallback for older brokers that do not report
+ * lag.
  */
 export function mostLag(queue: { readonly committedOffset: number; readonly maxOffset: number }): number {
   return queue.maxOffset - queue.committedOffset;

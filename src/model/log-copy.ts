@@ -5,11 +5,14 @@ export interface LogExtent {
   readonly segmentBytes: number;
   /** The newest data format that the log may contain. */
   readonly format: number;
-  /** The log's floor in encoded form. It gives the start of the log and identifies the state snapshot there. See `decodeSeedOffer`. */
+  /**
+   * The encoded floor (the start of the log), with the size and checksum of the state snapshot taken at the floor.
+   * `decodeSeedOffer` decodes this field.
+   */
   readonly floor: Buffer;
   /**
-   * The index of the last log entry that the backup must copy. The log up to this index contains every write that the leader had
-   * confirmed when it received the backup's request.
+   * The index of the last log entry that the backup must copy. Every write that the leader confirmed before the backup started is
+   * at or below this index.
    */
   readonly endIndex: number;
 }
@@ -21,5 +24,8 @@ export interface LogExtent {
 export type LogPart =
   /** Requests whole, committed log entries, starting at `index`. */
   | { readonly of: 'log'; readonly index: number; readonly bytes: number }
-  /** Requests a chunk of the state snapshot that was taken at the CommitLog position `position`, which is the start of a segment. */
+  /**
+   * Requests a chunk of a state snapshot. Snapshots are taken at the start of a segment, and `position` is that segment's
+   * CommitLog position.
+   */
   | { readonly of: 'state'; readonly position: number; readonly offset: number; readonly bytes: number };

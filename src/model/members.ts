@@ -12,7 +12,10 @@ export type MemberMode = (typeof memberModes)[number];
 export interface GroupMember {
   readonly name: string;
   readonly role: 'voter' | 'learner';
-  /** The peer address as host:port, or undefined if the address is set only in the configuration files. */
+  /**
+   * The host:port at which other brokers reach this member. Undefined if only the configuration files, not the log, hold the
+   * address.
+   */
   readonly address: string | undefined;
   /** The id of the member's disk as recorded in the log, or undefined if the member has not reported a disk id yet. */
   readonly diskId: string | undefined;
@@ -37,16 +40,19 @@ export interface GroupMember {
   readonly alive: boolean;
   /** Whether the member's memory or disk is full, or its disk hangs. */
   readonly busy: boolean;
-  /** Whether the member's lag fits in the leader's window of in-flight appends. A learner can be promoted only if this is true. */
+  /**
+   * Whether the member has nearly caught up, so that the leader could send all missing entries without waiting for a response. A
+   * learner can be promoted to voter only if this is true.
+   */
   readonly caughtUp: boolean;
   /**
-   * How long the member has been responding to heartbeats without confirming any log entries. The value is 0 or absent if the
-   * leader does not consider the member stalled.
+   * How long the member has been stalled. A stalled member responds to heartbeats but confirms no log entries. The value is 0 or
+   * absent if the member is not stalled.
    */
   readonly stalledMs?: number;
   /**
-   * The newest data format that the member supports. Undefined if the member does not respond, or if the leader's release does
-   * not report this field.
+   * The newest data format that the member supports. Undefined if the member is unreachable, or if the leader's release is too
+   * old to report this field.
    */
   readonly knownFormat: number | undefined;
   readonly mode: MemberMode;
@@ -68,19 +74,22 @@ export interface GroupMembers {
   readonly format: number;
   readonly members: readonly GroupMember[];
   /**
-   * The highest number of voters that the broker group has had, according to the retained log and the leader's configuration
-   * file. Older releases report 0 or omit the field.
+   * The highest number of voters that the broker group has had, which reveals whether the broker group has shrunk. The number
+   * comes from the retained log and the leader's configuration file. Older releases report 0 or omit the field.
    */
   readonly peakVoters?: number;
 }
 
 export interface RemoveOptions {
-  /** If true, the member is removed even if the broker group could then no longer tolerate a broker failure. */
+  /** If true, the member is removed even if the remaining members cannot tolerate a broker failure. */
   readonly force: boolean;
 }
 
 export interface RecoverOptions {
-  /** If true, the recovery treats a voter that Raft cannot reach as lost, even if the voter's ports accept TCP connections. */
+  /**
+   * If true, skips a safety check of the recovery from a lost majority. Normally, the recovery is refused if a supposedly lost
+   * voter still accepts TCP connections.
+   */
   readonly ignoreOpenPorts?: boolean;
 }
 
@@ -88,21 +97,21 @@ export interface RecoverOptions {
 export interface Survivor {
   readonly broker: string;
   /**
-   * The index of the broker's last log entry. To find the most complete log among survivors, compare `lastTerm` and then
-   * `lastIndex`.
+   * The index of the broker's last log entry. The surviving broker with the highest `lastTerm` has the most complete log, and
+   * `lastIndex` breaks ties.
    */
   readonly lastIndex: number;
   readonly lastTerm: number;
   /** The index of the last log entry that is synced to the broker's disk. */
   readonly durableIndex: number;
   /**
-   * The highest commit index that a leader has announced to the broker since the broker started. If this index exceeds
-   * `lastIndex`, the broker lacks committed entries.
+   * The highest commit index that this broker has received from a leader since startup. If the value exceeds `lastIndex`, the
+   * broker's log is missing committed entries.
    */
   readonly announcedIndex: number;
   /** The time at which the broker's last log entry was stored, in ms since 1970, or undefined if the log is empty. */
   readonly newestMs: number | undefined;
   readonly voters: readonly { readonly name: string; readonly answers: boolean }[];
-  /** Why this broker cannot recover the broker group on its own, or undefined if recovery is possible. */
+  /** The reason why this broker cannot become the only member in order to recover its broker group. Undefined if it can. */
   readonly obstacle: string | undefined;
 }

@@ -2,7 +2,7 @@
 export interface LogPlace {
   /** The CommitLog position of the record at which the search continues. */
   readonly position: number;
-  /** How many messages of the record at `position` the search has already examined. A pack record holds many messages. */
+  /** The number of messages to skip in the record at `position`, because the search has examined them. A pack holds many messages. */
   readonly passed: number;
 }
 
@@ -14,7 +14,7 @@ export interface MessageSearch {
   readonly messageId: string;
   readonly key: string;
   readonly tag: string;
-  /** The search matches messages stored in the time range [fromMs, toMs), in ms since 1970. A value of 0 leaves that end open. */
+  /** The start of the time range [fromMs, toMs) in which a message must have been stored, in ms since 1970. 0 means no bound. */
   readonly fromMs: number;
   readonly toMs: number;
   /** The maximum number of messages in a response, 1 to `searchLimits.messages`. */
@@ -26,7 +26,10 @@ export const searchLimits = {
   messages: 1000,
   /** The number of messages in a response if the request does not set `max`. */
   defaultMessages: 100,
-  /** The size limit of a search response. The message that crosses the limit is still included in the response. */
+  /**
+   * The size limit of a search response. The search stops after the message that exceeds the limit, and still returns that
+   * message.
+   */
   responseBytes: 4 * 1024 * 1024,
   /** The maximum number of log bytes to read for one response. */
   readBytes: 256 * 1024 * 1024,
@@ -34,7 +37,7 @@ export const searchLimits = {
   lookedAt: 200_000,
 } as const;
 
-/** The stored record of a message that matched a search, and the position from which to continue the search after it. */
+/** A message that matched a search. `record` is its stored record, and `next` is the log position at which to resume the search. */
 export interface FoundRecord {
   readonly record: Buffer;
   readonly next: LogPlace;

@@ -6,17 +6,17 @@ export const traceStepNames = [
   'delayed',
   /** The message was stored as part of an open transaction, and is hidden from consumers until the transaction commits. */
   'half',
-  /** A majority of the broker group had synced the message to disk by the time of this step. */
+  /** A majority of the broker group's members had synced the message to disk. */
   'synced',
   'delivered',
   'acknowledged',
   /** The consumer nacked the message or extended its lease. The message is due for redelivery at the step's `untilMs`. */
   'givenBack',
-  /** The delivery may not have reached the client, so the broker does not renew the message's lease. */
+  /** The broker stopped renewing the message's lease, because the delivery may not have reached the client. */
   'doubted',
   /** The consumer group's filter excluded the message. */
   'filtered',
-  /** An operator reset the consumer group's offset, which skipped the message or made it deliverable again. */
+  /** An operator reset the consumer group's offset. The reset either skipped the message or made it deliverable again. */
   'reset',
   'deadLettered',
   'redriven',
@@ -45,15 +45,12 @@ export interface TraceStep extends TracedPlace {
   readonly step: TraceStepName;
   /** The time of the event in ms since 1970, or undefined if the log does not record it. */
   readonly atMs?: number | undefined;
-  /** The consumer group that the event concerns, or '' if it concerns none. */
+  /** The consumer group involved in the event, or '' if the event involves no consumer group. */
   readonly group: string;
   readonly clientId: string;
   /** The number of the delivery attempt, or 0 if the number is unknown or this event is not a delivery. */
   readonly attempt: number;
-  /**
-   * The time at which the lease or delay that this event started ends, in ms since 1970. Undefined for events without a lease or
-   * delay.
-   */
+  /** If the event started a lease or a delay, the time at which the lease or delay ends, in ms since 1970. Otherwise undefined. */
   readonly untilMs?: number | undefined;
   /** The name of the leader that wrote this event to the log, or '' if the log no longer records that name. */
   readonly broker: string;
@@ -80,7 +77,7 @@ export interface Consumption extends TracedPlace {
   readonly attempts: number;
 }
 
-/** The history of a message and of all copies that share its message id. The steps are in log order. */
+/** The history of a message, including its copies with the same message id, such as dead letters. The steps are in log order. */
 export interface MessageTrace {
   readonly steps: readonly TraceStep[];
   readonly consumption: readonly Consumption[];

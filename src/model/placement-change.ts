@@ -9,11 +9,11 @@ export interface PlacementChange {
   readonly baseVersion: number;
   readonly addedGroups: readonly string[];
   /**
-   * One value per slice, run-length encoded like `Placement.owners`. The value is 0 if the slice keeps its owner. Otherwise, it
-   * is the new owner's index in `Placement.groups` plus 1.
+   * The new owner of each slice, run-length encoded like `Placement.owners`. A slice that keeps its owner has the value 0. A
+   * slice that moves has the value `i + 1`, where `i` is the new owner's index in `Placement.groups`.
    */
   readonly moved: readonly number[];
-  /** Whether a move is still in progress. If so, the slice owners of the base placement become the new placement's `formerOwners`. */
+  /** True during the 60-second cooldown after slices move. Applying the diff then copies the old slice owners to `formerOwners`. */
   readonly isMoving: boolean;
   readonly home: number;
 }
@@ -48,8 +48,8 @@ export function afterChange(base: Placement, change: PlacementChange, version: n
 }
 
 /**
- * Expands a placement into an array with the owner of each slice. The array's length is capped, because the placement may come
- * from a broker's registration and has not been validated.
+ * Returns an array that holds the owner of each slice. The array's length is capped, because the placement may be unvalidated
+ * input from a broker's registration.
  */
 function ownerList(placement: Placement): readonly number[] {
   const length = Math.min(slicesIn(placement.owners), topicQueuesMax);

@@ -2,17 +2,18 @@ import { createHash } from 'node:crypto';
 import { DecodeError, type Reader, type Writer } from '../bytes/bytes.ts';
 
 /**
- * The number of slices (hash slots) in a topic that is spread across broker groups. 120 slices divide evenly among 2 to 6, 8, 10
- * or 12 broker groups. A FIFO topic has one slice per queue instead, so that each message group belongs to one broker group.
+ * The number of slices (hash slots) in a topic that is spread across broker groups. The number 120 divides evenly among 2, 3, 4,
+ * 5, 6, 8, 10 or 12 broker groups. A FIFO topic instead has one slice per queue, so that a single broker group stores all new
+ * messages of a message group.
  */
 export const sliceCount = 120;
 
-/** The maximum number of queues that a topic can have in one broker group. Each broker group has a range of this many queue ids. */
+/** The maximum number of queues that a topic can have in one broker group. This many queue ids are reserved for each broker group. */
 export const topicQueuesMax = 1024;
 
 /**
- * The length of the cooldown that follows a move of a topic's slices. During the cooldown, each slice's former owner is queried
- * to detect duplicate sends, and no other slices of the topic may move.
+ * The length of the cooldown after a topic's slices move between broker groups. During the cooldown, sends to a moved slice are
+ * also checked for duplicates at the slice's former owner. No other slices of the topic may move until the cooldown ends.
  */
 export const askFormerMs = 60_000;
 
@@ -21,7 +22,7 @@ export const askFormerMs = 60_000;
  * which is called its part number.
  */
 export interface Placement {
-  /** The time at which the placement was decided, in ms since 1970. If a topic has two placements, the higher version wins. */
+  /** The placement's version, which is the time of its creation in ms since 1970. A higher version supersedes a lower one. */
   readonly version: number;
   /** The names of the topic's broker groups. A broker group's index in this array is its part number. */
   readonly groups: readonly string[];
@@ -31,17 +32,21 @@ export interface Placement {
    */
   readonly owners: readonly number[];
   /**
-   * The slice owners before the last move, encoded like `owners`. During the 60-second cooldown after the move, those broker
-   * groups are queried to detect duplicate sends. A broker group that hosted the topic without owning slices is listed with a
-   * count of 0. The list is empty if no slice has moved recently.
+   * The slice owners before the last move, encoded like `owners`. The list is empty except during the 60-second cooldown after a
+   * move, when the former owners are still checked for duplicate sends. If a broker group hosted the topic but owned no slices,
+   * it is listed with a count of 0.
    */
   readonly formerOwners: readonly number[];
   /** The index in `groups` of the topic's home, which is the broker group that coordinates the topic. */
   readonly home: number;
   /**
-   * The operator's choice of broker groups for the topic's new messages. Only open broker groups are actually used. The list
-   * holds either broker group names, or a single element that is `all` or a number of broker groups. An empty list means that the
-   * current slice owners should be kept.
+   * The operator's choice of broker groups for the topic's new messages. The list has one of four forms:
+   * - the names of broker groups
+   * - `['all']` for all broker groups
+   * - a count of broker groups, such as `['3']`
+   * - `[]` to keep the current slice owners
+   *
+   * In every form, only broker groups in the mode `open` are used.
    */
   readonly goal: readonly string[];
 }
@@ -74,8 +79,8 @@ export function ownersOf({ groups, owners }: Placement): readonly string[] {
 }
 
 /**
- * Sorts broker groups by rendezvous hashing on the topic name. All gateways therefore choose the same broker groups for a topic,
- * and different topics get different broker groups.
+ * Sorts broker groups in order of preference for a topic, using rendezvous hashing. Every gateway computes the same order for a
+ * topic, and the order varies between topics.
  */
 export function inOrderFor(topic: string, groups: readonly string[]): readonly string[] {
   const rank = new Map(
@@ -89,7 +94,7 @@ export function inOrderFor(topic: string, groups: readonly string[]): readonly s
  * and therefore the same slice.
  */
 export function sliceOf(data: Buffer, at: number): number {
-  // Use the last four bytes, because the deduplication table already uses the first four as its hash.
+  // Use the last four bytes of the id's hash, because the deduplication hash table already uses the first four.
   return data.readUInt32LE(at + 12) % sliceCount;
 }
 
@@ -102,8 +107,8 @@ export function sliceOfId(topic: string, messageId: string): number {
 }
 
 /**
- * Returns the FNV-1a hash of a message group's name. In a FIFO topic, this hash modulo the number of queues selects the message
- * group's queue, which is also its slice.
+ * Returns the FNV-1a hash of a message group's name. In a FIFO topic, the message group's queue is `hash % queueCount`. The queue
+ * number is also the slice number.
  */
 export function fnv1a(data: Buffer, from: number, to: number): number {
   let hash = 0x811c9dc5;
@@ -121,7 +126,10 @@ export function ownerOf({ owners }: Pick<Placement, 'owners'>, slice: number): n
   return 0;
 }
 
-/** Returns the broker group that owned the slice before the last move, or undefined if the slice has not moved recently. */
+/**
+ * Returns the broker group that owned the slice before the last move. Returns undefined if the slice did not move, or if the
+ * 60-second cooldown after the move has ended.
+ */
 export function formerOwnerOf(placement: Placement, slice: number): string | undefined {
   const { groups, formerOwners } = placement;
   if (formerOwners.length === 0) return undefined;
@@ -130,8 +138,9 @@ export function formerOwnerOf(placement: Placement, slice: number): string | und
 }
 
 /**
- * Returns whether the broker group at index `part` joined the topic in a move that is still in its 60-second cooldown. If so,
- * that broker group's messages for the topic are at most about a minute old.
+ * Returns whether the broker group at index `part` of the placement is new to the topic. A broker group is new if it was added by
+ * the last move and the 60-second cooldown after that move is still running. A new broker group has only about a minute of the
+ * topic's messages.
  */
 export function isNewPart({ formerOwners }: Placement, part: number): boolean {
   return formerOwners.length > 0 && !formerOwners.some((former, at) => at % 2 === 0 && former === part);
@@ -141,8 +150,8 @@ export function isNewPart({ formerOwners }: Placement, part: number): boolean {
  * Returns a new placement that divides the slices evenly among the `wanted` broker groups, and moves as few slices as possible. A
  * broker group that loses all of its slices stays in the placement, because it may still hold messages.
  *
- * If `slices` is a multiple of the previous number of slices, the existing slices are split first. Before the rebalancing, each
- * new slice belongs to the owner of the slice that it was split from.
+ * If `slices` is a multiple of the previous slice count, the function first splits each existing slice. The resulting slices
+ * inherit the owner of the original slice, and are then rebalanced.
  */
 export function spread(
   placement: Placement,
@@ -177,7 +186,8 @@ export function movesNothing({ owners, formerOwners }: Placement): boolean {
 }
 
 /**
- * Run-length encodes slice owners for `Placement.formerOwners`, adding a count of 0 for each broker group without slices.
+ * Encodes slice owners in the run-length format of `Placement.formerOwners`. Each broker group that owns no slices is appended
+ * with a count of 0.
  * @param owners for each slice, the index in `groups` of its owner
  */
 export function asFormerOwners(owners: readonly number[], groups: readonly string[]): readonly number[] {
@@ -196,7 +206,7 @@ export function runsOf(owners: readonly number[]): readonly number[] {
   return runs;
 }
 
-/** Returns the placement that ends a move once the cooldown is over. It has the next version and lists no former owners. */
+/** Returns the placement to use once the 60-second cooldown after a move has ended. It has the next version and no former owners. */
 export function settled(placement: Placement): Placement {
   return { ...placement, version: placement.version + 1, formerOwners: [] };
 }
@@ -207,8 +217,8 @@ export function versionOf({ placement }: { readonly placement?: Placement }): nu
 }
 
 /**
- * Returns the broker group that should store new messages for the slice. This is normally the slice's owner. If `isAway` reports
- * the owner as unavailable, it is the first available fallback in the order that `writeTargetsOf` defines.
+ * Returns the broker group that should store new messages for the slice, which is normally the slice's owner. If `isAway` reports
+ * that the owner is unavailable, returns the first available broker group from `writeTargetsOf`.
  */
 export function writeTargetOf(
   placement: Placement,
@@ -221,8 +231,8 @@ export function writeTargetOf(
 }
 
 /**
- * Returns the broker groups that may store new messages for the slice, in order of preference. The slice's owner comes first, and
- * the other broker groups that own slices of the topic follow as fallbacks. All gateways compute the same order.
+ * Returns the broker groups that may store new messages for the slice, in order of preference. The slice's owner comes first. The
+ * owners of the topic's other slices follow as fallbacks. All gateways compute the same order.
  */
 export function writeTargetsOf(placement: Placement, slice: number): readonly string[] {
   const owner = ownerOf(placement, slice);
@@ -231,7 +241,7 @@ export function writeTargetsOf(placement: Placement, slice: number): readonly st
   return [placement.groups[owner] ?? '', ...others.slice(first), ...others.slice(0, first)];
 }
 
-/** Returns the fraction (0 to 1) of the topic's slices that the broker group at index `part` of the placement owns. */
+/** Returns the fraction (0 to 1) of the topic's slices owned by one broker group. `part` is its index in `Placement.groups`. */
 export function shareOf({ owners }: Placement, part: number): number {
   let slices = 0;
   for (let at = 0; at < owners.length; at += 2) if (owners[at] === part) slices += owners[at + 1] ?? 0;
@@ -259,9 +269,11 @@ export function partOfQueue(queueId: number): number {
 }
 
 /**
- * Selects the queue positions that should be sent to the broker group at index `part` in the topic's placement, because it hosts
- * their queues. Returns undefined if that broker group needs no request. A position whose queue id belongs to no broker group is
- * assigned to the first broker group, which refuses it.
+ * Filters a request's queue positions down to the queues that one broker group hosts. Returns undefined if the broker group hosts
+ * none of them and so needs no request. The first broker group also receives any position with an invalid queue id, and refuses
+ * it.
+ * @param part the broker group's index in `Placement.groups`
+ * @param parts the number of broker groups in the placement
  */
 export function positionsOfPart<T extends { readonly queueId: number }>(
   positions: readonly T[],
@@ -295,7 +307,7 @@ export function writePlacement(writer: Writer, placement: Placement): void {
   if (layout === layouts.wanted) writeNames(writer.varint(home), goal);
 }
 
-/** Returns the oldest binary encoding that can represent the placement. The `wanted` encoding requires data format 4. */
+/** Returns the oldest entry of `layouts` that can encode the placement. `layouts.wanted` requires data format 4. */
 function layoutOf({ formerOwners, home, goal }: Placement): number {
   if (home !== 0 || goal.length > 0) return layouts.wanted;
   return formerOwners.length > 0 ? layouts.moving : layouts.settled;

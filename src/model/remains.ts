@@ -1,6 +1,6 @@
 import type { BrokerGroupMode } from './cluster.ts';
 
-/** The number of a topic's messages that one consumer group has yet to acknowledge on a broker group that is being decommissioned. */
+/** One consumer group's lag on one topic, counting only the messages in the broker group that is being decommissioned. */
 export interface RemainingBacklog {
   readonly topic: string;
   readonly group: string;
@@ -15,11 +15,13 @@ export interface BrokerGroupRemains {
   /** The number of topics that this broker group hosts. */
   readonly topics: number;
   /**
-   * The number of topics that block the decommissioning. A topic blocks it in three cases: new messages are still routed to this
-   * broker group, this broker group is the topic's home, or the topic's slices left it less than 60 seconds ago.
+   * The number of topics that block this broker group's decommissioning. A topic is counted if any of these conditions holds:
+   * - The topic's new messages are still routed to this broker group.
+   * - This broker group is the topic's home.
+   * - The topic's slices moved away from this broker group less than 60 seconds ago.
    */
   readonly heldTopics: number;
-  /** The first few topics, in name order, that block the broker group's decommissioning, with the reason for each. */
+  /** The first few topics that block the broker group's decommissioning, sorted by name. Each entry gives the reason. */
   readonly held: readonly { readonly topic: string; readonly reason: string }[];
   readonly delayed: number;
   readonly transactions: number;
@@ -27,9 +29,9 @@ export interface BrokerGroupRemains {
   readonly letters: number;
   /** The unacknowledged messages per topic and consumer group, with the largest backlog first. The list may be truncated. */
   readonly backlogs: readonly RemainingBacklog[];
-  /** The total number of consumer group backlogs, including those that were cut from `backlogs`. */
+  /** The number of entries that `backlogs` would have if the list were not truncated. */
   readonly backlogCount: number;
-  /** The number of messages in the broker group's queues. They are not migrated, so they are gone when the broker group is retired. */
+  /** The number of messages in the broker group's queues. These messages are not migrated, and are discarded with the broker group. */
   readonly stored: number;
   /** The reason for a recent failure to migrate messages to another broker group, or '' if there was no failure. */
   readonly problem: string;

@@ -72,7 +72,7 @@ export function groupOfDeadLetters(topic: string): string | undefined {
 
 const expiredPrefix = '%EXPIRED%';
 
-/** Returns the topic that stores the messages of a topic's expired transactions: `%EXPIRED%<topic>`, in the same namespace. */
+/** Returns the topic that collects messages from expired transactions on `topic`. It is `%EXPIRED%<topic>`, in the same namespace. */
 export function expiredTopicOf(topic: string): Resource {
   const { namespace, name } = splitKey(topic);
   return { namespace, name: `${expiredPrefix}${name}` };

@@ -20,8 +20,8 @@ export interface TopicConfig {
   readonly name: string;
   readonly type: TopicType;
   /**
-   * The number of queues that the topic has in each of its broker groups. In a FIFO topic, only one broker group at a time
-   * accepts new messages for a given queue number.
+   * The number of queues that the topic has in each of its broker groups. In a FIFO topic, each queue number is owned by one
+   * broker group, and only the owner accepts new messages for it.
    */
   readonly queues: number;
   readonly permission: Permission;
@@ -29,7 +29,7 @@ export interface TopicConfig {
   readonly unconsumed?: Unconsumed;
   /** The send quota in messages per second. @default none */
   readonly maxSendRate?: number;
-  /** The send quota in bytes per second. Messages count with their stored size. @default none */
+  /** The send quota in bytes per second, measured by the stored size of the messages. @default none */
   readonly maxSendBytes?: number;
   /** Whether the topic's messages are indexed by id and key. @default 'on' */
   readonly index?: TopicIndex;
@@ -53,7 +53,10 @@ export interface TopicChange {
 
 /** A request to change a topic. */
 export interface TopicUpdate extends TopicChange {
-  /** The type that the caller expects the topic to have. A topic's type cannot change, so the request is refused if this differs. */
+  /**
+   * The type that the caller expects the topic to have. The request is refused if the topic has another type, because types are
+   * fixed.
+   */
   readonly type?: TopicType | undefined;
 }
 
@@ -111,19 +114,20 @@ export function slicesOf({ type, queues }: Pick<TopicConfig, 'type' | 'queues'>)
 }
 
 /**
- * Returns whether the topic is a FIFO topic that spans several broker groups. In such a topic, only one broker group at a time
- * accepts new messages for a given queue number.
+ * Returns whether the topic is a FIFO topic that spans several broker groups. In such a topic, each queue number is owned by one
+ * broker group, and only the owner accepts new messages for it.
  */
 export function isSharedInOrder({ type, placement }: Pick<TopicConfig, 'type' | 'placement'>): boolean {
   return type === 'FIFO' && placement !== undefined && placement.groups.length > 1;
 }
 
 /**
- * Returns the reason why a FIFO topic that spans several broker groups cannot grow to `wanted` queues, or undefined if it can.
+ * Checks whether a FIFO topic that spans several broker groups can grow to `wanted` queues. Returns an error message if it
+ * cannot, and undefined if it can.
  *
- * The new count must be a multiple of the old count, so that each new queue inherits its message groups from exactly one old
- * queue. To preserve order, the new queue then waits only for that old queue to be consumed. Likewise, only that old queue's
- * broker group has to be checked for duplicates.
+ * The new queue count must be a multiple of the old count. Each new queue then inherits its message groups from exactly one old
+ * queue, its parent. To preserve order, consumers of the new queue wait only until the parent is consumed. Likewise, only the
+ * parent's broker group is checked for duplicates.
  */
 export function growthProblem(
   { name, queues }: Pick<TopicConfig, 'name' | 'queues'>,

@@ -28,8 +28,8 @@ export interface RegisteredBroker {
 }
 
 /**
- * The routing information that a NameServer derives for one broker group, plus the topic list that it keeps in case the broker
- * group's leader deregisters.
+ * A NameServer's routing information for one broker group. The leader's topic list is kept separately, so that the list is not
+ * lost when the leader deregisters.
  */
 export interface GroupRoute {
   readonly route: BrokerGroupInfo | undefined;
@@ -63,9 +63,9 @@ function brokerInfo({ identity, report }: RegisteredBroker): BrokerInfo {
 }
 
 /**
- * Returns the leader that the brokers report for the highest term. Returns undefined if that leader is not registered, because it
- * would be unreachable. Also returns undefined if the term is below `fence`, the highest term reported recently, because that
- * leader has been replaced.
+ * Returns the name of the broker group's leader, according to the brokers with the highest term. Returns undefined in two cases:
+ * - The leader is not registered, so clients could not reach it.
+ * - The leader has been replaced, because its term is below `fence`, the highest term that any member has reported recently.
  */
 function knownLeader(members: readonly RegisteredBroker[], fence: number): string | undefined {
   const top = members.find((member) => member.report.leader !== undefined);

@@ -29,10 +29,13 @@ interface Parts {
   readonly resources: ResourceStack;
 }
 
-/** A NameServer process. One port serves broker registrations, route watches and clients. A second port serves health checks. */
+/**
+ * A NameServer process. Its main port serves clients, broker registrations and cluster view updates. Its admin port serves health
+ * checks.
+ */
 export class NameServer implements AsyncDisposable {
   readonly registry: Registry;
-  /** The host:port that the NameServer listens on. If port 0 was configured, this address has the assigned port. */
+  /** The host:port that the NameServer listens on. If the configured port is 0, this is the port that the operating system chose. */
   readonly address: string;
   /** The address that serves health checks and metrics, or undefined if the admin port is disabled. */
   readonly adminAddress: string | undefined;

@@ -27,7 +27,7 @@ import { ViewMessages, writtenOnce } from './view-messages.ts';
 import { WatchStream } from './watch-stream.ts';
 import { authenticateCall } from '../fronts/grpc/authenticate.ts';
 
-/** The maximum number of open registration streams. The same limit applies separately to watch streams. */
+/** The maximum number of open streams of each kind: broker registrations, and watches of the cluster view. */
 const maxStreams = 2048;
 const tickMs = heartbeatMs / 2;
 
@@ -35,20 +35,22 @@ interface NameServiceOptions {
   readonly clusterName: string;
   readonly registry: Registry;
   /**
-   * Authenticates callers. Only administrators may register or watch, because the NameServer trusts what brokers report.
+   * Authenticates callers. Only administrators may register brokers or watch the cluster view, because the NameServer trusts what
+   * brokers report.
    * @default authentication is disabled
    */
   readonly authenticator?: Authenticator;
   /**
-   * How long after startup the NameServer considers its view incomplete, because live brokers may not have registered yet. The
-   * value must exceed a broker's longest delay between registration attempts. @default 2500
+   * The warm-up time after startup. During this time, the NameServer marks its cluster view as incomplete, because some live
+   * brokers may not have registered yet. The value must exceed a broker's longest delay between registration attempts. @default
+   * 2500
    */
   readonly settleMs?: number;
 }
 
 /**
- * Implements the NameServer's gRPC service, through which brokers register and gateways watch the cluster view. The service owns
- * all of those streams, and drives their heartbeats and timeouts from a single timer.
+ * Implements the NameServer's gRPC service. Brokers open streams to register, and gateways open streams to watch the cluster
+ * view. One timer drives the heartbeats and timeouts of all streams.
  */
 export class NameService {
   readonly definition: ServiceDefinition = passUndecodable({
@@ -155,9 +157,9 @@ export class NameService {
   }
 
   /**
-   * Sends a new cluster view to the watchers. A leader change is sent immediately, and so is the first change in each timer
-   * interval. Further changes are batched until the next interval, because each of a topic's broker groups reports the same
-   * placement change separately.
+   * Sends a new cluster view to the gateways that watch it, at most once per timer tick. Later changes in the same tick are
+   * batched, because one placement change causes a separate report from each of the topic's broker groups. A leader change
+   * bypasses this limit and is sent immediately.
    */
   #show(view: ClusterView): void {
     const isUrgent = this.settled && hasNewLeader(this.#shown, view);
@@ -177,7 +179,7 @@ export class NameService {
   }
 }
 
-/** Returns whether any broker group that appears in both cluster views has a different leader or term in the second view. */
+/** Returns whether any broker group changed its leader or term between two cluster views. Only those in both views are compared. */
 function hasNewLeader({ groups: before }: ClusterView, { groups: after }: ClusterView): boolean {
   const leaders = new Map(before.map(({ name, term, leader }) => [name, { term, leader }]));
   return after.some(({ name, term, leader }) => {

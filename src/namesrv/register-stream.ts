@@ -87,7 +87,7 @@ export class RegisterStream {
     });
   }
 
-  /** Deregisters the broker and ends its stream. The broker registers again when this NameServer has restarted. */
+  /** Deregisters the broker and ends its stream at shutdown. The broker registers again once this NameServer has restarted. */
   close(): void {
     this.#leave();
     this.#call.end();
@@ -107,8 +107,9 @@ export class RegisterStream {
   }
 
   /**
-   * Handles a request that registers the broker, as opposed to one that updates its report. The broker may omit its topics'
-   * placements to save bandwidth. In that case, the method returns false if no other broker has reported those placements.
+   * Handles a full registration request, as opposed to an incremental update. To save bandwidth, the broker may omit the
+   * placements of its topics and rely on the copies that other brokers have reported. Returns false if the NameServer has no copy
+   * of an omitted placement.
    */
   #register(request: RegisterRequest): boolean {
     const { identity, version } = request;
@@ -141,8 +142,8 @@ export class RegisterStream {
   }
 
   /**
-   * Sends a response, ignoring backpressure. The buffer stays small, because each request gets one small response and a broker
-   * that stops reading soon stops sending.
+   * Sends a response to the broker, ignoring backpressure. The write buffer cannot grow large, because each request gets only one
+   * small response. If a broker stops reading responses, it soon times out and stops sending requests.
    */
   #respond(response: RegisterResponse): void {
     if (this.#call.writable) this.#call.write(response);

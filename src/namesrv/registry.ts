@@ -12,8 +12,8 @@ interface RegistryOptions {
   /** The heartbeat timeout. A broker that sends nothing for this long is removed from the registry. @default 1500 */
   readonly silenceMs?: number;
   /**
-   * How long the registry remembers a broker group's highest term after brokers stop reporting that term. The registry also
-   * remembers a broker group for this long if none of its brokers is registered and no other broker lists it.
+   * How long the registry keeps information that brokers have stopped reporting. The timeout applies to a broker group's highest
+   * Raft term. It also applies to the broker group itself, once the group has no registered brokers and no other broker lists it.
    * @default 30000
    */
   readonly memoryMs?: number;
@@ -42,21 +42,22 @@ interface Group {
   fence: number;
   fenceSeenMs: number;
   /**
-   * The last time at which a registered broker listed this broker group as part of the cluster. It is used only while none of
-   * this broker group's own brokers is registered.
+   * The last time at which a broker of another broker group reported that this broker group exists. While this broker group has
+   * no registered brokers, the time determines when the registry forgets it.
    */
   knownAtMs: number;
 }
 
 /**
- * The state of a NameServer: the registered brokers, and the cluster view derived from their reports. The state is kept in memory
- * only. After a restart, it is rebuilt as brokers register again. Their reports also name the broker groups that are not running.
+ * The state of a NameServer: the registered brokers, and the cluster view derived from their reports. The state is kept only in
+ * memory, and is rebuilt after a restart as brokers register again. Each broker also reports the names of all broker groups, so
+ * the view includes broker groups that are down.
  */
 export class Registry {
   readonly #groups = new Map<string, Group>();
   /**
-   * The names of broker groups that brokers used to list as part of the cluster but no longer do. Each was either decommissioned
-   * or declared lost by an operator.
+   * The names of the broker groups that brokers have dropped from their reported list of broker groups. Each of these broker
+   * groups was either decommissioned or declared lost by an operator.
    */
   readonly #dismissed = new Set<string>();
   readonly #view$: BehaviorSubject<ClusterView>;
@@ -135,7 +136,7 @@ export class Registry {
     return true;
   }
 
-  /** Deregisters a broker. Does nothing if the broker has registered again since, so that `registration` is no longer current. */
+  /** Deregisters a broker. Does nothing if a newer registration of the same broker has replaced `registration`. */
   leave(registration: Registration): void {
     const found = this.#find(registration);
     if (found === undefined) return;
@@ -144,8 +145,9 @@ export class Registry {
   }
 
   /**
-   * Removes brokers whose heartbeats have timed out, and forgets expired terms and broker groups. Time during which this process
-   * was stalled does not count toward the timeout. The caller must call this method several times per `silenceMs`.
+   * Removes the brokers whose heartbeats have timed out. Also forgets Raft terms and broker groups that have not been reported
+   * for `memoryMs`. If this process stalls, the stall does not count toward the heartbeat timeout. The caller must call this
+   * method several times per `silenceMs`.
    */
   sweep(): void {
     const now = this.#now();
@@ -199,8 +201,8 @@ export class Registry {
   }
 
   /**
-   * Adds an entry for each unknown broker group that the broker's report lists. Such a broker group then appears in the cluster
-   * view even if none of its own brokers registers.
+   * Adds the broker groups that a broker's report names and that the registry lacks. As a result, a broker group appears in the
+   * cluster view even if none of its own brokers has registered.
    */
   #miss({ brokerGroups = [] }: ReplicaReport): void {
     for (const name of brokerGroups) {
@@ -228,8 +230,8 @@ export class Registry {
   }
 
   /**
-   * Returns whether any registered broker lists the named broker group as part of the cluster. Returns undefined if none of the
-   * registered brokers reports such a list.
+   * Returns whether any registered broker reports that the named broker group is part of the cluster. Returns undefined if no
+   * registered broker reports a list of broker groups at all.
    */
   #isKnown(name: string): boolean | undefined {
     let isKnown: boolean | undefined;

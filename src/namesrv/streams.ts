@@ -17,7 +17,7 @@ const statusOf: Partial<Record<ErrorCode, status>> = {
   FORBIDDEN: status.PERMISSION_DENIED,
 };
 
-/** Calls `gone` once, when the peer ends, cancels or breaks the stream, or when the server ends it with an error. */
+/** Calls `gone` once when the stream closes for any reason: the peer ends or cancels it, it breaks, or the server fails it. */
 export function onGone(call: ServerStream, gone: () => void): void {
   let isNotified = false;
   const notify = (): void => {

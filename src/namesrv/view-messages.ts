@@ -10,19 +10,19 @@ interface Made {
 }
 
 /**
- * Builds the messages that tell watchers how the cluster view changed. The last message is cached, because nearly all watchers
- * need the same update.
+ * Builds the cluster view updates that the NameServer sends to watching gateways. The last update is cached, because nearly all
+ * gateways need the same one.
  */
 export class ViewMessages {
   readonly #short: boolean;
   #last: Made | undefined;
 
-  /** @param short whether to use the compact encoding, which omits data that the watcher has already received */
+  /** @param short whether to use the compact encoding, which omits data that the watching gateway has already received */
   constructor(short: boolean) {
     this.#short = short;
   }
 
-  /** Returns the message that updates a watcher from the cluster view `before` to the view `after`. */
+  /** Returns the update that changes a gateway's copy of the cluster view from `before` to `after`. */
   between(before: ClusterView | undefined, after: ClusterView, settled: boolean): WatchResponse {
     const last = this.#last;
     if (last?.before === before && last?.after === after && last.settled === settled) return last.message;
@@ -32,7 +32,7 @@ export class ViewMessages {
   }
 }
 
-/** Wraps a serializer so that a message that is sent several times is serialized only once. */
+/** Wraps a serializer with a cache, so that each message object is serialized only once, however often it is sent. */
 export function writtenOnce<Message extends object>(
   write: (message: Message) => Buffer,
 ): (message: Message) => Buffer {

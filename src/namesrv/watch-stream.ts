@@ -5,7 +5,7 @@ import { failStream, onGone } from './streams.ts';
 import type { ViewMessages } from './view-messages.ts';
 import type { ClusterView } from '../model/cluster.ts';
 
-/** The NameServer disconnects a watcher whose stream has been blocked by backpressure for this long. */
+/** How long backpressure may block a gateway's watch stream before the NameServer disconnects the gateway. */
 const blockedLimitMs = 10_000;
 
 /**
@@ -32,7 +32,7 @@ export class WatchStream {
     });
   }
 
-  /** Sends the watcher the differences between `view` and the last cluster view that it was sent, if there are any. */
+  /** Sends the watching gateway the changes between the previously sent cluster view and `view`. Does nothing if there are none. */
   show(view: ClusterView, settled: boolean): void {
     if (this.#sent !== view) this.#write(view, settled);
   }

@@ -6,8 +6,8 @@ import { readPacked, skipField } from '../bytes/protobuf.ts';
 import { adminMessages, adminMethods } from './gen/admin-schema.ts';
 
 /**
- * The name of a method of `flotilla.v1.Admin`. Clients encode and decode this service's messages with a generated table, because
- * loading the .proto files would take longer than the call itself.
+ * The name of a method of `flotilla.v1.Admin`. Clients encode and decode the service's messages using a generated schema table,
+ * because loading the .proto files would take longer than an Admin call.
  */
 export type AdminMethodName = keyof typeof adminMethods;
 
@@ -29,7 +29,7 @@ export function encodeAdminRequest(method: AdminMethodName, request: object): Bu
 }
 
 /**
- * Returns the gRPC definition of an Admin method, which takes an already encoded request and decodes the response.
+ * Returns the gRPC definition of an Admin method. The definition decodes responses, but the caller must encode the request first.
  * @typeParam Res the generated `__Output` type of the method's response
  */
 export function adminMethod<Res>(name: AdminMethodName): MethodDefinition<Buffer, Res> {

@@ -1,6 +1,7 @@
 /**
- * The request header with which a producer asks the server to check message ids. If its value is `1`, the response lists the
- * messages that were duplicates. The server then also refuses an id that belongs to a recalled message or an ended transaction,
- * because a message with that id would never be delivered.
+ * The request header with which a producer asks the server to check for reused message ids. The value `1` has two effects:
+ * - The response lists the messages that were duplicates.
+ * - The server refuses a message that reuses the id of a recalled (canceled) delayed message or of an ended transaction. Such a
+ * message would be deduplicated and never delivered.
  */
 export const checkIdsHeader = 'flotilla-check-ids';

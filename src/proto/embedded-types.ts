@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { assert } from '../errors/flotilla-error.ts';
 import type { EmbeddedMessage, EmbeddedMessages } from '../bytes/embedded-parts.ts';
 
-/** The fields of a protobuf DescriptorProto that are needed to find a type's embedded messages. */
+/** The parts of a protobuf DescriptorProto that `EmbeddedTypes` reads. */
 const descriptor = z.object({
   name: z.string(),
   field: z.array(z.object({ number: z.number(), label: z.string(), type: z.string(), typeName: z.string() })),
@@ -34,7 +34,7 @@ export class EmbeddedTypes {
     this.#known.set(type, embedded);
     const { field, nestedType } = descriptor.parse(type);
     for (const { number, label, type: kind, typeName } of field) {
-      // The only nested types in the schemas are map entries, whose fields are scalars.
+      // Skip nested types. The only nested types in the schemas are map entries, which contain no embedded messages.
       if (kind !== 'TYPE_MESSAGE' || nestedType.some(({ name }) => name === typeName)) continue;
       const isRepeated = label === 'LABEL_REPEATED';
       const inner = this.of(this.#find(typeName));
@@ -45,7 +45,7 @@ export class EmbeddedTypes {
 
   /**
    * Returns the DescriptorProto of the named message type.
-   * @param name a type name from a descriptor, either fully qualified or relative to the embedding type
+   * @param name the type of a field as the descriptor gives it, which may be a fully qualified or a relative name
    */
   #find(name: string): object {
     const found = Object.entries(this.#types).filter(

@@ -10,12 +10,12 @@ export interface AdvertisedFormats {
   readonly disk: number;
 }
 
-/** The data formats to assume for a peer that sends no format header. Only releases limited to the first data format omit it. */
+/** The data formats to assume if a peer sends no format header. A release that omits the header supports only data format 1. */
 const firstFormats: AdvertisedFormats = { known: dataFormats.first, disk: dataFormats.first };
 
 const headerKey = 'flotilla-formats';
 
-/** Adds a gRPC header that advertises the newest data format of this release and the format of the local disk, with a checksum. */
+/** Adds a checksummed gRPC header with two data formats: the newest that this release supports, and the format on the local disk. */
 export function advertiseFormats(headers: Metadata, diskFormat: number = dataFormats.newest): void {
   const formats = `${dataFormats.newest}/${diskFormat}`;
   headers.set(headerKey, `${formats}/${crc32(formats)}`);

@@ -4,8 +4,9 @@ import { Reader, Writer, varintBytes, writeVarint } from '../bytes/bytes.ts';
 import { skipField } from '../bytes/protobuf.ts';
 
 /**
- * This file is a custom codec for the protobuf type `message Frame { bytes payload = 1; }`, which streams between servers use.
- * The streams remain valid protobuf, but the codec copies a payload only once when sending and never when receiving.
+ * This file is a custom codec for the protobuf type `message Frame { bytes payload = 1; }`. Servers exchange Frames on their gRPC
+ * streams to each other. The output is valid protobuf, but the codec copies a payload only once when sending and never when
+ * receiving.
  */
 const payloadTag = 0x0a; // field 1, length-delimited
 const headroom = 6; // tag, and a varint of up to 5 bytes

@@ -45,7 +45,7 @@ function method<Request, Response>(name: string): MethodDefinition<Request, Resp
 export const registerMethod: MethodDefinition<RegisterRequest, RegisterResponse> = method('Register');
 export const watchMethod: MethodDefinition<WatchRequest, WatchResponse> = method('Watch');
 
-/** The response header with which a NameServer announces that brokers may send a placement as a diff against the previous one. */
+/** The response header by which a NameServer announces that it accepts a topic's placement as a diff (`PlacementChange`). */
 export const placementChangesHeader = 'flotilla-placement-changes';
 
 /** How often each end of a NameServer stream sends a heartbeat. */
@@ -55,12 +55,12 @@ export const responseTimeoutMs = 2000;
 /** How long a broker or gateway waits for the NameServer's first response on a new stream. */
 export const firstResponseTimeoutMs = 6000;
 /**
- * How long a watcher waits for the NameServer's first, complete cluster view after the response headers have arrived. The time is
- * enough to transfer 90,000 topics at 1 Mbit/s.
+ * How long a gateway waits for the initial, full cluster view after the NameServer's response headers have arrived. The timeout
+ * is long enough to transfer 90,000 topics at 1 Mbit/s.
  */
 export const fullViewTimeoutMs = 30_000;
 /**
- * The time added to the timeout of a broker's initial registration for each topic that it reports. This is three times as long as
- * one topic takes to transfer on a slow link.
+ * The extra time per topic that a broker allows for the NameServer's response to a full registration. It is about three times the
+ * transfer time of one topic on a slow link.
  */
 export const registeredTopicMs = 1;

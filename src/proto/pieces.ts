@@ -8,7 +8,7 @@ const pieceBytes = 128 * 1024;
 const pieceTag = 0x12; // field 2 of Frame, length-delimited
 const key = 'flotilla-pieces';
 
-/** Adds a request or response header which announces that this end of the stream can reassemble frames that are split into pieces. */
+/** Adds a gRPC header that announces support for split frames. The peer may then send a large frame in several pieces. */
 export function offerPieces(headers: Metadata): void {
   headers.set(key, '1');
 }
@@ -18,9 +18,10 @@ export function takesPieces(headers: Metadata): boolean {
 }
 
 /**
- * Splits a large frame into pieces, each of which is sent as a separate gRPC message. The receiver then sees steady progress, so
- * it can distinguish a large frame on a slow link from a connection that has stalled because of a corrupt length field.
- * @param wholeBytesMax the size of the largest frame that is not split. Splitting a frame copies its payload twice.
+ * Splits a large frame into pieces, and yields each piece as a separate gRPC message. Without splitting, the receiver would see
+ * nothing until the whole frame arrived. It could not distinguish a slow link from a connection that has stalled on a corrupt
+ * length field.
+ * @param wholeBytesMax the size up to which a frame is sent whole, because splitting copies the payload twice
  */
 export function* piecesOf(frame: Buffer, wholeBytesMax = 2 * pieceBytes): Generator<Buffer> {
   if (frame.length <= wholeBytesMax) {

@@ -5,8 +5,8 @@ import { skipField } from '../bytes/protobuf.ts';
 import { outcomeNumber, outcomeOf } from './outcome-wire.ts';
 
 /**
- * The streaming gRPC method defined in proto/flotilla/v1/produce.proto. It exchanges raw bytes, which a custom codec parses, so
- * that the producer's messages pass through the server without being decoded.
+ * The streaming gRPC method defined in proto/flotilla/v1/produce.proto. The method exchanges raw bytes and uses a custom codec,
+ * so that the server can pass on the producer's messages without decoding them.
  */
 export const produceMethod = rawMethod('/flotilla.v1.Produce/Stream', {
   requestStream: true,
@@ -34,8 +34,8 @@ const responseTag = {
   owners: 0x4a,
   duplicates: 0x52,
   /**
-   * The tags that the repeated number fields above have if each value is encoded separately. A protobuf decoder must accept this
-   * encoding as well as the packed one.
+   * The tags for the unpacked encoding of `queueIds`, `queueOffsets`, `owners` and `duplicates`, in which each value has its own
+   * tag. A protobuf decoder must accept both the packed and the unpacked encoding.
    */
   queueId: 0x28,
   queueOffset: 0x30,
@@ -43,13 +43,13 @@ const responseTag = {
   duplicate: 0x50,
 } as const;
 
-/** The queue ids and offsets at which the messages of a produce request were stored, in the order of the request. */
+/** Where the messages of a produce request were stored. The queue ids and offsets are in the same order as the request's messages. */
 export interface Places {
   readonly queueIds: readonly number[];
   readonly queueOffsets: readonly number[];
-  /** The indexes in `queueIds` of the messages that were duplicates of messages stored earlier. */
+  /** The messages that duplicated previously stored messages, given as indexes into `queueIds`. */
   readonly duplicates?: readonly number[] | undefined;
-  /** The recall handles of delayed messages, if the server reports them. */
+  /** The tokens with which the producer can recall (cancel) its delayed messages, if the server reports them. */
   readonly recallHandles?: readonly string[] | undefined;
   /** The client address of the leader that stored the first message, if the server reports it. */
   readonly leader?: string | undefined;
@@ -64,9 +64,9 @@ export interface ProduceHeader {
   readonly timeoutMs: number;
   /** The pack that the request sends, or undefined if the request contains individual messages instead. */
   readonly pack?: Buffer | undefined;
-  /** True if the client guarantees that no earlier send can have stored these messages. */
+  /** True if the client guarantees that these messages have not been stored by an earlier attempt to send them. */
   readonly isFirstAttempt?: boolean | undefined;
-  /** True if the server may store some of the request's messages without the others, instead of atomically. @default false */
+  /** True if the request need not be atomic, so the server may store only some of its messages. @default false */
   readonly isApart?: boolean | undefined;
   /** The time at which the client sent the request, on the client's monotonic clock. @default 0, which means unknown */
   readonly sentMs?: number | undefined;

@@ -4,8 +4,8 @@ import { rawMethod } from './frame.ts';
 import { readPacked, skipField, writePacked } from '../bytes/protobuf.ts';
 
 /**
- * The gRPC method defined in proto/flotilla/v1/read.proto. It exchanges raw bytes, which a custom codec parses, so that the
- * returned messages pass through the server without being decoded.
+ * The gRPC method defined in proto/flotilla/v1/read.proto. The method exchanges raw bytes and uses a custom codec, so that the
+ * server can return messages without decoding them.
  */
 export const readMethod = rawMethod('/flotilla.v1.Read/Messages', {
   requestStream: false,
@@ -43,9 +43,9 @@ export interface ReadResponse {
   /** The topic's current number of queues. */
   readonly queues: number;
   /**
-   * For each entry of `positions`, the history number of the broker group that hosts the queue. The number starts at 1 and
-   * changes when the broker group is restored from a backup or recovered, because an offset may then refer to a different
-   * message. A 0 or a missing entry means that the number is unknown.
+   * For each entry of `positions`, a number that lets the reader detect stale offsets. The number starts at 1. It changes when
+   * the queue's broker group is restored from a backup or recovered from a lost majority, because an old offset may then refer to
+   * a different message. If an entry is 0 or missing, the number is unknown.
    */
   readonly histories: readonly number[];
 }

@@ -7,8 +7,8 @@ import type { FilterExpression, MessageFilter } from './message-filter.ts';
 /** A subscription's filter expression, parsed and ready to test messages. */
 export interface CompiledFilter {
   /**
-   * A normalized text of the filter, at most about 300 characters long. Two filters have the same normalized text if they list
-   * the same set of tags or have the same SQL text.
+   * The filter's text in a normalized form, for comparing filters. It has at most about 300 characters. Tag filters are equal if
+   * they list the same tags in any order, and SQL filters are equal if they have the same text.
    */
   readonly canonical: string;
   /** The object that tests messages against the filter, or undefined if the filter matches every message. */
@@ -36,7 +36,7 @@ function abbreviated(text: string): string {
   return `${text.slice(0, canonicalCharsMax)}... md5 ${hash('md5', text)}`;
 }
 
-/** The estimated memory overhead of one cache entry, in characters, which is the unit of the cache's size limit. */
+/** The estimated memory overhead of one cache entry. The unit is characters, because the cache measures its size in characters. */
 const entryChars = 256;
 
 /** An LRU cache of compiled filters. It exists because clients send their filter expression with every receive request. */

@@ -5,8 +5,8 @@ import { messageTag, propertyTag } from '../message/fields.ts';
 import { FieldCursor } from '../../bytes/field-cursor.ts';
 
 /**
- * Extracts from a message record the properties that a filter expression refers to, and skips all other properties. It holds the
- * values of one message at a time. The caller must pass only records that the gateway has validated.
+ * Reads message properties for an SQL filter. The reader decodes only the properties that the filter uses, and holds the values
+ * of one message at a time. The caller must pass only records that the gateway has validated.
  */
 export class PropertyReader implements PropertySource {
   readonly #names: readonly Buffer[];
@@ -31,7 +31,7 @@ export class PropertyReader implements PropertySource {
     const message = messageView.message(record, 0);
     for (const field = this.#fields.reset(message, 0, message.length); field.next();)
       if (field.tag === messageTag.userProperties) this.#property(message, field);
-    // `TAGS` is a reserved name, so this cannot overwrite a user property.
+    // Expose the message's tag as the property `TAGS`. The name is reserved, so no user property is overwritten.
     if (this.#tagSlot >= 0) this.#texts[this.#tagSlot] = messageView.tag(record, 0);
   }
 
@@ -54,8 +54,8 @@ export class PropertyReader implements PropertySource {
   }
 
   /**
-   * Finds the property name at bytes [start, end) of the message in `#names`, and returns its index or -1. The search uses a
-   * plain loop to avoid allocating a closure per property.
+   * Returns the index in `#names` of a property name, or -1 if the filter does not use the property. The name is at bytes [start,
+   * end) of `message`. The search uses a plain loop to avoid allocating a closure per property.
    */
   #slotOf(message: Buffer, start: number, end: number): number {
     for (let slot = 0; slot < this.#names.length; slot++) {

@@ -3,7 +3,7 @@ import { tagHash } from '../message/message-record.ts';
 /** How many leading bytes of a tag's hash are compared. Six bytes are enough for a quick test, and fit in a safe integer. */
 const hashBytes = 6;
 
-/** A set of tags that is queried by tag hash, so that a filter can test a ConsumeQueue entry without reading the message. */
+/** Holds the hashes of a filter's tags. ConsumeQueue entries store tag hashes, so a filter can skip a message without reading it. */
 export class TagHashes {
   readonly #hashes: ReadonlySet<number>;
 

@@ -10,8 +10,8 @@ const bodyBytesMax = 64 * 1024 * 1024;
 const nothing: Buffer = Buffer.alloc(0);
 
 /**
- * The decoded fields of an `apache.rocketmq.v2.Message`. This class parses them itself in one pass, because the protobuf library
- * would be several times slower.
+ * The decoded fields of an `apache.rocketmq.v2.Message`. The class has its own single-pass parser, because the protobuf library
+ * is several times slower.
  */
 export class MessageFields {
   /** The body as stored, which may be compressed. */
@@ -27,8 +27,8 @@ export class MessageFields {
   #isCompressed = false;
 
   /**
-   * Parses the message in the range [start, end) of `bytes`. The constructor takes a range because creating a buffer view would
-   * cost as much as the parsing.
+   * Parses the message in the range [start, end) of `bytes`. Passing a range saves the caller from creating a buffer view, which
+   * would cost as much as the parsing itself.
    * @throws DecodeError
    */
   constructor(bytes: Buffer, start = 0, end = bytes.length) {
@@ -57,8 +57,8 @@ export class MessageFields {
   }
 
   /**
-   * Returns the decompressed body without throwing. If decompression fails, returns the stored bytes and the reason in
-   * `bodyError`.
+   * Returns the decompressed body, and never throws. If decompression fails, `body` is the stored bytes and `bodyError` is the
+   * reason.
    */
   readableBody(): { readonly body: Buffer; readonly bodyError?: string } {
     try {

@@ -10,9 +10,9 @@ import { writeProperty } from './user-property.ts';
 export interface OutgoingMessage {
   /** The topic's name, written as `name` or `namespace%name`. */
   readonly topic: string;
-  /** The message id. Undefined if the message will be sent in a pack, which assigns the ids of its messages. */
+  /** The message id. Undefined if the message will be sent in a pack, because the ids in a pack are derived from the pack's header. */
   readonly id: string | undefined;
-  /** Whether the application chose the id, in which case the message may have been sent before. @default false */
+  /** True if the application chose the message id itself, and so may have sent the same message before. @default false */
   readonly mayBeDuplicate?: boolean;
   readonly body: string | Uint8Array;
   readonly bornMs: number;

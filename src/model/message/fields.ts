@@ -50,7 +50,10 @@ export const messageType = { NORMAL: 1, FIFO: 2, DELAY: 3, TRANSACTION: 4, PRIOR
 export type MessageType = keyof typeof messageType;
 export const bodyEncoding = { IDENTITY: 1, GZIP: 2 } as const;
 
-/** The kinds of value that a message's system property can have. `time`, `digest` and `texts` are embedded protobuf messages. */
+/**
+ * The kinds of value that a message's system property can have. Three kinds are embedded protobuf messages: `time` is a Timestamp
+ * or Duration, `digest` is the body's checksum, and `texts` is a message that has only string fields.
+ */
 export const shape = { unknown: 0, text: 1, number: 2, time: 3, digest: 4, texts: 5 } as const;
 
 const embeddedShapes = new Map<number, number>([
@@ -70,7 +73,7 @@ for (const tag of Object.values(systemTag))
     embeddedShapes.get(tag) ?? ((tag & 7) === wireType.varint ? shape.number : shape.text);
 
 const leaf: EmbeddedMessage = { isRepeated: false, embedded: new Map() };
-/** The fields of a protobuf `Message` whose values are themselves messages, and whose repeated occurrences must be merged. */
+/** The embedded messages in a protobuf `Message`. If one of these fields occurs more than once, its occurrences must be merged. */
 export const embeddedInMessage: EmbeddedMessages = new Map([
   [messageTag.topic, leaf],
   [

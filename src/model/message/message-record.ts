@@ -10,8 +10,8 @@ export const halfKind = 6;
 
 /**
  * The byte offsets of the header fields in a message's CommitLog record. A record consists of this fixed-size header, the topic
- * name (UTF-8), and the client's protobuf Message. The Message is stored as received, except that multiple occurrences of a
- * non-repeated embedded message are merged into one.
+ * name (UTF-8), and the client's protobuf Message. The Message is stored as received, with one exception: if a non-repeated
+ * embedded message occurs several times, the occurrences are merged into one.
  */
 export const messageRecord = {
   fixedBytes: 88,
@@ -24,14 +24,14 @@ export const messageRecord = {
   /** u64: the message's offset in its queue, which the leader assigns. */ queueOffset: 16,
   /** u64: the time at which the leader stored the message, in ms since 1970. */ storeTimestamp: 24,
   /** 8 bytes: the first 8 bytes of the MD5 of the message's tag, or zeros if the message has no tag. */ tagHash: 32,
-  /** 16 bytes: the deduplication key, which is the MD5 of the topic name with its namespace, a zero byte, and the message id. */ idHash: 40,
+  /** 16 bytes: the deduplication key. It is the MD5 of `topic + '\0' + messageId`, where `topic` includes the namespace. */ idHash: 40,
   /** 16 bytes: the MD5 of the message body as the client sent it, which may be compressed. */ bodyMd5: 56,
   /** u32: the length in bytes of the value of `system_properties`. */ systemPropertiesBytes: 72,
   /** u32: the byte offset of the message id, relative to the start of the protobuf Message. */ messageIdStart: 76,
   /** u16: the length of the message id in bytes. */ messageIdBytes: 80,
   /** u16: the byte offset of the message's tag within the value of `system_properties`, or 0xffff if the message has no tag. */ tagStart: 82,
   /** u16: the length of the message's tag in bytes. */ tagBytes: 84,
-  /** u16: which optional fields the stored Message has. Bit 0 is the digest, bit 1 `body_encoding`, and bit 2 `born_timestamp`. */ flags: 86,
+  /** u16: flags for the optional fields in the stored Message: bit 0 `body_digest`, bit 1 `body_encoding`, bit 2 `born_timestamp`. */ flags: 86,
 } as const;
 
 const M = messageRecord;
@@ -94,5 +94,5 @@ export function tagHash(tag: string): Buffer {
   return createHash('md5').update(tag).digest().subarray(0, 8);
 }
 
-/** The bit masks for `messageRecord.flags`. Each bit indicates that the stored message has that optional field. */
+/** The bit masks for `messageRecord.flags`. A bit is set if the stored message contains the optional field of the same name. */
 export const recordFlag = { digest: 1, encoding: 2, bornTimestamp: 4 } as const;

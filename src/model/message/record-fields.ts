@@ -3,7 +3,7 @@ import { messageKind, messageRecord as at, messageView } from './message-record.
 import { systemTag, timeTag } from './fields.ts';
 import { FieldCursor } from '../../bytes/field-cursor.ts';
 
-/** Returns the offset at which the message record at `start` ends, or -1 if the bytes there are not a complete message record. */
+/** Returns the end offset of the message record that begins at `start`. Returns -1 if no complete message record begins there. */
 export function messageEnd(data: Buffer, start: number): number {
   if (start + at.fixedBytes > data.length) return -1;
   const end = start + data.readUInt32LE(start + at.bytes);
@@ -60,8 +60,8 @@ export function deliveryMs(data: Buffer, start: number): number {
 }
 
 /**
- * Returns how many ms the broker should wait before it first asks a producer for the outcome of the message's transaction.
- * Returns undefined if the message does not specify this delay.
+ * Returns the delay, in ms, before the broker first asks a producer for the outcome of the message's transaction. Returns
+ * undefined if the message does not specify a delay.
  */
 export function recoveryMs(data: Buffer, start: number): number | undefined {
   return timeMs(data, start, systemTag.orphanedTransactionRecoveryDuration);
@@ -83,8 +83,8 @@ export function hasKey(data: Buffer, start: number, key: Buffer): boolean {
 }
 
 /**
- * Reads a Timestamp or Duration system property and returns it in ms. There is no need to merge several occurrences of the field,
- * because the gateway merges them before the message is stored.
+ * Reads a Timestamp or Duration system property and returns it in ms. Protobuf allows such a field to be split into several
+ * occurrences, but the gateway has merged them before the message was stored.
  */
 function timeMs(data: Buffer, start: number, tag: number): number | undefined {
   let ms: number | undefined;

@@ -8,9 +8,10 @@ export function timeBytes(ms: number): number {
 }
 
 /**
- * Writes a non-negative number of milliseconds as a protobuf Timestamp or Duration, and returns the offset after it. Seconds and
- * nanos are written even if they are zero. They must override the client's values when a decoder merges this occurrence of the
- * field with one that the client sent.
+ * Writes a non-negative number of milliseconds as a protobuf Timestamp or Duration, and returns the offset after it.
+ *
+ * Seconds and nanos are written even if they are zero, because the message may already contain the same field from the client. A
+ * decoder merges both occurrences, so an omitted zero would leave the client's value in effect.
  */
 export function writeTime(into: Buffer, offset: number, ms: number): number {
   into[offset] = timeTag.seconds;

@@ -1,8 +1,8 @@
 import { rawMethod } from '../frame.ts';
 
 /**
- * The streaming gRPC method defined in proto/flotilla/v1/consume.proto. It exchanges raw bytes, which a custom codec parses, so
- * that the delivered messages pass through the server without being decoded.
+ * The streaming gRPC method defined in proto/flotilla/v1/consume.proto. The method exchanges raw bytes and uses a custom codec,
+ * so that the server can deliver messages without decoding them.
  */
 export const consumeMethod = rawMethod('/flotilla.v1.Consume/Stream', {
   requestStream: true,
@@ -11,7 +11,10 @@ export const consumeMethod = rawMethod('/flotilla.v1.Consume/Stream', {
 
 const offsetPart = 3;
 
-/** Derives a receipt handle from the handle of an earlier message in the same delivery. `by` is the difference in queue offsets. */
+/**
+ * Derives a message's receipt handle from the handle of an earlier message that was delivered with it.
+ * @param by the difference between the queue offsets of the two messages
+ */
 export function laterHandle(handle: string, by: number): string {
   if (by === 0) return handle;
   const parts = handle.split('.');

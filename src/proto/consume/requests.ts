@@ -3,42 +3,51 @@ import { readPacked, skipField, writePacked } from '../../bytes/protobuf.ts';
 
 /** The subscription that a client sends in the first request of a consume stream. */
 export interface ConsumeOpen {
-  /** The consumer group's name. This name and the topic's are each written as `name` or `namespace%name`. */
+  /** The consumer group's name. Both `group` and `topic` are written as `name` or `namespace%name`. */
   readonly group: string;
   readonly topic: string;
   /** A tag filter such as `a || b`. An empty filter matches all messages. */
   readonly tags: string;
   /** An SQL filter to use instead of the tag filter, or '' for none. */
   readonly sql: string;
-  /** How long each delivered message is leased to the client. If it is 0, the broker renews the leases while the client is alive. */
+  /**
+   * How long each delivered message is leased to the client. With 0, the broker keeps renewing the leases while the client is
+   * alive.
+   */
   readonly leaseMs: number;
-  /** Lets this stream continue a broken one. The server first redelivers the message batches that the client did not receive. */
+  /**
+   * Lets the client resume after a broken stream. The server first redelivers the message batches that were lost with the old
+   * stream.
+   */
   readonly resume?: Resume | undefined;
 }
 
 export interface Resume {
-  /** A random id that the client reuses when it reopens a broken stream. If the id is '', lost batches are not redelivered early. */
+  /**
+   * A random id that the client reuses when it reopens a broken stream. If the id is '', messages that were lost with the old
+   * stream are redelivered only after their leases expire.
+   */
   readonly id: string;
   /**
-   * The numbers of the message batches that the client received on earlier streams with this id. The first element means that all
-   * batches up to that number arrived. Any further elements are later batches that also arrived.
+   * The sequence numbers of the message batches that the client received before its stream broke. The first element is
+   * cumulative. For example, `[5, 7]` means that batches 1 to 5 and batch 7 arrived.
    */
   readonly arrived: readonly number[];
 }
 
 const actions = ['acknowledge', 'giveBack', 'reject', 'extend'] as const;
-/** What a client does with messages that it holds. `check` changes nothing, and only asks whether their leases are still valid. */
+/** The action that a client takes on leased messages. `check` changes nothing, and only asks whether the leases are still valid. */
 export type SettlementAction = (typeof actions)[number] | 'check';
 
 /**
- * The maximum length of the error text that a consumer attaches to a failed message. The text is stored in the dead letter, which
- * must fit in the space that the log reserves for it.
+ * The maximum length of the error text that a consumer attaches to a failed message. The text is stored in the dead letter, and
+ * the log reserves only limited space for each dead letter.
  */
 export const errorCharsMax = 500;
 
 /** The details that a consumer supplies when it gives back (nacks) messages. */
 export interface GiveBackCause {
-  /** True if no handler has seen the messages, so the delivery does not count as an attempt. @default false */
+  /** True if the consumer never passed the messages to its handler. The delivery then does not count as an attempt. @default false */
   readonly isUntouched?: boolean | undefined;
   /** True if the messages should be redelivered after the delay that the consumer group's retry policy specifies. @default false */
   readonly isByPolicy?: boolean | undefined;
@@ -53,14 +62,17 @@ export function hasCause({ isUntouched = false, isByPolicy = false, error = '' }
   return isUntouched || isByPolicy || error !== '';
 }
 
-/** A client's request to acknowledge, give back, reject, extend or check the leases of consecutive messages from one delivery. */
+/**
+ * A client's request to act on leased messages, for example to acknowledge them or to give them back. The messages must be
+ * consecutive and belong to one delivery (`DeliveredRun`).
+ */
 export interface Settlement extends GiveBackCause {
-  /** A request id that the server repeats in its response. The client must keep it unique among its settlements in flight. */
+  /** A request id that the server echoes in its response. The ids of a client's in-flight requests must be distinct. */
   readonly sequence: number;
   readonly action: SettlementAction;
-  /** The receipt handle of the delivery that contained the messages. */
+  /** The receipt handle of the first message in the delivery (`DeliveredRun`) that contained the messages. */
   readonly handle: string;
-  /** The zero-based index, within the delivery, of the first message that the action applies to. */
+  /** The first message that the action applies to, as a zero-based index into the delivered messages. */
   readonly first: number;
   readonly count: number;
   /** For `giveBack`, the delay before the messages are redelivered. For `extend`, the new lease duration, counted from now. */

@@ -3,19 +3,19 @@ import { DecodeError, Reader, Writer } from '../../bytes/bytes.ts';
 import { readPacked, skipField, writePacked } from '../../bytes/protobuf.ts';
 import { outcomeNumber, outcomeOf } from '../outcome-wire.ts';
 
-/** A delivery (run) of messages that have consecutive offsets in one queue. It holds either individual messages or one pack. */
+/** One delivery: a run of messages with consecutive offsets in one queue. The messages are either individual or all in one pack. */
 export interface DeliveredRun {
   /** The receipt handle of the first message. Use `laterHandle` to derive the handles of the other messages. */
   readonly handle: string;
   /** The delivery attempt, starting at 1. */
   readonly attempt: number;
-  /** The redelivery delay that the consumer group's retry policy specifies if a message fails on this attempt. */
+  /** How long a message that fails on this attempt waits for redelivery, according to the consumer group's retry policy. */
   readonly retryDelayMs: number;
   /** The number of attempts after which a message is dead-lettered, or 0 if the server does not report it. */
   readonly maxAttempts: number;
   /**
-   * Whether the broker group supports two newer requests: checking whether a lease is still valid, and giving back an unprocessed
-   * message without counting a delivery attempt. @default false
+   * Whether the broker group supports the two consume features of data format 6. A client can then check whether a lease is still
+   * valid, and can give back an unprocessed message without using up an attempt. @default false
    */
   readonly canRelease?: boolean;
   readonly queueId: number;
@@ -23,7 +23,7 @@ export interface DeliveredRun {
   readonly queueOffset: number;
   /** The delivered messages if they were stored individually. The array is empty if `pack` is set. */
   readonly singles: readonly SingleMessage[];
-  /** The delivered messages if they were stored as a pack. Every message in it is part of the delivery. `PackReader` decodes it. */
+  /** The pack that holds the delivered messages, if they were stored as a pack. It has no other messages. `PackReader` decodes it. */
   readonly pack: Buffer | undefined;
 }
 
@@ -39,8 +39,8 @@ export interface SingleMessage {
 /** The result of a client's request to acknowledge, give back, reject, extend or check the leases of delivered messages. */
 export interface SettledRun {
   /**
-   * The messages to which the action was not applied because their leases had expired. The array is a flat list of pairs: the
-   * index of a message within the delivery, and the number of consecutive messages from there.
+   * The messages that the server skipped because their leases had expired. The array lists ranges as [first, count, first, count,
+   * ...], where `first` is a message's index in its delivery.
    */
   readonly lost: readonly number[];
   /** For an `extend` request, the new receipt handle of each message, or '' for a message whose lease had already expired. */
@@ -58,13 +58,14 @@ export interface ConsumeResponse {
   /** True if the server confirms the client's `stop` request. No more messages are delivered on the stream after this response. */
   readonly stopped?: boolean;
   /**
-   * The sequence number of the message batch that this response completes, or 0 if it completes none. When the client resumes a
-   * broken stream, it reports these numbers so that the server can redeliver the missing batches.
+   * The sequence number of a message batch. A batch may span several responses. Only the last one carries the number, and all
+   * other responses have 0. After a broken stream, the client reports the numbers that it received, and the server redelivers the
+   * missing batches.
    */
   readonly batch?: number;
   /**
-   * The client address of the leader that stores most of the topic's messages. Consuming there would avoid forwarding. The value
-   * is '' if this server is that leader or there is no suitable leader.
+   * The client address of the leader that stores most of the topic's messages. A client can connect to that leader to avoid
+   * forwarding between brokers. The value is '' if this server is that leader, or if there is no suitable leader.
    */
   readonly leader?: string;
 }
@@ -106,7 +107,7 @@ export function encodeConsumeResponse(response: ConsumeResponse): Buffer {
   return writer.finish();
 }
 
-/** Returns how many bytes a delivery uses of the client's flow control credit. Only the messages or the pack are counted. */
+/** Returns the number of bytes that a delivery deducts from the client's flow control credit. Metadata does not count. */
 export function creditBytes({ singles, pack }: DeliveredRun): number {
   return singles.reduce((sum, { message }) => sum + message.length, pack?.length ?? 0);
 }

@@ -4,8 +4,8 @@ export type Ordering = '<' | '<=' | '>' | '>=';
 export type TextMatch = 'CONTAINS' | 'STARTSWITH' | 'ENDSWITH';
 
 /**
- * An expression that yields a string, a number or a truth value. A message property is a string, which a comparison converts to
- * the type of the other operand.
+ * An SQL expression that yields a string, a number or a truth value. Message properties are always strings. A comparison converts
+ * a property's value to the type of the other operand.
  */
 export type Operand =
   | { readonly kind: 'property'; readonly name: string }
@@ -14,7 +14,7 @@ export type Operand =
   | { readonly kind: 'negative'; readonly operand: Operand }
   | Condition;
 
-/** An expression that is true, false or unknown. `negated` means that NOT precedes the operator. */
+/** An SQL expression that is true, false or unknown. `negated` marks the negative form of an operator, such as NOT IN or `<>`. */
 export type Condition =
   | { readonly kind: 'constant'; readonly value: 'TRUE' | 'FALSE' | 'NULL' }
   /** A property name that stands alone as a condition. It is true if the property's value is `true`, ignoring case. */

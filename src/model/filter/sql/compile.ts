@@ -11,7 +11,7 @@ import { booleanOf, equalNumbers, numberOf, type NumericValue } from './values.t
 
 /** Provides a message's properties to a compiled condition. */
 export interface PropertySource {
-  /** Returns the value of the property at index `slot` of `CompiledSql.names`, or undefined if the message lacks that property. */
+  /** Returns the message's value for the property `CompiledSql.names[slot]`, or undefined if the message lacks that property. */
   text(slot: number): string | undefined;
 }
 
@@ -32,8 +32,8 @@ export function compileSql(condition: Condition): CompiledSql {
 }
 
 /**
- * Compiles an SQL condition to closures. A comparison evaluates to UNKNOWN if the message lacks the property, or if the
- * comparison is numeric and the property's value is not a number.
+ * Compiles an SQL condition to closures. A comparison evaluates to UNKNOWN if it uses a property that the message lacks. A
+ * numeric comparison also evaluates to UNKNOWN if the property's value is not a number.
  */
 class Compiler {
   readonly names: string[] = [];

@@ -4,8 +4,8 @@ import type { Condition, Operand } from './ast.ts';
 export const tagName = 'TAGS';
 
 /**
- * Returns a set of tags such that only messages with one of those tags can satisfy the SQL condition. Returns undefined if the
- * condition does not restrict the tag.
+ * Returns the tags that an SQL condition allows. A message with any other tag cannot match. For example, `TAGS = 'a' AND price >
+ * 20` allows only the tag `a`. Returns undefined if the condition does not restrict the tag.
  */
 export function impliedTags(condition: Condition): ReadonlySet<string> | undefined {
   switch (condition.kind) {

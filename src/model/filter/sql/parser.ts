@@ -98,7 +98,7 @@ class Parser {
     return { kind: 'order', operator, left: left.node, right: right.node };
   }
 
-  /** Parses BETWEEN, IN and the string operators, each with an optional NOT in front. */
+  /** Parses a BETWEEN, IN, CONTAINS, STARTSWITH or ENDSWITH operator, which may be preceded by NOT. */
   #listed(left: Placed): Condition | undefined {
     const negated = this.#skipKeyword('NOT');
     if (this.#skipKeyword('BETWEEN')) return this.#between(left, negated);

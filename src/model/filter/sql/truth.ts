@@ -1,4 +1,4 @@
-/** SQL's three-valued logic. The values are ordered so that AND is the minimum and OR is the maximum. */
+/** The truth values of SQL's three-valued logic. They are numbered so that AND yields the smallest operand and OR the largest. */
 export const FALSE = 0;
 export const UNKNOWN = 1;
 export const TRUE = 2;

@@ -25,7 +25,7 @@ export function equalNumbers(a: NumericValue, b: NumericValue): boolean {
   return !(a < b) && !(a > b);
 }
 
-/** Converts a property to a boolean as RocketMQ does: anything other than `true`, ignoring case, is false. */
+/** Converts a property value to a boolean as RocketMQ does. The string `true`, in any letter case, is true. All others are false. */
 export function booleanOf(text: string): boolean {
   return text.toLowerCase() === 'true';
 }

@@ -9,21 +9,24 @@ import { crc32 } from 'node:zlib';
  * header. Integers are little-endian. See docs/file-formats.md for the full format.
  */
 export const packRecord = {
-  /** A pack's header has the same size as a message record's header, and their common fields are at the same offsets. */
+  /**
+   * The size of a pack's header. A single message's record header has the same size, and has the shared fields at the same
+   * offsets.
+   */
   fixedBytes: 88,
   /** u32: the size of the whole pack record in bytes. */ bytes: 0,
   /** u8: the record kind, which is 7 for a pack. */ kind: 4,
   /** u8: the type of the pack's messages, as a value of the MessageType enum of apache.rocketmq.v2. */ messageType: 5,
   /** u16: the length in bytes of the topic name that follows the header. */ topicBytes: 6,
   /** u32: the id of the queue that holds the pack's messages, which the leader assigns. */ queueId: 8,
-  /** u32: the CRC-32 of the fields that the producer writes, which are bytes 4 to 7 and everything from offset `contents` onward. */ crc: 12,
+  /** u32: the CRC-32 of the fields that the producer writes. It covers bytes 4 to 7, and all bytes from offset `contents` onward. */ crc: 12,
   /** u64: the queue offset of the pack's first message, which the leader assigns. */ queueOffset: 16,
   /** u64: the time at which the leader stored the pack, in ms since 1970. */ storeTimestamp: 24,
   /** 16 bytes: the pack's deduplication key, which the gateway sets. */ idHash: 40,
   contents: 56,
   /** u8: the version of the pack format, which is 1. */ version: 56,
   /** u8: bit 0 is set if any message in the pack has a tag. */ flags: 57,
-  /** u8: the slice that the producer chose for the pack, plus 1. The value 0 means that the deduplication key determines the slice. */ slice: 58,
+  /** u8: `slice + 1` if the producer chose a slice for the pack. If the value is 0, the deduplication key determines the slice. */ slice: 58,
   /** u32: the number of messages in the pack. */ count: 60,
   /** 12 bytes: a random id that identifies the producer. */ producer: 64,
   /** u32: the sequence number that the producer gave the pack's first message. */ firstNumber: 76,
@@ -35,10 +38,10 @@ export const packVersion = 1;
 export const producerBytes = 12;
 export const packFlag = { tags: 1 } as const;
 /**
- * The element size in bytes of the two arrays (columns) at the end of a pack, which have one element per message.
+ * A pack ends with two arrays (columns) that have one element per message. This constant gives their element sizes in bytes.
  * - `end` (u32) is the offset at which the message ends, relative to the start of the first message.
- * - `tagHash` is the first 8 bytes of the MD5 of the message's tag, or zeros if it has none. The array is omitted if no message
- * has a tag.
+ * - `tagHash` is the first 8 bytes of the MD5 of the message's tag, or zeros if the message has no tag. This array is omitted if
+ * no message has a tag.
  */
 export const packColumn = { end: 4, tagHash: 8 } as const;
 
@@ -46,8 +49,8 @@ export const packLimits = {
   /** The maximum size of a pack. */
   bytes: 1 << 20,
   /**
-   * A producer stops adding messages to a pack at this size. A larger pack would be no cheaper per message, and would delay other
-   * messages for longer.
+   * A producer stops adding messages to a pack at this size. A larger pack would not lower the cost per message, and other
+   * messages would wait longer behind it.
    */
   fullBytes: 256 << 10,
   messages: 65_535,
@@ -59,8 +62,8 @@ export function packCrc(pack: Buffer): number {
 }
 
 /**
- * Returns the offsets in `data` at which a pack's messages, its array of message ends and its array of tag hashes start. The
- * caller must have validated the pack.
+ * Returns the offsets in `data` at which three sections of a pack start: the messages, the array of message end offsets, and the
+ * array of tag hashes. The caller must have validated the pack.
  */
 export function packParts(data: Buffer, at: number): { messages: number; ends: number; tagHashes: number } {
   const count = data.readUInt32LE(at + packRecord.count);

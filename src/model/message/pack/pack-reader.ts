@@ -12,8 +12,8 @@ import {
 } from './layout.ts';
 
 /**
- * Returns the id of the pack's message at `index`. The id has the format of the official RocketMQ clients: a hex string of 01,
- * the 12-byte producer id and the message's sequence number.
+ * Returns the id of the pack's message at `index`. Like the ids of the official RocketMQ clients, it is a hex string. The string
+ * has three parts: the prefix `01`, the 12-byte producer id, and the message's 4-byte sequence number.
  */
 export function packedMessageId(pack: Buffer, index: number): string {
   const producer = pack.toString('hex', packRecord.producer, packRecord.producer + producerBytes);
@@ -57,7 +57,7 @@ export class PackReader {
     this.storedMs = readU64(pack, storeTimestamp);
   }
 
-  /** Returns the message at `index` as a view of the pack. It is a protobuf `Message` without topic, message id and born timestamp. */
+  /** Returns the protobuf `Message` at `index`, without copying it. The `Message` lacks the topic, message id and born timestamp. */
   message(index: number): Buffer {
     return this.#pack.subarray(this.startOf(index), this.startOf(index + 1));
   }
@@ -70,7 +70,7 @@ export class PackReader {
   }
 
   messageId(index: number): string {
-    // Cache the prefix, because consumers need every message's id, and 256 consecutive ids differ only in the last two digits.
+    // Consumers need every message's id, so cache the id's prefix. Each block of 256 ids shares all but the last two hex digits.
     const number = (this.#firstNumber + index) >>> 0;
     if (number >>> 8 !== this.#idBlock) {
       this.#idBlock = number >>> 8;

@@ -101,8 +101,8 @@ export class PackWriter {
 
   /**
    * Completes the pack and returns its bytes. The caller must not append messages afterwards.
-   * @param slice the pack's slice, which selects the broker group if the topic spans several. @default derived from the
-   * deduplication key
+   * @param slice the pack's slice. If the topic spans several broker groups, the slice selects which one stores the pack. By
+   * default, the slice is derived from the pack's deduplication key.
    */
   finish(slice?: number): Buffer {
     const writer = this.#writer;

@@ -3,8 +3,8 @@ import { messageRecord } from '../message-record.ts';
 import { packKind, packRecord } from './layout.ts';
 
 /**
- * Returns the slice that a message or pack belongs to in a non-FIFO topic. A producer chooses the slice of each pack, so that it
- * can give the topic's broker groups equal shares. The slice of a single message is derived from its message id. In both cases, a
+ * Returns the slice of a message or pack in a non-FIFO topic. A single message's slice is derived from its message id. A pack's
+ * slice is chosen by the producer, which uses the choice to balance the load across the topic's broker groups. In both cases, a
  * retried send has the same slice as the original.
  */
 export function sliceOfRecord(record: Buffer): number {
