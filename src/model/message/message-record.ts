@@ -20,18 +20,22 @@ export const messageRecord = {
   /** u8: the message type, as a value of the MessageType enum of apache.rocketmq.v2. */ messageType: 5,
   /** u16: the length in bytes of the topic name that follows the header. */ topicBytes: 6,
   /** u32: the id of the message's queue, which the leader assigns. */ queueId: 8,
-  /** u32: the byte offset of the value of `system_properties`, relative to the start of the protobuf Message. */ systemPropertiesStart: 12,
+  /** u32: the byte offset of the value of `system_properties`, relative to the start of the protobuf Message. */
+  systemPropertiesStart: 12,
   /** u64: the message's offset in its queue, which the leader assigns. */ queueOffset: 16,
   /** u64: the time at which the leader stored the message, in ms since 1970. */ storeTimestamp: 24,
   /** 8 bytes: the first 8 bytes of the MD5 of the message's tag, or zeros if the message has no tag. */ tagHash: 32,
-  /** 16 bytes: the deduplication key. It is the MD5 of `topic + '\0' + messageId`, where `topic` includes the namespace. */ idHash: 40,
+  /** 16 bytes: the deduplication key. It is the MD5 of `topic + '\0' + messageId`, where `topic` includes the namespace. */
+  idHash: 40,
   /** 16 bytes: the MD5 of the message body as the client sent it, which may be compressed. */ bodyMd5: 56,
   /** u32: the length in bytes of the value of `system_properties`. */ systemPropertiesBytes: 72,
   /** u32: the byte offset of the message id, relative to the start of the protobuf Message. */ messageIdStart: 76,
   /** u16: the length of the message id in bytes. */ messageIdBytes: 80,
-  /** u16: the byte offset of the message's tag within the value of `system_properties`, or 0xffff if the message has no tag. */ tagStart: 82,
+  /** u16: the byte offset of the message's tag within the value of `system_properties`, or 0xffff if the message has no tag. */
+  tagStart: 82,
   /** u16: the length of the message's tag in bytes. */ tagBytes: 84,
-  /** u16: flags for the optional fields in the stored Message: bit 0 `body_digest`, bit 1 `body_encoding`, bit 2 `born_timestamp`. */ flags: 86,
+  /** u16: flags for the optional fields in the stored Message: bit 0 `body_digest`, bit 1 `body_encoding`, bit 2 `born_timestamp`. */
+  flags: 86,
 } as const;
 
 const M = messageRecord;

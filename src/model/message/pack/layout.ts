@@ -19,14 +19,16 @@ export const packRecord = {
   /** u8: the type of the pack's messages, as a value of the MessageType enum of apache.rocketmq.v2. */ messageType: 5,
   /** u16: the length in bytes of the topic name that follows the header. */ topicBytes: 6,
   /** u32: the id of the queue that holds the pack's messages, which the leader assigns. */ queueId: 8,
-  /** u32: the CRC-32 of the fields that the producer writes. It covers bytes 4 to 7, and all bytes from offset `contents` onward. */ crc: 12,
+  /** u32: the CRC-32 of the fields that the producer writes. It covers bytes 4 to 7, and all bytes from offset `contents` onward. */
+  crc: 12,
   /** u64: the queue offset of the pack's first message, which the leader assigns. */ queueOffset: 16,
   /** u64: the time at which the leader stored the pack, in ms since 1970. */ storeTimestamp: 24,
   /** 16 bytes: the pack's deduplication key, which the gateway sets. */ idHash: 40,
   contents: 56,
   /** u8: the version of the pack format, which is 1. */ version: 56,
   /** u8: bit 0 is set if any message in the pack has a tag. */ flags: 57,
-  /** u8: `slice + 1` if the producer chose a slice for the pack. If the value is 0, the deduplication key determines the slice. */ slice: 58,
+  /** u8: `slice + 1` if the producer chose a slice for the pack. If the value is 0, the deduplication key determines the slice. */
+  slice: 58,
   /** u32: the number of messages in the pack. */ count: 60,
   /** 12 bytes: a random id that identifies the producer. */ producer: 64,
   /** u32: the sequence number that the producer gave the pack's first message. */ firstNumber: 76,
