@@ -18,8 +18,8 @@ export interface ClusterBackend {
    */
   lookupTopic(topic: string, limits: CallLimits): Promise<Outcome<TopicConfig | undefined>>;
   /**
-   * Gives back the messages that `result` leased, because the result could not be delivered to the client. The messages would
-   * otherwise stay invisible until their leases expire. Returns immediately and ignores failures.
+   * Gives back the leased messages in `result`. Call this method if the result could not be delivered to the client, so that the
+   * messages do not stay invisible until their leases expire. Returns immediately and ignores failures.
    */
   giveBack<Req, Res>(operation: Operation<Req, Res>, request: Req, result: Res): void;
   clientAlive(clientId: string): void;

@@ -1,6 +1,6 @@
 /**
- * The part of an AbortSignal that calls to the cluster use. Most calls only read `aborted`, so a front can pass a cheaper object
- * that creates a real signal on demand.
+ * The subset of AbortSignal that the gateway needs to cancel a call to the cluster. Most calls only read `aborted`, so a front
+ * can pass a lightweight object that creates a real AbortSignal only on demand.
  */
 export type Cancellation = Pick<AbortSignal, 'aborted' | 'addEventListener' | 'removeEventListener'>;
 
@@ -15,14 +15,15 @@ export interface CallLimits {
    */
   readonly isFirstAttempt?: boolean;
   /**
-   * Set for a receive call that tries to recover the messages of a lost response. Those messages may be leased in any broker
-   * group. Until this monotonic time, the call checks every broker group for them before it leases new messages.
+   * Set when a consumer retries a receive call whose response was lost. Any broker group may hold the leases on the lost
+   * messages. Until this monotonic time, the call therefore asks every broker group for the lost messages before it leases new
+   * ones.
    */
   readonly recoverUntilMs?: number;
   /**
-   * If this callback is set, the call does not wait for a broker group that has been leaderless for longer than an election
-   * takes. The callback receives the names of those broker groups. A call to several broker groups then returns a partial result,
-   * and a call to a single broker group fails. Without the callback, calls wait for leaders until the deadline.
+   * If this callback is set, the call skips any broker group that has been leaderless for longer than an election takes. The
+   * callback receives the names of the skipped broker groups. The result is then partial, or the call fails if it needed only the
+   * skipped broker group. Without the callback, the call waits for leaders until the deadline.
    */
   readonly onMissing?: ((brokerGroups: readonly string[]) => void) | undefined;
 }
@@ -37,8 +38,8 @@ export interface ClientDeadline {
 /** The timeout of an operation if the client set no deadline. The timeout is long enough for a leader election. */
 const defaultOperationMs = 2500;
 /**
- * The longest timeout of an operation, however late the client's deadline is. The time needed to transfer the operation's
- * messages is added to this limit.
+ * The upper limit on an operation's timeout, even if the client allows more time. An operation that carries messages gets extra
+ * time to transfer them.
  */
 const operationMsMax = 10_000;
 /**

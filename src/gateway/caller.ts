@@ -20,8 +20,9 @@ import { groupKey, topicKey, type ResourceName } from './validate/names.ts';
 import { validated } from './validate/rejected.ts';
 
 /**
- * An authenticated client's access to the cluster. Each request checks the user's current rights, including requests made through
- * the objects that this class returns. Revoking a right therefore also affects open connections.
+ * An authenticated client's access to the cluster. Every request is checked against the user's current rights, so revoking a
+ * right also affects open connections. This includes requests made through `sender`, `reader` and the other objects that this
+ * class returns.
  */
 export class Caller {
   readonly #state: GatewayState;
@@ -74,7 +75,7 @@ export class Caller {
   /**
    * Validates the topic and consumer group names, and returns the `Subscription` through which the client receives and
    * acknowledges messages.
-   * @param namespace the namespace for names that specify none
+   * @param namespace the default namespace, used if `topic` or `group` does not include one
    */
   subscribe(
     topic: ResourceName | null | undefined,

@@ -85,8 +85,8 @@ export class Gateway implements Authenticator<Caller> {
   }
 
   /**
-   * Prepares for shutdown by ending the long polls and Telemetry streams, which would otherwise delay it. The gateway still
-   * serves other requests.
+   * Ends the long polls and Telemetry streams, so that they do not delay the shutdown of this process. The gateway still serves
+   * other requests.
    */
   drain(): void {
     this.#state.clients.close();

@@ -6,8 +6,8 @@ import type { Router } from './forward/router.ts';
 import type { Gateway } from './gateway.ts';
 
 /**
- * The current depths of a process's bounded request queues, in requests and in bytes. Each queue is keyed by the refusal reason
- * that the metrics report when the queue is full.
+ * The current depths of a process's bounded request queues, in requests and in bytes. Each key names a queue, such as
+ * `gateway-polls`. The refusal metrics use the same name as the reason when that queue is full.
  */
 export interface QueueDepths {
   readonly requests: Readonly<Record<string, number>>;

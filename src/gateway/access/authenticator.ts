@@ -115,8 +115,8 @@ const usersNotLoaded = refused(
   "this server has not loaded the cluster's users yet; retry later",
 );
 /**
- * The refusal for an unknown user, a disabled user or a wrong secret key. All three share one message, so that the error does not
- * reveal which users exist.
+ * The refusal for an unknown user, a disabled user or a wrong secret key. The error text is the same in all three cases, so that
+ * it does not reveal which users exist.
  */
 const wrongCredentials = refused(
   'UNAUTHORIZED',

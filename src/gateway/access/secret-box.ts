@@ -13,9 +13,9 @@ interface SealingKey {
 }
 
 /**
- * Encrypts the secret keys of users, so that log files, state, backups and dumps do not reveal them. A one-way hash is not an
- * option, because verifying a signature requires the secret itself. Anyone who has the encryption keys can therefore read all
- * secrets.
+ * Encrypts the secret keys of users, so that the CommitLog, saved state, backups and dumps do not reveal them. The secret keys
+ * cannot be hashed like passwords, because verifying a signature requires the original key. Anyone who has the encryption keys
+ * can therefore read every user's secret key.
  */
 export class SecretBox {
   readonly #keys: readonly SealingKey[];
@@ -60,7 +60,7 @@ export class SecretBox {
     try {
       return Buffer.concat([cipher.update(sealed.subarray(headBytes)), cipher.final()]);
     } catch {
-      // The authentication tag does not match.
+      // Decryption throws if the AES-GCM authentication tag does not match.
       return undefined;
     }
   }

@@ -29,12 +29,18 @@ interface Parts {
   readonly peerPorts: Dialer;
   readonly files: readonly TlsFiles[];
   readonly connections: ConnectionLog;
-  /** The dialer for the client ports of other servers. It does not sign calls; `dialerOf` adds the signature. */
+  /**
+   * The settings for connecting to the client ports of other servers. This dialer does not sign calls; use `dialerOf` for one
+   * that does.
+   */
   readonly clientPorts: Dialer;
   readonly logger: GatewayLogger | undefined;
 }
 
-/** Holds a process's TLS files and keys, with which it authenticates its clients and authenticates itself to other servers. */
+/**
+ * Holds a process's TLS files and keys. The process uses them to authenticate its clients and to prove its own identity to other
+ * servers.
+ */
 export class Security {
   readonly #parts: Parts;
 
@@ -116,8 +122,8 @@ export class Security {
   }
 
   /**
-   * A factory that adds TLS to the HTTP admin port, using the client port's certificate, or undefined if the client port has no
-   * TLS. Health probes and metrics scrapes may still use plaintext.
+   * A factory for the TLS layer of the HTTP admin port, or undefined if the client port has no TLS. The admin port uses the
+   * client port's certificate, but still accepts plaintext for health probes and metrics scrapes.
    */
   get adminFront(): ((accept: (socket: Socket) => void) => SniffingPort) | undefined {
     const { clientPort } = this.#parts;
@@ -133,7 +139,7 @@ export class Security {
     return this.#parts.peerPorts;
   }
 
-  /** The dialer for NameServers, which signs calls as the administrator. */
+  /** The settings for connecting to NameServers. Calls are signed with the administrator's keys. */
   get namesrvDialer(): Dialer {
     return this.dialerOf(this.#parts.authentication?.administrator);
   }

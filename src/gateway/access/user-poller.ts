@@ -8,8 +8,8 @@ const retryMs = 100;
 const timeoutMs = 2000;
 
 /**
- * Fetches the cluster's users from a leader every second, for a process such as a NameServer that stores no copy of them. Keeps
- * the last result while no leader responds.
+ * Fetches the cluster's users from a leader every second. A NameServer needs this poller because it does not store the users.
+ * While no leader responds, the poller keeps the users that it last fetched.
  */
 export class UserPoller implements Disposable {
   readonly #backend: Pick<ClusterBackend, 'call'>;

@@ -29,8 +29,8 @@ const authDisabled = refused(
 );
 
 /**
- * The operations that require an administrator. The methods do not check rights themselves, because only `Caller.administer`
- * creates instances, after it has checked.
+ * The operations that require an administrator. The methods do not check rights, because `Caller.administer` checks them before
+ * it creates an instance. No other code creates instances.
  */
 export class ClusterAdmin {
   readonly #state: GatewayState;

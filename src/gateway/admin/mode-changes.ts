@@ -6,9 +6,9 @@ import { setBrokerGroupMode } from '../operations/settings-sync.ts';
 import { onceReady, wantedMode } from './wanted-groups.ts';
 
 /**
- * Sets a broker group's mode, such as `draining`. A leader refuses to drain the last broker group that is in the mode `open`.
- * However, the leader may learn of a new broker group up to a second later than this gateway. This function therefore retries a
- * refusal if the cluster view shows another open broker group.
+ * Sets a broker group's mode, such as `draining`. A leader refuses to drain the last open broker group, but may be unaware of a
+ * new broker group for up to a second. If the leader refuses while this gateway sees another open broker group, this function
+ * therefore retries.
  */
 export function changeMode(
   backend: Pick<ClusterBackend, 'view' | 'call'>,

@@ -30,8 +30,8 @@ export class TopicAdmin {
 
   /**
    * Creates a topic.
-   * @param brokerGroups where to create the topic: broker group names, `all` or a count. If the list is empty, the topic uses the
-   * broker groups of the placement in its settings. If there is no placement either, the cluster chooses one broker group
+   * @param brokerGroups where to create the topic: broker group names, `all` or a count. An empty list selects the broker groups
+   * in the `placement` field of the given settings. If that field is absent too, the cluster chooses one broker group
    */
   async create(
     { placement: like, ...config }: TopicConfig,

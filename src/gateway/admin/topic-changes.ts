@@ -7,9 +7,8 @@ import { updateTopic } from '../operations/topics.ts';
 import { onceReady, readyToGrow } from './wanted-groups.ts';
 
 /**
- * Changes a topic's settings in all of its broker groups. Adding queues to a FIFO topic that spans several broker groups is a
- * separate step, because the topic's home must decide a new placement. That step runs last, because queues cannot be removed
- * again.
+ * Changes a topic's settings in all of its broker groups. If the update adds queues to a multi-group FIFO topic, the topic's home
+ * must decide a new placement, which takes a separate request. That request is sent last, because adding queues cannot be undone.
  */
 export async function changeTopic(
   backend: ClusterBackend,

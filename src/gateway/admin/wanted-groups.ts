@@ -20,8 +20,8 @@ const retryForMs = 3000;
 const checkIntervalMs = 50;
 
 /**
- * Retries `attempt` for up to `retryForMs` while it returns CHANGE_PENDING. This gives elections time to finish, and newly
- * started broker groups time to report their data format.
+ * Calls `attempt` repeatedly, for up to `retryForMs`, until it returns something other than CHANGE_PENDING. During this time,
+ * elections can finish and newly started broker groups can report their data format.
  */
 export async function onceReady<T>(
   attempt: (isLast: boolean) => Outcome<T> | Promise<Outcome<T>>,
@@ -41,7 +41,7 @@ export async function onceReady<T>(
 /**
  * Returns the placement for a new topic, or undefined if the cluster should choose a single broker group for the topic.
  * @param wanted the broker groups that the user requested: names, `all` or a count
- * @param isLast true if the caller will not retry, so that there is no more time to wait for broker groups that are starting
+ * @param isLast true on the caller's last try, when it can no longer wait for broker groups that are starting
  */
 export function wantedPlacement(
   topic: Shared,
@@ -69,10 +69,12 @@ export function wantedPlacement(
 }
 
 /**
- * Handles the creation of a topic when the cluster's only broker group seems to use a data format that is too old to store the
- * requested placement. A broker group that has just started also seems old until its leader reports the format, so this function
- * asks the caller to retry until the last attempt. Only then does it allow a topic without a placement, because such a topic
- * could later be spread to broker groups that the user did not request.
+ * Decides whether to create a topic without a placement, when the cluster's only broker group appears too old to store the user's
+ * choice of broker groups. This is a last resort, because the topic could later be spread to broker groups that the user did not
+ * choose.
+ *
+ * A newly started broker group also appears old until its leader reports the data format. This function therefore returns
+ * CHANGE_PENDING until the caller's last try (`isLast`).
  */
 function withoutGoal({ groups }: ClusterView, isLast: boolean): Outcome<undefined> {
   if (isLast && groups.every(hasLeader)) return done(undefined);
@@ -94,8 +96,8 @@ export function wantedSpread(
   const { asked, goal } = splitCount(wanted, known);
   const groups = chosenGroups(topic, asked, { groups: view.groups, running: known });
   if (groups.kind !== 'done') return groups;
-  // Every broker group that hosts the topic needs a leader, because it must apply the new placement. If `wanted` is a count,
-  // other leaderless broker groups are skipped.
+  // Every broker group that hosts the topic needs a leader to apply the new placement. If the user asked for a number of broker
+  // groups, the new ones are chosen only among those that have a leader.
   const parts = topicInView(view, topic.name)?.placement?.groups ?? [];
   const holders = parts.filter((name) => known.includes(name));
   const needed = isCount(asked) ? holders : [...holders, ...groups.value];
@@ -116,8 +118,8 @@ export function readyToGrow(topic: TopicConfig, queues: number, view: ClusterVie
   const problem = growthProblem(topic, queues);
   if (problem !== undefined) return refused('INVALID_ARGUMENT', problem);
   const known = view.groups.map(({ name }) => name);
-  // Every broker group that hosts the topic needs a leader, because it keeps appending to the old queues until it applies the
-  // change.
+  // Every broker group that hosts the topic needs a leader to apply the change. A broker group that missed the change would keep
+  // appending messages to the old queues.
   const holders = topic.placement?.groups.filter((name) => known.includes(name)) ?? [];
   const led = view.groups.filter(hasLeader).map(({ name }) => name);
   const gap = formatGap(view, known, dataFormats.growth) ?? leaderGap(led, holders, 1);
@@ -138,9 +140,9 @@ function splitCount(
 }
 
 /**
- * Returns the `goal` to store in a topic's placement. The goal is the user's choice of broker groups (names, `all` or a count),
- * by which the topic is rebalanced when broker groups join or are drained. Returns an empty list if the cluster's data format is
- * too old to store a goal.
+ * Returns the `goal` to store in a topic's placement. The goal is the user's choice of broker groups: names, `all` or a count.
+ * Rebalancing follows the goal when broker groups join or are drained. Returns an empty list if the cluster's data format is too
+ * old to store a goal.
  */
 function goalOf(wanted: readonly string[], view: ClusterView): readonly string[] {
   const known = view.groups.map(({ name }) => name);

@@ -11,8 +11,8 @@ const reportedIdsMax = 5;
 const clientsMax = 100_000;
 
 /**
- * Tracks the clients that send or receive messages through this process, and that would therefore notice if it stopped. Route
- * queries and heartbeats do not count as activity.
+ * Tracks the clients that send or receive messages through this process. A drain waits for these clients to leave, because
+ * stopping the process would interrupt them. Route queries and heartbeats do not count as activity.
  */
 export class BusyClientTable {
   /** When each client was last active, in monotonic ms, oldest first. */

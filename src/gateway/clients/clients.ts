@@ -44,8 +44,8 @@ export type ClientTracker = Pick<
 const reportEveryMs = 5000;
 
 /**
- * Tracks the clients of this process across all fronts: whether they are alive, how many long polls and unread bytes they hold,
- * and on which streams they accept transaction checks.
+ * Tracks the clients of this process across all fronts. It records whether each client is alive, its long polls, its buffered
+ * responses, and the streams on which it accepts transaction checks.
  */
 export class Clients {
   readonly sessions = new SessionTable();
@@ -98,8 +98,8 @@ export class Clients {
   leave(clientId: string, origin: ClientOrigin): void {
     this.polls.endOf(clientId);
     this.#busy.remove(clientId);
-    // Leases record only the client id. If another client uses the same id, ending the leases would affect that client too, so
-    // the leaders only stop renewing the most recent leases.
+    // If another client uses the same id, do not report the id as gone, because that would end the other client's leases too.
+    // Report a broken connection instead, so that the leaders stop renewing only the most recent leases.
     if (this.sessions.leave(clientId, origin)) return this.cutOff(clientId);
     this.sessions.remove(clientId);
     this.#backend.clientGone(clientId);
@@ -115,8 +115,8 @@ export class Clients {
 
   /**
    * Registers a stream on which the server can send commands to a client, such as RocketMQ's Telemetry stream. If the client
-   * already has a stream to the same address, its old connection is presumed dead. The long polls on other connections then end,
-   * because the client would never receive their messages.
+   * already has a stream to the same server address, the client has presumably lost its old connection. This method then ends the
+   * client's long polls on all connections except `connection`, because their responses would never arrive.
    */
   attach(clientId: string, stream: ClientStream, connection: string): void {
     if (!this.sessions.attach(clientId, stream)) return;

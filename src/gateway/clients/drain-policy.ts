@@ -4,16 +4,16 @@ const clientsMax = 100_000;
 
 /**
  * Decides which SDK clients must leave a drained broker. The broker ends each client's `flotilla.v1` stream once, so that the
- * client moves to its next address. A client that reconnects evidently has no other address, so it may stay unless the broker's
- * mode is `closed`. Official RocketMQ clients need no such push, because they leave when the broker disappears from their routes.
+ * client tries the next broker address that it knows. If the client reconnects here, it has no alternative, so it may stay unless
+ * the broker's mode is `closed`. Official RocketMQ clients leave on their own when the broker disappears from their routes.
  */
 export class DrainPolicy {
   readonly #mode: () => MemberMode;
   readonly #asked = new Set<string>();
 
   /**
-   * @param mode returns this broker's mode. It must return `open` while no other broker of the broker group is available to
-   * clients
+   * @param mode returns this broker's mode. If no other broker in the broker group can serve clients, it must return `open`,
+   * because the clients would have nowhere to go
    */
   constructor(mode: () => MemberMode = () => 'open') {
     this.#mode = mode;
@@ -25,8 +25,8 @@ export class DrainPolicy {
   }
 
   /**
-   * Whether the client should move to another broker now. Unless the broker is closed, this method returns true only once per
-   * client and drain.
+   * Whether the client should move to another broker now. In the mode `closed`, the result is always true. Otherwise, each client
+   * is asked to move only once during a drain.
    */
   shouldLeave(clientId: string): boolean {
     const mode = this.#mode();

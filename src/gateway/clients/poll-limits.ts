@@ -10,8 +10,8 @@ interface Poller {
 }
 
 /**
- * Tracks this gateway's long polls, and refuses a poll that would exceed the per-client or total limit. For fairness, one
- * connection may hold at most as many polls as it leaves free for other connections.
+ * Tracks this gateway's long polls, and refuses a poll that would exceed the per-client or total limit. A poll is also refused if
+ * its connection would then hold more polls than the gateway has free slots, so that one connection cannot starve the others.
  */
 export class PollLimits {
   readonly #byClient = new Map<string, Set<AdmittedPoll>>();
@@ -72,7 +72,7 @@ export class AdmittedPoll {
   readonly #onRelease: () => void;
   readonly #abort = (): void => this.#controller.abort();
   readonly connection: string;
-  /** Whether the server ended the poll early. The client then still expects a response, unlike a client that canceled the poll. */
+  /** Whether the server ended the poll early. In that case the client is still waiting, so the server must send a response. */
   ended = false;
 
   constructor(connection: string, callSignal: AbortSignal, onRelease: () => void) {

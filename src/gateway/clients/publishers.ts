@@ -16,14 +16,11 @@ export interface CommandStream {
   check(query: TransactionQuery): boolean;
 }
 
-/**
- * Tracks the open streams of producers by the topics that they publish to, so that a transaction check can be sent to a producer
- * of the right topic.
- */
+/** Indexes the producers' open streams by topic, so that a transaction check can be sent to a producer of the transaction's topic. */
 export class Publishers {
   /**
-   * Maps each topic key to the streams of the topic's producers. The stream that least recently received a transaction check
-   * comes first.
+   * Maps each topic to the streams of its producers, in round-robin order. A stream moves to the end after it receives a
+   * transaction check.
    */
   readonly #streams = new Map<string, Set<CommandStream>>();
   readonly #topics = new Map<CommandStream, readonly string[]>();

@@ -12,8 +12,8 @@ export interface ClientStream extends CommandStream {
 }
 
 /**
- * What this process remembers in memory about one client id. Correctness must not depend on this state, because clients can lose
- * their streams without noticing.
+ * This process's in-memory state for one client id. A client can lose its streams without noticing and then does not reopen them,
+ * so correctness must not depend on this state.
  */
 interface ClientSession {
   readonly clientId: string;
@@ -101,9 +101,9 @@ export class SessionTable {
   }
 
   /**
-   * Adds a stream to the client's session. Returns true if the client id already had a stream to the same server address, which
-   * means that the client lost its older stream or that a new client reuses the id. The older stream stays attached, because the
-   * Rust client keeps both streams and ends the newer one first.
+   * Adds a stream to the client's session. Returns true if the client id already had a stream to the same server address. In that
+   * case, either the client lost its older stream or a new client is reusing the id. The older stream stays attached, because
+   * RocketMQ's Rust client keeps both streams open and ends the newer one first.
    */
   attach(clientId: string, stream: ClientStream): boolean {
     const { streams } = this.touch(clientId);
@@ -132,8 +132,8 @@ export class SessionTable {
   }
 
   /**
-   * Chooses the stream that receives transaction checks, among a client's streams to the server address `authority`. The newest
-   * stream that lists any topics is chosen, because older streams may be dead.
+   * Chooses which of a client's streams to the server address `authority` receives transaction checks. Picks the newest stream on
+   * which the client has announced topics, because older streams may be dead.
    */
   #choosePublisher(authority: string, streams: ClientSession['streams']): void {
     const same = streamsBy(authority, streams);
@@ -143,8 +143,8 @@ export class SessionTable {
   }
 
   /**
-   * Removes a client that has shut down. Its streams stay open, because the Node.js client would crash on a stream error after
-   * its shutdown.
+   * Removes a client that has shut down. The client's streams are left open, because RocketMQ's Node.js client crashes if a
+   * stream fails after shutdown.
    */
   remove(clientId: string): void {
     for (const stream of this.#sessions.get(clientId)?.streams.keys() ?? []) this.publishers.remove(stream);

@@ -1,8 +1,8 @@
 import { leaseLimits } from '../../store/lease-limits.ts';
 
 /**
- * The properties that distinguish clients that use the same client id: the connection, the server address that the client dialed
- * (`authority`), and the consumer group ('' for a producer).
+ * Where a request came from, which lets the gateway tell apart clients that share a client id. `authority` is the server address
+ * that the client dialed, and `group` is its consumer group ('' for a producer).
  */
 export interface ClientOrigin {
   readonly connection: string;
@@ -28,9 +28,9 @@ export class SharedIdDetector {
   }
 
   /**
-   * Removes a client that is shutting down, and returns whether another client still uses the same id. One client has only one
-   * consumer group, and only one connection per server address. A different consumer group, or a second connection to the same
-   * address, therefore indicates another client.
+   * Removes a client that is shutting down, and returns whether another client still uses the same id. A client has only one
+   * consumer group, and only one connection to each server address. Requests for a different consumer group, or on a second
+   * connection to the same address, therefore come from another client.
    */
   leave({ connection, authority, group }: ClientOrigin, nowMs: number): boolean {
     for (const [key, other] of this.#callers) {

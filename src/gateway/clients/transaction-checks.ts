@@ -34,9 +34,10 @@ interface Round {
 }
 
 /**
- * Relays transaction checks, which ask for the outcome of an open transaction, from the leaders to the producers connected to
- * this process. The dispatcher keeps one long poll open at each broker group that hosts a TRANSACTION topic of these producers. A
- * leader counts a check only after the dispatcher reports that a producer accepted it.
+ * Relays transaction checks from the leaders to the producers connected to this process. A check asks a producer whether to
+ * commit or roll back an open transaction. The dispatcher long-polls each broker group that hosts a TRANSACTION topic of these
+ * producers. A leader increments a transaction's check count only after the dispatcher reports that a producer accepted the
+ * check.
  */
 export class TransactionCheckDispatcher implements Disposable {
   readonly #deps: DispatcherDeps;

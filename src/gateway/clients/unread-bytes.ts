@@ -1,9 +1,8 @@
 import { maySpend, type Share } from '../../store/share.ts';
 
 /**
- * Counts the bytes of messages that this process still buffers because clients have not read them, and limits these bytes per
- * connection and in total. The gateway gives back leased messages that would exceed a limit, so that other consumers can receive
- * them.
+ * Limits the memory used by responses that clients have not read yet, per connection and in total. If a response would exceed a
+ * limit, the gateway gives back its messages, so that other consumers can receive them.
  */
 export class UnreadBytes {
   readonly #byConnection = new Map<string, Share>();
@@ -30,8 +29,8 @@ export class UnreadBytes {
   }
 
   /**
-   * Counts a response's bytes as unread on the connection, and returns a function that releases them. Returns undefined instead
-   * if the bytes would exceed a limit. The caller must call the function once, when the response has been written or dropped.
+   * Counts a response's bytes as unread on the connection. Returns a release function, which the caller must call once when the
+   * response has been written or dropped. If the bytes would exceed a limit, counts nothing and returns undefined.
    */
   hold(connection: string, bytes: number): (() => void) | undefined {
     const share = this.#byConnection.get(connection) ?? { held: 0 };

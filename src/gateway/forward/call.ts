@@ -23,25 +23,25 @@ export interface CallRequest<Req, Res> {
   readonly request: Req;
   readonly group: string;
   /**
-   * The topic that the request concerns. The gateway limits its calls in flight per topic, or per broker group for calls that
-   * have no topic.
+   * The topic that the request concerns. The call counts against this topic's share of the gateway's limits on calls in flight.
+   * Without a topic, it counts against the broker group's share.
    */
   readonly topic?: string;
   /**
-   * Reroutes the call if the broker group refuses it with SLICE_MOVED, which means that the call was routed by a different
-   * placement. If this method is absent, the caller receives the refusal.
+   * Reroutes the call after a SLICE_MOVED refusal, which means that the gateway and the broker group have different versions of
+   * the topic's placement. If this method is absent, the caller receives the refusal.
    */
   follow?(what: CallRequest<Req, Res>, limits: CallLimits): Promise<Outcome<Res>>;
   /**
    * Whether another broker group can serve the request in place of `group`. If so, the call ends with SEND_ELSEWHERE. The router
-   * asks only while it is certain that the request has not reached a leader.
+   * calls this method only if the request has definitely not reached a leader.
    */
   hasFallback?(what: CallRequest<Req, Res>, limits: CallLimits): boolean;
 }
 
 /**
- * The callback that receives a call's outcome. The type is derived from a method because TypeScript checks method parameters
- * bivariantly, which lets `Call` store a callback for any result type.
+ * The callback that receives a call's outcome. The type is declared as a method so that TypeScript checks its parameter
+ * bivariantly. `Call` can then store a `Settle<T>` for any `T` as a `Settle<unknown>`.
  */
 export type Settle<T> = { settle(outcome: Outcome<T> | Promise<Outcome<T>>): void }['settle'];
 
@@ -50,8 +50,8 @@ export interface CallHost {
   /** Returns the monotonic time in ms. All deadlines refer to this clock. */
   nowMs(): number;
   /**
-   * Called when an attempt has failed and a retry may succeed. If a broker refused the attempt, `hint` names the leader that this
-   * broker reported.
+   * Called when an attempt has failed and a retry may succeed. If a broker refused the attempt, `hint` names the current leader
+   * according to the refusing broker.
    */
   onWaiting(call: Call, hint: LeaderHint | undefined): void;
   onSettled(call: Call, outcome: Outcome<unknown>): void;
@@ -60,14 +60,14 @@ export interface CallHost {
 
 /**
  * One request on its way to a broker group's leader. The call makes one attempt at a time, and retries until it gets a final
- * response or its deadline passes. If an earlier attempt may have changed state (`#maybeDone`), the call reports a later refusal
- * as an unknown outcome.
+ * response or its deadline passes. If a retry is refused but an earlier attempt may have taken effect (`#maybeDone`), the call
+ * reports the outcome as unknown.
  */
 export class Call {
   readonly group: string;
   /**
-   * The key under which this call counts against the gateway's limits on calls in flight: its topic, or its broker group if it
-   * has no topic.
+   * The call's topic, or its broker group if it has no topic. The gateway shares its capacity for calls in flight among these
+   * owners.
    */
   readonly owner: string;
   readonly bytes: number;
@@ -249,8 +249,8 @@ export function wasRedirected(outcome: Outcome<unknown>): boolean {
 }
 
 /**
- * Returns the key under which a call counts against the gateway's limits on calls in flight: its topic, or its broker group if it
- * has no topic.
+ * Returns a key for the call's topic, or for its broker group if the call has no topic. The gateway shares its capacity for calls
+ * in flight among these keys.
  */
 export function ownerOf({ group, topic }: Pick<CallRequest<unknown, unknown>, 'group' | 'topic'>): string {
   return topic === undefined ? `group ${group}` : `topic ${topic}`;

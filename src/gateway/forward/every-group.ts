@@ -53,8 +53,9 @@ export class EveryGroup {
   }
 
   /**
-   * The name of the broker group from which to read cluster-wide settings. A broker group with a data format older than 3 may
-   * have missed changes, so it is chosen only if it is the first broker group in the cluster view.
+   * The name of the broker group from which to read cluster-wide settings. Prefers a broker group that has a leader. Apart from
+   * the first broker group in the cluster view, only those with data format 3 or newer qualify, because older ones may have
+   * missed changes.
    */
   get source(): string | undefined {
     const { groups } = this.#deps.view();
@@ -68,9 +69,9 @@ export class EveryGroup {
   }
 
   /**
-   * Sends a committed change to another broker group, and returns whether that broker group has or will have the change. Stops
-   * waiting as soon as the broker group has no leader, because its next leader fetches missed changes before it serves the
-   * affected data.
+   * Sends a committed change to another broker group. Returns true if the broker group applied the change or is leaderless. A
+   * leaderless broker group counts as a success because its next leader fetches missed changes before it serves the affected
+   * data.
    */
   async #propagate<Req, Res>(call: CallRequest<Req, Res>, { deadlineMs }: CallLimits): Promise<boolean> {
     const leaderless = new AbortController();
@@ -87,8 +88,8 @@ export class EveryGroup {
 }
 
 /**
- * Whether the broker group's data format is new enough that a new leader fetches the changes to cluster-wide settings that it
- * missed. See `src/broker/settings-reconciler.ts`.
+ * Whether a new leader of this broker group fetches any missed changes to cluster-wide settings, which requires data format 3.
+ * See `src/broker/settings-reconciler.ts`.
  */
 export function catchesUp(group: BrokerGroupInfo): boolean {
   return formatOf(group) >= dataFormats.spread;

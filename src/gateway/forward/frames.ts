@@ -12,22 +12,19 @@ import type { AnyOperation } from '../operations/operation.ts';
  */
 const version = 2;
 /**
- * The byte offset of the CRC-32 in a frame's payload. The CRC follows the version byte and covers the rest of the payload. It is
- * needed because TCP's checksum misses some corruption, which could alter a message before it is stored, or confirm the wrong
- * message to a producer.
+ * The byte offset of the CRC-32 in a frame's payload. The CRC follows the version byte and covers the rest of the payload. TCP's
+ * checksum misses some corruption, so without the CRC a leader could store an altered message, or a producer could get the wrong
+ * confirmation.
  */
 const crcAt = 1;
 const crcEnd = crcAt + 4;
 /**
- * The size at which a frame is sent without waiting for more entries. A larger request gets its own frame. Even a slow link
- * transfers one frame of this size per second, so responses keep arriving.
+ * A frame is sent as soon as it reaches this size. A request that is larger gets its own frame. The size is small enough for a
+ * slow link to transfer a frame every second, so the gateway keeps receiving responses.
  */
 const frameBytesTarget = 128 * 1024;
 
-/**
- * One broker's report of which broker leads its broker group, and in which Raft term. `leader` is undefined if the reporting
- * broker knows of no leader.
- */
+/** A broker's report of its broker group's current leader and Raft term. `leader` is undefined if the broker knows of no leader. */
 export interface LeaderHint {
   readonly leader: string | undefined;
   readonly term: number;
@@ -123,8 +120,8 @@ export const noticeCode = { cancelReceive: 3, clientAlive: 11, clientGone: 12 } 
  */
 export const whoLeadsCode = 13;
 /**
- * The request id that turns a `whoLeads` request into a format query: the broker also reports the newest data format that it
- * supports. No other request uses this id.
+ * A reserved request id. If a `whoLeads` request has this id, the broker's reply also includes the newest data format that the
+ * broker supports.
  */
 export const formatQueryId = 0;
 /** The entry codes of the replies that a broker sends to a gateway. */

@@ -18,8 +18,8 @@ export const forwardMethod = rawMethod('/flotilla.v1.Forward/Stream', {
 });
 
 /**
- * An empty gRPC message that the leader sends for each piece of an incomplete frame. It shows the gateway that the stream is
- * making progress while a large frame is in transit.
+ * An empty gRPC message that signals progress. While a large frame arrives in pieces, the leader sends this message after each
+ * piece except the last, so that the gateway does not time out.
  */
 const moved = Buffer.alloc(0);
 
@@ -198,7 +198,7 @@ export function acceptGrpc(
     call.end();
   });
   for (const event of ['cancelled', 'error', 'close']) call.on(event, () => end(`the stream is ${event}`));
-  // The gateway sends nothing until these headers confirm that requests reach this process.
+  // Send the response headers now, because the gateway waits for them before it sends any request.
   call.sendMetadata(joiningHeaders());
 }
 

@@ -33,8 +33,9 @@ export interface RouterDeps {
   /** The limits of each stream on which this gateway forwards requests to a leader. */
   readonly limits?: ForwardLimits;
   /**
-   * The maximum number and total size of this gateway's calls in flight, including calls that wait for a leader. The calls for
-   * one topic or broker group may use at most as much capacity as they leave free for other calls.
+   * The maximum number and total size of this gateway's calls in flight, including calls that wait for a leader. A call is also
+   * refused if its topic or broker group would then hold more capacity than is still free, so that one topic cannot starve the
+   * others.
    * @default 65536 calls, 128 MiB
    */
   readonly callLimits?: { readonly calls: number; readonly bytes: number };
@@ -44,8 +45,8 @@ export interface RouterDeps {
 }
 
 /**
- * The interval at which calls are checked for due retries, deadlines and cancellation while at least one call waits for a leader.
- * At other times, the longer `deadlineSweepMs` applies.
+ * How often the timer checks all calls for retries, deadlines and cancellation while some call is waiting for a leader. When no
+ * call is waiting, the timer uses the longer `deadlineSweepMs`.
  */
 const waitingSweepMs = 10;
 const deadlineSweepMs = 40;
@@ -183,7 +184,7 @@ export class LeaderCalls implements Disposable {
 
   #onSettled(call: Call, outcome: Outcome<unknown>): void {
     if (!this.#calls.delete(call)) return;
-    // A moved or redirected send continues in another broker group, and that call records the latency.
+    // A rerouted send continues as a new call to another broker group, so only the new call records its latency.
     const continues = wasMoved(outcome) || wasRedirected(outcome);
     if (call.operation.name === send.name && !continues)
       this.#deps.sendTimes?.add(outcome.kind, this.#host.nowMs() - call.startedMs);
@@ -212,7 +213,7 @@ export class LeaderCalls implements Disposable {
     }
   }
 
-  /** Asks one of a broker group's brokers which broker is the leader. Each broker group is asked at most once every `probeEveryMs`. */
+  /** Asks a broker of the given broker group to name the current leader, at most once every `probeEveryMs` per broker group. */
   #probe(group: string): void {
     const now = this.#host.nowMs();
     if (now - (this.#probedAtMs.get(group) ?? -Infinity) < probeEveryMs) return;

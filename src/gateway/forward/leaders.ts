@@ -25,7 +25,7 @@ interface LeadersDeps {
   readonly localLeader: (group: string) => BrokerGroupLeader | undefined;
   readonly selfName: string | undefined;
   readonly limits: ForwardLimits;
-  /** Called when a broker reports a leader of `group` that is newer than the leader in the cluster view. */
+  /** Called when a broker's report of the leader of `group` is more recent than the cluster view. */
   readonly onHint: (group: string) => void;
 }
 
@@ -72,16 +72,16 @@ class RemoteTarget implements Target {
 }
 
 /**
- * Tracks the leader of each broker group, and owns the streams on which requests are forwarded to remote leaders. Unless this
- * broker leads the broker group itself, the leader's name comes from the cluster view or from a newer report by another broker (a
- * hint). While the leader is unknown, this class asks the broker group's brokers in turn.
+ * Tracks the leader of each broker group, and owns the streams on which requests are forwarded to remote leaders. A remote
+ * leader's name comes from the cluster view, or from a broker's report (a hint) if the report is more recent. While a broker
+ * group's leader is unknown, this class asks its brokers in turn.
  */
 export class Leaders {
   readonly #deps: LeadersDeps;
   readonly #hints = new Map<string, LeaderHint>();
   readonly #local = new Map<string, LocalTarget>();
   readonly #remote = new Map<string, RemoteTarget>();
-  /** The links to brokers that were asked for their leader and have not responded yet. */
+  /** The links on which a `whoLeads` query is still waiting for a response. */
   readonly #probed = new Set<ForwardLink>();
   #probeTurn = 0;
 
@@ -116,8 +116,8 @@ export class Leaders {
   }
 
   /**
-   * Asks one of the broker group's brokers, in round-robin order, which broker is the leader. Skips a broker that has not
-   * responded to the previous query yet, because even a late response is still used.
+   * Asks the broker group's next broker, in round-robin order, to name the leader. Does nothing if the previous query to that
+   * broker is still pending, because its response will be used whenever it arrives.
    */
   probe(groupName: string): void {
     const group = this.#deps.view().groups.find(({ name }) => name === groupName);

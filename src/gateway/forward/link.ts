@@ -18,8 +18,8 @@ import type { ForwardLimits } from './service-deps.ts';
 import type { Channel, OpenedStream } from './streams.ts';
 
 /**
- * The callback that receives a forwarded request's outcome, at most once. After a request is withdrawn, the callback still runs
- * only if the operation can wait at the leader (`Operation.parks`).
+ * The callback that receives a forwarded request's outcome, at most once. Withdrawing a request normally suppresses the callback.
+ * The exception is a long poll (`Operation.parks`) that was already sent, whose outcome is still delivered.
  */
 export type LinkReply = (outcome: Outcome<unknown>, hint: LeaderHint | undefined) => void;
 
@@ -107,9 +107,9 @@ export class ForwardLink {
   }
 
   /**
-   * Withdraws a request, and returns true if the request definitely never left this process. If a long poll (`Operation.parks`)
-   * was already sent, the link cancels it but still waits until the leader responds or the stream ends. Messages that the leader
-   * leased just before the cancellation can then be given back.
+   * Withdraws a request, and returns true if the request definitely never left this process. If the request is a long poll
+   * (`Operation.parks`) that was already sent, the link cancels it but still waits for the response. The response may contain
+   * messages that were leased just before the cancellation, which the gateway then gives back.
    */
   withdraw(id: number): boolean {
     const request = this.#requests.get(id);
@@ -174,9 +174,9 @@ export class ForwardLink {
   }
 
   /**
-   * Asks the leader for its newest data format, in a frame that has a checksum. The stream's response headers named no newer
-   * format, but that can mean corruption as well as an old broker. If the link wrongly assumed format 1, it would resend a pack
-   * as single messages, which the leader would not recognize as duplicates of the pack.
+   * Asks the leader for its newest data format, when the stream's response headers imply format 1. Headers have no checksum and
+   * may be corrupt, so the link confirms the format in a checksummed frame. If the link wrongly assumed format 1, it would retry
+   * a pack as single messages, and the leader would not recognize them as duplicates.
    */
   #queryFormat(): void {
     this.#packer.end(this.#packer.begin(whoLeadsCode, formatQueryId));
@@ -184,8 +184,8 @@ export class ForwardLink {
   }
 
   /**
-   * Runs every second to detect a stream that is open but stalled, for example by corruption. Sends a `whoLeads` request as a
-   * ping, because a running broker responds to that request immediately.
+   * Detects a stream that is open but stalled, for example because of corrupted data. Runs every second. While requests are
+   * pending, it sends a `whoLeads` request as a ping, to which a running broker responds immediately.
    */
   #checkLiveness(): void {
     if (this.#requests.size === 0) return;

@@ -6,16 +6,16 @@ import type { Clock } from '../../runtime/clock.ts';
 /** The longest time that a leader election is expected to take. */
 const electionMaxMs = 5000;
 /**
- * How long a broker group may be leaderless before the gateway sends its new messages to another broker group of the topic (the
- * fallback). Once a leader is back, the gateway checks the fallback for duplicates for the same length of time.
+ * How long a broker group may be leaderless before the gateway diverts its sends to a fallback, which is another broker group of
+ * the topic. After a leader returns, the gateway keeps checking the fallback for duplicates for this long too.
  */
 export const awayAfterMs = 10_000;
 /**
- * How long after a leader redirected a send to another broker group the gateway may still have to check that broker group for
- * duplicates. The check is needed after a leader change, because the new leader has no record of the redirect.
+ * How long the gateway remembers that a leader redirected a send to another broker group. A new leader has no record of earlier
+ * redirects. After a leader change within this time, the gateway therefore checks the other broker group for duplicates itself.
  */
 const redirectWindowMs = 60_000;
-/** The longest expected time between the first and the last gateway learning that a broker group has lost or regained its leader. */
+/** The longest expected delay between two gateways learning that a broker group has lost or regained its leader. */
 const viewSkewMs = 2500;
 
 interface OutageDeps {
@@ -31,13 +31,17 @@ interface OutageDeps {
 interface Redirects {
   readonly term: number;
   readonly untilMs: number;
-  /** Until this monotonic time, a retry may duplicate a send that a leader from before `term` redirected. */
+  /**
+   * The monotonic time at which the redirects of earlier leaders (before `term`) expire. Until then, retried sends need a
+   * duplicate check.
+   */
   readonly formerUntilMs: number;
 }
 
 /**
  * Tracks how long each broker group has been leaderless, as seen by this process, and when each broker group last redirected a
- * send. In both situations, another broker group (the fallback) may have stored messages that were meant for it.
+ * send. Outages and redirects both divert messages to another broker group (the fallback), which must then be checked for
+ * duplicates.
  */
 export class Outages implements Disposable {
   readonly #deps: OutageDeps;
@@ -47,8 +51,8 @@ export class Outages implements Disposable {
    */
   readonly #since = new Map<string, number>();
   /**
-   * When each broker group regained a leader, in monotonic ms. An outage is recorded only if it was long enough for gateways to
-   * send the broker group's messages elsewhere.
+   * When each broker group regained a leader, in monotonic ms. Short outages are not recorded, because no gateway diverts sends
+   * to another broker group during a short outage.
    */
   readonly #returned = new Map<string, number>();
   readonly #redirects = new Map<string, Redirects>();
@@ -70,16 +74,19 @@ export class Outages implements Disposable {
     return since === undefined ? undefined : since + electionMaxMs;
   }
 
-  /** Whether the broker group has been leaderless for so long that callers that accept a partial result should skip it. */
+  /**
+   * Whether the broker group has been leaderless for longer than an election takes. Calls that accept a partial result then skip
+   * it.
+   */
   isGivenUp(group: string): boolean {
     const deadlineMs = this.timeoutDeadline(group);
     return deadlineMs !== undefined && deadlineMs <= this.#nowMs();
   }
 
   /**
-   * Whether the broker group has been leaderless for so long that its new messages should go to another broker group of the
-   * topic.
-   * @param isFirstAttempt true if no earlier attempt can have stored the messages, which allows a shorter wait
+   * Whether the broker group has been leaderless for so long that the gateway should divert its sends to another broker group of
+   * the topic.
+   * @param isFirstAttempt true if the send cannot be a duplicate, in which case the gateway diverts it sooner
    */
   isAway(group: string, isFirstAttempt = false): boolean {
     const since = this.#sinceOf(group);
@@ -92,9 +99,9 @@ export class Outages implements Disposable {
   }
 
   /**
-   * Whether the broker group has left the cluster permanently. Being absent from the cluster view is not enough, because the
-   * broker group may have just joined. It must also have been in an earlier view, or own no slices in `placement`. A newly added
-   * broker group always owns slices.
+   * Whether the broker group has left the cluster permanently. A broker group that is missing from the cluster view may instead
+   * have just joined. It therefore counts as gone only if an earlier view listed it, or if it owns no slices in `placement` (a
+   * newly added broker group always owns some).
    */
   isGone(group: string, placement?: Placement): boolean {
     if (this.#infoOf(group) !== undefined || !isComplete(this.#deps.view())) return false;
@@ -125,8 +132,8 @@ export class Outages implements Disposable {
   }
 
   /**
-   * Whether another broker group may recently have stored messages in place of `group`, so that retries must be checked for
-   * duplicates there. That is possible if `group` is or recently was leaderless, or if its previous leader redirected sends.
+   * Whether recent sends for `group` may have been stored in another broker group, which must then be checked for duplicates.
+   * This is possible during and shortly after an outage of `group`, or if its previous leader redirected sends.
    */
   mayHaveFallback(group: string): boolean {
     if (this.#previousLeaderRedirected(group)) return true;
@@ -169,9 +176,9 @@ export class Outages implements Disposable {
   }
 
   /**
-   * Whether a broker group that has been leaderless since the monotonic time `since` may have been down long enough for another
-   * gateway to send its messages elsewhere. Also returns true if the outage may have begun before this process started, because
-   * its length is then unknown.
+   * Whether an outage may have lasted long enough for another gateway to divert sends to a different broker group. Also returns
+   * true if the outage may have begun before this process started, because its length is then unknown.
+   * @param since the monotonic time at which this process noticed the outage
    */
   #mayBeLong(since: number): boolean {
     return since < this.#startedMs + viewSkewMs || this.#nowMs() - since >= viewSkewMs;

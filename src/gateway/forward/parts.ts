@@ -6,8 +6,8 @@ import type { LeaderCalls } from './leader-calls.ts';
 import type { Outages } from './outages.ts';
 
 /**
- * The minimum time that a call waits for a leaderless broker group. The wait is useful because the broker group's own brokers may
- * report a new leader up to this long before the cluster view shows it.
+ * The minimum time that a call waits for a broker group that the cluster view shows as leaderless. The view may lag, so this time
+ * lets the gateway ask the broker group's own brokers for a new leader.
  */
 const leaderHintMs = 200;
 

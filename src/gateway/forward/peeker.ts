@@ -24,13 +24,13 @@ interface Place {
 }
 
 /**
- * The timeout of a peek, which asks a leader whether it has messages without leasing any. The gateway skips a leader that is
- * slower, because another broker group may have messages too.
+ * The usual timeout of a peek, which checks a leader for available messages without leasing them. The timeout is short, so that a
+ * slow leader does not delay messages that other broker groups could deliver.
  */
 const turnMs = 100;
 /**
- * The longer timeout for a peek (asking a leader whether it has messages). It applies when the gateway asks all broker groups
- * without long-polling, and when the consumer group is new to one of the broker groups.
+ * The extended timeout of a peek (a check for available messages). It applies when a consumer group first contacts a broker
+ * group, and when the gateway peeks at all broker groups without long-polling.
  */
 const responseMs = 1000;
 const begunMax = 4096;
@@ -42,17 +42,17 @@ const takeMs = 50;
 
 /**
  * Receives messages from a topic that spans several broker groups. The gateway first peeks: it asks the broker groups whether
- * they have messages, without leasing any. It then receives from one broker group that has messages, so an unresponsive broker
- * group holds no leases. If a broker group joins the topic during a long poll, the leaders end the poll, and the next poll
- * includes the new broker group.
+ * they have messages, without leasing any. It then leases messages from only one broker group, so no messages are left leased in
+ * a broker group that responds too late. If a broker group joins the topic during a long poll, the leaders end the poll, and the
+ * next poll includes the new broker group.
  */
 export class Peeker {
   readonly #clock: Clock;
   readonly #calls: LeaderCalls;
   #turn = 0;
   /**
-   * For each consumer group and topic, the broker groups that are known to have stored the consumer group's start offset. The key
-   * also contains the placement version, which distinguishes a topic that was deleted and created again.
+   * The broker groups in which a consumer group is known to have a start offset for a topic. The key consists of the consumer
+   * group, the topic and the placement version. The version keeps a recreated topic from matching the deleted topic's entry.
    */
   readonly #begun = new Map<string, Set<string>>();
 
@@ -91,8 +91,9 @@ export class Peeker {
   }
 
   /**
-   * Returns the broker groups in rotated order, so that each is asked first equally often. The rotation depends on the attempt id
-   * if there is one, so a retry on any gateway starts at the same broker group as the first attempt.
+   * Rotates the list of broker groups, so that each is asked first equally often. If the request has an attempt id (an
+   * idempotency key that retries reuse), the id determines the rotation. A retry on any gateway then starts at the same broker
+   * group as the original request.
    */
   #inTurn(groups: readonly string[], attemptId: string): readonly string[] {
     const at = (attemptId === '' ? this.#turn++ : crc32(attemptId)) % groups.length;
@@ -112,13 +113,13 @@ export class Peeker {
 
   /**
    * Asks for available messages without waiting for new ones, and returns the best broker group to receive from. Normally asks
-   * only the first broker group that has a leader, with these exceptions:
-   * - For a FIFO topic, it asks all broker groups, because a retry must find the messages leased by its first attempt.
-   * - For a PRIORITY topic, it asks all broker groups, because the highest priority must be delivered first.
-   * - For a new consumer group, it asks all broker groups, so that each sets a start offset before the first response. A consumer
-   * group that starts at the latest message would otherwise miss messages that the other broker groups store in the meantime.
-   * - For a retry of a lost batch, it even waits for leaderless broker groups, because leasing new messages would use up the
-   * attempt id.
+   * only the first broker group that has a leader. Asks all broker groups in these cases:
+   * - The topic is FIFO, because a retry must find the messages that the original request leased.
+   * - The topic is PRIORITY, because the highest priority must be delivered first.
+   * - The consumer group is new, because every broker group must set a start offset before the consumer gets a response. A
+   * consumer group that starts at the latest message would otherwise miss messages stored in the meantime.
+   * - The request retries a lost response. It then even waits for leaderless broker groups, because a request that leases new
+   * messages can no longer recover the lost ones.
    */
   async #peekOnce(
     request: ReceiveRequest,
@@ -177,8 +178,7 @@ export class Peeker {
         remaining -= 1;
         hasResponse ||= outcome.kind === 'done';
         if (place !== undefined) finish(done(place));
-        // A long-polling peek returns empty only when its poll time is over, and the peeks at the other broker groups end at the
-        // same time.
+        // One empty response ends a long-polling peek, because it means that the poll time is over in every broker group.
         else if (hasResponse && (waits || remaining === 0)) finish(done(undefined));
         else if (remaining === 0 && outcome.kind !== 'done') finish(outcome);
       };
@@ -201,9 +201,9 @@ export class Peeker {
 }
 
 /**
- * Converts a broker group's response to a peek (a query for available messages) into instructions for the receive call. Returns
- * undefined if the broker group has no messages. If its leader is too old to support peeks, the receive call becomes an ordinary
- * long poll.
+ * Decides how to receive from a broker group, given its response to a peek (a check for available messages). Returns undefined if
+ * the broker group has no messages. If its leader is too old to support peeks, the gateway long-polls it for the rest of the poll
+ * time.
  */
 function placeOf(group: string, outcome: Outcome<PeekResult>): Place | undefined {
   if (outcome.kind === 'refused' && outcome.code === 'UNSUPPORTED') return { group, pollMs: Infinity };
@@ -211,8 +211,8 @@ function placeOf(group: string, outcome: Outcome<PeekResult>): Place | undefined
 }
 
 /**
- * Scores a broker group's report of available messages, so that the gateway can receive from the broker group with the highest
- * score. Messages that are already leased to this attempt id score highest. Other messages score by priority.
+ * Scores a broker group's response to a peek (a check for available messages). The gateway receives from the broker group with
+ * the highest score. Messages that an earlier try of the same request leased score highest, and other messages score by priority.
  */
 function rankOf(outcome: Outcome<PeekResult>): number {
   if (outcome.kind !== 'done' || outcome.value.has === 'nothing') return -1;

@@ -3,8 +3,8 @@ import { leaseLimits } from '../../store/lease-limits.ts';
 const keptMs = leaseLimits.lostResponsesMs;
 
 /**
- * Tracks the clients for which a leader recently sent leased messages to one gateway. If the stream to that gateway breaks, the
- * messages may not have reached these clients.
+ * Tracks which clients were recently sent leased messages over one stream from a leader to a gateway. If the stream breaks, these
+ * clients may not have received their messages.
  */
 export class RecentResponses {
   /** The monotonic time of each client's last response, oldest first. */

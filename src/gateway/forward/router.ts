@@ -40,8 +40,8 @@ const never: Cancellation = new AbortController().signal;
 
 /**
  * Presents the cluster to the gateway as a single backend. The router determines which broker groups a request concerns, and
- * forwards the request to their leaders, in this process or remote. At the deadline, a request that definitely reached no leader
- * is refused with NO_LEADER. A state-changing request that may have reached a leader ends with an unknown outcome.
+ * forwards the request to their leaders, which may be local or remote. A request that times out without reaching a leader is
+ * refused with NO_LEADER. If a state-changing request times out and may have reached a leader, its outcome is unknown.
  */
 export class Router implements ClusterBackend, AsyncDisposable {
   readonly #deps: RouterDeps;
@@ -153,8 +153,8 @@ export class Router implements ClusterBackend, AsyncDisposable {
     const groups = route.ofSeveral === undefined ? [] : this.#places.severalOf(what.topic);
     if (route.ofSeveral !== undefined && groups.length > 0) {
       const { type, placement } = known?.config ?? {};
-      // A dead-letter topic has no placement. It needs no incarnation either, because consumer groups always start at its first
-      // message.
+      // Only a dead-letter topic gets here without a placement. `incarnation` serves to track start offsets, so it can be 0:
+      // consumer groups always start at a dead-letter topic's first message.
       const holders = { groups, type, incarnation: placement?.version ?? 0 };
       return route.ofSeveral(what.request, (wanted) => this.#peeker.receive(wanted, holders, limits));
     }
@@ -177,8 +177,8 @@ export class Router implements ClusterBackend, AsyncDisposable {
   }
 
   /**
-   * Routes a request about one message, such as a recall, to the broker group that stores the message. If no broker group has the
-   * message, it may have just been migrated, so the router retries once with the topic's newest placement.
+   * Routes a request about one message, such as a recall, to the broker group that stores the message. If the message is not
+   * found, it may have just migrated to another broker group, so the router retries once with the topic's newest placement.
    */
   async #onMessageHolders<Req, Res>(
     what: TopicRequest<Req, Res>,
@@ -201,7 +201,8 @@ export class Router implements ClusterBackend, AsyncDisposable {
     shared?: SharedRoute<Req, Res>,
   ): Promise<Outcome<Res>> {
     if (group === undefined) return this.#onUnknownTopic(what, limits, shared);
-    // Every send passes through here, and copying `what` with spread syntax would cost more than the rest of this class.
+    // List the fields instead of spreading `what`. This code runs for every send, and a spread would take longer than all other
+    // routing.
     const { operation, request, topic } = what;
     return this.#calls.call({ operation, request, topic, group, follow: this.#follow }, limits);
   }
@@ -255,8 +256,8 @@ export class Router implements ClusterBackend, AsyncDisposable {
       const placement = placementOf(found);
       const there = this.#places.stillThere(placement);
       const groups = homeFirst(placement).filter((holder) => there.includes(holder));
-      // Send a create request first to the broker group that is known to host the topic. Otherwise, a new home that has not
-      // received the topic yet would create a second topic with the same name.
+      // If a create request names an existing topic, send it first to a broker group that is known to host the topic. The topic's
+      // home may have just changed and may not have the topic yet, so it would create a second topic with the same name.
       return route.created === undefined ? groups : [group, ...groups.filter((other) => other !== group)];
     }
     const emptiest = this.#places.emptiest();

@@ -12,8 +12,8 @@ export interface RouterPlatform {
 
 /**
  * The limits of one stream on which a gateway forwards requests to a leader. Both ends enforce the limits and refuse excess
- * requests with OVERLOADED. The defaults equal the gateway's total limits (`RouterDeps.callLimits`). A stream must not fill up
- * earlier, because only the total is shared fairly among topics.
+ * requests with OVERLOADED. The defaults must not be lower than the gateway's total limits (`RouterDeps.callLimits`). Otherwise
+ * one topic could fill a stream, because only the total limits are shared fairly among topics.
  */
 export interface ForwardLimits {
   /** The maximum number of requests that await a response. @default 65536 */

@@ -15,8 +15,8 @@ import type { SliceSends } from './slice-sends.ts';
 import { isMissing, type TopicPlaces } from './topic-places.ts';
 
 /**
- * An elapsed time that exceeds any poll time. Passing it to `Operation.again` turns a long poll into a request that returns
- * immediately.
+ * A pretend elapsed time that is longer than any long poll. `Operation.again` subtracts the elapsed time from a request's poll
+ * time, so passing this value makes the request return immediately.
  */
 const maxElapsedMs = Number.MAX_SAFE_INTEGER;
 
@@ -60,8 +60,8 @@ export class SharedTopics {
 
   /**
    * Applies a topic change (create, update or delete) to all of the topic's broker groups. A new topic is created in its home
-   * first, and the other broker groups copy the result. Any other change is applied to the home last, so that a retry after a
-   * partial failure still finds the topic and completes the change.
+   * first, and the other broker groups copy the result. An update or deletion is applied to the home last, so that a retry after
+   * a partial failure still finds the topic there.
    */
   async change<Req, Res>(
     what: TopicRequest<Req, Res>,
@@ -92,7 +92,7 @@ export class SharedTopics {
     return Promise.all(
       groups.map(async (group) => {
         const outcome = await this.#calls.call({ ...what, group }, limits);
-        // An earlier attempt may already have applied the change in this broker group.
+        // A refusal may mean that an earlier attempt already applied the change here, such as TOPIC_NOT_FOUND for a deletion.
         return (outcome.kind === 'refused' ? what.operation.repeated?.(outcome.code) : undefined) ?? outcome;
       }),
     );
@@ -152,8 +152,8 @@ export class SharedTopics {
   }
 
   /**
-   * Returns the broker groups to call. If the caller accepts a partial result, this method omits the broker groups that have been
-   * leaderless for longer than an election takes, unless that would omit all of them.
+   * Returns the broker groups to call. If the caller accepts a partial result, skips the broker groups that have been leaderless
+   * for longer than an election takes. If that applies to every broker group, none is skipped.
    */
   #needed(groups: readonly string[], { onMissing }: CallLimits): readonly string[] {
     const missing = onMissing === undefined ? [] : groups.filter((group) => this.#outages.isGivenUp(group));
@@ -186,8 +186,8 @@ export class SharedTopics {
 }
 
 /**
- * Whether a TOPIC_NOT_FOUND outcome is explained by a placement change in progress. A broker group that is joining the topic may
- * not have created the topic yet, in which case it has none of the topic's messages.
+ * Whether the outcome is TOPIC_NOT_FOUND and the topic's placement is changing. The refusal then presumably comes from a joining
+ * broker group that has not created the topic yet, and so has none of its messages.
  */
 function isYetToCome({ formerOwners }: Placement, outcome: Outcome<unknown>): boolean {
   return formerOwners.length > 0 && isMissing(outcome);

@@ -42,16 +42,16 @@ const pauseMs = 20;
 const followingBytesMax = 32 * 1024 * 1024;
 
 /**
- * Routes each send to the broker group that owns its slice. If that broker group has a newer placement and refuses the send, the
- * gateway fetches the new placement and retries until the deadline. If the broker group is slow or full, it redirects the send,
- * and the gateway tries the topic's other broker groups. Clients notice neither case.
+ * Routes each send to the broker group that owns its slice, and hides two kinds of refusal from the client:
+ * - If the broker group has a newer placement, the gateway fetches that placement and retries until the deadline.
+ * - If the broker group is slow or full, it redirects the send, and the gateway tries the topic's other broker groups.
  */
 export class SliceSends {
   readonly #deps: SliceSendsDeps;
   #followingBytes = 0;
   /**
-   * Implements `CallRequest.hasFallback`: whether the send's broker group has been leaderless for too long and another broker
-   * group can store the messages. All calls share this function, which avoids allocating a closure per message.
+   * Whether to divert a send because its broker group has been leaderless for too long and another broker group can store the
+   * messages. Implements `CallRequest.hasFallback`. All calls share this function, which avoids allocating a closure per message.
    */
   readonly #hasFallback = <Req, Res>(
     { operation: { route }, request, group, topic = '' }: CallRequest<Req, Res>,
@@ -78,8 +78,8 @@ export class SliceSends {
   }
 
   /**
-   * Reroutes a send that failed with SLICE_MOVED. The gateway had sent it to the topic's only broker group, but the topic's
-   * placement has changed since then.
+   * Reroutes a send that was refused with SLICE_MOVED. This happens when the gateway routes a send as if the topic had only one
+   * broker group, but the topic has since received a new placement.
    */
   follow<Req, Res>(
     { operation, request, group, topic = '' }: CallRequest<Req, Res>,
@@ -125,7 +125,7 @@ export class SliceSends {
       const found = await places.newest(what.topic, known);
       if (isMissing(found)) return refused('TOPIC_NOT_FOUND', `topic ${what.topic} does not exist`);
       const newest = found.kind === 'done' ? versionOf(found.value.config) : version;
-      // The broker group that refused may be the one with the stale placement, so give it time to catch up.
+      // No newer placement was found, so the refusing broker group may be the one that is behind. Give it time to catch up.
       if (newest <= version) await this.#pause();
       if (found.kind !== 'done' || isOver()) continue;
       const outcome = await this.#tryAgain(what, { route, place: found.value }, limits);
@@ -168,7 +168,7 @@ export class SliceSends {
     for (const other of asked) {
       const duplicateCheck = { operation: route.repeated, request: chosen, topic, group: other };
       const outcome = await calls.call(duplicateCheck, limits);
-      // This broker group redirected the message earlier, so any other broker group may have stored it.
+      // The checked broker group had redirected the message, so check all of the topic's other broker groups too.
       if (wasRedirected(outcome))
         asked.push(...places.stillThere(placement).filter((name) => name !== group && !asked.includes(name)));
       else if (outcome.kind !== 'done' || route.isKnown(outcome.value)) return outcome;
@@ -188,9 +188,9 @@ export class SliceSends {
   }
 
   /**
-   * Sends FIFO messages to the broker group that owns their queue. If that owner is leaderless, the send waits instead of using
-   * another broker group, because messages stored elsewhere could overtake earlier messages. For the same reason, the duplicate
-   * check after a queue has moved waits until the former owner has a leader.
+   * Sends FIFO messages to the broker group that owns their queue. If the owner is leaderless, the send waits, because messages
+   * stored in another broker group could overtake earlier messages. If the queue has recently moved, the send first checks the
+   * former owner for a duplicate, and waits for its leader too.
    */
   async #tryInOrder<Req, Res>(
     { operation, request, topic }: TopicRequest<Req, Res>,
@@ -204,7 +204,8 @@ export class SliceSends {
     const hasMoved = slices.some((slice) => formerOwnerOf(placement, slice) !== undefined);
     const mayBeElsewhere = hasMoved && limits.isFirstAttempt !== true;
     if (mayBeElsewhere) {
-      // All messages of the request were stored together, so checking the first slice is enough.
+      // An earlier attempt would have stored all of the messages in one broker group, so check only the first slice's former
+      // owner.
       const group = groups[ownerOf({ owners: formerOwners }, slices[0] ?? 0)] ?? '';
       const outcome = await calls.call({ operation: route.repeated, request: chosen, topic, group }, limits);
       if (outcome.kind !== 'done' || route.isKnown(outcome.value)) return outcome;
@@ -217,8 +218,8 @@ export class SliceSends {
 
   /**
    * Handles a send that its broker group redirected. Tries the topic's other broker groups in a fixed order, so that a retry
-   * takes the same path. If they all redirect the send too, resends it to the first available broker group and forbids another
-   * redirect.
+   * takes the same path. If every broker group redirects the send, the gateway sends it to the first available broker group
+   * again, this time with redirects disabled.
    */
   async #redirect<Req, Res>(
     { operation, request, topic = '', group }: CallRequest<Req, Res>,
@@ -243,7 +244,8 @@ export class SliceSends {
 
   /**
    * Returns the broker groups that the gateway must check for a duplicate before it sends to `writeTarget`. An earlier attempt
-   * may have been stored by the slice's former owner, or by a broker group that substituted for `writeTarget`.
+   * may have been stored by the slice's former owner, or by another broker group while `writeTarget` was unavailable or
+   * redirecting sends.
    */
   #groupsToCheck(placement: Placement, slice: number, writeTarget: string): string[] {
     const { outages } = this.#deps;

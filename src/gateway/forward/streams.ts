@@ -20,7 +20,7 @@ export interface OpenedEvents extends StreamEvents {
    * @param format the newest data format that the accepting side supports
    */
   opened(format: number): void;
-  /** Called when a piece of a large frame has arrived at either end, which shows that the stream is still making progress. */
+  /** Called when either end has received a piece of a large frame, which shows that the stream is still making progress. */
   moved(): void;
 }
 

@@ -79,9 +79,9 @@ export class TopicPlaces {
   }
 
   /**
-   * Returns the broker groups that host a topic, normally from its placement. A dead-letter topic has no placement, but exists in
-   * each broker group that held the original messages. Returns an empty list for a topic that has no placement and at most one
-   * broker group.
+   * Returns the broker groups that host a topic, normally from its placement. Without a placement, returns the broker groups that
+   * list the topic if there are at least two, and otherwise an empty list. Dead-letter topics need this case, because they have
+   * no placement but can exist in several broker groups.
    */
   severalOf(topic: string): readonly string[] {
     const placement = this.known(topic)?.config.placement;
@@ -102,8 +102,8 @@ export class TopicPlaces {
   /**
    * Finds the broker group that hosts a topic, and the topic's settings. The result is undefined only if every broker group
    * confirms that the topic does not exist.
-   * @param isNew true if the topic is about to be created. The lookup then does not wait for a broker group that has been
-   * leaderless for longer than an election takes, and relies on the topic list from its last leader
+   * @param isNew true if the topic is about to be created. The lookup then skips any broker group that has been leaderless for
+   * longer than an election takes, and trusts the topic list that the broker group last reported
    */
   async find(topic: string, limits: CallLimits, isNew = false): Promise<Outcome<TopicPlace | undefined>> {
     const known = this.known(topic);
@@ -193,8 +193,8 @@ export class TopicPlaces {
   }
 
   /**
-   * Checks whether a leaderless broker group might host the topic. Returns a NO_LEADER refusal if the cluster view lacks the
-   * broker group's topic list, and otherwise undefined.
+   * Decides whether a topic lookup may skip a leaderless broker group. Returns undefined if it may, because the cluster view has
+   * the broker group's topic list. Otherwise returns a NO_LEADER refusal, because the broker group might host the topic.
    */
   #doubt(group: string, topic: string): Outcome<never> | undefined {
     const known = this.#deps.view().groups.find(({ name }) => name === group);
@@ -247,8 +247,9 @@ export class TopicPlaces {
   }
 
   /**
-   * Chooses the broker group for a new topic: the one with the fewest topics among those that are not drained. Prefers broker
-   * groups that have a leader or are electing one. Ties are broken by name, so all gateways make the same choice.
+   * Chooses the broker group for a new topic. Picks the broker group with the fewest topics, and avoids broker groups that are
+   * drained or have been leaderless for longer than an election takes. Ties are broken by name, so all gateways make the same
+   * choice.
    */
   emptiest(): string | undefined {
     const { groups: all } = this.#deps.view();
@@ -287,8 +288,8 @@ export function isMissing(outcome: Outcome<unknown>): boolean {
 }
 
 /**
- * Returns a refusal if a topic lookup failed and so leaves open whether the broker group has the topic. Returns undefined for a
- * definite response, which includes TOPIC_NOT_FOUND.
+ * Returns a refusal if a topic lookup failed without showing whether the broker group has the topic. Returns undefined if the
+ * lookup succeeded or returned TOPIC_NOT_FOUND.
  */
 function doubtOf(outcome: Outcome<TopicStatus>): Outcome<never> | undefined {
   if (outcome.kind === 'unknown') return refused('NO_LEADER', outcome.message);

@@ -13,7 +13,10 @@ const queueIds = listOf<number>(
 );
 const responses: readonly BarrierResponse[] = ['waits', 'passed', 'gone'];
 
-/** Asks the former owner of a FIFO topic's queues for the end offsets that the queues had when they moved to another broker group. */
+/**
+ * Returns the end offsets that a FIFO topic's queues had when they moved to another broker group. The queues' former owner serves
+ * this request.
+ */
 export const queueEnds: Operation<MovedQueues, readonly (readonly QueueEnd[])[]> = {
   name: 'queueEnds',
   code: 43,

@@ -99,7 +99,7 @@ export const describeGroup: Operation<string, GroupStatus> = {
       const decoded = groupQueues.read(reader, brokerGroup);
       const subscriptions = groupSubscriptions.read(reader, brokerGroup);
       const settings = settingsCodec.read(reader, brokerGroup);
-      // Older brokers do not send the lags.
+      // Older brokers do not report each queue's lag, so estimate it from the offsets.
       const queues = decoded.map((queue) => ({
         ...queue,
         lag: reader.remaining === 0 ? mostLag(queue) : reader.varint(),
@@ -146,9 +146,9 @@ export const listGroups: Operation<null, readonly GroupPart[]> = {
   changes: false,
   request: nothing,
   /**
-   * The result has three lists: the consumer groups, their lag in ms, and their topics that span several broker groups. The third
-   * list lets the gateway count such a topic only once. Brokers that support only data format 1 neither send nor expect the last
-   * two lists.
+   * The result consists of three lists: the consumer groups, the lag of each in ms, and the multi-group topics of each. The
+   * gateway needs the third list to count each multi-group topic only once when it merges results. Brokers that support only data
+   * format 1 neither send nor expect the last two lists.
    */
   result: {
     write(writer, parts) {

@@ -7,12 +7,13 @@ import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
 import { changeInvisible, giveBackLeases } from './receive.ts';
 
-/** The maximum number of concurrent requests when the leases of consecutive messages are changed one by one. */
+/** The maximum number of single-message lease changes that `changeEach` has in flight at once. */
 const changesMax = 256;
 
 /**
- * Gives back consecutive messages that were leased together, in one request if the leader supports that. Returns the messages
- * whose leases had already been lost, as a flat list of pairs: a zero-based start index and a count.
+ * Gives back consecutive messages that were leased together, in one request if the leader supports that. Returns the ranges of
+ * messages whose leases had already been lost, as `[start, count, start, count, ...]`. Each `start` is a zero-based index into
+ * the given messages.
  */
 export async function giveBackRun(
   backend: Pick<ClusterBackend, 'call'>,
@@ -32,9 +33,9 @@ export async function giveBackRun(
 }
 
 /**
- * Calls `change` separately for each of `count` consecutive messages, the first of which has the receipt handle `handle`. Returns
- * the new receipt handles, with '' for each lease that was already lost. `lost` lists those leases as pairs of start index and
- * count.
+ * Calls `change` once for each of `count` consecutive messages. `handle` is the first message's receipt handle. In the result,
+ * `handles` has each message's new receipt handle, or '' if its lease was already lost. `lost` has the index ranges of the lost
+ * leases, as `[start, count, start, count, ...]`.
  */
 export async function changeEach(
   { handle, count }: Pick<GiveBackRequest, 'handle' | 'count'>,

@@ -74,7 +74,7 @@ export const searchMessages: Operation<PlacedSearch, FoundRecords> = {
 
 type PlacedTrace = Placed<{ readonly messageId: string; readonly topic: string }>;
 
-/** Encodes an optional number as the number plus one, or as 0 if it is undefined. */
+/** Encodes undefined as 0, and a number `n` as `n + 1`. */
 const maybeNumber: Codec<number | undefined> = {
   write: (writer, value) => void writer.varint(value === undefined ? 0 : value + 1),
   read(reader) {

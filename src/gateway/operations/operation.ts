@@ -52,8 +52,8 @@ export interface SharedWriteRoute<Req, Res> {
    */
   chosenBy(request: Req, version: number, isRedirectable: boolean): Req;
   /**
-   * The operation that asks a broker group whether it stored an earlier attempt of the send. The gateway runs it on the slice's
-   * former owner, and on broker groups that may have substituted for the current owner.
+   * The duplicate check: an operation that asks a broker group whether it stored an earlier attempt of the send. The gateway
+   * checks the slice's former owner, and any broker group to which the earlier attempt may have been diverted.
    */
   readonly repeated: Operation<Req, Res>;
   /** Whether the result of the duplicate check (`repeated`) says that the broker group already stores the messages. */
@@ -64,8 +64,8 @@ export interface SharedHomeRoute {
   readonly to: 'home';
 }
 /**
- * Routes a request about one stored message, such as a recall. The gateway first asks the broker group that accepts new messages
- * for the message's slice. If that broker group lacks the message, the gateway asks the topic's other broker groups.
+ * Routes a request about one stored message, such as a recall. The gateway first asks the broker group that currently receives
+ * the sends for the message's slice. If the message is not there, the gateway asks the topic's other broker groups.
  */
 export interface SharedHolderRoute<Req> {
   readonly to: 'holder';
@@ -95,9 +95,9 @@ export type SharedRoute<Req, Res> =
 export interface TopicChangeRoute<Req, Res> {
   readonly to: 'changed topic';
   /**
-   * Defined only by operations that create a topic. Converts the first broker group's result to the request for the topic's other
-   * broker groups. A new topic is created in the broker groups of its placement or, if it has none, in the broker group with the
-   * fewest topics.
+   * Defined only by operations that create a topic. The gateway creates the topic in one broker group first, and this method
+   * converts the result into the request for the placement's other broker groups. A topic without a placement is created only in
+   * the broker group with the fewest topics.
    */
   created?(result: Res): Req;
   /** Returns the requested placement of a new topic. */
@@ -139,9 +139,9 @@ export interface AllRoute<Req, Res> {
 export interface EveryRoute<Req, Res> {
   readonly to: 'every';
   /**
-   * If this method is defined, one broker group applies the change first. The method converts that broker group's result to the
-   * request for the other broker groups, or returns null to send them the original request. Without this method, all broker
-   * groups apply the change concurrently.
+   * Makes one broker group apply the change before the others. Given the first broker group's result, returns the request to send
+   * to the others, or null to send them the original request. If this method is absent, all broker groups apply the change
+   * concurrently.
    */
   forOthers?(result: Res): Req | null;
 }
@@ -186,8 +186,9 @@ export interface Operation<Req, Res> extends LeaderRequest<Req, Res> {
    */
   giveBack?(request: Req, result: Res): readonly GiveBackRequest[];
   /**
-   * Returns the id of the client to which `result` leases messages with automatic renewal, or undefined if there are no such
-   * leases. If the response is lost, the leader must stop renewing those leases, because the client never received the messages.
+   * Returns the id of the client that holds the leases in `result`, if the leader renews them automatically. Otherwise returns
+   * undefined. If the response is lost, the leader must stop renewing these leases, because the client never received the
+   * messages.
    */
   leasesTo?(request: Req, result: Res): string | undefined;
   /**
@@ -196,9 +197,9 @@ export interface Operation<Req, Res> extends LeaderRequest<Req, Res> {
    */
   again?(request: Req, elapsedMs: number): Req;
   /**
-   * Called when a retry is refused with `code` and an earlier attempt may have taken effect. Returns the overall outcome if the
-   * code determines it. For example, TOPIC_NOT_FOUND means that a topic deletion has succeeded. Returns undefined if the outcome
-   * remains unknown.
+   * Interprets the refusal of a retry when an earlier attempt may have taken effect. Returns the request's overall outcome if the
+   * error `code` reveals it, and otherwise undefined. For example, if a retried topic deletion gets TOPIC_NOT_FOUND, the deletion
+   * has succeeded.
    */
   repeated?(code: ErrorCode): Outcome<Res> | undefined;
 }

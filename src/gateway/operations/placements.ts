@@ -17,7 +17,7 @@ export const spreadTopic: Operation<SpreadRequest, TopicConfig> = {
   route: { to: 'topic', topic: ({ topic }) => topic, shared: { to: 'home' } },
   changes: true,
   request: {
-    /** The goal is the last field, because older versions neither send nor expect it. */
+    /** `goal` (the user's choice of broker groups) is optional and comes last, because older versions neither send nor expect it. */
     write(writer, { topic, candidates, count, dryRun, goal }, format = dataFormats.first) {
       names.write(writer.string(topic), candidates);
       writer.varint(count).u8(dryRun ? 1 : 0);

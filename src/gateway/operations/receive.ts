@@ -22,8 +22,8 @@ import { filterCodec, listOf, nothing, numbers, text, whole } from './codecs.ts'
 import { smallRequestBytes, type Operation } from './operation.ts';
 
 /**
- * The value of the receive request's queue field that means "any queue". Gateways always send this value, because the queue ids
- * that clients request are arbitrary.
+ * The value of the receive request's queue field that means "any queue". Gateways always send this value and ignore the queue
+ * that the client named, because clients pick a queue arbitrarily.
  */
 const anyQueue = 0;
 const receiveFlag = { autoRenew: 1, early: 2 } as const;
@@ -51,7 +51,7 @@ export const receive: Operation<ReceiveRequest, readonly Delivery[]> = {
       const isEarly = request.isEarly === true && format >= dataFormats.releases;
       writer.u8((request.autoRenew ? receiveFlag.autoRenew : 0) + (isEarly ? receiveFlag.early : 0));
       writer.string(request.clientId).string(request.attemptId).varint(whole(request.pollMs));
-      // An older leader returns messages individually.
+      // Omit `runBytes` for a leader that predates packs. Such a leader returns messages individually.
       if (format >= dataFormats.packs && request.runBytes !== undefined)
         writer.varint(whole(request.runBytes));
     },
@@ -168,7 +168,7 @@ export const ack: Operation<AckRequest, AckResult> = {
   request: {
     write(writer, { group, topic, entries }, format = dataFormats.first) {
       writer.string(group).string(topic);
-      // An older leader needs a separate handle for each message.
+      // A leader that predates packs cannot acknowledge a range of messages, so send it one receipt handle per message.
       const takesRuns = format >= dataFormats.packs;
       ackEntries.write(writer, takesRuns ? entries : entries.flatMap(singleEntries));
       if (takesRuns && entries.some(isRun)) for (const { count = 1 } of entries) writer.varint(count);
@@ -232,8 +232,9 @@ export const changeInvisible: Operation<ChangeInvisibleRequest, string> = {
 };
 
 /**
- * Gives back consecutive messages that were leased together. Returns the messages whose leases had already been lost, as a flat
- * list of pairs: a zero-based start index and a count. If an earlier attempt succeeded, a retry reports every lease as lost.
+ * Gives back consecutive messages that were leased together. Returns the ranges of messages whose leases had already been lost,
+ * as `[start, count, start, count, ...]` with zero-based indexes. If the request is retried after it has succeeded, the retry
+ * reports every lease as lost.
  */
 export const giveBackLeases: Operation<GiveBackRequest, readonly number[]> = {
   name: 'giveBackLeases',

@@ -22,12 +22,14 @@ const sendCodecs: Pick<
       { topic, count, records, placement, isRedirectable, checksIds },
       format = dataFormats.first,
     ) {
-      // An older leader receives a pack as individual messages.
+      // Split a pack into individual messages if the leader is too old to support packs.
       const singles = isPack(records) && format < dataFormats.packs ? unpacked(records) : undefined;
-      // Topic names are never empty, so a leading empty string signals `checksIds`.
+      // To signal `checksIds`, write an empty string before the topic name. This is unambiguous, because topic names are never
+      // empty.
       if (checksIds === true && format >= dataFormats.releases) writer.string('');
       writer.string(topic);
-      // The message count is never 0, so a 0 signals that a placement version follows. A second 0 marks a redirectable send.
+      // Two optional fields precede the message count, which is never 0. A 0 announces a placement version, and another 0 after
+      // the version means that the leader may redirect the send.
       if (placement !== undefined) writer.varint(0).varint(placement);
       if (placement !== undefined && isRedirectable === true) writer.varint(0);
       writer.varint(count).raw(singles ?? records);
@@ -73,9 +75,9 @@ const sendCodecs: Pick<
 };
 
 /**
- * Asks a broker group whether it stored an earlier attempt of a send. If it did, the result contains the messages' queues and
- * offsets, and otherwise the result is empty. This operation never stores messages. Gateways send it to a slice's former owner,
- * and to broker groups that may have substituted for the current owner.
+ * Asks a broker group whether it stored an earlier attempt of a send, without storing anything. The result has the stored
+ * messages' queues and offsets, or is empty if the messages were not stored. Gateways check a slice's former owner, and any
+ * broker group to which the earlier attempt may have been diverted.
  */
 export const duplicateSend: Operation<SendRequest, SendResult> = {
   ...sendCodecs,

@@ -40,7 +40,7 @@ export const compareRecords: Operation<Placed<RecordQuery>, RecordResponse> = {
     }),
   },
   result: {
-    /** The next part is never 0, so 0 means that there are no more parts. */
+    /** `nextPart`, the hash bucket at which the comparison continues, is never 0. A 0 therefore encodes a finished comparison. */
     write(writer, { users, groups, nextPart = 0, brokerGroups }) {
       userChanges.write(writer, users);
       groupChanges.write(writer, groups);
@@ -70,8 +70,8 @@ export const forgetBrokerGroup: Operation<string, null> = {
 };
 
 /**
- * Sets a broker group's mode, such as `draining`. The gateway sends the record without a version to one leader, which commits and
- * versions it. The gateway then sends the versioned record to the other broker groups.
+ * Sets a broker group's mode, such as `draining`. The gateway first sends the change to one leader, which assigns it a version
+ * and commits it. The gateway then sends the versioned change to the other broker groups.
  */
 export const setBrokerGroupMode: Operation<BrokerGroupRecord, BrokerGroupRecord> = {
   name: 'setBrokerGroupMode',

@@ -5,8 +5,8 @@ import { messageGroupHash } from '../../model/message/record-fields.ts';
 import { messageType } from '../../model/message/fields.ts';
 
 /**
- * Returns the slice of each message in a FIFO send, or undefined if the messages are not FIFO. A message's message group
- * determines its queue, and in a FIFO topic each queue is one slice.
+ * Returns the slice of each message in a FIFO send, or undefined if the messages are not FIFO. The hash of the message group
+ * selects a queue, and in a FIFO topic each queue is one slice.
  */
 export function slicesInOrder(
   { records, count }: SendRequest,

@@ -5,7 +5,10 @@ import { messageView } from '../../model/message/message-record.ts';
 /** A search cursor. It maps each broker group that may have more results to the log position at which the search resumes. */
 export type Places = ReadonlyMap<string, LogPlace>;
 
-/** Formats a search cursor as text, with one `brokerGroup:position:passed` entry per broker group, separated by commas. */
+/**
+ * Formats a search cursor as comma-separated `brokerGroup:position:passed` entries. `position` locates a record in the broker
+ * group's log, and `passed` counts the messages of that record that were already searched.
+ */
 export function formatPlaces(places: Places): string {
   return [...places]
     .map(([group, { position, passed }]) => `${encodeURIComponent(group)}:${position}:${passed}`)

@@ -56,8 +56,8 @@ function groupsWith(topic: string, groups: readonly BrokerGroupInfo[]): readonly
 }
 
 /**
- * Returns a copy of `limits` that makes a call fail, instead of waiting, if its broker group has been leaderless for longer than
- * an election takes.
+ * Returns a copy of `limits` with which a call does not wait out a long outage. The call fails if its broker group has been
+ * leaderless for longer than an election takes.
  */
 function withoutMissing(limits: CallLimits): CallLimits {
   return { ...limits, onMissing: () => undefined };

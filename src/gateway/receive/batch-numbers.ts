@@ -2,9 +2,9 @@ import { randomUUID } from 'node:crypto';
 import type { Resume } from '../../proto/consume/requests.ts';
 
 /**
- * Numbers the batches of messages that one consume stream delivers, so that lost batches can be recovered. Each receive call uses
- * the stream's id and the batch number as its attempt id. A retry with the same attempt id gets the same messages, even from a
- * new leader or on a new stream.
+ * Numbers the batches of messages that one consume stream delivers, so that lost batches can be recovered. The stream's id and
+ * the batch number form a receive call's attempt id, which is an idempotency key. A retry with the same attempt id gets the same
+ * messages, even from a new leader or on a new stream.
  */
 export class BatchNumbers {
   readonly #id: string;

@@ -15,7 +15,7 @@ interface Consumed {
  * receive the topic from its first message, even if they are configured to start at the latest message.
  */
 export class EarlyConsumers {
-  /** The monotonic time at which each pair of consumer group and topic is forgotten, earliest first. */
+  /** The monotonic expiry time of each entry, earliest first. The key consists of the consumer group and the topic. */
   readonly #untilMs = new Map<string, number>();
 
   note(consumed: Consumed): void {

@@ -65,24 +65,24 @@ const receivesMax = 4;
 const responseMs = 2500;
 const pauseMs = 100;
 /**
- * A consume stream fails once its receive calls have reached no leader for this long. Elections take less time, so this process
- * is then probably partitioned from the leader.
+ * How long a consume stream's receive calls may fail to reach a leader before the stream fails. Elections are shorter than this,
+ * so a longer outage probably means a network partition between this process and the leader.
  */
 const leaderlessMaxMs = 3000;
 /**
- * How long `Feed.finish` waits for receive calls whose leases are still being written to the log. Such a write takes longer only
- * if a disk has stalled.
+ * How long `Feed.finish` waits for receive calls whose leases are still being written to the log. The write exceeds this time
+ * only if a disk has stalled.
  */
 const finishMaxMs = 200;
 /**
- * How long a resumed stream waits for a leaderless broker group that may hold the leases of a lost batch. The time is enough for
- * an election or a NameServer restart.
+ * How long a resumed consume stream waits for a leaderless broker group. That broker group may have leased messages that the
+ * client missed when its previous stream broke. The time is enough for an election or a NameServer restart.
  */
 const recoveryMs = 2000;
 
 /**
- * Leases messages and pushes them to one consume stream. The feed continues as long as the client keeps reading and has flow
- * control credit, which is the number of messages and bytes that it is ready to accept.
+ * Leases messages and pushes them to one consume stream, as long as the client keeps reading and has flow control credit. The
+ * credit is the number of messages and bytes that the client is ready to accept.
  */
 export class Feed {
   readonly #backend: ClusterBackend;
@@ -90,8 +90,8 @@ export class Feed {
   readonly #host: AuthorizingHost;
   readonly #closed = new AbortController();
   /**
-   * The number of messages and bytes that the client is still ready to accept, minus the amount reserved for receive calls in
-   * flight.
+   * The client's remaining flow control credit, in messages and bytes. Credit that is reserved for receive calls in flight has
+   * already been deducted.
    */
   readonly #credit = { messages: 0, bytes: 0 };
   readonly #batches: BatchNumbers;
@@ -144,9 +144,9 @@ export class Feed {
   }
 
   /**
-   * Whether this stream resumed a broken stream so recently that lost batches may still be leased. If so, the feed runs
-   * concurrent receive calls even while no messages arrive. A single call would keep reusing the lowest missing batch number, and
-   * would never request a lost batch with a higher number.
+   * Whether batches that the client missed on its previous, broken stream may still be leased. The feed recovers them by batch
+   * number, so it then runs several receive calls at once even if no messages arrive. A single call would keep requesting the
+   * lowest missing number, and never reach the higher ones.
    */
   get #mayHaveLostBatches(): boolean {
     return performance.now() - this.#resumedAtMs < limits.clientAliveMs;
@@ -168,9 +168,9 @@ export class Feed {
   }
 
   /**
-   * Stops leasing messages without costing any message a delivery attempt, and calls `then` afterwards. With data format 6 or
-   * newer, this method is the same as `close`. With older formats, giving a message back counts as an attempt, so the feed still
-   * delivers messages that arrive within `finishMaxMs`.
+   * Stops leasing messages without using up any message's delivery attempts, and then calls `then`. With data format 6 or newer,
+   * this is the same as `close`. In older formats, giving a message back counts as an attempt. The feed therefore delivers the
+   * messages that arrive within `finishMaxMs` instead of giving them back.
    */
   finish(then: () => void): void {
     if (this.#backend.view.groups.every((group) => formatOf(group) >= dataFormats.releases))

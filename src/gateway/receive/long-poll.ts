@@ -38,8 +38,8 @@ export interface Polled {
 }
 
 /**
- * If no leader is available, a long poll takes at least this long or its whole poll time. The pause keeps clients that poll again
- * immediately from spinning.
+ * How long a long poll waits before it reports that no leader is available, unless its poll time is shorter. Clients poll again
+ * immediately after an error, so they would otherwise spin.
  */
 const leaderlessPauseMs = 1000;
 const unreadText =
@@ -80,8 +80,9 @@ export async function longPoll(
 }
 
 /**
- * Adds an attempt id to a receive request that has none. If a failover loses the response, the retry can then recover the leased
- * messages. In a FIFO topic, those leases would otherwise block their message groups until they expire.
+ * Adds an attempt id (an idempotency key) to a receive request that has none. If the response is lost in a failover, the
+ * gateway's retry then gets the same leased messages. Without the id, the lost messages would block their FIFO message groups
+ * until the leases expire.
  */
 export function withAttemptId(request: ReceiveRequest): ReceiveRequest {
   return request.attemptId === '' ? { ...request, attemptId: randomUUID() } : request;

@@ -65,8 +65,8 @@ export class Subscription {
   }
 
   /**
-   * Returns a refusal if the user lacks the right `sub` on the consumer group or on the topic. The other methods of this class
-   * call this method themselves.
+   * Returns a refusal if the user lacks the right `sub` on the consumer group or on the topic. Callers need not check first,
+   * because every request in this class runs this check.
    */
   authorize(): Refusal | undefined {
     return (
@@ -159,8 +159,8 @@ export class Subscription {
   }
 
   /**
-   * Gives back consecutive messages that were leased together. Returns the messages whose leases had already been lost, as a flat
-   * list of pairs: a start index and a count.
+   * Gives back consecutive messages that were leased together. Returns the ranges of messages whose leases had already been lost,
+   * as `[start, count, start, count, ...]` with zero-based indexes.
    */
   async giveBack(
     run: Omit<GiveBackRequest, keyof Keys>,

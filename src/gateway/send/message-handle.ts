@@ -6,7 +6,7 @@ interface MessageHandle {
   /** The topic key, `name` or `namespace%name`. */
   readonly topic: string;
   readonly messageId: string;
-  /** The MD5 hash of the topic key and message id, which the message's stored record also contains (see layout.ts). */
+  /** The MD5 hash of the topic key and message id. The message's stored record contains the same hash (see layout.ts). */
   readonly idHash: Buffer;
 }
 
@@ -14,9 +14,8 @@ const version = '1.';
 const charsMax = 4096;
 
 /**
- * Returns a handle for each message record, in order. Producers use the handle as a recall handle or transaction id. A handle is
- * `1.` followed by the base64url encoding of the topic key, a zero byte and the message id. The record's id hash is computed from
- * the same bytes.
+ * Returns a handle for each message record, in order. Producers use the handle as a recall handle or transaction id. The format
+ * is `1.` + base64url(topic key + 0x00 + message id). The record's `idHash` is the MD5 hash of the same three parts.
  */
 export function messageHandles(records: Buffer): readonly string[] {
   const handles: string[] = [];

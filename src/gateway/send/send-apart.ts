@@ -16,8 +16,8 @@ interface Part {
 }
 
 /**
- * The outcome of a split send in which only some messages may have been stored. A retry with the same message ids does not store
- * those messages again.
+ * The outcome of a send that was split across broker groups and may have succeeded in only some of them. A retry with the same
+ * message ids does not duplicate the messages that were stored.
  */
 const incomplete = unknown('not all messages were stored; retry with the same message ids');
 

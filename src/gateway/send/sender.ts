@@ -16,8 +16,8 @@ import { sendApart } from './send-apart.ts';
 
 interface SendOptions {
   /**
-   * Whether the leader reports which messages are duplicates, and refuses the ids of messages that were recalled or rolled back.
-   * See `checkIdsHeader`. @default false
+   * If true, the leader reports which messages are duplicates. It also refuses a message that reuses the id of a recalled or
+   * rolled-back message. See `checkIdsHeader`. @default false
    */
   readonly checksIds?: boolean;
   /** Whether the messages may be stored non-atomically, which lets a FIFO request span several broker groups. @default false */
@@ -45,7 +45,7 @@ export class Sender {
 
   /**
    * Validates a serialized SendMessageRequest without decoding it, and converts its messages to records for `send`. `namespace`
-   * applies to topic names that specify none.
+   * is the default for topic names that do not include a namespace.
    */
   prepare(request: Buffer, namespace: string): Prepared {
     const { delayMsMax, wallMs } = this.#state;
@@ -96,8 +96,8 @@ export class Sender {
   }
 
   /**
-   * Commits or rolls back a transaction. Committing or rolling back twice succeeds, but a request that contradicts the earlier
-   * outcome is refused.
+   * Commits or rolls back a transaction. Repeating the same decision succeeds, but a commit after a rollback, or the reverse, is
+   * refused.
    */
   async endTransaction(
     { topic, transactionId, messageId, resolution }: TransactionEnd,

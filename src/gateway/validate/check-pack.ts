@@ -43,9 +43,9 @@ export function checkPack(pack: Buffer, nowMs: number): PreparedMessages {
 }
 
 /**
- * Writes the pack's deduplication key into its header. The key is the MD5 of the topic, the byte 0x01, the pack's checksum and
- * the header fields that distinguish a producer's packs. A single message's key cannot collide with it, because that key has 0x00
- * after the topic.
+ * Writes the pack's deduplication key into its header. The key is MD5(topic + 0x01 + checksum + header fields), where the header
+ * fields include the producer id and sequence number. A single message's key has 0x00 after the topic, so the two kinds of key
+ * cannot collide.
  */
 function writeKey(pack: Buffer, topicEnd: number): void {
   const { crc, contents, fixedBytes } = packRecord;
@@ -78,7 +78,7 @@ function partsFit(pack: Buffer): boolean {
   const count = pack.readUInt32LE(packRecord.count);
   const { messages, ends } = packParts(pack, 0);
   const isKnown = (pack[packRecord.flags] ?? 0) <= packFlag.tags;
-  // A protobuf Timestamp ends with the year 9999.
+  // Reject creation times after the year 9999, which a protobuf Timestamp cannot represent.
   const { bornTimestamp } = packRecord;
   if (!isSafeU64(pack, bornTimestamp) || readU64(pack, bornTimestamp) > timestampMsMax) return false;
   return isKnown && count > 0 && count <= packLimits.messages && ends >= messages;
@@ -131,8 +131,8 @@ function checkMessage(pack: Buffer, { index, start, end, tagAt, tagged }: Place,
 }
 
 /**
- * Whether the message that was just scanned is allowed in a pack. The message must be NORMAL, and must not set fields such as the
- * topic, which the pack sets for all its messages.
+ * Whether the message that was just scanned is allowed in a pack. The message must be NORMAL. It must also omit the fields that
+ * the pack header sets for all messages, such as the topic.
  */
 function isPlain(): boolean {
   const { normal, flags, hasGroup, deliveryMs, priority } = scan;

@@ -20,13 +20,13 @@ export const limits = {
   /** How far in the future a delivery timestamp may be, by default. */
   delayMs: 40 * 24 * 3_600_000,
   /**
-   * The largest allowed orphaned_transaction_recovery_duration, with which a producer sets the delay before a transaction is
-   * checked.
+   * The longest delay that a producer may request before its transaction is checked (the field
+   * orphaned_transaction_recovery_duration).
    */
   recoveryMs: 3_600_000,
   /** The maximum number of messages per send request. */
   messagesPerRequest: 1024,
-  /** The maximum total size of the messages in a request, which are stored as one batch. */
+  /** The maximum total size of the messages in one send request. The leader stores a request's messages as one batch. */
   requestBytes: 16 * 1024 * 1024,
   /** The maximum number of messages per receive call. Larger values are silently capped. */
   receiveBatch: 32,

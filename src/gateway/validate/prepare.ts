@@ -38,7 +38,7 @@ interface RefusedMessages {
 export type Prepared = PreparedMessages | RefusedMessages;
 
 interface PrepareOptions {
-  /** The namespace for messages that specify none, or ''. */
+  /** The default namespace for messages whose topic name does not include one, or '' if there is no default. */
   readonly namespace: string;
   /** The current time in ms since 1970, against which delivery timestamps are checked. */
   readonly nowMs: number;
@@ -46,7 +46,7 @@ interface PrepareOptions {
   readonly delayMsMax?: number;
 }
 
-/** The tag of the field `messages` of a SendMessageRequest. */
+/** The protobuf field tag of `SendMessageRequest.messages`. */
 export const messagesTag = 0x0a;
 
 const scan = new MessageScan();
@@ -60,8 +60,8 @@ const none: Buffer = Buffer.alloc(0);
 let currentIndex = -1;
 let currentCount = 0;
 /**
- * A reusable buffer for the bytes from which a record's `idHash` is computed: the topic key, 0x00 and the message id. The first
- * two parts are written once per request, because all of its messages share them.
+ * A reusable buffer for the input of a record's `idHash`: the topic key, 0x00 and the message id. All messages of a request have
+ * the same topic, so only the message id is rewritten for each message.
  */
 let identity: Buffer = Buffer.alloc(1024);
 
@@ -166,8 +166,8 @@ class RecordBuilder {
     const end = spans.ends[index] ?? 0;
     scan.scan(source, start, end, this.#options.nowMs);
     if (scan.normal) return this.#store(source, start, end, spans);
-    // Protobuf allows an embedded message to be split into parts. Merge the parts before storing, because some clients cannot
-    // merge them.
+    // Protobuf allows an embedded message field to occur several times, and decoders must merge the occurrences. Merge them
+    // before storing, because some clients fail to do so.
     const joined = joinParts(source.subarray(start, end), embeddedInMessage);
     scan.scan(joined, 0, joined.length, this.#options.nowMs);
     this.#store(joined, 0, joined.length, spans);
@@ -236,8 +236,8 @@ class RecordBuilder {
     this.topic = topic;
     this.#topicBytes = identity.write(topic);
     identity[this.#topicBytes] = 0;
-    // Later messages can be compared with this name byte by byte only if it has no namespace. Otherwise their topic keys are
-    // compared.
+    // If the topic name has no namespace, remember its bytes, so that later messages need only a byte comparison. Otherwise store
+    // an empty range, which forces a comparison of the full topic keys.
     if (scan.namespaceEnd === scan.namespaceStart)
       this.#first = { source, start: scan.nameStart, end: scan.nameEnd };
     else this.#first = { source, start: 0, end: 0 };
@@ -246,8 +246,8 @@ class RecordBuilder {
   }
 
   /**
-   * Grows the record buffer if `bytes` more bytes do not fit. The initial allocation is too small only if merging a message's
-   * split protobuf fields made the message larger.
+   * Grows the record buffer if it has no room for another `bytes` bytes. This is rare: it happens only if a message grew when its
+   * repeated protobuf fields were merged.
    */
   #reserve(bytes: number): void {
     if (this.#length + bytes <= this.#records.length) return;

@@ -48,9 +48,9 @@ export class MessageScan {
   systemStart = 0;
   systemEnd = 0;
   /**
-   * Whether the message has the usual protobuf encoding: no embedded message is split into parts, and the field tag and length of
-   * system_properties have no padding. If false, the other results of the scan are invalid, and the caller must merge the parts
-   * and scan again.
+   * Whether the message has the usual protobuf encoding. It is false if an embedded message is split into parts, or if the tag or
+   * length of system_properties is a padded varint. The other results of the scan are then invalid, and the caller must normalize
+   * the message with `joinParts` and scan again.
    */
   normal = true;
   messageIdStart = 0;
@@ -67,8 +67,8 @@ export class MessageScan {
   /** The message's priority, or undefined if the producer set none. */
   priority: number | undefined;
   /**
-   * Bit masks (`1 << field number`) of the embedded-message fields seen so far, which detect a field that occurs twice. One mask
-   * is for the `Message` itself, and the other is for its system properties.
+   * Bit masks (`1 << field number`) of the embedded-message fields seen so far, used to detect a field that occurs twice.
+   * `#embedded` covers the fields of `Message`, and `#embeddedInSystem` covers its system properties.
    */
   #embedded = 0;
   #embeddedInSystem = 0;
@@ -164,8 +164,8 @@ export class MessageScan {
   #textFlags = 0;
 
   /**
-   * Reads the next field of an embedded message in which fields 1 to `known` are all strings. Returns the field number, or 0 if
-   * the field is unknown and was skipped.
+   * Reads the next field of an embedded message whose known fields are strings, numbered 1 to `known`. Returns the field number,
+   * or 0 after skipping an unknown field.
    */
   #textField(end: number, known: number): number {
     const reader = this.#reader;

@@ -51,8 +51,8 @@ export class WireReader {
   }
 
   /**
-   * Reads a 32-bit varint, which has at most 5 bytes, or 10 bytes if it is negative. Rejects lengths of 6 to 9 bytes, because
-   * some decoders would skip 10 bytes and then misread the rest of the message.
+   * Reads a 32-bit varint. A valid encoding has at most 5 bytes, or exactly 10 bytes for a negative number. Encodings of 6 to 9
+   * bytes are rejected, because some decoders assume 10 bytes and then misread the rest of the message.
    */
   varint32(end: number): number {
     const start = this.at;
@@ -78,7 +78,7 @@ export class WireReader {
     return (this.high | 0) * 2 ** 32 + low;
   }
 
-  /** Reads a field's tag, which is the field number * 8 + the wire type. */
+  /** Reads a protobuf field tag, which is `fieldNumber * 8 + wireType`. */
   tag(end: number): number {
     const tag = this.#short(end);
     if (this.high !== 0 || tag < 8) throw malformed('bad field number');

@@ -45,9 +45,9 @@ interface ClusterDirectoryOptions {
 }
 
 /**
- * Maintains this process's view of the cluster. A broker's data on its own broker group comes from its Raft driver and store.
- * Data on all other broker groups comes from a NameServer. The directory keeps the last view while no NameServer responds, and
- * emits a view only when it changes.
+ * Maintains this process's view of the cluster. A broker learns about its own broker group from its Raft driver and store, and
+ * about all other broker groups from a NameServer. The directory keeps the last view while no NameServer responds, and emits a
+ * view only when it changes.
  */
 export class ClusterDirectory implements Disposable {
   readonly #selfName: string | undefined;
@@ -57,8 +57,8 @@ export class ClusterDirectory implements Disposable {
   #local: BrokerGroupInfo | undefined;
   #localTopicsVersion: number | undefined;
   /**
-   * The names of the broker groups that this broker's log lists. If no NameServer reports one of them, the cluster view shows it
-   * as unreachable.
+   * The names of the cluster's broker groups, as recorded in this broker's log. A broker group in this list appears in the
+   * cluster view even if no NameServer reports it, but without any brokers.
    */
   #brokerGroups: readonly string[] = [];
   readonly #follows: { unsubscribe(): void }[] = [];
@@ -165,7 +165,7 @@ export class ClusterDirectory implements Disposable {
     const brokers = local.brokers.map((broker) =>
       broker.name === this.#selfName ? { ...broker, live: true } : broker,
     );
-    // Without a leader, this broker may not have applied all topic changes.
+    // While the broker group is leaderless, this broker may have missed topic changes, so mark its topic list as unknown.
     const own = { ...local, brokers, hasUnknownTopics: local.leader === undefined };
     if (remote === undefined) return own;
     const other = this.#remote.reachable ? remote : outdated(remote);
@@ -178,9 +178,9 @@ export class ClusterDirectory implements Disposable {
   }
 
   /**
-   * Whether to use the NameServer's list of this broker group's topics instead of this broker's own list. The NameServer's list
-   * is used if it comes from a leader other than this broker and is not from an older term, because this broker may lag behind
-   * the leader.
+   * Whether to take this broker group's topics from the NameServer's report (`other`) instead of this broker's own state
+   * (`local`). This broker may lag behind the leader. The report therefore wins if it names a leader in a newer term, or in the
+   * same term while this broker is not the leader.
    */
   #leaderSays(local: BrokerGroupInfo, other: BrokerGroupInfo): boolean {
     const leads = this.#selfName !== undefined && local.leader === this.#selfName;
@@ -189,8 +189,9 @@ export class ClusterDirectory implements Disposable {
 }
 
 /**
- * Removes the leader and liveness data from an unreachable NameServer's last report on this broker's broker group. The Raft
- * driver has fresher data on both, so only the report's addresses remain useful.
+ * Clears the leader and the liveness flags in a NameServer's last report about this broker's own broker group. The caller uses
+ * this function while no NameServer is reachable. The local Raft driver then has fresher data, and only the report's addresses
+ * remain useful.
  */
 function outdated(group: BrokerGroupInfo): BrokerGroupInfo {
   const brokers = group.brokers.map((broker) => ({ ...broker, live: false }));

@@ -7,10 +7,9 @@ export function formatOf({ format = dataFormats.first }: Pick<BrokerGroupInfo, '
 }
 
 /**
- * Checks that the named broker groups already use at least the given data format, and returns undefined if they do. Otherwise
- * returns an error message that names the first outdated broker group and says what to do. An outdated NameServer also makes the
- * check fail, because the formats are reported through it. Leaders and gateways run this check before they write or send anything
- * that older versions do not support.
+ * Checks that the named broker groups use at least the given data format. Returns undefined if they do, and otherwise an error
+ * message that names the first outdated broker group. The check also fails if a NameServer is outdated, because NameServers relay
+ * the formats. Leaders and gateways run this check before they use a feature that older versions do not support.
  */
 export function formatGap(
   { groups }: ClusterView,

@@ -61,8 +61,8 @@ function decodeGroup(message: RouteGroupMessage, topics: Topics): BrokerGroupInf
 }
 
 /**
- * Builds the update that a NameServer sends to a watching process, to change that process's cluster view from `before` to
- * `after`. If `before` is undefined, the update contains the full view.
+ * Builds the update that a NameServer sends to a watcher, which is a process that subscribes to the cluster view. The update
+ * turns the view `before` into `after`. If `before` is undefined, the update contains the full view.
  * @param short whether the watcher supports the compact encoding, which omits data that the watcher already has
  */
 export function watchMessage(
@@ -99,9 +99,9 @@ export function watchMessage(
 }
 
 /**
- * Returns the smallest diff that gives a watcher a broker group's current topics. If the watcher has no topics for this broker
- * group yet, the diff may be based on another broker group's topics (`topicsLike`). That diff is often smaller, because broker
- * groups that share topics have nearly the same list.
+ * Returns a small diff that updates a watcher's copy of a broker group's topic list. If the watcher's copy is empty, the diff may
+ * instead start from the list of another broker group, which `topicsLike` names. This often saves space, because broker groups
+ * that share topics have nearly the same list.
  */
 function fewestChanges(
   previous: BrokerGroupInfo | undefined,
@@ -126,8 +126,9 @@ class SharedTopics {
   readonly #topics = new Map<string, { readonly topic: TopicConfig; readonly groups: number[] }>();
 
   /**
-   * Records that the broker group with index `group` hosts the topic. Returns false if the topic cannot be shared and must be
-   * sent with that broker group, because it has no placement or differs from the copy that was recorded first.
+   * Records that the broker group with index `group` hosts the topic. Returns false if the topic has no placement, or if another
+   * broker group reported a different version of the topic. The caller must then send the topic as part of the broker group's own
+   * entry.
    */
   take(topic: TopicConfig, group: number): boolean {
     if (topic.placement === undefined) return false;

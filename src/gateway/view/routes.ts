@@ -66,8 +66,8 @@ export function settleGroup(previous: BrokerGroupInfo | undefined, next: BrokerG
 }
 
 /**
- * Returns a placeholder for a broker group that this broker's log lists but no NameServer reports. The placeholder claims data
- * format 3, because the log lists broker groups only from that format on.
+ * Returns a placeholder for a broker group that is recorded in this broker's log but that no NameServer reports. The placeholder
+ * has data format 3, because older formats do not record broker groups in the log.
  */
 export function silentGroup(name: string): BrokerGroupInfo {
   const unknown = { leader: undefined, brokers: [], topics: noTopics, hasUnknownTopics: true };
@@ -75,8 +75,8 @@ export function silentGroup(name: string): BrokerGroupInfo {
 }
 
 /**
- * Returns `group`, with its topics filled in from the earlier report `before` if `group` marks them as unknown. A restarted
- * NameServer reports unknown topics until it has received them again.
+ * Returns the report `group`. If the report marks its topics as unknown, they are filled in from the earlier report `before`.
+ * This is needed after a NameServer restarts, until the brokers have sent it their topics again.
  */
 export function withKnownTopics(
   group: BrokerGroupInfo,

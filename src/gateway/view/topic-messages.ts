@@ -19,9 +19,9 @@ const permissions: Partial<Record<string, Permission>> = {
 };
 
 /**
- * Encodes a topic for a broker's registration with a NameServer, or for a NameServer's update to a watcher.
- * @param known the topics that the receiver already has, if it supports the compact encoding. A known placement is omitted or
- * sent as a diff
+ * Encodes a topic for a broker's registration with a NameServer, or for a NameServer's update of the cluster view.
+ * @param known the topics that the receiver already has. If they include this topic, its placement is omitted or sent as a diff.
+ * Pass them only if the receiver supports this compact encoding
  */
 export function encodeTopic(topic: TopicConfig, known: readonly Topics[] = []): RouteTopicMessage {
   const { name, type, queues, permission, placement } = topic;

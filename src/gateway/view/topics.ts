@@ -26,8 +26,8 @@ export function advertisedBrokers(view: ClusterView, topic: string): readonly Br
 }
 
 /**
- * Whether the routes that clients receive include the named broker. Also returns true while the cluster view lacks the broker's
- * broker group.
+ * Whether the named broker appears in the routes that are sent to clients. Also returns true if its broker group is not in the
+ * cluster view yet.
  */
 export function isRouted(
   { groups }: ClusterView,
@@ -38,8 +38,8 @@ export function isRouted(
 }
 
 /**
- * Returns the host:port to report as the broker that stored a message: the leader of the broker group that hosts the message's
- * queue. Uses any broker group if the cluster view lacks the topic, and returns '' if there is no broker.
+ * Returns the host:port that clients see as a message's store host. This is the address of the leader of the broker group that
+ * hosts the message's queue. If the cluster view lacks the topic, any broker group is used. Returns '' if there is no broker.
  */
 export function storeHostOf(view: ClusterView, topic: string, queueId = 0): string {
   const placement = topicInView(view, topic)?.placement;

@@ -52,13 +52,13 @@ interface Watch {
   silentMsMax: number;
   /** The cluster view as this NameServer has reported it so far. */
   received: ClusterView;
-  /** The part of the previous cluster view, from before this watch started, that this NameServer has not reported on yet. */
+  /** Entries carried over from the cluster view that preceded this watch. Each entry is kept until this NameServer reports on it. */
   kept: ClusterView;
 }
 
 /**
- * Returns `kept`, the cluster view left over from the previous NameServer, without the brokers that the current NameServer has
- * reported in `received`. The current NameServer's data supersedes the old data.
+ * Removes from `kept` the brokers that the current NameServer has reported in `received`, and returns the result. `kept` is the
+ * cluster view left over from the previous NameServer, so the new reports supersede it.
  */
 function prune(kept: ClusterView, received: ClusterView): ClusterView {
   const groups = kept.groups.map((group) => {
@@ -145,7 +145,8 @@ export class WatchClient implements AsyncDisposable {
   #open(now: number): void {
     const { addresses, clusterName, dialer = plainDialer } = this.#options;
     const address = addresses[this.#next % addresses.length] ?? '';
-    // Use a new channel for each attempt, so that this class controls the backoff instead of a shared channel.
+    // Use a new gRPC channel for each attempt, because a reused channel would add its own reconnect backoff to this class's
+    // backoff.
     const client = openClient(address, dialer.credentials);
     const { path, requestSerialize, responseDeserialize } = watchMethod;
     const request = { cluster: clusterName, short: true };
