@@ -59,10 +59,10 @@ export class CommitLog implements RaftLog, AsyncDisposable {
   readonly #preparer: SegmentPreparer;
   readonly #seals: SegmentSeals;
   readonly #floor: FloorMover;
-  /** The appends that are not durable yet. Each has its storage sequence number and the CommitLog position at which it ends. */
+  /** The appends that are not durable yet. `seq` identifies the append, and `end` is the CommitLog position after its data. */
   #unwritten: { readonly seq: number; end: number }[] = [];
   #commit: Index;
-  /** The index of the highest entry that this broker acknowledged and then lost. It is kept to report each loss only once. */
+  /** The index of the last entry that this broker acknowledged and then lost. It is kept to avoid logging the same loss twice. */
   #claimed: number;
 
   private constructor(options: CommitLogOptions, opened: OpenedLog) {
@@ -117,7 +117,7 @@ export class CommitLog implements RaftLog, AsyncDisposable {
     return this.#floor.moving;
   }
 
-  /** The index of the last entry synced to disk. With `page-cache` durability, later entries may already count as written. */
+  /** The index of the last entry synced to disk. It can lag behind `onWritten`, because `page-cache` durability defers syncs. */
   get syncedIndex(): Index {
     return toIndex(this.#writer.counterValue('syncedIndex'));
   }
@@ -161,7 +161,7 @@ export class CommitLog implements RaftLog, AsyncDisposable {
     });
   }
 
-  /** Removes entry `from` and all later entries. They leave memory at once, so no read sees them while the disk catches up (S20). */
+  /** Removes entry `from` and all later entries. Reads stop seeing them at once, before the files are truncated (S20). */
   truncate(seq: Seq, from: Index): void {
     const { facts } = this.#opened;
     assert(
@@ -199,7 +199,7 @@ export class CommitLog implements RaftLog, AsyncDisposable {
     this.#writer.push({ ...emptyOp, kind: opKind.claim, seq, index, term });
   }
 
-  /** Moves the floor and deletes older segments. Reads see the change at once. Resolves when durable. Calls must not overlap. */
+  /** Deletes the segments below a new floor. Reads use that floor at once. Resolves when it is durable. Calls must not overlap. */
   advanceFloor({ index, position }: Boundary): Promise<LogFloor> {
     const { facts } = this.#opened;
     assert(index <= this.#commit, `the floor ${index} is above commit ${this.#commit} (I5)`);
@@ -339,7 +339,7 @@ export class CommitLog implements RaftLog, AsyncDisposable {
     return placeBatch(this.#opened.facts.last.end, bytes, this.#segmentBytes);
   }
 
-  /** Caches a batch and queues it for writing. @param complete whether this is the last batch of storage operation `seq` */
+  /** Caches a batch (one Raft entry) and queues it for writing. @param complete true for the last batch of the append `seq` */
   #add(seq: Seq, batch: BatchInfo, complete: boolean): void {
     const { facts } = this.#opened;
     const { last } = facts;

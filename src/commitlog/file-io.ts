@@ -36,8 +36,8 @@ interface SegmentPart {
 }
 
 /**
- * Overwrites part of a segment file and syncs the file. With `zeros`, the range is erased. With `same`, the range is rewritten
- * with its current content, which forces bytes that exist only in the page cache onto the disk.
+ * Overwrites a byte range of a segment file and syncs the file. If `content` is 'zeros', the range is erased. If it is 'same',
+ * the range is rewritten unchanged, which forces any bytes that exist only in the page cache onto the disk.
  */
 export function* writeDurably(
   file: DiskFile,

@@ -3,7 +3,7 @@ import type { Clock } from '../runtime/clock.ts';
 /** A long-running task on the log, written as a generator so that it can pause. Each step yields the CommitLog position reached. */
 export type Steps<T> = Generator<number, T, void>;
 
-/** How long `inTurns` runs a task before it yields to the event loop. The last step of a turn may overrun this limit. */
+/** How long `inTurns` runs a task before it yields to the event loop. A slow step can overrun this limit. */
 const turnMs = 20;
 
 /** Runs a generator task to its end without pausing, and returns the task's result. */

@@ -105,7 +105,7 @@ export class ClientPort implements AsyncDisposable {
     };
     this.#undecided.add(socket);
     socket.on('readable', onReadable).on('close', decided).on('error', drop);
-    // The check for TLS may have buffered the first bytes already, in which case no further event follows.
+    // Read at once, because TLS detection may already have buffered the first bytes, and then no `readable` event would follow.
     onReadable();
   }
 }

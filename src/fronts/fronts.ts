@@ -24,8 +24,8 @@ export interface FrontHost {
 export type OpenFront = (gateway: Gateway, host: FrontHost) => Front;
 
 /**
- * The factories for all fronts, in the order in which the client port offers them a new connection. A new front must be listed
- * before the gRPC front, which accepts every connection.
+ * The factories for all fronts. The client port gives each new connection to the first front in this list that recognizes the
+ * protocol. A new front must be listed before the gRPC front, which accepts every connection.
  */
 export const fronts: readonly OpenFront[] = [openGrpcFront];
 

@@ -31,8 +31,8 @@ export function targetFault(text: string): string | undefined {
 }
 
 /**
- * Explains why a well-formed `host:port` cannot be connected to, because it has a wildcard host or port 0. Returns undefined if
- * the address is usable.
+ * Checks that a well-formed `host:port` can be used as a destination. Returns an explanation if the host is a wildcard or the
+ * port is 0, and otherwise undefined.
  */
 export function callFault(address: string): string | undefined {
   const { host, port } = splitAddress(address);

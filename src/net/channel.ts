@@ -8,9 +8,11 @@ import { TlsCredentials } from './tls-credentials.ts';
 export const messageBytesMax = 64 * 1024 * 1024;
 
 /**
- * The gRPC options that all servers and client channels share. The flow control window limits the bytes in flight per call. With
- * a 1 MiB window, a 1 MiB message takes one round trip instead of one per 64 KiB. The drawback is that a call whose data is not
- * being read buffers up to 1 MiB. At 1 Mbit/s, that much data can also delay a ping reply by 8 s.
+ * The gRPC options that all servers and client channels share.
+ *
+ * The flow control window limits the bytes in flight per call. With a 1 MiB window, a 1 MiB message takes one round trip, whereas
+ * a 64 KiB window would need 16. The large window has two drawbacks. A call buffers up to 1 MiB if its data is not being read,
+ * and on a 1 Mbit/s link a full window can delay a ping reply by 8 s.
  */
 export const channelOptions = {
   'grpc-node.flow_control_window': 1024 * 1024,
@@ -30,7 +32,8 @@ export function openClient(
   credentials: ChannelCredentials,
   options: ChannelOptions = {},
 ): Client {
-  // The default resolver of grpc-js waits for the global `setImmediate`, which fake timers replace. The IPv4 resolver does not.
+  // Use the IPv4 resolver where possible. The default resolver of grpc-js waits for `setImmediate`, so it stalls under fake
+  // timers.
   const target = isIPv4(splitAddress(address).host) ? `ipv4:///${address}` : address;
   const client = new Client(target, credentials, {
     ...channelOptions,

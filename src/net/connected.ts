@@ -2,9 +2,8 @@ import { connectivityState, status, type Client } from '@grpc/grpc-js';
 import { failureCause } from './channel.ts';
 
 /**
- * Waits until the gRPC client is connected, and then returns undefined. If the connection fails or the deadline passes, returns
- * the cause. By connecting before it sends, a caller can distinguish a request that was never sent from a request whose response
- * was lost.
+ * Waits until the gRPC client is connected. Returns undefined on success, or the cause if the connection fails or the deadline
+ * passes. A caller that connects before it sends can tell a request that was never sent from a request whose response was lost.
  * @param deadlineMs in ms since 1970
  */
 export async function connectionFault(client: Client, deadlineMs: number): Promise<string | undefined> {

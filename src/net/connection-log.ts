@@ -1,7 +1,7 @@
 /**
- * The kinds of connections whose failures a server logs. The server retries a persistent connection continuously, so its failure
- * stays in the diagnostics until `cleared` is called. Other failures expire after `expiryMs`. Failures on the client port are
- * logged but left out of the diagnostics, because clients are not part of the cluster.
+ * The kinds of connections whose failures a server logs and lists in its diagnostics. `isPersistent` means that the server keeps
+ * retrying the connection. A persistent connection's failure stays listed until `cleared` is called, and any other failure
+ * expires after `expiryMs`. Failures on the client port are only logged, because clients are not part of the cluster.
  */
 const kinds = {
   replication: { isPersistent: true, isInbound: false, text: 'cannot connect to broker' },
@@ -26,7 +26,7 @@ export interface Connection {
 export interface ConnectionObserver {
   /**
    * Reports a failed connection attempt.
-   * @param cause must be the same text for all attempts that fail in the same way
+   * @param cause why the attempt failed. The text must be identical for repeats of the same failure, so that they are logged once
    */
   failed(connection: Connection, cause: string): void;
   /** Reports that the connection works again or is no longer needed. */

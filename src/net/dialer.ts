@@ -8,7 +8,7 @@ export interface Dialer {
   readonly credentials: ChannelCredentials;
   /** Returns the gRPC headers for a new call, including a signature if this dialer signs its calls. */
   metadata(): Metadata;
-  /** The observer to which a server reports its failed connections to other servers. */
+  /** Receives reports of failed connection attempts. A server sets this field to track its connections to other servers. */
   readonly connections?: ConnectionObserver | undefined;
 }
 

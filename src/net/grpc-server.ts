@@ -12,7 +12,7 @@ import { TcpPort, type TcpPortOptions } from './tcp-port.ts';
 
 /** A gRPC service's definition and handlers. */
 export interface GrpcService extends UnaryService {
-  /** The handlers of all methods, including the methods that `unary` also lists. */
+  /** The handlers for all of the service's methods. A method that has a handler in `unary` must have one here too. */
   readonly implementation: UntypedServiceImplementation;
 }
 
@@ -103,8 +103,8 @@ export class GrpcServer implements AsyncDisposable {
 }
 
 /**
- * Returns the HTTP/2 servers inside a grpc-js server, which keeps them in a private field. Returns an empty list if the installed
- * version lacks that field, in which case the server still works but is slower.
+ * Returns the HTTP/2 servers that grpc-js keeps in a private field of its `Server`. Returns an empty list if the installed
+ * grpc-js version lacks that field. The gRPC server then still works, but without the optimizations that need this access.
  */
 function http2ServersOf(server: Server): readonly Http2Server[] {
   const servers: unknown = Reflect.get(server, 'http2Servers');
@@ -115,8 +115,8 @@ function http2ServersOf(server: Server): readonly Http2Server[] {
 function widenWindows(http2: Http2Server): void {
   const bytes = channelOptions['grpc-node.flow_control_window'];
   http2.updateSettings({ initialWindowSize: bytes });
-  // Node.js drains the socket immediately, so the session window limits only the bytes in transit. Each call's own window limits
-  // the bytes that are buffered for that call.
+  // The session window can be as small as one call's window. It limits only the bytes in transit, because Node.js drains the
+  // socket immediately. The bytes buffered for a call are limited by that call's own window.
   http2.on('session', (session) => session.setLocalWindowSize(bytes));
 }
 

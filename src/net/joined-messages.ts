@@ -2,17 +2,17 @@ import { Duplex } from 'node:stream';
 import { Metadata, type ServerWritableStream } from '@grpc/grpc-js';
 
 /**
- * The target size of one write, into which several gRPC messages are joined. At most one such write is buffered for a client that
- * is not reading.
+ * Small gRPC messages are joined into writes of about this many bytes. If a client stops reading, the server buffers at most one
+ * of these writes for the call.
  */
 const pieceBytesMax = 256 * 1024;
 /** The size of the prefix of each gRPC message, which holds a compression flag and the message length. */
 const prefixBytes = 5;
 
 /**
- * Writes serialized gRPC messages to a server stream, as fast as the client reads them. The messages are joined into large
- * writes, because grpc-js would spend one event loop turn and one socket write per message. That overhead costs more than
- * encoding the message.
+ * Writes serialized gRPC messages to a server stream, as fast as the client reads them. This function bypasses grpc-js and joins
+ * the messages into large writes. grpc-js would spend one event loop turn and one socket write on each message, which costs more
+ * than encoding the message.
  * @returns true if all messages were written, or false if the signal was aborted or the connection broke
  */
 export async function writeMessages<Req>(
@@ -63,8 +63,8 @@ function join(messages: readonly Buffer[], bytes: number): Buffer {
 }
 
 /**
- * Writes a buffer and waits until the stream has flushed it, because data that the stream has accepted may still be buffered in
- * this process. Returns false if the write fails or the signal aborts.
+ * Writes a buffer and waits until it has left this process, not merely until the stream has queued it. Returns false if the write
+ * fails or the signal is aborted.
  */
 function written(stream: Pick<Duplex, 'write'>, piece: Buffer, signal: AbortSignal): Promise<boolean> {
   return new Promise((resolve) => {

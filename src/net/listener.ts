@@ -2,7 +2,7 @@ import { lookup } from 'node:dns/promises';
 import { createServer, type Server, type Socket } from 'node:net';
 import { splitAddress } from './address.ts';
 
-/** The error codes with which listening fails if this machine does not have the address, such as ::1 without IPv6. */
+/** The error codes that mean that this machine does not have the address to listen on. An example is ::1 when IPv6 is disabled. */
 const notHere = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT']);
 
 /** Listens for TCP connections on every IP address to which a host name resolves. */
@@ -56,7 +56,8 @@ function isMissing(error: unknown): boolean {
 
 function listen(server: Server, host: string, port: number): Promise<number> {
   return new Promise((resolve, reject) => {
-    // This listener is never removed, so that the failure of a single connection does not crash the process.
+    // Keep this error handler even after listening has started, so that an error in accepting a connection cannot crash the
+    // process.
     server.on('error', reject);
     server.listen({ host, port }, () => {
       const address = server.address();

@@ -1,8 +1,8 @@
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
 
 /**
- * Parses the certificates in a PEM file of any text encoding, or one DER certificate. If this function throws, the caller must
- * prefix the error message with the file name.
+ * Parses the certificates in a file, which may be PEM in any text encoding or a single DER certificate. If this function throws,
+ * the caller must prefix the error message with the file name.
  */
 export function parseCertificates(bytes: Buffer): readonly [X509Certificate, ...X509Certificate[]] {
   const blocks = blocksOf(bytes, '(?:TRUSTED |X509 )?CERTIFICATE');

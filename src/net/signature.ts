@@ -57,7 +57,8 @@ function hmac(secretKey: Buffer, text: string): Buffer {
 
 /**
  * Parses an `x-mq-date-time` value (`20260102T030405Z` or RFC 3339) to ms since 1970, or returns undefined if it is malformed.
- * The Java, Go, Python and C# clients write their local time before the Z, so the result may be off by their time zone offset.
+ * The Java, Go, Python and C# clients send their local time but label it as UTC, so the result may be off by their time zone
+ * offset.
  */
 export function readDateTime(text: string): number | undefined {
   const compact = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/.exec(text);

@@ -14,7 +14,7 @@ export interface PortTls {
 
 /** The timeout for a connection's first byte, and for its TLS handshake. */
 const handshakeMs = 10_000;
-/** The first byte of a TLS handshake record. HTTP starts with a letter. */
+/** The first byte of every TLS connection. Plaintext HTTP starts with a letter, so this byte distinguishes the two. */
 const tlsHandshake = 0x16;
 
 /**

@@ -6,8 +6,8 @@ function isTimer(value: unknown): value is NodeJS.Timeout {
 
 /**
  * Disables the server's deadline timer on bidirectional streams, so that only clients enforce those deadlines. The Java client
- * sets a 60-year deadline on its Telemetry stream. That deadline would expire immediately, because grpc-js stores timeouts in 32
- * bits.
+ * needs this workaround, because it sets a 60-year deadline on its Telemetry stream. That timeout overflows the 32 bits in which
+ * grpc-js stores it, so the server would end the stream immediately.
  */
 export const ignoreStreamDeadlines: ServerInterceptor = ({ requestStream, responseStream }, call) => {
   if (requestStream && responseStream && 'deadlineTimer' in call && isTimer(call.deadlineTimer))

@@ -5,8 +5,8 @@ import { CallCredentials, ChannelCredentials, experimental } from '@grpc/grpc-js
 import { handshakeCause } from './connection-causes.ts';
 
 /**
- * TLS credentials for gRPC clients. The built-in credentials of grpc-js cannot be used, because they send an IP address as the
- * TLS server name (SNI). RFC 6066 forbids that, and Node.js 26 rejects it.
+ * TLS credentials for gRPC clients. They replace the built-in credentials of grpc-js, which send the host as the TLS server name
+ * (SNI) even if the host is an IP address. RFC 6066 forbids IP addresses as server names, and Node.js 26 rejects them.
  */
 export class TlsCredentials extends ChannelCredentials {
   readonly #context: () => SecureContext;
@@ -58,7 +58,7 @@ function handshake(
   secureContext: SecureContext,
 ): Promise<experimental.SecureConnectResult> {
   return new Promise((resolve, reject) => {
-    // Without a server name, Node.js checks the certificate against `host`.
+    // An IP address is not allowed as a TLS server name, so send none. Node.js then checks the certificate against `host`.
     const servername = isIP(host) === 0 ? host : '';
     const options = { socket: plain, host, servername, secureContext, ALPNProtocols: ['h2'] };
     const socket = connect({ ...options, rejectUnauthorized: true }, () => resolve({ socket, secure: true }));

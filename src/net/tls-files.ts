@@ -21,9 +21,11 @@ interface TlsFilesOptions {
 }
 
 /**
- * Holds TLS certificates and keys, and reloads them when their files change. The files are polled instead of watched, because
- * they may be symbolic links that are swapped, as in Kubernetes. A key may be replaced later than its certificate, so new
- * contents take effect only once the key matches the certificate and the certificate is valid.
+ * Holds TLS certificates and keys, and reloads them when their files change. The files are polled, because a file watcher can
+ * miss a swapped symbolic link, which is how Kubernetes updates them.
+ *
+ * During a renewal, the certificate and key files may change at different times. New contents therefore take effect only once the
+ * key matches the certificate and the certificate is valid.
  */
 export class TlsFiles implements Disposable {
   readonly #options: TlsFilesOptions;
@@ -55,7 +57,7 @@ export class TlsFiles implements Disposable {
     return this.#material;
   }
 
-  /** The reason why the latest contents of the TLS files were rejected, or undefined if they are in use. */
+  /** Why the latest contents of the TLS files were rejected. Undefined if the latest contents were accepted. */
   get rejection(): string | undefined {
     return this.#rejection;
   }

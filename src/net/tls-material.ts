@@ -83,9 +83,10 @@ function checkContext(paths: TlsPaths, options: TlsMaterial['options']): void {
 }
 
 /**
- * Returns one validity period for the certificate file and one for the CA file. The certificate file expires as soon as any
- * certificate in its chain does. The CA file expires when all of its authorities that issued the chain have expired. If none of
- * them issued the chain, all authorities in the CA file count.
+ * Returns one validity period for the certificate file and one for the CA file. Each file can hold several certificates:
+ * - For the certificate file, the certificate that expires first determines the period.
+ * - For the CA file, the last to expire among the authorities that issued this process's certificates determines the period.
+ * - If no authority in the CA file issued this process's certificates, the last to expire among all of them is used.
  */
 function statusesOf(
   { certFile = '', caFile = '' }: TlsPaths,

@@ -31,8 +31,8 @@ interface Failure {
 export type Respond<Res> = (failure: Failure | null, response?: Res) => void;
 
 /**
- * The handler of a unary gRPC method. The type is derived from a method because TypeScript checks method parameters bivariantly,
- * which lets a service list handlers with different request types.
+ * The handler of a unary gRPC method. The type is declared through a method signature, because TypeScript checks method
+ * parameters less strictly (bivariantly). As a result, one service can list handlers that have different request types.
  */
 export type UnaryHandler<Req, Res> = {
   handle(call: UnaryCall<Req>, respond: Respond<Res>): void;
@@ -74,9 +74,9 @@ const unitMs = new Map([
 const ignore = (): void => undefined;
 
 /**
- * Serves unary gRPC calls directly on node:http2, bypassing grpc-js. The objects, events and timers of grpc-js would make up a
- * quarter of the gateway's cost per send. grpc-js still serves streams, compressed calls and calls with unusual headers. Handlers
- * can read a call's deadline, but this class does not enforce it.
+ * Serves unary gRPC calls directly on node:http2, bypassing grpc-js for speed. The overhead of grpc-js would make up a quarter of
+ * the gateway's cost per send. Streams, compressed calls and calls with unusual headers are still passed to grpc-js. Handlers can
+ * read a call's deadline, but this class does not enforce it.
  */
 export class UnaryServer {
   readonly #methods = new Map<string, Method>();

@@ -24,7 +24,10 @@ import { readIdentity, saveIdentity, type IdentityFile } from '../open/identity.
 import type { LogEnd } from '../read/log-facts.ts';
 import { readWalked, SegmentFile } from '../read/scan.ts';
 
-/** The broker name stored in a backup's identity file. The name is invalid, so no broker can start on a backup by mistake. */
+/**
+ * The placeholder that a backup's identity file stores as its broker name. No broker may have this name, so no broker can start
+ * on a backup folder by mistake.
+ */
 export const backupNode = '(backup)';
 
 /** Lists the names in a folder. Omits `lost+found`, so that the root of a new file system counts as empty. */
@@ -37,7 +40,7 @@ export type LogOwner = Pick<IdentityFile, 'clusterId' | 'groupId' | 'segmentByte
 
 /**
  * Creates an empty backup whose log starts at `floor`. The caller must already have written the state snapshot for that floor.
- * The identity file is written last, because a folder counts as a backup as soon as that file exists.
+ * The identity file is written last, because its presence marks the folder as a backup.
  */
 export function beginBackup(home: DataDir, owner: LogOwner, floor: LogFloor): void {
   const { disk, dir } = home;

@@ -8,7 +8,7 @@ import { BackupDir, beginBackup, namesIn } from './backup-dir.ts';
 
 /** The maximum number of bytes that a backup requests from the broker at a time. */
 const partBytesMax = 1 << 20;
-/** The number of bytes that a backup copies before it saves its progress. An interrupted run loses about this much work at most. */
+/** A backup saves its progress each time it has copied this many bytes, which limits the work that an interruption can lose. */
 const checkpointBytes = 64 << 20;
 
 /** The file names that a folder may contain and still count as empty: lock files, and leftovers from an interrupted first backup. */
@@ -27,8 +27,8 @@ interface CopySource {
 }
 
 /**
- * Opens the backup in a folder. If the folder is empty, creates a new backup and downloads the state snapshot for the floor of
- * the source broker's log.
+ * Opens the backup in a folder. If the folder is empty, creates a new backup there. A new backup starts with the source broker's
+ * state snapshot at the log's floor.
  * @throws FlotillaError USAGE if the folder contains unrelated files or another log's backup, CHANGE_REFUSED if the source's log
  * cannot continue the backup
  */

@@ -28,9 +28,9 @@ interface RestoreDeps {
 }
 
 /**
- * Creates a new broker's data directory from a verified backup. The broker becomes the only member of its broker group, and
- * starts a new epoch, which is a new range of Raft terms (R61). The broker's name is written to the identity file last, so that
- * no broker can start on a partially restored directory.
+ * Creates a new broker's data directory from a verified backup. The broker becomes the only member of its broker group. Its Raft
+ * term jumps to a new range of terms, called an epoch (R61). The broker's name is written to the identity file last, so that no
+ * broker can start on a partially restored directory.
  */
 export async function restoreBackup(
   backup: DataDir,

@@ -25,9 +25,9 @@ export interface StateDescriptor {
 }
 
 /**
- * Stores one snapshot of the replicated state per segment, taken at the start of that segment. Retention needs these snapshots to
- * move the floor to any segment boundary (S11). They are written in order in the background, into the folder of the segment
- * files.
+ * Stores one snapshot of the replicated state per segment, taken at the start of that segment. Retention can move the floor to a
+ * segment's start only if that snapshot exists (S11). The snapshots are written in order in the background, and are stored next
+ * to the segment files.
  */
 export class BoundaryStates {
   readonly #home: DataDir;

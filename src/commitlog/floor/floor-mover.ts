@@ -11,7 +11,7 @@ import type { LogFloor } from '../format/state-files.ts';
 interface Move {
   readonly floor: LogFloor;
   readonly done: (floor: LogFloor) => void;
-  /** The sequence number of the storage operation that replaces the log. It is set only if the new floor comes from a seed. */
+  /** Set only when a seed replaces the whole log. The log writer reports this sequence number once the replacement is durable. */
   readonly seq?: Seq;
 }
 
@@ -53,9 +53,9 @@ export class FloorMover {
   }
 
   /**
-   * Called when the storage operations up to `seq` are durable. If one of them replaced the log with a seed, adopts the seed's
-   * floor now. Waiting for `durable` would be too late, because the writer thread publishes `seq` through shared memory, and its
-   * message about the floor can arrive afterwards.
+   * Adopts a seed's floor as soon as the seed has durably replaced the log. Called when the log writer's operations up to `seq`
+   * are durable. The writer also reports the floor through `durable`, but that report can arrive too late: it is sent as a
+   * message between threads, whereas `seq` is read from shared memory.
    */
   written(seq: Seq): void {
     const moving = this.#moving;
@@ -78,9 +78,9 @@ export class FloorMover {
   }
 
   /**
-   * Encodes a seed offer, which describes this log's floor and state snapshot to a replica whose log ends below that floor. If
-   * the snapshot file is unreadable at the moment, the offer describes an empty file. The replica's download then fails and is
-   * retried.
+   * Encodes a seed offer, which describes this log's floor and state snapshot. The leader sends the offer to a replica that needs
+   * entries below the floor. If the snapshot file is temporarily unreadable, the offer describes an empty file, so the replica's
+   * download fails and is retried.
    */
   offer(): Buffer {
     const path = paths.boundaryState(this.#home.dir, this.#floor.end);

@@ -5,8 +5,9 @@ import { readU64, writeU64 } from '../../bytes/u64.ts';
 import { decodeFloor, encodeFloor, type LogFloor } from '../format/state-files.ts';
 
 /**
- * The byte offsets within an encoded seed offer: a u32 crc32 of all following bytes, the u64 size and u32 crc32 of the state
- * snapshot, and then the floor in the encoding of the floor file.
+ * The byte offsets of the fields in a seed offer, with which a leader starts a snapshot transfer. `crc` (u32) covers all
+ * following bytes. `stateBytes` (u64) and `stateCrc` (u32) are the state snapshot's size and crc32. `floor` is encoded as in the
+ * floor file.
  */
 const layout = { crc: 0, stateBytes: 4, stateCrc: 12, floor: 16 } as const;
 

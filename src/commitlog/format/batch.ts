@@ -12,10 +12,13 @@ const kinds: readonly (EntryKind | undefined)[] = [undefined, 'data', 'termStart
 const kindNumber: Record<EntryKind, number> = { data: 1, termStart: 2, config: 3 };
 const chainInput = Buffer.alloc(16);
 
-/** The hash chain value of an empty log. The first batch uses it in place of a previous batch's value. */
+/** The initial value of the hash chain that links each log batch to the previous one. The log's first batch links to this value. */
 export const zeroChain: Buffer = Buffer.alloc(8);
 
-/** Computes a batch's hash chain value: the first 8 bytes of a SHA-256 over the previous batch's value and this batch's checksums. */
+/**
+ * Computes the hash chain value that links a batch to the batch before it. The value is the first 8 bytes of `sha256(previous,
+ * headerCrc, bodyCrc)`, where `previous` is the earlier batch's hash chain value.
+ */
 export function chainOf(previous: Buffer, headerCrc: number, bodyCrc: number): Buffer {
   previous.copy(chainInput, 0, 0, 8);
   chainInput.writeUInt32LE(headerCrc, 8);
@@ -132,7 +135,8 @@ export function commitAtAppendAt(data: Buffer): number {
 }
 
 /**
- * Splits a buffer received from another broker into batches. Verifies each batch, and that it directly follows the previous one.
+ * Splits a buffer received from another broker into batches (Raft entries). Verifies that each batch is intact and directly
+ * follows the previous batch.
  * @throws FlotillaError DATA_CORRUPT on any damage
  */
 export function parseBatches(frame: Buffer): BatchInfo[] {

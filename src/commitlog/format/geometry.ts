@@ -9,9 +9,9 @@ export function segmentBase(position: number, segmentBytes: number): number {
 }
 
 /**
- * Returns the CommitLog position for a new batch of size `bytes`, given that the log ends at `end`. The batch normally goes at
- * `end`. If it would leave no room for the segment's footer, it goes at the start of the next segment. The result depends only on
- * the arguments, so the logs of all replicas are identical byte for byte.
+ * Returns the CommitLog position at which to write a new batch of size `bytes`. Normally that is `end`, the current end of the
+ * log. If the batch would leave no room for the segment's footer, the result is the start of the next segment. The result depends
+ * only on the arguments, so the logs of all replicas are identical byte for byte.
  */
 export function placeBatch(end: number, bytes: number, segmentBytes: number): number {
   const base = segmentBase(end, segmentBytes);

@@ -36,9 +36,10 @@ export const recordPrefix = {
 } as const;
 
 /**
- * The values of a record's `kind` field. A `delayed` record holds a delayed message, and a `half` record holds the message of an
- * open transaction. Neither message is in a queue yet, so the record's queueOffset field stores a time instead, in ms since 1970:
- * the delivery time for `delayed`, and the time of the first transaction check for `half`.
+ * The values of a record's `kind` field. Two kinds hold a message that is not in a queue yet, so they reuse the record's
+ * queueOffset field to store a time in ms since 1970:
+ * - `delayed` holds a delayed message, and stores its delivery time.
+ * - `half` holds the message of an open transaction, and stores when to first ask the producer for the outcome.
  */
 export const recordKind = {
   /** A single message. See src/model/message/message-record.ts. */

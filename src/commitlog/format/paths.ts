@@ -12,7 +12,7 @@ export interface DataDir {
 export const paths = {
   segments: (dir: string): string => join(dir, 'commitlog'),
   segment: (dir: string, base: number): string => join(dir, 'commitlog', positionName(base)),
-  /** The file that maps some of a full segment's entry indexes to their positions. It can be rebuilt from the log. */
+  /** A full segment's sparse index, which maps Raft indexes to CommitLog positions. The file can be rebuilt from the log. */
   segmentIndex: (dir: string, base: number): string => join(dir, 'commitlog', `${positionName(base)}.index`),
   /** The snapshot of the replicated state at the start of the segment. See boundary-states.ts. */
   boundaryState: (dir: string, base: number): string => join(dir, 'commitlog', `state-${positionName(base)}`),
@@ -36,8 +36,8 @@ export const paths = {
 export const fileNameBytesMax = 255;
 
 /**
- * Returns the folder name for a topic's ConsumeQueues. The name is percent-encoded, including dots, because ".." would escape the
- * parent folder and a leading dot marks a folder that is being deleted.
+ * Returns the folder name for a topic's ConsumeQueues, which is the percent-encoded topic name. Dots are encoded too, for two
+ * reasons: ".." would escape the parent folder, and a leading dot marks a folder that is being deleted.
  */
 export function topicFolder(topic: string): string {
   return encodeURIComponent(topic).replaceAll('.', '%2E');

@@ -137,7 +137,7 @@ function withMode(member: Member, code: number | undefined): Member {
   return mode === 'open' ? member : { ...member, mode };
 }
 
-/** Wraps one record in a draft, which is the content of a batch before the batch receives its header. */
+/** Returns the draft of a batch (Raft entry) that contains only this record. A draft is a batch that has no header yet. */
 export function singleRecordDraft(record: Buffer, storeTimestampMs: number): BatchDraft {
   return { parts: [record], recordCount: 1, bytes: record.length, storeTimestampMs };
 }

@@ -59,7 +59,7 @@ export interface SlotContent {
   readonly payload: Buffer;
 }
 
-/** Reads the two slots (stored versions of one value) of a file. Returns those that pass their checksum, newest first. */
+/** Reads a file that stores one value in two alternately written slots. Returns the slots with a valid checksum, newest first. */
 export function readSlots(
   disk: Pick<Disk, 'open'>,
   path: string,
@@ -101,8 +101,9 @@ export class SlotWriter {
   }
 
   /**
-   * Copies the newest value into the file's other slot, so that damage to one slot cannot lose the Raft term or vote. The copy
-   * becomes durable with the next `sync`. The next `write` overwrites the copy, never the original.
+   * Copies the newest value into the file's other slot, so that the value survives damage to either slot. The Raft term and vote
+   * need this protection. The copy becomes durable with the next `sync`. The next `write` overwrites the copy, never the
+   * original.
    */
   copy(): void {
     const newest = this.#newest;
@@ -131,14 +132,14 @@ export function writeSlot(disk: Disk, path: string, format: SlotFormat, payload:
 }
 
 /**
- * Returns the newest value in a two-slot file, or undefined if neither slot is valid. Before it returns, it rewrites and syncs
- * the value in both slots. The rewrite is needed because, after a failed sync, the page cache can return bytes that will never
- * reach the disk.
+ * Returns the newest value in a two-slot file, or undefined if neither slot is valid. Also rewrites the value to both slots and
+ * syncs the file, to make sure that the value is durable. After an earlier failed sync, the value might otherwise exist only in
+ * the page cache.
  */
 export function settleSlot(disk: Disk, path: string, format: SlotFormat): SlotContent | undefined {
   const [newest, older] = readSlots(disk, path, format);
   if (newest === undefined) return undefined;
-  // A file normally has two valid slots from its second write on, so the other slot is damaged.
+  // Both slots should be valid once the file has been written twice, so a missing older slot indicates damage.
   if (older === undefined && newest.seq > 1 && format === hardStateSlots) mark('hardStateSlotBad');
   const slots = new SlotWriter(disk.open(path, 'write'), format, newest.seq - 1);
   try {

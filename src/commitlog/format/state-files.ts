@@ -4,17 +4,20 @@ import { recordPrefix } from './layout.ts';
 import { decodeConfigRecord, encodeConfigRecord } from './record.ts';
 
 /**
- * The persisted Raft term and vote, plus two fields about log truncations. Recovery uses those fields to detect that the flush
- * mark, its record of how far the log was synced, names an entry that has since been truncated (S12).
+ * The persisted Raft term and vote, plus two fields that record log truncations. The flush mark file, which says how far the log
+ * was synced, can be outdated after a truncation. Recovery uses the two fields to detect an outdated flush mark (S12).
  */
 export interface HardState {
   readonly term: Term;
   readonly vote: NodeId | undefined;
-  /** A counter that is incremented before each log truncation. The flush mark stores it too, so recovery can tell which came first. */
+  /**
+   * A counter that is incremented before each log truncation. The flush mark file, which says how far the log was synced, stores
+   * a copy of the counter. A lower value in that file shows that the log was truncated after the file was written.
+   */
   readonly truncEpoch: number;
   /**
-   * The lowest entry index that was truncated since the flush mark (the record of how far the log was synced) last became
-   * durable. If the flush mark has an older `truncEpoch`, recovery trusts it only for entries below this index.
+   * The lowest entry index that was truncated since the flush mark file was last synced. That file says how far the log was
+   * durable. If the file predates a truncation (see `truncEpoch`), recovery trusts the file only for entries below this index.
    */
   readonly truncFrom: Index;
 }
@@ -79,7 +82,7 @@ export function decodeFlushMark(bytes: Buffer): FlushMark {
   };
 }
 
-/** The Raft floor (the last entry that retention deleted), plus the position and hash chain value from which the log continues. */
+/** The log's floor. It names the last entry that retention deleted, and describes where the retained log starts. */
 export interface LogFloor extends Floor {
   /** The CommitLog position at which the retained log starts. This is always the start of a segment. */
   readonly end: number;

@@ -9,7 +9,7 @@ export const blockLayout = {
   /** u32 zero */ spare: 12,
   /** u64, u64: the range of CommitLog positions that the block indexes */ from: 16,
   to: 24,
-  /** per bucket: u32 end of its entries (counted in entries), u32 crc32 of its entries */ buckets: 32,
+  /** 8 bytes per bucket: u32 number of entries in this and all earlier buckets, u32 crc32 of this bucket's entries */ buckets: 32,
   /** per entry: u32 hash, u32 position within the segment; sorted by bucket, then in log order */
   entries: 32 + 256 * 8,
 } as const;
@@ -20,7 +20,7 @@ export const entryBytes = 8;
 const buckets = 256;
 /** The highest 8 bits of a hash select its bucket. */
 const bucketShift = 24;
-/** One hash from each of an index block's 256 buckets. Looking up all of these hashes visits every bucket once. */
+/** One sample hash for each of an index block's 256 buckets. Iterating over these hashes visits every bucket once. */
 export const bucketHashes: readonly number[] = Array.from(
   { length: buckets },
   (_, bucket) => (bucket << bucketShift) >>> 0,
@@ -33,7 +33,7 @@ export const bucketHashes: readonly number[] = Array.from(
 export class IndexBlock {
   readonly base: number;
   readonly from: number;
-  /** The block has indexed all records from the CommitLog position `from` up to this position. */
+  /** The end of the CommitLog range that this block has indexed so far. The range starts at `from`. */
   to: number;
   count = 0;
   #hashes: Uint32Array;
@@ -92,8 +92,8 @@ export class IndexBlock {
   }
 
   /**
-   * Writes the block's entries into `sorted`, ordered by hash bucket and then in log order. Returns the entry count at which each
-   * bucket ends. Assumes a little-endian machine.
+   * Writes the block's entries into `sorted`, ordered by hash bucket and then in log order. Returns, for each bucket, the number
+   * of entries in that bucket and all earlier buckets. Assumes a little-endian machine.
    */
   #sortInto(sorted: Uint32Array): Uint32Array {
     const [hashes, places] = [this.#hashes, this.#places];

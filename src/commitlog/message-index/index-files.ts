@@ -7,7 +7,7 @@ import { paths, type DataDir } from '../format/paths.ts';
 import { FilePool } from '../read/file-pool.ts';
 import { BlockHead, blockLayout, placesIn, type IndexBlock } from './index-block.ts';
 
-/** The fraction of the limit on open files that the message index may use. */
+/** The message index may use this fraction of the process's limit on open files. */
 const openFilesShare = 1 / 32;
 
 /** Limits the size of a lookup's result. Once a lookup has found this many records, it does not read another index block. */
@@ -54,7 +54,10 @@ export class IndexFiles {
     return written;
   }
 
-  /** Appends a block to its segment's index file, overwriting anything after the valid part that `written` describes. */
+  /**
+   * Appends a block to its segment's index file. The block is written at offset `written.bytes`, the end of the file's valid
+   * part, and overwrites any invalid bytes there.
+   */
   async append(block: IndexBlock, written: Written): Promise<Written> {
     const bytes = block.encode();
     const path = this.#path(block.base);
@@ -87,8 +90,8 @@ export class IndexFiles {
   }
 
   /**
-   * Removes the index blocks that extend beyond a CommitLog position. This is needed after a power loss, when the index can still
-   * list records that the log has lost. The log may later store different records at those positions.
+   * Removes the index blocks that extend beyond a CommitLog position. After a power loss, the index can still list records that
+   * the log has lost. Those index entries would become wrong once the log stores new records at the same positions.
    */
   cutAfter(position: number): void {
     const base = segmentBase(position, this.#segmentBytes);

@@ -13,7 +13,7 @@ export interface DumpOptions {
   readonly to?: number;
   /** Shows only messages of this topic, and omits all other records. */
   readonly topic?: string;
-  /** Decodes the body and properties of a stored protobuf `Message`, so that the dump can show them. @default both are omitted */
+  /** Decodes the body and properties of a stored protobuf `Message` for the dump. @default the dump omits bodies and properties */
   readonly contentOf?: ContentOf;
 }
 

@@ -29,11 +29,14 @@ interface SegmentSummary {
 }
 export interface LogSummary {
   readonly identity: IdentityFile;
-  /** The Raft term and vote. This field and the next two are undefined if neither copy in the corresponding file is readable. */
+  /**
+   * The Raft term and vote. `hardState`, `flushMark` and `floor` each come from a file that stores two copies of the value. A
+   * field is undefined if neither of its copies is readable.
+   */
   readonly hardState: HardState | undefined;
   readonly flushMark: FlushMark | undefined;
   readonly floor: LogFloor | undefined;
-  /** Each of these three files stores two copies of its value. The numbers say how many copies are readable. */
+  /** The hard state, flush mark and floor files each store two copies of their value. These numbers count the readable copies. */
   readonly readableCopies: Readonly<Record<'hardState' | 'flushMark' | 'floor', number>>;
   readonly segments: readonly SegmentSummary[];
 }

@@ -23,11 +23,11 @@ interface VerifyReport {
   readonly position: number;
   readonly problems: readonly Problem[];
   /**
-   * How a broker would treat this log at startup. With `corrupt`, the broker keeps all data, but cannot become leader until it
-   * has fetched the damaged entries from other replicas.
+   * How a broker would treat this log at startup. If the verdict is `corrupt`, the broker keeps all data, but cannot become
+   * leader until it has fetched the damaged entries from other replicas.
    */
   readonly verdict: RecoveryVerdict;
-  /** Whether verification found a problem other than an incomplete last write, which is the only problem that a crash can cause. */
+  /** Whether the log has a problem that a crash cannot explain. A crash can cause only an incomplete write at the end of the log. */
   readonly damaged: boolean;
 }
 

@@ -17,9 +17,11 @@ magicBytes.writeUInt32LE(batchMagic);
 const windowBytes = 1024 * 1024;
 
 /**
- * Searches the log from `position` on for valid batch headers, and returns the highest entry found. Entries that follow damaged
- * bytes are unusable, but this broker may have acknowledged them, so it must not vote for a candidate that lacks them (S14). The
- * search can recognize a header among damaged bytes because each header contains its own position.
+ * Returns the index and term of the highest entry that has a valid batch header at or after `position`.
+ *
+ * Entries that follow damaged bytes are unusable, but this broker may have acknowledged them. The broker must therefore not vote
+ * for a candidate that lacks those entries (S14). The search can recognize a header among damaged bytes, because each header
+ * contains its own position.
  */
 export function* highestHeader(
   home: DataDir,
@@ -40,7 +42,7 @@ export function* highestHeader(
         if (highest === undefined || index > highest.index)
           highest = { index, term: toTerm(readU64(header, H.term)) };
       }
-      // A header may begin in the last bytes of the window.
+      // Overlap consecutive reads, because a header may start in the last bytes of this read and end in the next.
       at += Math.max(end, window.length - H.bytes + 1);
       yield at;
     }
@@ -50,7 +52,8 @@ export function* highestHeader(
 
 /**
  * Finds all valid batch headers in `window`, a buffer that was read from the CommitLog at `position`. Also returns `end`, the
- * offset in `window` up to which the search skipped. `end` can lie beyond the buffer if the last batch does.
+ * offset in `window` before which no further header can start. If the last batch extends beyond the buffer, `end` is greater than
+ * the buffer's length.
  */
 function wholeHeaders(window: Buffer, position: number): { headers: readonly Buffer[]; end: number } {
   const headers: Buffer[] = [];

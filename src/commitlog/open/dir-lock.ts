@@ -125,12 +125,13 @@ function removeDeadLock(path: string, dir: string): void {
   const found = readOrEmpty(path);
   if (!existsSync(path)) return;
   const holder = parse(found);
-  // A holder file that names a host is always stale. The process that wrote it also held the kernel lock, which is now ours.
+  // Only a broker of version 0.1.0, which writes no `host`, can still own the directory. Any newer owner would also hold the
+  // kernel lock, and this process has just acquired that lock.
   if (holder !== undefined && holder.host === undefined && isAlive(holder))
     throw inUse(dir, holderText(holder));
   const aside = `${path}.dead.${process.pid}`;
   renameSync(path, aside);
-  // Another process may have replaced the stale file with its own in the meantime. If so, put that process's file back.
+  // Another process may have replaced the stale lock file just before the rename. If so, restore that process's lock file.
   if (readOrEmpty(aside) !== found) tryLink(aside, path);
   unlinkSync(aside);
 }

@@ -6,8 +6,10 @@ import { levelFailure } from '../../runtime/level-error.ts';
 
 /**
  * A kernel file lock. It works across containers, and across hosts on file systems that share locks. Node.js has no API for file
- * locks, so this class opens an empty LevelDB database, and LevelDB holds an fcntl lock on the database's LOCK file. A process
- * must not try to take the lock twice, because closing any descriptor of that file releases the lock.
+ * locks, so this class opens an empty LevelDB database, and LevelDB holds an fcntl lock on the database's LOCK file.
+ *
+ * A process that holds the lock must not try to take it again. The failed attempt would close a descriptor of the LOCK file, and
+ * closing any descriptor releases an fcntl lock.
  */
 export class KernelLock implements AsyncDisposable {
   readonly #db: Level;

@@ -47,14 +47,14 @@ export interface CommitLogOptions extends DataDir {
   readonly initialConfig: GroupConfig;
   /**
    * The size of a segment file in bytes, at least 64 KiB. It cannot change after the directory is formatted.
-   * @default 1 GiB by configuration
+   * @default 1 GiB, supplied by the broker's configuration
    */
   readonly segmentBytes: number;
   /** The size in bytes of the in-memory cache for the newest log entries. */
   readonly cacheBytes: number;
   /**
-   * With `fsync`, an append completes only after it is synced. With `page-cache`, an append completes without a sync, and the log
-   * is synced every 500 ms or when it is idle.
+   * When an append counts as complete. With `fsync`, it completes only after it is synced. With `page-cache`, it completes
+   * without a sync, and the log is synced every 500 ms or when writes pause.
    */
   readonly durability: 'fsync' | 'page-cache';
   /** Injects a fault for tests. If true, the log never syncs its entries or the Raft term and vote. */
@@ -185,8 +185,8 @@ function required(slot: SlotContent | undefined, what: string, dir: string): Slo
 }
 
 /**
- * Builds a flush mark, which states that the log is durable up to its last recovered entry. The caller must sync all entries
- * after the previous flush mark before it writes the new one.
+ * Builds a new flush mark, a record which states that the log is durable up to its last recovered entry. The caller must sync the
+ * log up to that entry before it writes the flush mark.
  */
 function freshMark(recovered: Recovered, hard: HardState): FlushMark {
   const { last } = recovered.facts;
@@ -201,12 +201,13 @@ function freshMark(recovered: Recovered, hard: HardState): FlushMark {
 }
 
 /**
- * Describes the damaged end of a corrupt log for the log writer, or returns undefined if there are no damaged bytes to remove.
- * The result contains the position where the valid data ends, and an encoded flush mark that names the last entry that this
- * broker may have acknowledged.
+ * Describes the damaged bytes that the log writer must later remove from a corrupt log, or returns undefined if there are none.
+ * In the result, `position` is where the valid data ends. `claim` is the content to save in the flush mark file first, so that
+ * the broker remembers the last entry that it may have acknowledged.
  */
 function damagedTail({ verdict, scan, claimed }: Recovered, fresh: FlushMark): DamagedTail | undefined {
-  // If a corrupt log ends in zeros, its damaged bytes were quarantined earlier, and the flush mark already names the lost entry.
+  // A corrupt log with a clean ending has no damaged bytes left, because an earlier run quarantined them. That run also recorded
+  // the lost entry in the flush mark file.
   if (verdict !== 'corrupt' || scan.ending === 'clean') return undefined;
   const claim = encodeFlushMark({ ...fresh, index: claimed.index, term: claimed.term });
   return { position: fresh.end, claim };

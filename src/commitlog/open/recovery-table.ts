@@ -16,25 +16,27 @@ export interface ScanResult {
 }
 
 /**
- * How a starting broker treats its log. With `normal`, it uses the log as it is. With `torn`, it truncates an incomplete write
- * after the last valid entry. With `corrupt`, it keeps all data, but cannot become leader until it has fetched the damaged
- * entries from other replicas (S14).
+ * How a starting broker treats its log:
+ * - `normal`: the broker uses the log as it is.
+ * - `torn`: the broker truncates an incomplete write after the last valid entry.
+ * - `corrupt`: the broker keeps all data, but cannot become leader until other replicas have resent the damaged entries (S14).
  */
 export type RecoveryVerdict = 'normal' | 'torn' | 'corrupt';
 
 type Row = readonly [
   mark: 'readable' | 'unreadable',
   ending: ScanResult['ending'],
-  /** Whether the first invalid or missing entry is known to have been synced or committed: its index is <= max(mark, commitSeen). */
+  /** Whether the entry after the last valid one is known to have been synced or committed: `last + 1 <= max(mark, commitSeen)`. */
   protectedBelow: boolean,
   verdict: RecoveryVerdict,
 ];
 
 /**
- * Maps the findings of the startup scan to a verdict. An entry counts as acknowledged if a stored commit index or the flush mark
- * (the record of how far the log was synced) covers it. If an acknowledged entry is missing, the log is corrupt and nothing is
- * truncated. Invalid data after the acknowledged entries is a torn write, which a crash interrupted. Without a readable flush
- * mark, recovery cannot tell a torn write from corruption, so it assumes corruption.
+ * Maps the findings of the startup scan to a verdict. The flush mark file records how far the log was synced, and batch headers
+ * record the commit index. An entry that either of them covers counts as acknowledged.
+ * - If an acknowledged entry is missing, the log is corrupt, and nothing is truncated.
+ * - Invalid data after the acknowledged entries is a torn write, which is a write that a crash interrupted.
+ * - If the flush mark is unreadable, invalid data counts as corruption, because recovery cannot prove that it is a torn write.
  */
 export const recoveryTable: readonly Row[] = [
   ['readable', 'clean', false, 'normal'],
@@ -57,8 +59,8 @@ export function recoveryVerdict(scan: ScanResult): RecoveryVerdict {
 }
 
 /**
- * Returns the last entry index that the flush mark proves was synced. If the log was truncated after the flush mark was written,
- * the proof holds only for the entries below the truncation point (S12).
+ * Returns the index up to which the log is known to be synced. Normally that is the index in the flush mark file. If the log was
+ * truncated after that file was written, the result is limited to the last entry before the truncation point (S12).
  */
 export function clampMark(
   mark: { readonly index: number; readonly truncEpoch: number },

@@ -78,7 +78,8 @@ class LogScan {
   *run(): Steps<Recovered> {
     const { mark, hard, floor } = this.#in;
     const clamped = mark === undefined ? undefined : clampMark(mark, hard);
-    // The flush mark stores only the position of the entry that it names. If that entry was truncated, scan the whole log.
+    // Scanning may skip the log up to the flush mark's position. If the marked entry was since truncated, that position is no
+    // longer valid, so scan the whole log.
     const markEnd = mark !== undefined && clamped === mark.index ? mark.end : floor.end;
     if (yield* this.#trustSealed(markEnd)) yield* this.#scan();
     const scan: ScanResult = {
@@ -99,10 +100,12 @@ class LogScan {
   }
 
   /**
-   * Loads the metadata of the full segments that end at or before `markEnd`, the position up to which the log is known to be
-   * synced. Returns false if a segment is damaged. The metadata comes from the segment's footer and index file if possible, and
-   * otherwise from its batch headers. Records are verified only if the headers do not lead to the next segment, because the
-   * damage may then start before the bad header.
+   * Loads the metadata of the full segments that are known to be synced, which are those that end at or before `markEnd`. Returns
+   * false if a segment is damaged.
+   *
+   * The metadata comes from the segment's footer and index file if possible, and otherwise from its batch headers. Records are
+   * normally not verified. If the batch headers are damaged, the records are verified too, because the damage may start in the
+   * records before the first bad header.
    */
   *#trustSealed(markEnd: number): Steps<boolean> {
     const { segmentBytes } = this.#in;

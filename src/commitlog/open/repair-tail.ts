@@ -67,8 +67,8 @@ function* cutTail(context: Context, recovered: Recovered): Steps<void> {
 }
 
 /**
- * Removes the segments after the one that contains `end`. It starts with the last segment, so that a crash cannot leave a gap
- * (S19).
+ * Removes the segments after the one that contains position `end`. Removes them newest first, so that a crash cannot leave a gap
+ * in the log (S19).
  */
 function removeLaterSegments(context: Context, end: number): void {
   const { disk, dir, segmentBytes } = context;
@@ -97,7 +97,7 @@ function extendActive({ disk, dir, segmentBytes }: Context, end: number): void {
   });
 }
 
-/** Rewrites and syncs the log from position `from` to `end`, because recovery may have read those bytes from the page cache only. */
+/** Rewrites and syncs the log from position `from` to `end`, because those bytes may so far exist only in the page cache. */
 function* rewrite({ disk, dir, segmentBytes }: Context, from: number, end: number): Steps<void> {
   for (let base = segmentBase(from, segmentBytes); base < end; base += segmentBytes) {
     const path = paths.segment(dir, base);

@@ -58,8 +58,8 @@ export class ConsumeQueue {
   /** The CommitLog floor that was last applied to this queue: the highest position passed to `advanceFloor`. */
   #floor = 0;
   /**
-   * Whether a unit (index entry) was appended since startup. The first append discards the units at and after its own queue
-   * offset, because after a crash they may point to records that the log has lost.
+   * Whether a unit (index entry) has been appended since startup. The first append discards any existing units with the same or a
+   * higher queue offset, because after a crash those units may point to records that the log has lost.
    */
   #appended = false;
   /** Incremented when units (index entries) are replaced, so that a flush in progress can detect that it wrote stale units. */
@@ -76,7 +76,7 @@ export class ConsumeQueue {
   get maxOffset(): number {
     return this.#max;
   }
-  /** The queue offset of the oldest retained message. An empty queue reports MAX_SAFE_INTEGER, because it may start at any offset. */
+  /** The queue offset of the oldest retained message, or MAX_SAFE_INTEGER if the queue is empty and so has no known start. */
   get minOffset(): number {
     return this.#min < this.#max ? this.#min : Number.MAX_SAFE_INTEGER;
   }
@@ -156,10 +156,10 @@ export class ConsumeQueue {
   }
 
   /**
-   * Drops the units (index entries) that point to records below a CommitLog position. If the position is unchanged, the call
-   * costs one comparison. Returns false if the units are too damaged to find the first one to keep. A repeated call with the same
-   * position returns true. After such damage or a disk error, the queue may still return units of deleted records, and reading
-   * those records returns nothing.
+   * Drops the units (index entries) that point to records below a CommitLog position. Returns false if the units are too damaged
+   * to find the first one to keep. Repeating a call with the same position does nothing and returns true, so it is cheap.
+   *
+   * After damage or a disk error, the queue may keep units of deleted records. Reading those records returns nothing.
    */
   advanceFloor(position: number): boolean {
     if (position <= this.#floor) return true;
@@ -181,9 +181,9 @@ export class ConsumeQueue {
   }
 
   /**
-   * Verifies the result of the binary search. The index entry at queue offset `unit` must be the first that points at or above
-   * `position`, and its neighbors must be in log order. Neighbors may have equal positions, because all messages of a pack share
-   * one record.
+   * Checks the result of the binary search for `position`, which damaged index entries could have misled. The entry at queue
+   * offset `unit` must be the first that points at or above `position`, and its neighbors must be in log order. Neighbors may
+   * have equal positions, because all messages of a pack share one record.
    */
   #divides(unit: number, position: number): boolean {
     const around = [unit - 2, unit - 1, unit, unit + 1]
@@ -210,9 +210,9 @@ export class ConsumeQueue {
   }
 
   /**
-   * Returns the CommitLog position of the message at queue offset `unit`. The result can be any number if the index entry is
-   * damaged, and is -1 if the entry does not exist. Entries can be missing at the start of a file if retention has deleted the
-   * queue's first messages.
+   * Returns the CommitLog position of the message at queue offset `unit`, or -1 if the queue has no index entry for it. Entries
+   * can be missing at the start of a file if retention has deleted the queue's first messages. A damaged entry yields an
+   * arbitrary number.
    */
   #recordOffset(unit: number): number {
     if (unit >= this.#tailFrom) return readU64(this.#tail, (unit - this.#tailFrom) * U.bytes + U.offset);
@@ -286,7 +286,7 @@ export class ConsumeQueue {
       const inFile = from % this.#unitsPerFile;
       const count = Math.min(until - from, this.#unitsPerFile - inFile);
       const at = (from - this.#tailFrom) * U.bytes;
-      // These bytes need no copy, because existing units change only during a replay, which `#restarts` detects.
+      // Write from `#tail` without copying. Only a log replay can change these bytes, and the `#restarts` check detects a replay.
       const bytes = this.#tail.subarray(at, at + count * U.bytes);
       await this.#write({ path: this.#path(from), position: inFile * U.bytes, bytes, sync, folders });
       if (this.#restarts !== restarts) return;
@@ -314,7 +314,7 @@ export class ConsumeQueue {
     try {
       await writeUnits(this.#disk, write);
     } catch (error) {
-      // Ignore the error if the queue was deleted during the write, because the deletion renames the queue's folder.
+      // Deleting a queue renames its folder, which can make a write in progress fail. Ignore the error in that case.
       if (!this.#dropped) throw error;
     }
   }

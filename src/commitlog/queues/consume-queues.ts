@@ -9,7 +9,7 @@ import { consumeQueueUnit, recordKind, recordPrefix } from '../format/layout.ts'
 import { topicFolder } from '../format/paths.ts';
 import { messageView } from '../../model/message/message-record.ts';
 
-/** The fraction of the limit on open files that ConsumeQueue reads may use. `syncFilesShare` is the fraction for syncs. */
+/** ConsumeQueue reads may use this fraction of the process's limit on open files. `syncFilesShare` is the fraction for syncs. */
 const openFilesShare = 1 / 8;
 const syncFilesShare = 1 / 16;
 const syncsMax = 8;
@@ -29,7 +29,7 @@ interface ConsumeQueuesOptions {
   readonly skipFsync?: boolean;
 }
 
-/** All ConsumeQueues of a broker. They can be rebuilt from the log, so the broker never delays a response until they are flushed. */
+/** All ConsumeQueues of a broker. They can be rebuilt from the log, so no response to a client has to wait for them to be flushed. */
 export class ConsumeQueues implements AsyncDisposable {
   /** Called when a queue is first marked as damaged. The broker rebuilds that queue at its next start. */
   onDistrust: (topic: string, queueId: number) => void = () => undefined;
@@ -66,10 +66,11 @@ export class ConsumeQueues implements AsyncDisposable {
   }
 
   /**
-   * Adds the record that starts at byte `at` of `data` to its queue. The record contains its own queue id and queue offset, and
-   * the caller must not leave a gap in a queue's offsets (I25). When the log is replayed, the new index entry replaces the
-   * existing entry with the same offset. The first append to a queue after startup also discards that queue's entries with higher
-   * offsets.
+   * Adds an index entry for the record that starts at byte `at` of `data`. The record itself names its queue id and queue offset.
+   * The caller must not leave a gap in a queue's offsets (I25).
+   *
+   * When the log is replayed, the new index entry replaces the existing entry with the same offset. The first append to a queue
+   * after startup also discards that queue's entries with higher offsets.
    */
   append(topic: string, recordOffset: number, data: Buffer, at: number): void {
     const queue = this.#queue(topic, messageView.queueId(data, at));
@@ -80,9 +81,11 @@ export class ConsumeQueues implements AsyncDisposable {
   }
 
   /**
-   * Returns up to `maxUnits` units (index entries) starting at queue offset `from`. Returns a promise if the units must be read
-   * from a file, and that read stops at the end of the file. The result is empty only if retention has deleted the message at
-   * `from`, or if `from` is beyond the end of the queue. Rejects with DATA_CORRUPT if the units are missing from the file.
+   * Returns up to `maxUnits` units (index entries) starting at queue offset `from`. The result is empty only if retention has
+   * deleted the message at `from`, or if `from` is beyond the end of the queue.
+   *
+   * If the units are not in memory, returns a promise and reads them from one file, so the result may be shorter. The promise
+   * rejects with DATA_CORRUPT if the units are missing from the file.
    */
   read(topic: string, queueId: number, from: number, maxUnits: number): Units | Promise<Units> {
     return (
@@ -131,8 +134,8 @@ export class ConsumeQueues implements AsyncDisposable {
   }
 
   /**
-   * Deletes all queues of each topic for which `isGone` returns true. If a topic with the same name is created later, each of its
-   * queues starts at the first offset appended to it.
+   * Deletes all queues of each topic for which `isGone` returns true. If the topic is recreated later, its queues are empty, and
+   * the first append to each queue determines that queue's start offset.
    */
   drop(isGone: (topic: string) => boolean): void {
     for (const [topic, queues] of this.#topics) {
@@ -243,8 +246,8 @@ export class ConsumeQueues implements AsyncDisposable {
   }
 
   /**
-   * Returns a queue after dropping its index entries below the current floor. Each queue does this on its first access after the
-   * floor moves, so that neither moving the floor nor startup has to read the files of all queues.
+   * Returns a queue, after first dropping any of its index entries that lie below the log's floor. The floor is applied lazily,
+   * on access, so that neither startup nor a floor change has to read the files of all queues.
    */
   #kept(topic: string, queueId: number): ConsumeQueue {
     const queue = this.#queue(topic, queueId);

@@ -12,8 +12,8 @@ export interface UnitWrite {
 }
 
 /**
- * Writes index entries to a ConsumeQueue file. Missing folders are created synchronously, before the first await. Otherwise, the
- * write could recreate the folder of a queue that was deleted in the meantime.
+ * Writes index entries to a ConsumeQueue file. Missing folders are created synchronously, before the first await. If they were
+ * created later, the queue could be deleted in between, and this write would recreate its folder.
  */
 export async function writeUnits(disk: Disk, write: UnitWrite): Promise<void> {
   const { path, position, bytes, sync } = write;

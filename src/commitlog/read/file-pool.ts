@@ -3,7 +3,7 @@ import type { AsyncDiskFile, Disk } from '../../runtime/disk.ts';
 interface Pooled {
   readonly handle: Promise<AsyncDiskFile>;
   users: number;
-  /** True if the file was evicted from the pool. The last read that still uses the file then closes it. */
+  /** True if the file was evicted from the pool. An evicted file is closed as soon as no read is using it. */
   evicted: boolean;
 }
 
@@ -20,7 +20,7 @@ export class FilePool {
   #opened = 0;
   readonly #waiting: (() => void)[] = [];
 
-  /** @param share the fraction of `disk.openFilesMax`, the limit on open files, that determines the pool size */
+  /** @param share the pool size, as a fraction of the process's limit on open files (`disk.openFilesMax`) */
   constructor(disk: Disk, share: number) {
     this.#disk = disk;
     this.#max = Math.max(1, Math.floor(disk.openFilesMax * share));

@@ -28,7 +28,7 @@ function endOfFloor({ index, term, end, chain }: LogFloor): LogEnd {
   return { index, term, end, chain };
 }
 
-/** The start position of a segment, to which retention can move the floor. `index` is the last entry before that segment. */
+/** A point to which retention can move the floor. `position` is a segment's start, and `index` is the last entry before it. */
 export interface Boundary {
   readonly index: Index;
   readonly position: number;
@@ -78,7 +78,7 @@ export class LogFacts {
     return found;
   }
 
-  /** Asserts that the batch directly follows the log's last entry, and that its header names the position `offset` (I4). */
+  /** Asserts that the batch directly follows the log's last entry, and that the position in its header equals `offset` (I4). */
   checkNext(batch: BatchInfo, offset: number): void {
     const { last } = this;
     assert(batch.index === last.index + 1, `entry ${batch.index} does not follow entry ${last.index} (I4)`);

@@ -4,8 +4,8 @@ import type { LogFacts } from './log-facts.ts';
 import type { EntryPlace } from './sparse-index.ts';
 
 /**
- * A run of consecutive log entries that is verified and repaired as a whole. A range starts at an entry that the sparse index
- * lists, ends before the next listed entry, and never spans two segments.
+ * A run of consecutive log entries that is verified and repaired as a whole. Each range extends from one entry of the log's
+ * sparse index up to, but not including, the next. A range never spans two segments.
  */
 export interface LogRange {
   readonly first: EntryPlace;
@@ -13,8 +13,8 @@ export interface LogRange {
   /** The CommitLog position after entry `last`. For the last range of a full segment, it is the position of the segment's footer. */
   readonly limit: number;
   /**
-   * The first entry after the range, whose header contains the hash chain value of entry `last`. If the range ends the log, this
-   * field is undefined and `endChain` provides that value.
+   * The first entry after the range. A repair needs that entry's header, because it contains the hash that the range must match.
+   * If the range is at the end of the log, this field is undefined, and `endChain` provides the hash instead.
    */
   readonly next: EntryPlace | undefined;
   readonly endChain: Buffer;
@@ -22,7 +22,7 @@ export interface LogRange {
   readonly writtenAt: number;
 }
 
-/** Returns the run of entries that must be verified to check a CommitLog position, or undefined if the position is outside the log. */
+/** Returns the log range (run of entries) that contains a CommitLog position, or undefined if the position is outside the log. */
 export function rangeAt(facts: LogFacts, position: number): LogRange | undefined {
   const { sparse, segmentBytes, floorEnd, last } = facts;
   const first = sparse.beforePosition(position);

@@ -10,7 +10,7 @@ import { batchHeader as H, batchMagic } from '../format/layout.ts';
 import { paths, type DataDir } from '../format/paths.ts';
 import type { EntryPlace } from './sparse-index.ts';
 
-/** The fraction of the limit on open files that log reads may use. */
+/** Log reads may use this fraction of the process's limit on open files. */
 const openFilesShare = 1 / 32;
 const chunkBytesMin = 64 * 1024;
 /** The maximum number of bytes that a disk read fetches beyond the requested batches. */
@@ -38,9 +38,10 @@ export class LogReader {
   }
 
   /**
-   * Reads the entries from index `range.from` to `range.to`, up to about `range.bytesMax` bytes. The scan starts at `near`, an
-   * entry at or before `range.from` whose position is known. It stops at the end of that entry's segment, or at `until`, the
-   * position up to which the log is written.
+   * Reads the entries from index `range.from` to `range.to`, up to about `range.bytesMax` bytes. The read never continues into
+   * another segment.
+   * @param near the entry at which to start scanning, which must be at or before `range.from`
+   * @param until the CommitLog position up to which the log has been written. The read stops there
    * @throws FlotillaError DATA_CORRUPT
    */
   async read(near: EntryPlace, range: ReadRange, until: number): Promise<BatchInfo[]> {
@@ -92,8 +93,8 @@ class Window {
   }
 
   /**
-   * Whether the buffer holds the batch at `position`. If not, the caller must await `load` before it calls `batch`. The check is
-   * separate from `load` because a promise per batch would be too slow.
+   * Whether the buffer holds the batch at `position`. If not, the caller must await `load` before it calls `batch`. This
+   * synchronous check lets the caller skip the await for most batches, because one promise per batch would be too slow.
    */
   covers(position: number): boolean {
     const start = position - this.#at;

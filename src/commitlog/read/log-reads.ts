@@ -73,8 +73,8 @@ export class LogReads {
   }
 
   /**
-   * Evicts the cached entries that a new floor has deleted. In-flight reads do not return them either, even if their file still
-   * exists.
+   * Evicts the cached entries at or below a new floor. Reads that are already in flight will not return those entries either,
+   * even if their segment file still exists.
    */
   cutBelow(floor: LogEnd): void {
     this.#cold.cutBelow(floor.index);
@@ -175,8 +175,8 @@ export class LogReads {
   }
 
   /**
-   * Returns how many of the entries `from` to `last` fit into `bytesMax`, and their total size, without reading the disk. The
-   * size is exact for cached entries. For older entries, it is an upper bound from the sparse index.
+   * Calculates, without reading the disk, how many entries fit into `bytesMax`, starting at index `from` and going no further
+   * than `last`. Also returns their total size. The size is exact for cached entries, and an upper bound for older entries.
    */
   fit(from: Index, last: Index, bytesMax: number): { count: number; bytes: number } {
     if (last < from) return { count: 0, bytes: 0 };
@@ -272,7 +272,7 @@ export class LogReads {
    */
   async #load(near: EntryPlace, offset: number): Promise<BatchInfo | undefined> {
     for (let place = near; ;) {
-      // A read stops before a batch that exceeds its byte limit, so several reads may be needed.
+      // One read may stop at its byte limit before it reaches the wanted batch, so several reads may be needed.
       const range = {
         from: place.index,
         to: this.#facts.last.index,
@@ -289,7 +289,7 @@ export class LogReads {
     }
   }
 
-  /** Returns where the log would end if `index` were its last entry. Reads the disk synchronously if the entry is not in memory. */
+  /** Returns the term, end position and hash chain value of entry `index`. Reads the disk synchronously if the entry is not cached. */
   endOf(index: Index): LogEnd {
     const { floorEnd } = this.#facts;
     if (index === floorEnd.index) return floorEnd;
@@ -336,7 +336,7 @@ function notServed(position: number): FlotillaError {
   );
 }
 
-/** Creates the error for a position that is inside a valid batch but is not the start of a record of the requested size. */
+/** Creates the error for a read at a CommitLog position where no record of the requested size starts. */
 function notARecord(offset: number): FlotillaError {
   return new FlotillaError('INVALID_ARGUMENT', `there is no complete record at position ${offset}`, {
     details: { position: offset },

@@ -76,7 +76,7 @@ export class SegmentFile implements Disposable {
 
 interface WalkOptions {
   readonly segmentBytes: number;
-  /** Whether to read and verify the records too. The headers, hash chain and positions are always verified. */
+  /** Whether the scan also reads and verifies each batch's records. Batch headers, hash chain and positions are always verified. */
   readonly bodies: boolean;
 }
 export interface WalkEnd {
@@ -89,8 +89,8 @@ export interface WalkEnd {
   readonly commitSeen: number;
 }
 /**
- * Called for each valid batch of a scan. If the scan's `bodies` option is false, `batch.data` contains only the header, except
- * for Raft configuration entries.
+ * Called for each valid batch of a scan. If the scan's `bodies` option is false, `batch.data` contains only the batch header.
+ * Raft configuration entries are an exception, and are always complete.
  */
 type WalkVisitor = (batch: BatchInfo) => void;
 
@@ -147,8 +147,8 @@ export function* walkInSteps(
 }
 
 /**
- * Reads a batch whose header the caller has verified. If `bodies` is false, reads only the header, unless the batch is a Raft
- * configuration entry.
+ * Reads a batch whose header the caller has verified. If `bodies` is false, reads only the header. Raft configuration entries are
+ * an exception, and are always read in full.
  */
 export function readWalked(file: SegmentFile, position: number, bodies: boolean): BatchInfo {
   const header = file.read(position, H.bytes);

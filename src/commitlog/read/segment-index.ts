@@ -10,9 +10,11 @@ import { paths, type DataDir } from '../format/paths.ts';
 import { SegmentFile } from './scan.ts';
 
 /**
- * The byte offsets of the header fields in a full segment's index file, which can be rebuilt from the log. Three lists of u64
- * pairs follow the header: (index, position) for the entries in the sparse index, (term, index) for the first entry of each term,
- * and (index, position) for the Raft configuration entries.
+ * The byte offsets of the header fields in a full segment's index file. The file can be rebuilt from the log. Three lists of u64
+ * pairs follow the header:
+ * 1. (index, position) for each entry in the sparse index.
+ * 2. (term, index) for the first entry of each term.
+ * 3. (index, position) for each Raft configuration entry.
  */
 const layout = {
   /** u32 "FLX1" */ magic: 0,

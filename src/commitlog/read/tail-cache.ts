@@ -9,7 +9,7 @@ import type { BatchInfo } from '../../raft/driver/raft-log.ts';
 export class TailCache {
   readonly #bytesMax: number;
   #batches: (BatchInfo | undefined)[] = [];
-  /** The array index of the oldest cached batch. The empty slots before it are removed in bulk. */
+  /** The index in `#batches` of the oldest cached batch. Evictions leave empty elements before it, which `trim` removes in bulk. */
   #start = 0;
   #bytes = 0;
 
@@ -31,8 +31,8 @@ export class TailCache {
   }
 
   /**
-   * Evicts the oldest batches until the cache is within its byte limit. Keeps the batches that end after `onDisk`, the CommitLog
-   * position up to which the log is written.
+   * Evicts the oldest batches until the cache is within its byte limit. Never evicts a batch that is not completely on disk yet.
+   * @param onDisk the CommitLog position up to which the log has been written
    */
   trim(onDisk: number): void {
     const bytesMax = buggify('emptyCache') ? 0 : this.#bytesMax;
@@ -77,7 +77,7 @@ export class TailCache {
     return first === undefined || index < first ? undefined : this.#batches[this.#start + index - first];
   }
 
-  /** Returns entries [from, to], or undefined unless all of them are cached. */
+  /** Returns the log entries with indexes `from` to `to`, inclusive. Returns undefined if any of them is not cached. */
   range(from: Index, to: Index): readonly BatchInfo[] | undefined {
     if (to < from) return [];
     const first = this.first;

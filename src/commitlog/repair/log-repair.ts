@@ -63,9 +63,10 @@ interface RepairStats {
 
 /**
  * Repairs damaged log entries. When a read fails, this class verifies the range of entries around the failed position. If the
- * range is damaged, it fetches the entries from another replica and overwrites the range. It accepts the fetched bytes only if
- * they are identical to the original bytes, which it checks with the hash chain. The expected hash comes from the header of the
- * entry after the range, or from memory if the range ends the log.
+ * range is damaged, the class overwrites it with a copy from another replica.
+ *
+ * The copy must be identical to the original bytes, which the log's hash chain proves. The expected hash comes from the header of
+ * the first entry after the range. If the range is at the end of the log, the hash comes from memory.
  */
 export class LogRepair {
   readonly #deps: LogRepairDeps;
@@ -76,7 +77,7 @@ export class LogRepair {
   readonly #damaged = new Set<number>();
   /** The start positions of the log ranges (runs of entries) that are unreadable because of disk errors. */
   readonly #unreadable = new Set<number>();
-  /** The start positions of the damaged ranges for which a failed repair was already logged, so that it is logged only once. */
+  /** The start positions of the damaged log ranges whose failed repair was already logged. This set prevents repeated log lines. */
   readonly #failureLogged = new Set<number>();
   #source: RepairSource | undefined;
   #scrub: LogScrub | undefined;
@@ -152,7 +153,7 @@ export class LogRepair {
     let pauseMs = firstPauseMs;
     while (this.#suspects.size > 0) {
       const before = this.#suspects.size;
-      // Start with the last range, because a repair is verified against a hash in the entry that follows the range.
+      // Repair the last range first, because each repair needs a hash from the following range, which must already be intact.
       for (const position of [...this.#suspects].toSorted((a, b) => b - a)) {
         if (this.#abort.signal.aborted) return;
         await this.#process(position, source);
@@ -226,7 +227,7 @@ export class LogRepair {
   async #repair(range: LogRange, source: RepairSource): Promise<void> {
     const { first, last } = range;
     const chain = await this.#chainOf(range);
-    // Other replicas serve only committed entries.
+    // The repair has to wait until the expected hash is known and the range is committed. Replicas serve only committed entries.
     if (chain === undefined || last > this.#deps.commit()) return;
     const reasons: string[] = [];
     for (const peer of source.peers()) {
@@ -251,8 +252,8 @@ export class LogRepair {
   }
 
   /**
-   * Returns the hash chain value of the range's last entry, which is stored in the next entry's header. Returns undefined if the
-   * next entry is damaged too and must be repaired first.
+   * Returns the hash chain value that a repaired range must end with. The value is read from the header of the first entry after
+   * the range. Returns undefined if that entry is damaged too and must be repaired first.
    */
   async #chainOf(range: LogRange): Promise<Buffer | undefined> {
     const { next, endChain } = range;

@@ -11,7 +11,7 @@ import type { LogReads } from '../read/log-reads.ts';
 import type { LogSink } from '../log-sink.ts';
 import { paths, type DataDir } from '../format/paths.ts';
 
-/** The scrubber reads this many milliseconds' worth of its rate limit in one burst, and then pauses. */
+/** Sets the size of the scrubber's read bursts. The scrubber pauses after it has read `bytesPerSecond * turnMs / 1000` bytes. */
 const turnMs = 1000;
 /** How long the scrubber waits after it has checked the whole log, before it starts again. */
 const passPauseMs = 600_000;
@@ -97,8 +97,8 @@ export class LogScrub {
   }
 
   /**
-   * Rewrites the zero padding and the footer at the end of a full segment if they are damaged. No other replica is needed,
-   * because both can be derived from the segment's batches.
+   * Rewrites the zero padding and the footer at the end of a full segment if they are damaged. This repair needs no other
+   * replica, because the padding and footer can be derived from the segment's own batches.
    */
   async #seal(base: number): Promise<void> {
     const { disk, dir, logger } = this.#deps;
@@ -116,8 +116,8 @@ export class LogScrub {
   }
 
   /**
-   * Compares the padding and footer at the end of a segment with what they should be. If they differ, returns the correct bytes
-   * and their CommitLog position. Returns undefined if they match or cannot be derived.
+   * Checks the zero padding and the footer at the end of a full segment. If they are wrong, returns the correct bytes and their
+   * CommitLog position. Returns undefined if they are correct, or if the correct bytes cannot be derived.
    */
   async #wrongEnd(base: number): Promise<{ position: number; bytes: Buffer } | undefined> {
     const { disk, dir, facts, reads } = this.#deps;

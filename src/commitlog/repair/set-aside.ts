@@ -5,9 +5,9 @@ import { segmentBase } from '../format/geometry.ts';
 import { listSegments, paths, type DataDir } from '../format/paths.ts';
 
 /**
- * Saves all log data at or after a CommitLog position in the quarantine folder, which keeps damaged data for inspection. The
- * segment that contains the position is copied, because its first part stays in use. Later segments are moved, starting with the
- * last one (S19).
+ * Saves the log from a CommitLog position onward in the quarantine folder, where an operator can inspect the damaged data. The
+ * segment that contains the position is copied instead of moved, because the log still needs its first part. Later segments are
+ * moved, newest first (S19).
  */
 export function setAside(home: DataDir, position: number, segmentBytes: number): void {
   const { disk, dir } = home;

@@ -16,9 +16,10 @@ interface Splice {
 
 /**
  * Overwrites a damaged part of a segment with the correct bytes and syncs the file. A crash during the write cannot spread the
- * damage, because intact bytes are overwritten with the same values. The old bytes are first copied to the quarantine folder for
- * inspection. If they are on a bad sector, the copy is skipped. If any other disk error prevents reading them, nothing is
- * written.
+ * damage, because intact bytes are overwritten with the same values.
+ *
+ * The old bytes are first copied to the quarantine folder for inspection, unless they are lost to a bad sector. If a different
+ * disk error prevents reading the old bytes, this function leaves the segment unchanged.
  */
 export async function splice(
   home: DataDir & { readonly logger: LogSink },

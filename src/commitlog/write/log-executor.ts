@@ -25,9 +25,9 @@ export const idleSyncMs = 200;
 /** With `page-cache` durability, the longest time that written data stays unsynced while writes keep arriving. */
 const lazySyncMs = 500;
 /**
- * The minimum interval between writes of the flush mark, the file that records how far the log is synced. Writing that file after
- * every data sync would cost about 20 percent more. An outdated flush mark is safe, because recovery still scans and verifies the
- * entries after it.
+ * The minimum interval between writes of the flush mark, the file that records how far the log is synced. Updating that file
+ * after every data sync would make log writes about 20 percent more expensive. An outdated flush mark is safe, because recovery
+ * still scans and verifies the entries after it.
  */
 const markEveryMs = 20;
 /** The longest time that an update of the flush mark file stays unsynced while writes keep arriving. */
@@ -55,12 +55,15 @@ export class LogExecutor {
   readonly #hardSlots: SlotWriter;
   readonly #markSlots: SlotWriter;
   #hard: HardState;
-  /** The hard state file stores the Raft term and vote twice. This flag is false while the second copy is written but not synced. */
+  /**
+   * Whether the second copy of the Raft term and vote is synced. The hard state file stores two copies, and syncs the second
+   * lazily.
+   */
   #hardCopied = true;
   #truncFromOpen = Number.MAX_SAFE_INTEGER;
   /**
-   * Describes the last entry written. Once that entry is synced, this value can be saved as the flush mark, which records how far
-   * the log is durable. The object is updated in place, because every batch changes it.
+   * The next value for the flush mark file, which records how far the log is durable. It describes the last entry written, and
+   * may be saved only after that entry is synced. The object is updated in place, because every batch changes it.
    */
   readonly #mark: { -readonly [field in keyof FlushMark]: FlushMark[field] };
   #markWritten = true;
@@ -70,8 +73,8 @@ export class LogExecutor {
   #lazySince = 0;
   #damaged: WriterStart['damaged'];
   /**
-   * The flush mark file is not updated until the log reaches this index. After damage, that file names the last entry that this
-   * broker may have acknowledged, and a lower index would erase that record (S14).
+   * The lowest log index that may be written to the flush mark file, or 0 if there is no limit. After log damage, that file
+   * records the last entry that this broker may have acknowledged. Writing a lower index would erase that record (S14).
    */
   #markIndexMin: number;
   readonly #disk: Disk;
@@ -115,8 +118,8 @@ export class LogExecutor {
   }
 
   /**
-   * Executes one storage operation, whose data is the `bytes` bytes at offset `start` of `op.data`. The caller may reuse the `op`
-   * object immediately, but must not modify the data until it has called `writeRun`.
+   * Executes one storage operation. Its data starts at offset `start` of `op.data` and has the length `bytes`. The caller may
+   * reuse the `op` object immediately, but must not modify the data until it has called `writeRun`.
    */
   execute(op: WriterOp, start: number, bytes: number): void {
     switch (op.kind) {
@@ -196,8 +199,8 @@ export class LogExecutor {
   }
 
   /**
-   * Adds an operation's data to the pending write. If the data does not directly continue the pending write, executes that write
-   * first.
+   * Adds an operation's data to the pending file write, so that adjacent data is written in one call. If the new data is not
+   * adjacent to the pending data, writes the pending data first.
    */
   #data(op: WriterOp, start: number, bytes: number): void {
     const joins =
@@ -227,9 +230,9 @@ export class LogExecutor {
   }
 
   /**
-   * Moves the damaged end of the log to the quarantine folder, to make room for the leader's entries. The last damaged entry is
-   * first recorded in the flush mark file, because even after a restart this broker must not vote for a candidate that lacks that
-   * entry.
+   * Moves the damaged end of the log to the quarantine folder, to make room for the leader's entries. First records the index of
+   * the last damaged entry in the flush mark file. The broker must remember that index across restarts, because it must not vote
+   * for a candidate that lacks the entry.
    */
   #setDamagedAside(): void {
     const damaged = this.#damaged;
@@ -243,8 +246,8 @@ export class LogExecutor {
   }
 
   /**
-   * Records in the flush mark file that this broker acknowledged an entry that its log has lost. Recovery then detects after each
-   * restart that the log is too short.
+   * Records in the flush mark file that this broker acknowledged entry `index`, which its log has since lost. After a restart,
+   * recovery compares that file with the log, and so detects the loss again.
    */
   #claim({ index, term }: WriterOp): void {
     if (index <= this.#mark.index) return;
@@ -279,8 +282,8 @@ export class LogExecutor {
   }
 
   /**
-   * Truncates the log. The truncation is first recorded in the hard state file. Otherwise, after a crash, recovery could find an
-   * older flush mark that lists the truncated entries as synced, and report them as lost (S12).
+   * Truncates the log, after first recording the truncation in the hard state file (S12). The flush mark file may still list the
+   * truncated entries as synced. Without the record, recovery after a crash would report those entries as lost.
    */
   #truncate(op: WriterOp): void {
     this.#truncFromOpen = Math.min(this.#truncFromOpen, op.extra);
@@ -326,8 +329,8 @@ export class LogExecutor {
   }
 
   /**
-   * If all written data is synced, records that in the flush mark file, at a limited rate. With `page-cache` durability, the data
-   * is often not synced yet, and the method does nothing.
+   * Advances the flush mark file, which records how far the log is durable, at most once per `markEveryMs`. Does nothing while
+   * any written data is unsynced, which is common with `page-cache` durability.
    */
   #markSynced(): void {
     if (this.#segments.dirty) return;
@@ -354,7 +357,7 @@ export class LogExecutor {
     if (this.#markUnsyncedSince === undefined) return;
     if (!this.#start.skipFsync) this.#markSlots.sync();
     this.#markUnsyncedSince = undefined;
-    // The new flush mark is durable, so recovery can no longer find a mark that predates the earlier truncations.
+    // Forget the earlier truncations. Recovery needs them only to correct an outdated flush mark, and the synced one is current.
     this.#truncFromOpen = Number.MAX_SAFE_INTEGER;
   }
 

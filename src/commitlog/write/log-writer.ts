@@ -45,8 +45,8 @@ class LogWriter implements LogWriterPort {
   readonly #worker: Worker;
   readonly #exited: Promise<void>;
   /**
-   * For each operation passed to the writer thread, where its data ends in the shared ring buffer. The ring is free up to that
-   * position once the thread has executed the operation.
+   * The ring buffer position at which each submitted operation's data ends. Once the writer thread has executed an operation, the
+   * main thread can reuse the ring buffer up to that position.
    */
   readonly #stagedEnd = new Float64Array(opSlots);
   #waiting: WriterOp[] = [];
@@ -155,7 +155,7 @@ class LogWriter implements LogWriterPort {
       const at = this.#stageHead % staging.length;
       const free = staging.length - (this.#stageHead - this.#stageTail);
       if (op.kind !== opKind.data && rest > staging.length - at) {
-        // Only data operations may be split, so skip to the start of the ring for any other operation.
+        // This operation would wrap around the end of the ring buffer. Only `data` operations may be split, so skip to the start.
         if (free < staging.length - at) return false;
         this.#stageHead += staging.length - at;
         continue;
@@ -218,7 +218,7 @@ class LogWriter implements LogWriterPort {
 
   #progress(): void {
     const { words, counters } = this.#channel;
-    // Clear the flag before reading, so that any later progress posts a new message.
+    // Clear `notified` before reading the counters, so that the writer thread sends a new message for any later progress.
     Atomics.store(words, word.notified, 0);
     if (this.#state === 'failed') return;
     const consumed = Atomics.load(words, word.consumed);

@@ -3,7 +3,7 @@ import type { AsyncDiskFile } from '../../runtime/disk.ts';
 import { paths, type DataDir } from '../format/paths.ts';
 
 const chunk = Buffer.alloc(1024 * 1024);
-/** How many bytes of zeros the preallocation writes between two syncs. A larger sync would delay the syncs of the log's own writes. */
+/** The preallocation syncs its file after writing this many bytes of zeros. A larger amount would delay the log's own syncs. */
 const syncBytes = 8 * chunk.length;
 const pauseMs = 4;
 
@@ -52,8 +52,8 @@ export class SegmentPreparer {
   }
 
   /**
-   * Called when the log starts a new segment. `prepared` is false if no preallocated file was ready, so the writer created one
-   * itself.
+   * Called when the log starts a new segment. Resets the preallocation for the following segment, unless it is still in progress.
+   * @param prepared whether the log writer found a preallocated file. If not, the writer created the segment file itself
    */
   rolled(prepared: boolean): void {
     const isInFlight = this.#file !== undefined || this.#running !== undefined;

@@ -58,8 +58,7 @@ export class SegmentSeals {
   cut(end: number): void {
     const { segmentBytes } = this.#facts;
     for (const base of this.#sealed.keys()) if (base + segmentBytes > end) this.#sealed.delete(base);
-    // The index files of deleted segments can stay. Recovery ignores an index file whose hash does not match the segment's
-    // footer.
+    // Later segments' index files can stay, because recovery ignores an index file that does not match its segment's footer.
     removeSegmentIndex(this.#home, end - (end % segmentBytes));
   }
 }

@@ -50,8 +50,8 @@ export class SegmentWriter {
   }
 
   /**
-   * Truncates the log at the CommitLog position `cut`. Deletes all later segments, newest first, and then overwrites the rest of
-   * the segment that contains `cut` with zeros (S19).
+   * Truncates the log at the CommitLog position `cut`. First deletes all later segments, newest first (S19). Then fills the
+   * remaining segment with zeros from `cut` to its end.
    */
   truncate(cut: number): void {
     const { disk, dir, segmentBytes } = this.#options;

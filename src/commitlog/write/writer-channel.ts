@@ -14,10 +14,7 @@ export const word = { published: 0, consumed: 1, notified: 2, count: 4 } as cons
 /** The positions of one operation's fields in the shared Float64 array `ops`. WriterOp describes the fields. */
 export const opField = {
   kind: 0,
-  /**
-   * The operation's sequence number. If the operation was split into parts, only the last part has the number, and the others
-   * have 0.
-   */
+  /** The operation's sequence number. If the operation is split into parts, this field is 0 in all parts but the last. */
   seq: 1,
   /** The offset of the operation's data in the shared ring buffer `staging`. `bytes` is the length of the data. */
   staged: 2,

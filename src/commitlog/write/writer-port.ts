@@ -19,8 +19,8 @@ export interface WriterOp {
   /** One of the values of `opKind`. */
   readonly kind: number;
   /**
-   * The sequence number that the writer reports once this operation is durable. It is 0 if there is nothing to report, for
-   * example for an early part of a larger operation.
+   * The sequence number that the writer reports once this operation is durable, or 0 if no report is needed. For example, an
+   * append of several batches needs a report only for its last batch.
    */
   readonly seq: number;
   /**
@@ -46,7 +46,7 @@ export interface WriterOp {
   /** The 8-byte hash chain value of entry `index`, or an empty buffer. */
   readonly chain: Buffer;
   readonly commit: number;
-  /** For `hardState`, 1 if there is a vote. For `truncate`, the first index to remove. */
+  /** An extra argument. In a `hardState` operation, it is 1 if there is a vote. In a `truncate`, it is the first index to remove. */
   readonly extra: number;
 }
 
@@ -66,7 +66,10 @@ export const emptyOp: WriterOp = {
   extra: 0,
 };
 
-/** The position of each log writer statistic in the `counters` array. The statistics are totals since startup and current progress. */
+/**
+ * The index of each log writer statistic in the `counters` array. `writtenSeq` and `syncedIndex` show the current progress, and
+ * the other statistics are totals since startup.
+ */
 export const counter = {
   writtenSeq: 0,
   syncs: 1,
@@ -97,8 +100,8 @@ export interface WriterStart {
   readonly hardState: SlotStart;
   readonly mark: SlotStart;
   /**
-   * The writer does not update the flush mark file until the log reaches this index. After damage, that file names the last entry
-   * that this broker may have acknowledged, and a lower index would erase that record (S14).
+   * The lowest log index that the writer may store in the flush mark file, or 0 if there is no limit. After log damage, that file
+   * records the last entry that this broker may have acknowledged. Writing a lower index would erase that record (S14).
    */
   readonly markIndexMin: number;
   /** The damaged end of the log, if any. The damaged bytes are kept until a leader sends the entries that replace them. */
@@ -108,8 +111,8 @@ export interface DamagedTail {
   /** CommitLog position after the last valid entry. */
   readonly position: number;
   /**
-   * The content to write to the flush mark file before the damaged bytes are removed. It names the last entry that this broker
-   * may have acknowledged. See encodeFlushMark.
+   * An encoded flush mark (see encodeFlushMark) that names the last entry that this broker may have acknowledged. The writer
+   * saves it before it removes the damaged bytes, so that the broker still knows about the loss after a restart.
    */
   readonly claim: Uint8Array;
 }

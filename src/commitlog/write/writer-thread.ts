@@ -43,7 +43,7 @@ class LogWriterLoop {
     for (;;) {
       const published = Atomics.load(words, word.published);
       if (published === done) {
-        // Use no timeout, because a wait with a timeout spins under libfaketime.
+        // Wait without a timeout, because a timed wait becomes a busy loop when the process runs under libfaketime.
         Atomics.wait(words, word.published, done);
         continue;
       }

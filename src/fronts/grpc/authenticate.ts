@@ -6,7 +6,7 @@ import type { CallHeaders } from './headers.ts';
 const notSignature = refused('UNAUTHORIZED', 'the authorization header is not an MQv2-HMAC-SHA1 signature');
 const noDateTime = refused('UNAUTHORIZED', 'the header x-mq-date-time is missing or malformed');
 
-/** Authenticates a gRPC call by the signature in its headers, as RocketMQ 5 clients send it. */
+/** Authenticates a gRPC call by verifying the signature in its headers. The signature has the format that RocketMQ 5 clients use. */
 export function authenticateCall<T>(authenticator: Authenticator<T>, headers: CallHeaders): Checked<T> {
   if (!authenticator.requiresCredentials || headers.authorization === '')
     return authenticator.authenticate(undefined);

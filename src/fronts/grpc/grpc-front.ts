@@ -31,8 +31,8 @@ const serverOptions: ServerOptions = {
 };
 
 /**
- * Keepalive pings detect clients that vanished, so that the server can end their long polls. Pings also detect broken HTTP/2
- * sessions. Node.js stops reading the socket of such a session, but never closes the socket.
+ * The default keepalive timing. Pings detect clients that have vanished, so that the server can end their long polls. Pings also
+ * detect broken HTTP/2 sessions, whose sockets Node.js stops reading but never closes.
  */
 const defaultKeepalive: Keepalive = { timeMs: 60_000, timeoutMs: 20_000 };
 

@@ -1,10 +1,10 @@
 export interface CallHeaders {
   /**
-   * The complete value of the `authorization` header, or '' if it is absent. `header` cannot be used for this value, because it
-   * contains commas.
+   * The complete value of the `authorization` header, or '' if it is absent. This value contains commas, so the `header` method
+   * would truncate it.
    */
   readonly authorization: string;
-  /** Returns a header's value up to the first comma, which drops repeated values. Returns '' if the header is absent. */
+  /** Returns a header's value, or '' if the header is absent. If there are several comma-separated values, returns only the first. */
   header(name: string): string;
 }
 

@@ -87,7 +87,7 @@ class Health {
   }
 
   #notifyWatchers(): void {
-    // A watcher that is not reading gets the latest state when it resumes.
+    // Skip watchers that are not reading their stream. A later check sends them the latest state once they read again.
     for (const [call, sent] of this.#watchers)
       if (sent !== this.of(call.request.service) && !call.writableNeedDrain) this.#sendState(call);
   }

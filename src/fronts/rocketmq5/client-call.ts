@@ -10,8 +10,8 @@ export interface ClientCall {
   readonly caller: Caller;
   readonly clientId: string;
   /**
-   * The namespace from the `x-mq-namespace` header. It applies to topic and consumer group names that specify no namespace
-   * themselves.
+   * The default namespace for the call's topic and consumer group names, from the `x-mq-namespace` header. A name that specifies
+   * its own namespace overrides this default.
    */
   readonly namespace: string;
   readonly context: CallContext;

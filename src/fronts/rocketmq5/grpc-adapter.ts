@@ -13,8 +13,8 @@ import type { Cancellation } from '../../gateway/call-limits.ts';
 import type { CallContext, StreamResponse } from './context.ts';
 
 /**
- * The error with which every canceled call's signal is aborted. All calls share one object, because grpc-js also cancels calls
- * that finished normally, and capturing a stack trace each time would cost more than the call itself.
+ * The abort reason for all canceled calls. The calls share one error object, because creating an error captures a stack trace,
+ * which costs more than the call itself. That cost would be frequent, because grpc-js also cancels calls that finish normally.
  */
 const clientGone = new Error('the client canceled the call or its connection broke');
 
@@ -168,8 +168,7 @@ export function bidiStream<Req, Res>(
     const receiver = open(
       {
         send(response) {
-          // Stop reading requests while the client is not reading responses. This bounds the buffer, because each response needs
-          // a request.
+          // Stop reading requests while the client is not reading responses. Without new requests, no more responses can pile up.
           if (!over && !call.write(response)) {
             call.pause();
             call.once('drain', () => call.resume());
@@ -195,7 +194,7 @@ export function bidiStream<Req, Res>(
       else receiver.onCommand(request);
     });
     call.once('end', () => receiver.onClose(false));
-    // grpc-js also emits `cancelled` after an orderly end.
+    // Track whether the stream finished normally, because grpc-js emits `cancelled` after a normal end too.
     let finished = false;
     call.once('finish', () => (finished = true));
     call.once('cancelled', () => receiver.onClose(!finished));

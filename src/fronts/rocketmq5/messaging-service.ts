@@ -126,8 +126,8 @@ function busy<Req, Res>(handle: Handler<Req, Res>): Handler<Req, Res> {
 }
 
 /**
- * Wraps a handler to refuse requests while this broker is in the mode `closed`. A refused client retries on another broker, so it
- * does not count as actively using this broker.
+ * Wraps a handler to refuse requests while an operator has set this broker's mode to `closed`. Only accepted requests mark the
+ * client as busy on this broker, because a refused client retries on another broker.
  */
 function unlessClosed<Req, Res>(handle: Handler<Req, Res>): Handler<Req, Res> {
   const serve = busy(handle);

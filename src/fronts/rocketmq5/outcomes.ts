@@ -11,17 +11,17 @@ import {
 import { Rejected } from '../../gateway/validate/rejected.ts';
 
 /**
- * The RocketMQ status codes with which one kind of request reports its failures. The choice determines how clients react:
+ * The RocketMQ status codes for the failures of one kind of request. The codes determine how clients react:
  * - Clients retry a send on every code except 4xxxx.
- * - Clients treat MESSAGE_NOT_FOUND as an empty receive.
- * - Clients retry an ack until the status is OK or INVALID_RECEIPT_HANDLE, so the latter is only for acks that can never succeed.
+ * - Clients treat MESSAGE_NOT_FOUND as a receive call that found no messages.
+ * - Clients retry an ack until they get OK or INVALID_RECEIPT_HANDLE. Use that error only if the ack can never succeed.
  */
 export interface FailureCodes {
   /** The status code for a request that no leader accepted in time, and that therefore had no effect. */
   readonly unavailable: StatusCode;
   /** The status code for a request that may or may not have taken effect. */
   readonly unknown: StatusCode;
-  /** The Flotilla error codes that this kind of request maps differently from the `common` table. */
+  /** Overrides for this kind of request to the `common` table, which maps Flotilla error codes to RocketMQ status codes. */
   readonly special?: Partial<Record<ErrorCode, StatusCode>>;
 }
 

@@ -54,7 +54,7 @@ const settlingMax = 256;
  * own.
  */
 const responseBytes = 1024 * 1024;
-/** A session reloads its consumer group's retry policy once in this many calls of `tick`. */
+/** A session reloads its consumer group's retry policy after every `policyTicks` calls of `tick`. */
 const policyTicks = 12;
 const resumeIdCharsMax = 64;
 const operationMs = 10_000;
@@ -94,9 +94,9 @@ export class ConsumeSession {
     const call = this.#call;
     call.on('data', (frame: Buffer) => this.#onFrame(frame));
     call.on('end', () => this.#leave(undefined));
-    // grpc-js emits `cancelled` at the end of every call.
+    // Clean up on `cancelled`, which grpc-js emits at the end of every call, even a successful one.
     call.once('cancelled', () => this.#close());
-    // The response headers show the client that its requests reach this process.
+    // Send the response headers at once, to confirm to the client that the stream has reached this process.
     const headers = new Metadata();
     advertiseFormats(headers);
     advertiseBrokers(headers, this.#deps.caller.view);
@@ -116,7 +116,8 @@ export class ConsumeSession {
     const drained = this.#deps.caller.clients.streamRefusal(clientId);
     if (drained !== undefined) this.#leave(drained);
     this.#reportLeader(topic);
-    // Other connections may have read their buffered messages, so the process may be below its limit on unread bytes again.
+    // Try to resume deliveries. They pause while the process buffers too many unread responses, and other clients may have read
+    // theirs since the last tick.
     this.#opened.feed.pump();
     this.#ticks += 1;
     if (this.#ticks % policyTicks === 0) this.#refreshPolicy(group);
@@ -318,7 +319,7 @@ export class ConsumeSession {
     this.#opened?.feed.close();
     const hasSentAll = this.#responses.close();
     this.#deps.onEnd();
-    // Unless the server sent `stopped`, the client may have missed some deliveries.
+    // The stream ended cleanly only if `stopped` reached the client. Otherwise, the client may have missed some deliveries.
     const isOrderly = this.#stopped && hasSentAll && !wasReset(this.#call);
     if (this.#opened?.autoRenew === true && !isOrderly)
       this.#deps.caller.clients.cutOff(this.#opened.clientId);

@@ -8,8 +8,8 @@ import { serverError } from '../server-error.ts';
 import { ConsumeSession } from './consume-session.ts';
 
 /**
- * How often each consume session does its periodic work, which includes sending keepalives. The value is half of the longest
- * silence that consume.proto allows.
+ * How often each consume session does its periodic work, which includes sending keepalives. consume.proto limits how long a
+ * stream may stay silent, and this interval is half of that limit.
  */
 const tickMs = 2500;
 

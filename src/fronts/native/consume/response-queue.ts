@@ -14,7 +14,7 @@ const keepaliveFrame = Buffer.alloc(0);
 interface Waiting {
   /** Called if the stream ends before the response has been written. */
   readonly lost: () => void;
-  /** Removes the response's size from the connection's count of unread bytes. Called when the response is no longer buffered. */
+  /** Subtracts the response's size from the connection's total of unread bytes. Called once the response has left the buffer. */
   readonly release: () => void;
 }
 
@@ -64,8 +64,8 @@ export class ResponseQueue {
   }
 
   /**
-   * Sends an empty frame as a keepalive if no response was sent since the previous call. The consume session must call this
-   * method periodically.
+   * Sends an empty frame as a keepalive if the stream has been idle since this method last ran. The consume session must call
+   * this method periodically.
    */
   sendKeepalive(): void {
     if (this.#isSilent && this.#waiting.size === 0 && !this.#ended) this.#call.write(keepaliveFrame);

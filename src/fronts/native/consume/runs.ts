@@ -5,8 +5,8 @@ import { messageView } from '../../../model/message/message-record.ts';
 import { isPack } from '../../../model/message/pack/layout.ts';
 
 /**
- * Converts leased messages to the `DeliveredRun` that is sent to a consumer, adding the retry delay and attempt limit from the
- * consumer group's settings.
+ * Converts leased messages to the wire format for consumers, a `DeliveredRun`. The result includes the retry delay and the
+ * attempt limit from the consumer group's settings.
  */
 export function runOf(
   { record, handle, attempt }: Delivery,
@@ -25,8 +25,8 @@ export function runOf(
 }
 
 /**
- * Converts stored records to the `DeliveredRun` that is sent to a reader. The lease fields are empty, because readers do not
- * lease messages. Single messages are sent without the store's record header, and a pack is sent whole.
+ * Converts stored records to the wire format for readers, a `DeliveredRun`. The lease fields are empty, because readers do not
+ * lease messages. A single message is sent without its storage header, whereas a pack is sent exactly as it is stored.
  */
 export function readRunOf(record: Buffer): DeliveredRun {
   return {

@@ -85,7 +85,7 @@ export class Settler {
   }
 }
 
-/** Shifts a flat list of ranges, given as pairs of start index and count, by adding `first` to each start index. */
+/** Adds `first` to the start index of each range. `pairs` lists the ranges in the form `[start, count, start, count, ...]`. */
 function shifted(pairs: readonly number[], first: number): readonly number[] {
   return pairs.map((value, at) => (at % 2 === 0 ? value + first : value));
 }

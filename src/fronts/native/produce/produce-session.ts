@@ -96,7 +96,7 @@ export class ProduceSession {
       this.#endWhenIdle();
     });
     for (const event of ['cancelled', 'error', 'close']) call.on(event, () => this.#closed.abort());
-    // The client sends no frames until the response headers confirm that the stream has reached this process.
+    // Send the response headers at once, because the client waits for them before it sends its first request.
     const headers = new Metadata();
     advertiseFormats(headers);
     advertiseBrokers(headers, this.#deps.caller.view);
@@ -125,8 +125,8 @@ export class ProduceSession {
   }
 
   /**
-   * Whether a send request spent longer in transit than its own timeout. The session drops such a request, because the client has
-   * already retried it and the broker group might no longer detect the duplicate.
+   * Whether a send request spent longer in transit than its own timeout. The session drops an expired request, because the client
+   * has already retried it. The broker group may have forgotten the retry by now, and would then store the messages twice.
    */
   #hasExpired({ sentMs = 0, timeoutMs }: ProduceHeader): boolean {
     return sentMs > 0 && this.#transit.measure(sentMs, performance.now()) > (timeoutMs || defaultTimeoutMs);
@@ -159,7 +159,7 @@ export class ProduceSession {
     if (prepared.kind !== 'done') return prepared;
     const stored = await this.#store(prepared.value, false, limits);
     if (stored.kind !== 'done') return stored;
-    // If a pack is stored as single messages, they have consecutive offsets, so the response needs only the first offset.
+    // Report only the first offset. Even if the pack was stored as single messages, the other offsets follow consecutively.
     const { queueIds, queueOffsets, leader, duplicates } = stored.value;
     const first = { queueIds: queueIds.slice(0, 1), queueOffsets: queueOffsets.slice(0, 1) };
     return done({ leader, duplicates: duplicates?.slice(0, 1), ...first });
@@ -169,7 +169,7 @@ export class ProduceSession {
     const prepared = this.#deps.caller.sender.prepare(frame, this.#namespace);
     if (!prepared.ok) return { outcome: prepared.rejected };
     const isDelayed = prepared.types === 1 << messageType.DELAY;
-    // Compute the recall handles first, because the backend owns the records once they are sent.
+    // Compute the recall handles before the send, because sending transfers ownership of the records' buffer.
     const recallHandles = isDelayed ? messageHandles(prepared.records) : undefined;
     const outcome = mapDone(await this.#store(prepared, isApart, limits), (places) => ({
       recallHandles,
@@ -190,7 +190,7 @@ export class ProduceSession {
     const drained = caller.clients.streamRefusal(this.#clientId);
     if (drained !== undefined) return drained;
     const { topic, types } = prepared;
-    // The responses of this protocol have no field for transaction ids.
+    // Refuse transactional messages, because a Produce response has no field in which to return their transaction ids.
     if (types === 1 << messageType.TRANSACTION)
       return (
         caller.authorize('pub', 'topic', topic) ??
@@ -198,8 +198,8 @@ export class ProduceSession {
       );
     const stored = await caller.sender.send(prepared, limits, { checksIds: this.#checksIds, isApart });
     return mapDone(stored, (places) => {
-      // Report the leader that stored the first message, because the topic may span several broker groups. Clients use this
-      // address to route later sends.
+      // Clients route later sends to the leader that the response names. If the topic spans several broker groups, name the
+      // leader that stored the first message.
       const leader = storeHostOf(caller.view, topic, places.queueIds[0]);
       return leader === '' ? places : { leader, ...places };
     });

@@ -1,17 +1,17 @@
 /**
- * The largest fraction by which the server's clock is assumed to run faster than the client's. NTP slews each of the two clocks
- * by at most 0.05 %.
+ * The assumed maximum clock drift: the server's clock runs at most 0.1 % faster than the client's. NTP adjusts the speed of each
+ * clock by at most 0.05 %.
  */
 const driftMax = 0.001;
 
 /**
- * Measures how much longer a frame took to travel from the client than the fastest frame on the same stream. The measurement does
- * not require the client's and the server's clocks to be synchronized.
+ * Measures the extra network delay of each frame from a client, relative to the fastest frame on the same stream. The client's
+ * and the server's clocks do not need to be synchronized.
  */
 export class TransitDelay {
   /**
-   * The smallest difference so far between a frame's arrival time and its send time. It equals the offset between the two clocks
-   * plus the fastest transit time.
+   * The minimum of `arrival time - send time` over the stream's frames so far. The two times come from different clocks, so this
+   * value is the fastest transit time plus the offset between the clocks.
    */
   #baselineMs = Number.POSITIVE_INFINITY;
   #measuredMs = 0;

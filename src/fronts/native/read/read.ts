@@ -54,7 +54,8 @@ export function createReadService(gateway: Gateway): FrontService {
     const serve = unaryMethod(gateway, async (caller, request: ReadRequest, limits) => {
       const { unread } = caller.clients;
       const outcome = unread.isFull(connection) ? notReading : await read(caller, request, limits);
-      // grpc-js emits `cancelled` at the end of every call.
+      // Count the response as unread until the call ends. grpc-js emits `cancelled` at the end of every call, even a successful
+      // one.
       if (outcome.kind === 'done' && !call.cancelled)
         call.once('cancelled', unread.add(connection, outcome.value.length));
       return outcome;

@@ -19,9 +19,10 @@ interface Client extends Pick<Quirks, 'spareAddresses'> {
 const addressCharsMax = 250;
 
 /**
- * Returns the `Broker` entries of a topic's route, one for each live broker. For clients that need it, each entry also lists the
- * addresses of the following brokers as spares, so that the client keeps working if a minority of the brokers fails. Each entry
- * has a different address list, because with identical lists one unresponsive broker could block every call.
+ * Returns the `Broker` entries of a topic's route, one for each live broker. Some clients cannot fail over between entries. For
+ * those clients, each entry also lists the next few brokers' addresses as spares, enough to survive the failure of a minority of
+ * the brokers. Each entry has a different address list, because with identical lists one unresponsive broker could block every
+ * call.
  */
 export function pseudoBrokers(brokers: readonly BrokerInfo[], client: Client): readonly Broker[] {
   const own = brokers.map(({ name, clientAddress }) => ({
@@ -34,8 +35,8 @@ export function pseudoBrokers(brokers: readonly BrokerInfo[], client: Client): r
   const asTarget = client.spareAddresses === 'IPv4 without TLS, as a target';
   const longest = Math.max(...brokers.map(({ clientAddress }) => clientAddress.length));
   const fitting = Math.max(1, Math.floor(addressCharsMax / (longest + 1)));
-  // A client that joins the addresses into one gRPC target needs one more spare. gRPC skips a failed address for about a second,
-  // and the next broker may already be restarting during that second.
+  // Add one more spare for a client that joins the addresses into one gRPC target. After a failure, gRPC avoids the address for
+  // about a second. In a rolling restart, the next broker may already be down during that second.
   const spares = Math.floor(own.length / 2) + (asTarget ? 1 : 0);
   const count = Math.min(fitting, own.length, 1 + spares);
   return own.map((broker, at) => {
@@ -49,21 +50,21 @@ export function pseudoBrokers(brokers: readonly BrokerInfo[], client: Client): r
 }
 
 /**
- * Prefixes the first host with `ipv4:`. When the client joins the addresses with commas, they then form a valid gRPC target, such
- * as `ipv4:10.0.0.1:1,10.0.0.2:1`.
+ * Prefixes the first host with `ipv4:`, so that the client gets a valid gRPC target when it joins the addresses with commas. An
+ * example is `ipv4:10.0.0.1:1,10.0.0.2:1`.
  */
 function targetOf([first, ...others]: readonly Address[]): Address[] {
   return [{ ...first, host: `ipv4:${first?.host ?? ''}` }, ...others];
 }
 
 /**
- * Returns the address scheme to declare for route entries that list several brokers' addresses. Returns undefined if this client
- * cannot use such entries with the given kinds of addresses.
+ * Returns the address scheme (IPv4 or IPv6) for a route entry that includes other brokers' addresses as spares. Returns undefined
+ * if this client needs no spares, or cannot use addresses of the kinds in `schemes` as spares.
  */
 function sharedScheme(schemes: ReadonlySet<Scheme>, { spareAddresses, hasTls }: Client): Scheme | undefined {
   const [scheme = 'DOMAIN_NAME'] = schemes;
   const isNumeric = schemes.size === 1 && scheme !== 'DOMAIN_NAME';
-  // RocketMQ defines no scheme for a list of host names, but a client that accepts any address ignores the scheme.
+  // RocketMQ defines no scheme for a list of host names, so declare IPv4. A client that accepts any address ignores the scheme.
   if (spareAddresses === 'any') return isNumeric ? scheme : 'IPv4';
   if (spareAddresses === undefined || !isNumeric) return undefined;
   const accepts = {

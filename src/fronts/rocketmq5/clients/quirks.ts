@@ -12,14 +12,14 @@ import { toDuration } from '../time.ts';
 export type ClientLanguage = 'java' | 'go' | 'node' | 'python' | 'rust' | 'cpp' | 'dotnet' | 'other';
 
 /**
- * Maps the names by which clients report their language, in the `x-mq-language` header or in the `user_agent.language` field of
- * their settings.
+ * Maps each language name that a client may report to a `ClientLanguage`. Clients report the name in the `x-mq-language` header,
+ * or in the `user_agent.language` field of their settings.
  */
 const languages: ReadonlyMap<string, ClientLanguage> = new Map([
   ['JAVA', 'java'],
   ['GO', 'go'],
   ['GOLANG', 'go'],
-  // The Node.js client sends HTTP as its language header.
+  // The Node.js client reports its language as "HTTP" in the header.
   ['HTTP', 'node'],
   ['NODE_JS', 'node'],
   ['PYTHON', 'python'],
@@ -54,14 +54,11 @@ export interface Quirks {
    * if it supports both kinds.
    */
   readonly retry?: 'list' | 'exponential';
-  /**
-   * Set if the client has a unit bug in exponential backoff: it reads the number of seconds in a delay, but waits that many
-   * milliseconds.
-   */
+  /** Set if the client confuses seconds with milliseconds in exponential backoff. For example, it waits 5 ms for a delay of 5 s. */
   readonly secondsTakenFor?: 'milliseconds';
   /**
-   * Set if the client tolerates a broker failure only when each route entry also lists other brokers' addresses as spares. The
-   * value says which kinds of address the client accepts as spares.
+   * Set if the client can survive a broker failure only when each route entry lists other brokers' addresses as spares. The value
+   * says which kinds of address the client accepts as spares. "Numeric" means IP addresses, as opposed to host names.
    */
   readonly spareAddresses?: 'any' | 'numeric' | 'numeric without TLS' | 'IPv4 without TLS, as a target';
 }
@@ -73,9 +70,9 @@ interface Row extends Quirks {
 const isNode = (client: ClientKind): boolean => languageOf(client.language, client.userAgent) === 'node';
 
 /**
- * The Node.js client needs other brokers' addresses as spares in each route entry, and joins them into one gRPC target. Without
- * spares, it permanently avoids any broker that was ever unavailable. A rolling restart would leave it with one usable broker,
- * and its sends would fail when that broker restarts.
+ * The Node.js client needs each route entry to list other brokers' addresses as spares, which it joins into one gRPC target.
+ * Without spares, the client permanently avoids any broker that was ever unavailable. A rolling restart would leave the client
+ * with one usable broker, and sends would fail when that broker restarts.
  */
 const nodeAddresses = { spareAddresses: 'IPv4 without TLS, as a target' } as const;
 
@@ -88,20 +85,22 @@ const rows: readonly Row[] = [
     secondsTakenFor: 'milliseconds',
     ...nodeAddresses,
   },
-  // With a list policy, the Node.js client nacks without a delay and dead-letters FIFO messages after one attempt.
+  // The Node.js client needs exponential backoff. Given a list of retry delays, it nacks without any delay and dead-letters FIFO
+  // messages after one attempt.
   { is: isNode, retry: 'exponential', ...nodeAddresses },
-  // Without a list policy, the Python client retries every second, 17 times. Without spare addresses, an ack to a dead broker
-  // blocks a thread until that broker returns.
+  // The Python client needs a list of retry delays, or else it retries 17 times at one-second intervals. It also needs spare
+  // addresses, or else an ack to a dead broker blocks a thread until that broker is back.
   {
     is: ({ language, userAgent }) => languageOf(language, userAgent) === 'python',
     retry: 'list',
     spareAddresses: 'numeric without TLS',
   },
-  // The Java client needs spare addresses, because it retries a message group's sends only at the same route entry. It rejects
-  // entries with several host names, and does not verify certificates.
+  // The Java client needs spare addresses, because it retries a FIFO send only at the route entry that just failed. The spares
+  // must be IP addresses, because the client rejects an entry with several host names. They work with TLS too, because the client
+  // does not verify certificates.
   { is: ({ language, userAgent }) => languageOf(language, userAgent) === 'java', spareAddresses: 'numeric' },
-  // The Go client needs spare addresses, because dialing a dead broker blocks all its calls for 5 s, and it retries failed calls
-  // at the same broker.
+  // The Go client needs spare addresses for two reasons. Dialing a dead broker blocks all of the client's calls for 5 s, and the
+  // client retries a failed call at the same broker.
   { is: ({ language, userAgent }) => languageOf(language, userAgent) === 'go', spareAddresses: 'any' },
 ];
 
@@ -174,7 +173,7 @@ function delaysOf({ maxAttempts, retry }: GroupSettings): number[] {
   return delays;
 }
 
-/** The exponential backoff that RocketMQ uses in place of the default list of retry delays. */
+/** The exponential backoff that replaces the default list of retry delays for clients that need one. The values are RocketMQ's. */
 const defaultExponential = { initialMs: 5000, maxMs: 7_200_000, multiplier: 2 };
 
 /**

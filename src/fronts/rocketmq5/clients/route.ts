@@ -43,8 +43,8 @@ export async function queryRoute(
 }
 
 /**
- * Serves QueryAssignment. Every consumer is assigned every broker, with queue -1 (any queue), because the leader distributes the
- * messages.
+ * Serves QueryAssignment. Every consumer is assigned every broker, with queue id -1, which means any queue. Consumers need no
+ * queues of their own, because the leader distributes the messages among them.
  */
 export async function queryAssignment(
   request: QueryAssignmentRequest__Output,

@@ -30,10 +30,11 @@ export function checkSettings(settings: Settings__Output, { caller, namespace }:
 }
 
 /**
- * Builds the response to a client's settings: the same settings, completed with the values that the server decides. Names keep
- * the client's spelling, because clients copy them from the response.
- * @param decided the workarounds for this client, its consumer group's settings, and whether it must process each message group
- * sequentially
+ * Builds the response to a client's settings. The response repeats the client's settings and adds the values that the server
+ * decides. Topic and consumer group names keep the client's spelling, because clients copy them from the response.
+ *
+ * `quirks` holds the workarounds for this client, and `group` holds its consumer group's settings. `isFifo` says whether the
+ * client must process each message group sequentially.
  */
 export function settingsResponse(
   settings: Settings__Output,

@@ -20,8 +20,8 @@ import { encodeTransactionCheck } from './transaction-check.ts';
 type ClientSettings = NonNullable<TelemetryCommand__Output['settings']>;
 
 /**
- * The maximum number of settings commands from one client stream that may await a response. Commands can queue up, because a
- * response may need a lookup at the leaders.
+ * The maximum number of unanswered settings commands on one Telemetry stream. Commands can queue up, because the server may have
+ * to query the leaders before it can respond.
  */
 const pendingMax = 16;
 /** The timeout for looking up topics and consumer group settings. It fits within a client's usual request timeout. */
@@ -70,8 +70,8 @@ export function openTelemetry(
   const { clients } = caller;
   const openedMs = performance.now();
   /**
-   * Whether the stream has reached its deadline, which some clients set to one hour. A deadline that had already passed when the
-   * stream opened is ignored.
+   * Whether the stream has reached its gRPC deadline, in which case its end is expected and is not a failure. Some clients set a
+   * deadline of one hour. A deadline that had already passed when the stream opened is ignored.
    */
   const expired = (): boolean =>
     context.deadlineMs > openedMs && performance.now() > context.deadlineMs - deadlineSlackMs;
@@ -144,8 +144,9 @@ async function groupSettingsOf(
 }
 
 /**
- * Whether the consumer subscribes to at least one FIFO topic. If the cluster view lacks a topic, this function asks the leaders,
- * because a client chooses between ordered and concurrent consumption when it gets its first response.
+ * Whether the consumer subscribes to at least one FIFO topic. A client uses its first settings response to choose between ordered
+ * and concurrent consumption, so that response must be correct. This function therefore queries the leaders for any topic that is
+ * missing from the cached cluster view.
  */
 async function readsFifo(
   { subscription }: ClientSettings,

@@ -18,8 +18,8 @@ export const deadHandleStatus: BodyStatus = named({
 });
 
 /**
- * Returns the RocketMQ status for a failed ack or other request that uses a receipt handle. The status text includes the name of
- * the status code, because applications search the text for INVALID_RECEIPT_HANDLE.
+ * Returns the RocketMQ status for the failure of a request that uses a receipt handle, such as an ack. The status text includes
+ * the name of the status code, because applications search the text for INVALID_RECEIPT_HANDLE.
  */
 export function handleFailure(outcome: Exclude<Outcome<never>, { kind: 'done' }>): BodyStatus {
   if (outcome.kind === 'refused' && outcome.code === 'RECEIPT_INVALID') return deadHandleStatus;
@@ -87,9 +87,9 @@ function ackResponse(
 }
 
 /**
- * Serves ChangeInvisibleDuration. A successful response contains the new receipt handle, and a refusal contains the old one. The
- * Java and Go clients always overwrite their handle with the returned value, so without the old handle they could no longer
- * acknowledge the message.
+ * Serves ChangeInvisibleDuration. A successful response contains the new receipt handle, and a refusal contains the old handle.
+ * The Java and Go clients always overwrite their handle with the returned value. If a refusal contained no handle, they could no
+ * longer acknowledge the message.
  */
 export async function changeInvisibleDuration(
   request: ChangeInvisibleDurationRequest__Output,

@@ -11,10 +11,11 @@ const responseMessageTag = 0x12;
 const upperHex = Buffer.from('0123456789ABCDEF', 'latin1');
 
 /**
- * Encodes a ReceiveMessageResponse for one leased message, without decoding the stored bytes. The receipt handle and other
- * delivery fields are appended to the message's system_properties. They override any values from the producer, because protobuf
- * decoders keep the last value of a field. Times always include both seconds and nanos, because a decoder would otherwise keep
- * the producer's value for the omitted part.
+ * Encodes a ReceiveMessageResponse for one leased message, without decoding the stored bytes.
+ *
+ * The receipt handle and other delivery fields are appended to the message's system_properties. The appended fields override any
+ * values from the producer, because protobuf decoders keep the last value of a field. An appended time always includes both
+ * `seconds` and `nanos`, even if one is zero. If either were omitted, a decoder would keep the producer's value for it.
  * @param storeHost the host:port to report as the message's store host
  */
 export function spliceResponse(delivery: Delivery, storeHost: string): Buffer {

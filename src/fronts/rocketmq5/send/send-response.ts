@@ -4,8 +4,8 @@ import { varintBytes, writeVarint } from '../../../bytes/bytes.ts';
 import { messageRecord } from '../../../model/message/message-record.ts';
 
 /**
- * Copies the message ids out of a send's records, in order, each as a u16 length followed by the bytes. The response needs this
- * copy, because the backend owns the records once they are sent.
+ * Copies the message ids out of a send request's records, for use in the response. Each id is stored as a u16 length followed by
+ * its bytes, in record order. A copy is needed because sending transfers ownership of the records' buffer.
  */
 export function copyMessageIds(records: Buffer): Buffer {
   let bytes = 0;
@@ -24,8 +24,8 @@ export function copyMessageIds(records: Buffer): Buffer {
 }
 
 /**
- * Returns `count` empty message ids in the format of `copyMessageIds`. A response needs one entry per message, even if the
- * messages could not be parsed.
+ * Returns `count` empty message ids in the format of `copyMessageIds`. They serve as placeholders when a request cannot be
+ * parsed, because the response still needs one entry per message.
  */
 export function emptyMessageIds(count: number): Buffer {
   return Buffer.alloc(2 * count);
@@ -43,8 +43,8 @@ export function encodeStatus(status: BodyStatus): Buffer {
 }
 
 /**
- * The queues and offsets of a send's stored messages. `handles` has each delayed message's recall handle, or each transactional
- * message's transaction id.
+ * The result of a successful send: the queue and offset of each message. For delayed messages, `handles` lists the recall
+ * handles. For transactional messages, it lists the transaction ids.
  */
 export interface Stored extends SendResult {
   readonly handles?: readonly string[] | undefined;

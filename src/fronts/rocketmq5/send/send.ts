@@ -9,8 +9,8 @@ import { okStatus, rejectedStatus, type BodyStatus } from '../status.ts';
 import type { ClientCall } from '../client-call.ts';
 
 /**
- * The field in which a send response returns each message's handle, by which the producer later recalls the message or ends its
- * transaction. The key is the message type's bit in `PreparedMessages.types`.
+ * Maps a message type to the response field that returns each message's handle. A producer needs the handle to recall a delayed
+ * message or to end a transaction. The keys have the form `1 << type`, as in `PreparedMessages.types`.
  */
 const handleFields: Readonly<Record<number, Stored['handleField']>> = {
   [1 << messageType.DELAY]: 'recallHandle',
