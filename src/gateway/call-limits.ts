@@ -15,9 +15,8 @@ export interface CallLimits {
    */
   readonly isFirstAttempt?: boolean;
   /**
-   * Set when a consumer retries a receive call whose response was lost. Any broker group may hold the leases on the lost
-   * messages. Until this monotonic time, the call therefore asks every broker group for the lost messages before it leases new
-   * ones.
+   * A deadline on the monotonic clock, set when a consumer retries a receive call whose response was lost. Until the deadline,
+   * the call asks every broker group for the lost messages before it leases new ones, because any of them may hold the leases.
    */
   readonly recoverUntilMs?: number;
   /**

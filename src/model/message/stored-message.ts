@@ -18,7 +18,7 @@ export interface StoredMessage {
 /** Parses a message record. Throws DATA_CORRUPT if its length is wrong. */
 export function storedMessage(record: Buffer): StoredMessage {
   if (record.length < messageRecord.fixedBytes || messageView.bytes(record, 0) !== record.length)
-    throw new FlotillaError('DATA_CORRUPT', 'a stored message has a wrong length');
+    throw new FlotillaError('DATA_CORRUPT', 'a stored message has an invalid length');
   return {
     topic: messageView.topic(record, 0),
     queueId: messageView.queueId(record, 0),

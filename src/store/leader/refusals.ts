@@ -64,7 +64,7 @@ export function lastOpen(name: string): Outcome<never> {
   const next = 'start another group, or reopen one with flotilla cluster undrain';
   return refused(
     'CHANGE_REFUSED',
-    `broker group "${name}" is the last open group, so no other group could accept its new messages; ${next}`,
+    `broker group "${name}" is the last open group and cannot be drained, because no other broker group accepts new messages; ${next}`,
   );
 }
 
