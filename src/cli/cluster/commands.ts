@@ -32,7 +32,7 @@ Columns:
   MATCH  the last log entry that the member has synced
   LAG    the number of entries that the member is behind the leader
   HEARD  the time since the member last responded to the leader
-  DISK   the first digits of the id of the member's data directory`;
+  DISK   the id of the broker's data directory, shortened`;
 
 function addReading(cluster: CliCommand): void {
   withOutput(withCluster(cluster.command('status')))
