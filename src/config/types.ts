@@ -131,7 +131,7 @@ export type Sabotage =
   | 'quorum-1'
   /** Followers treat every entry that they receive as committed. */
   | 'commit-early'
-  /** The deduplication window holds only the newest message id, so brokers store almost every retried message twice. */
+  /** Disables deduplication by shrinking the window to one message id, so brokers store almost every retried message twice. */
   | 'no-dedup'
   /** Brokers do not deduplicate packs (producer batches), so they store every retried pack twice. */
   | 'forget-pack-key'

@@ -64,14 +64,14 @@ export async function recoverAlone(
   if (obstacle !== undefined || seat === undefined)
     return refused(
       'CHANGE_REFUSED',
-      `cannot recover the broker group from "${self.id}": ${obstacle ?? obstacles.notMember}`,
+      `cannot use "${self.id}" to recover the broker group: ${obstacle ?? obstacles.notMember}`,
     );
   const steps = stepsToOne(config, { ...seat, diskId: self.diskId }, dataFormats.newest);
   const refusal = node.recover(steps);
   if (refusal !== undefined)
     return refused(
       'CHANGE_REFUSED',
-      `cannot recover the broker group from "${self.id}": ${textOf(refusal, deps)}`,
+      `cannot use "${self.id}" to recover the broker group: ${textOf(refusal, deps)}`,
     );
   const { configIndex } = node.status();
   while (node.soft.role !== 'leader' || node.status().commit < configIndex) {
