@@ -64,7 +64,7 @@ export class ClientPort implements AsyncDisposable {
   }
 
   /**
-   * Stops listening, lets requests in flight finish for `graceMs`, then closes all connections. Later calls have no further
+   * Stops listening, waits up to `graceMs` for requests in flight to finish, then closes all connections. Later calls have no further
    * effect.
    */
   close({ graceMs } = { graceMs: defaultGraceMs }): Promise<void> {

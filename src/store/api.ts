@@ -196,7 +196,7 @@ export interface EndTransactionRequest {
  * back.
  */
 export interface PollChecksRequest {
-  /** The topics to poll. The caller lists only topics that have a connected producer, because a check needs a producer. */
+  /** The topics to poll for transaction checks: those with a connected producer, because only a producer can answer a check. */
   readonly topics: readonly string[];
   /** The long-poll timeout: how long to wait if no transaction is due for a check. With 0, the leader responds immediately. */
   readonly pollMs: number;
