@@ -53,9 +53,9 @@ export class EveryGroup {
   }
 
   /**
-   * The name of the broker group from which to read cluster-wide settings. Prefers a broker group that has a leader. Apart from
-   * the first broker group in the cluster view, only those with data format 3 or newer qualify, because older ones may have
-   * missed changes.
+   * The name of the broker group from which to read cluster-wide settings. The first broker group in the cluster view always
+   * qualifies. Any other needs data format 3 or newer, because a broker group with an older format may have missed changes.
+   * Prefers a qualifying broker group that has a leader.
    */
   get source(): string | undefined {
     const { groups } = this.#deps.view();

@@ -189,9 +189,8 @@ export class ClusterDirectory implements Disposable {
 }
 
 /**
- * Clears the leader and the liveness flags in a NameServer's last report about this broker's own broker group. The caller uses
- * this function while no NameServer is reachable. The local Raft driver then has fresher data, and only the report's addresses
- * remain useful.
+ * Used while no NameServer is reachable. Takes the last NameServer report on this broker's own broker group and clears its leader
+ * and liveness flags, because the local Raft driver has fresher values. Only the report's addresses are still useful.
  */
 function outdated(group: BrokerGroupInfo): BrokerGroupInfo {
   const brokers = group.brokers.map((broker) => ({ ...broker, live: false }));
