@@ -249,8 +249,8 @@ export const replicationMutants: readonly Mutant[] = [
     name: 'broken stream does not lead to a probe',
     rule: 'R40',
     file: 'src/raft/core/leader/peers.ts',
-    old: "peer.state !== 'seed') peer.probe();",
-    new: "peer.state === 'probe') peer.probe();",
+    old: "peer?.state === 'replicate') peer.probe();",
+    new: "peer?.state === 'replicate') return;",
   },
   {
     bug: 'B70',

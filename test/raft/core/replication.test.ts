@@ -358,6 +358,18 @@ test('R40 after a broken stream, probing restarts from the known position', (t) 
   t.is(appends(a, 'b').length, 3);
 });
 
+test('R40 a new leader whose stream breaks repeats its probe, and does not resend the whole log', (t) => {
+  const world = oldWorld({ logs: { a: [1, 1, 1], b: [1, 1, 1], c: [1, 1, 1] } });
+  world.isolate('b');
+  const a = electByHand(world);
+  a.sent.length = 0;
+  a.step({ kind: 'unreachable', peer: 'b' });
+  t.deepEqual(
+    appends(a, 'b').map(({ prevIndex }) => prevIndex),
+    [3],
+  );
+});
+
 test('S8 a follower over its memory cap reports it, and gets entries again when memory is free', (t) => {
   const world = new World({ nodes: 3, autoSync: false, core: { unstableBytesMax: 300 } });
   const a = electByHand(world);

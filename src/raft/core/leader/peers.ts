@@ -33,9 +33,11 @@ export function watchPeers(s: CoreState, lead: LeaderState): void {
 
 /**
  * Restarts replication to a peer from its last acknowledged entry, because the broken stream to it may have lost appends (R40). A
- * peer that needs a seed is skipped, because seed offers have their own retry timer.
+ * probe is repeated at the same index: a new leader's `match` is 0, so restarting from there would resend the whole log. A peer
+ * that needs a seed is skipped, because seed offers have their own retry timer.
  */
 export function onUnreachable(s: CoreState, peerId: NodeId): void {
   const peer = s.lead?.peers.get(peerId);
-  if (peer !== undefined && peer.state !== 'seed') peer.probe();
+  if (peer?.state === 'replicate') peer.probe();
+  else if (peer?.state === 'probe') peer.probeAt(peer.next);
 }
