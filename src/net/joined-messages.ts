@@ -42,12 +42,26 @@ export function writeJoined(stream: Writable, messages: Iterable<Serializable>):
   return writeEach(stream, joined(messages));
 }
 
-/** Returns a call's HTTP/2 stream from a private field of grpc-js, or undefined if the installed version lacks that field. */
+/** The private fields of grpc-js that lead to the HTTP/2 stream of a server's call and of a client's call. */
+const streamPaths = [
+  ['call', 'stream'],
+  ['call', 'call', 'child', 'underlyingCalls', 0, 'call', 'child', 'http2Stream'],
+];
+
+function field(owner: unknown, key: string | number): unknown {
+  return typeof owner === 'object' && owner !== null ? Reflect.get(owner, key) : undefined;
+}
+
+/**
+ * Returns a call's HTTP/2 stream, or undefined if the installed version of grpc-js keeps it elsewhere. A client's call has a
+ * stream once it has received the response headers.
+ */
 export function streamBelow(call: object): Duplex | undefined {
-  const inner: unknown = Reflect.get(call, 'call');
-  const stream: unknown =
-    typeof inner === 'object' && inner !== null ? Reflect.get(inner, 'stream') : undefined;
-  return stream instanceof Duplex ? stream : undefined;
+  for (const path of streamPaths) {
+    const stream = path.reduce<unknown>(field, call);
+    if (stream instanceof Duplex) return stream;
+  }
+  return undefined;
 }
 
 /** Serializes gRPC messages with their prefixes into one buffer. `bytes` is the total size, including the prefixes. */

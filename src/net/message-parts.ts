@@ -2,9 +2,17 @@ import type { Duplex } from 'node:stream';
 import { Metadata, status, type sendUnaryData, type ServerUnaryCall } from '@grpc/grpc-js';
 import { prefixBytes, streamBelow } from './joined-messages.ts';
 
+/** Below this size, copying the parts of a message into one buffer is cheaper than writing them separately. */
+const copyBytesMax = 4096;
+
+export function sizeOf(parts: readonly Buffer[]): number {
+  return parts.reduce((bytes, part) => bytes + part.length, 0);
+}
+
 /**
  * Writes one gRPC message that consists of several buffers. This function bypasses grpc-js, which would copy the message. The
- * caller must have sent the response headers, and must write all messages of the call with this function to keep them in order.
+ * response headers must have been sent or received, and all messages of the call must be written with this function to keep them in
+ * order.
  * @param onWritten called when the message has left this process. It is not called if the write fails.
  */
 export function writeParts(
@@ -39,18 +47,14 @@ export function respondWithParts<Req>(
 
 function writeMessage(stream: Duplex, parts: readonly Buffer[], onWritten: () => void): void {
   if (!stream.writable) return;
+  const bytes = sizeOf(parts);
   const prefix = Buffer.allocUnsafe(prefixBytes);
   prefix[0] = 0;
-  prefix.writeUInt32BE(
-    parts.reduce((bytes, part) => bytes + part.length, 0),
-    1,
-  );
+  prefix.writeUInt32BE(bytes, 1);
+  const pieces = bytes < copyBytesMax ? [Buffer.concat([prefix, ...parts])] : [prefix, ...parts];
+  const last = pieces.pop();
   stream.cork();
-  let last: Buffer = prefix;
-  for (const part of parts) {
-    stream.write(last);
-    last = part;
-  }
+  for (const piece of pieces) stream.write(piece);
   stream.write(last, (error) => {
     if (error === undefined || error === null) onWritten();
   });

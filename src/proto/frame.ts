@@ -36,6 +36,14 @@ export function encodeFrame(parts: readonly Uint8Array[]): Buffer {
   return finishFrame(writer);
 }
 
+/** Returns the bytes that precede a Frame's payload of this size, for a caller that sends the payload without copying it. */
+export function frameHeader(payloadBytes: number): Buffer {
+  const header = Buffer.allocUnsafe(1 + varintBytes(payloadBytes));
+  header[0] = payloadTag;
+  writeVarint(header, 1, payloadBytes);
+  return header;
+}
+
 /** Returns a Frame's payload, which shares memory with `message`. Skips unknown fields. Throws `DecodeError` on malformed input. */
 export function decodeFrame(message: Buffer): Buffer {
   const reader = new Reader(message);

@@ -5,6 +5,8 @@ import { decodeFrame, encodeFrame } from './frame.ts';
 
 /** The size of the pieces into which a large frame is split for sending. A 1 Mbit/s link transfers one piece per second. */
 const pieceBytes = 128 * 1024;
+/** The size up to which a frame is sent whole, because splitting copies the payload twice. */
+export const wholeBytesMax = 2 * pieceBytes;
 const pieceTag = 0x12; // field 2 of Frame, length-delimited
 const key = 'flotilla-pieces';
 
@@ -21,9 +23,8 @@ export function takesPieces(headers: Metadata): boolean {
  * Splits a large frame into pieces, and yields each piece as a separate gRPC message. Without splitting, the receiver would see
  * nothing until the whole frame arrived. It could not distinguish a slow link from a connection that has stalled on a corrupt
  * length field.
- * @param wholeBytesMax the size up to which a frame is sent whole, because splitting copies the payload twice
  */
-export function* piecesOf(frame: Buffer, wholeBytesMax = 2 * pieceBytes): Generator<Buffer> {
+export function* piecesOf(frame: Buffer): Generator<Buffer> {
   if (frame.length <= wholeBytesMax) {
     yield frame;
     return;

@@ -95,3 +95,10 @@ test('a client that disconnects between two pieces misses the rest, and the serv
   t.false(await whole);
   t.true(createdCount < 1000, 'unread messages are not created');
 });
+
+test("the installed grpc-js has the HTTP/2 stream of a client's call at the expected property", async (t) => {
+  await using rig = await respondWith(() => [Buffer.alloc(1)]);
+  await once(rig.stream, 'metadata');
+  t.not(streamBelow(rig.stream), undefined);
+  await once(rig.stream.resume(), 'end');
+});

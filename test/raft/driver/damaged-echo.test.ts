@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava';
 import type { Proxy } from '../../support/proxy.ts';
-import { appendFrame, appendWithEntry, caller, linkTo, until, wire } from './peer-wire.ts';
+import { appendPayload, appendWithEntry, caller, linkTo, until, wire } from './peer-wire.ts';
 
 /** An echo or its request on the wire: the 9-byte header of an HTTP/2 DATA frame on stream 1, and an empty gRPC message. */
 const echoBytes = Buffer.from([0, 0, 5, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0]);
@@ -51,7 +51,7 @@ async function recovers(
   await until(t, `${what}: a frame arrives and is confirmed`, () => {
     if (!link.open || !link.checkArrival()) return false;
     if (route.received.length > 0) return true;
-    link.send(appendFrame(100));
+    link.send(appendPayload(100));
     return false;
   });
   link.close();

@@ -1,6 +1,6 @@
 import test from 'ava';
 import type { Proxy } from '../../support/proxy.ts';
-import { appendFrame, caller, disk, heartbeat, linkTo, until, wire } from './peer-wire.ts';
+import { appendPayload, caller, disk, heartbeat, linkTo, until, wire } from './peer-wire.ts';
 
 /** Damages the next `times` occurrences of the bytes. */
 function damage(
@@ -83,7 +83,7 @@ test('frames are dropped while too many bytes are queued, and accepted again aft
   const route = await wire(t);
   const { link } = linkTo(t, route, 256 << 10);
   await until(t, 'the link is up', () => link.open);
-  const frame = appendFrame(64 << 10);
+  const frame = appendPayload(64 << 10);
   // Nothing is sent within one event loop turn, so four frames fill the buffer and the fifth finds it full.
   t.deepEqual(
     Array.from({ length: 7 }, () => link.send(frame)),

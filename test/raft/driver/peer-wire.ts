@@ -1,7 +1,6 @@
 import { credentials } from '@grpc/grpc-js';
 import type { ExecutionContext } from 'ava';
 import { waitFor } from '../../../chaos/host/wait.ts';
-import { encodeFrame } from '../../../src/proto/frame.ts';
 import { GrpcServer } from '../../../src/net/grpc-server.ts';
 import { toIndex, toMillis, toTerm, type Append, type Message } from '../../../src/raft/core/types.ts';
 import type { BatchInfo } from '../../../src/raft/driver/raft-log.ts';
@@ -109,8 +108,7 @@ export function appendWithEntry(bytes: number): [Append, BatchInfo[]] {
 }
 
 /** An append with the given number of entry bytes. */
-export const appendFrame = (bytes: number): Buffer =>
-  encodeFrame([encodeRaftMessage(append), Buffer.alloc(bytes)]);
+export const appendPayload = (bytes: number): Buffer[] => [encodeRaftMessage(append), Buffer.alloc(bytes)];
 
 export const peerAt = ({ address }: Proxy): FetchTarget & { places(): readonly string[] } => ({
   self: identity('a'),

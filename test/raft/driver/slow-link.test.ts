@@ -1,10 +1,9 @@
 import test from 'ava';
 import { waitFor } from '../../../chaos/host/wait.ts';
-import { encodeFrame } from '../../../src/proto/frame.ts';
 import { toTerm } from '../../../src/raft/core/types.ts';
 import { FetchClient } from '../../../src/raft/driver/transport/fetch-client.ts';
 import { encodeRaftMessage } from '../../../src/raft/driver/transport/wire.ts';
-import { append, appendFrame, appendWithEntry, caller, linkTo, peerAt, until, wire } from './peer-wire.ts';
+import { append, appendPayload, appendWithEntry, caller, linkTo, peerAt, until, wire } from './peer-wire.ts';
 
 // These tests run serially, because they depend on timing and would slow each other down.
 
@@ -17,7 +16,7 @@ for (const [what, bytes, count] of [
     const { link, broken } = linkTo(t, route, 1 << 30);
     await until(t, 'the link is up', () => link.open);
     route.proxy.bytesPerMs = 4000;
-    const frame = appendFrame(bytes);
+    const frame = appendPayload(bytes);
     for (let i = 0; i < count; i++) t.true(link.send(frame));
     await until(t, 'everything arrives', () => route.received.length === count);
     t.is(broken(), 0);
@@ -29,11 +28,11 @@ test.serial('after a frame was too slow as a whole, the next one travels in piec
   const { link, broken } = linkTo(t, route, 1 << 30);
   await until(t, 'the link is up', () => link.open);
   route.proxy.bytesPerMs = 1200;
-  t.true(link.send(appendFrame(1 << 20)));
+  t.true(link.send(appendPayload(1 << 20)));
   await until(t, 'the connection is closed', () => broken() === 1);
   await until(t, 'the next connection is established', () => link.open);
   const next = { ...append, term: toTerm(4) };
-  t.true(link.send(encodeFrame([encodeRaftMessage(next), Buffer.alloc(1 << 20)])));
+  t.true(link.send([encodeRaftMessage(next), Buffer.alloc(1 << 20)]));
   await until(t, 'the frame arrives', () => route.received.some(({ term }) => term === next.term));
   t.is(broken(), 1);
 });

@@ -16,7 +16,6 @@ import { dataFormats } from '../../../model/data-formats.ts';
 import { advertisedFormats, type AdvertisedFormats } from '../../../proto/format-headers.ts';
 import { FetchClient } from './fetch-client.ts';
 import { fetchService } from './fetch-service.ts';
-import { FrameEncoder } from './frame-encoder.ts';
 import {
   acceptLink,
   responseMetadata,
@@ -76,7 +75,6 @@ export class GrpcTransport implements Transport {
   readonly #links = new Map<NodeId, PeerLinks>();
   readonly #disks = new Map<NodeId, string>();
   readonly #formats = new Map<NodeId, AdvertisedFormats>();
-  readonly #frames = new FrameEncoder();
   readonly #inbound = new Set<ServerDuplexStream<Buffer, Buffer>>();
   #events: TransportEvents | undefined;
   #closed = false;
@@ -117,7 +115,7 @@ export class GrpcTransport implements Transport {
     const links = this.#links.get(message.to);
     if (links === undefined) return;
     if (message.kind === 'append') this.#sendAppend(links, message, batches);
-    else if (links.control.open) links.control.send(this.#frames.encode(encodeRaftMessage(message), batches));
+    else if (links.control.open) links.control.send(payloadOf(message, batches));
   }
 
   /**
@@ -127,7 +125,7 @@ export class GrpcTransport implements Transport {
   #sendAppend(links: PeerLinks, message: Append, batches: readonly BatchInfo[]): void {
     if (!links.append.open) return;
     if (isResend(message, links.lastAppend) && !links.append.checkArrival()) return;
-    const taken = links.append.send(this.#frames.encode(encodeRaftMessage(message), batches));
+    const taken = links.append.send(payloadOf(message, batches));
     if (message.runs.length > 0) links.lastAppend = taken ? message : undefined;
   }
 
@@ -312,6 +310,10 @@ export class GrpcTransport implements Transport {
       call.end();
     });
   }
+}
+
+function payloadOf(message: Message, batches: readonly BatchInfo[]): Buffer[] {
+  return [encodeRaftMessage(message), ...batches.map((batch) => batch.data)];
 }
 
 const notYet = { code: status.UNAVAILABLE, details: 'replication has not started on this broker yet' };

@@ -10,8 +10,9 @@ import type { NodeId } from '../../core/types.ts';
 import type { Connection, ConnectionObserver } from '../../../net/connection-log.ts';
 import { probe } from '../../../net/probe.ts';
 import { failureCause, openClient } from '../../../net/channel.ts';
-import { identity } from '../../../proto/frame.ts';
-import { piecesOf, takesPieces } from '../../../proto/pieces.ts';
+import { sizeOf, writeParts } from '../../../net/message-parts.ts';
+import { encodeFrame, frameHeader, identity } from '../../../proto/frame.ts';
+import { piecesOf, takesPieces, wholeBytesMax as slowWholeBytesMax } from '../../../proto/pieces.ts';
 import { systemClock, type Scheduled } from '../../../runtime/clock.ts';
 import { Search } from './search.ts';
 import {
@@ -156,14 +157,19 @@ export class PeerLink {
     return this.#deliveredPieces;
   }
 
-  /** Sends a frame to the peer. Returns false if the frame was dropped because the link is down or its buffer is full. */
-  send(frame: Buffer): boolean {
+  /**
+   * Sends a frame whose payload consists of `parts`, which must not change afterwards. Returns false if the frame was dropped
+   * because the link is down or its buffer is full.
+   */
+  send(parts: readonly Buffer[]): boolean {
     const stream = this.#stream;
     if (!this.#open || stream === undefined) return false;
     if (this.#bufferedBytes > this.#options.bufferedBytesMax) return false;
-    if (this.#takesPieces) this.#writePieces(stream, frame);
-    else this.#write(stream, frame);
-    this.#bytesSinceEcho += frame.length;
+    const bytes = sizeOf(parts);
+    const wholeBytesMax = this.#carefulTurns > 0 ? slowWholeBytesMax : quickWholeBytesMax;
+    if (this.#takesPieces && bytes > wholeBytesMax) this.#writePieces(stream, encodeFrame(parts));
+    else this.#write(stream, [frameHeader(bytes), ...parts]);
+    this.#bytesSinceEcho += bytes;
     if (this.#bytesSinceEcho >= echoEveryBytes) this.#requestEcho(stream);
     return true;
   }
@@ -179,19 +185,19 @@ export class PeerLink {
   }
 
   #writePieces(stream: ClientDuplexStream<Buffer, Buffer>, frame: Buffer): void {
-    const requestedBefore = this.#echoesRequested;
-    for (const message of piecesOf(frame, this.#carefulTurns > 0 ? undefined : quickWholeBytesMax)) {
-      this.#write(stream, message);
+    for (const message of piecesOf(frame)) {
+      this.#write(stream, [message]);
       this.#echoesRequested++;
     }
     this.#echoesRequested--; // The last piece completes the frame and is not echoed.
-    if (this.#echoesRequested > requestedBefore) this.#lastPieceEcho = this.#echoesRequested;
+    this.#lastPieceEcho = this.#echoesRequested;
   }
 
-  #write(stream: ClientDuplexStream<Buffer, Buffer>, message: Buffer): void {
-    this.#bufferedBytes += message.length;
-    stream.write(message, () => {
-      if (stream === this.#stream) this.#bufferedBytes -= message.length;
+  #write(stream: ClientDuplexStream<Buffer, Buffer>, parts: readonly Buffer[]): void {
+    const bytes = sizeOf(parts);
+    this.#bufferedBytes += bytes;
+    writeParts(stream, parts, () => {
+      if (stream === this.#stream) this.#bufferedBytes -= bytes;
     });
   }
 
@@ -277,7 +283,7 @@ export class PeerLink {
   #requestEcho(stream: ClientDuplexStream<Buffer, Buffer>): void {
     this.#bytesSinceEcho = 0;
     this.#echoesRequested++;
-    stream.write(echo);
+    writeParts(stream, [echo]);
   }
 
   get #connection(): Connection {
