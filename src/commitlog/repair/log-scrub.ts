@@ -21,6 +21,7 @@ interface LogScrubDeps extends DataDir {
   readonly logger: LogSink;
   readonly facts: LogFacts;
   readonly reads: LogReads;
+  readonly commit: () => number;
   /** Verifies a range of entries and returns whether it is intact. If it is not, starts repairing the range. */
   readonly check: (range: LogRange) => Promise<boolean>;
   /** The read rate limit, which must be greater than zero. */
@@ -116,8 +117,17 @@ export class LogScrub {
   }
 
   /**
+   * Whether no truncation can change the segment that ends with `range`. The first entry of the next segment must be committed
+   * too, because a smaller entry that replaced it would be written into this segment's padding.
+   */
+  #isFinal({ next }: LogRange): boolean {
+    const { commit, reads } = this.#deps;
+    return next !== undefined && next.index <= commit() && next.position < reads.onDisk;
+  }
+
+  /**
    * Checks the zero padding and the footer at the end of a full segment. If they are wrong, returns the correct bytes and their
-   * CommitLog position. Returns undefined if they are correct, or if the correct bytes cannot be derived.
+   * CommitLog position. Returns undefined if they are correct, may still change, or cannot be derived.
    */
   async #wrongEnd(base: number): Promise<{ position: number; bytes: Buffer } | undefined> {
     const { disk, dir, facts, reads } = this.#deps;
@@ -125,7 +135,9 @@ export class LogScrub {
     const [first] = sparse.within(base, base + segmentBytes);
     const range = rangeAt(facts, footerPosition(base, segmentBytes));
     if (first === undefined || range === undefined || range.first.position < base) return undefined;
-    const last = (await reads.verify(range)).at(-1);
+    if (!this.#isFinal(range)) return undefined;
+    // If the entries have become unreadable since they were checked, the next pass repairs them.
+    const last = (await reads.verify(range).catch(() => [])).at(-1);
     if (last?.index !== range.last) return undefined;
     const end = last.offset + last.bytes;
     const { index: lastIndex, term: lastTerm } = last;
