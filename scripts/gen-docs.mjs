@@ -133,6 +133,7 @@ const limitNotes = {
   messagesPerRequest: 'maximum number of messages per send request or produce frame',
   requestBytes: 'maximum total size of the messages in one request (bytes)',
   receiveBatch: 'maximum number of messages per receive; larger requests are capped',
+  ackEntries: 'maximum number of entries per AckMessage request',
   invisibleMinMs: 'minimum invisible time of a receive (ms)',
   invisibleMaxMs: 'maximum invisible time (ms)',
   clientAliveMs:

@@ -1,4 +1,5 @@
 import test from 'ava';
+import { limits } from '../../src/gateway/validate/limits.ts';
 import type { AckMessageRequest } from '../../src/proto/gen/apache/rocketmq/v2/AckMessageRequest.ts';
 import type { ChangeInvisibleDurationRequest } from '../../src/proto/gen/apache/rocketmq/v2/ChangeInvisibleDurationRequest.ts';
 import type { Code__Output } from '../../src/proto/gen/apache/rocketmq/v2/Code.ts';
@@ -202,4 +203,14 @@ test('ForwardMessageToDeadLetterQueue: every parameter matches the RocketMQ prox
     t.is(status?.code, code, what);
     if (code === dead) t.regex(status?.message ?? '', /^INVALID_RECEIPT_HANDLE: /);
   }
+});
+
+test('AckMessage refuses a request with too many entries', async (t) => {
+  await using gateway = await startWithTopics();
+  const acknowledge = (length: number) =>
+    call(gateway, 'AckMessage', { group, topic, entries: Array.from({ length }, () => ({})) });
+  t.is((await acknowledge(limits.ackEntries)).entries.length, limits.ackEntries);
+  const { status, entries } = await acknowledge(limits.ackEntries + 1);
+  t.is(status?.code, 'PAYLOAD_TOO_LARGE');
+  t.is(entries.length, 0);
 });

@@ -30,6 +30,8 @@ export const limits = {
   requestBytes: 16 * 1024 * 1024,
   /** The maximum number of messages per receive call. Larger values are silently capped. */
   receiveBatch: 32,
+  /** The maximum number of entries per AckMessage request. */
+  ackEntries: 65_535,
   /** The shortest and longest lease (invisible time) that a consumer may request. */
   invisibleMinMs: 10_000,
   invisibleMaxMs: leaseLimits.invisibleMaxMs,

@@ -94,6 +94,12 @@ export interface ConsumeRequest {
   readonly stop?: boolean;
 }
 
+/**
+ * The maximum number of settlements that the server decodes from one request. It is well above the number of messages that a
+ * request may settle, so that a client that exceeds that number gets a refusal for the excess and keeps its stream.
+ */
+export const settlementsMax = 262_144;
+
 const requestTag = {
   open: 0x0a,
   creditMessages: 0x10,
@@ -189,6 +195,8 @@ export function decodeConsumeRequest(frame: Buffer): ConsumeRequest {
     else if (tag === requestTag.check) settlements.push(readSettlement(reader.sub(reader.varint()), 'check'));
     else if (tag === requestTag.stop) stop = reader.varint() !== 0;
     else skipField(reader, tag);
+    if (settlements.length > settlementsMax)
+      throw new DecodeError(`more than ${settlementsMax} settlements in one request; split it`);
   }
   return { open, credit, settlements, stop };
 }

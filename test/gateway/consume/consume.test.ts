@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import test from 'ava';
 import { refused } from '../../../src/errors/outcome.ts';
-import type { ConsumeRequest } from '../../../src/proto/consume/requests.ts';
+import { settlementsMax, type ConsumeRequest } from '../../../src/proto/consume/requests.ts';
 import { FakeBackend } from '../../support/fake-backend.ts';
 import { message, idOf } from '../../support/messages.ts';
 import { call, headers, startGateway, type TestGateway } from '../harness.ts';
@@ -301,4 +301,19 @@ test('invalid settlements are refused individually', async (t) => {
   t.like(await stream.settle('acknowledge', { ...run, handle: '' }), refusal);
   t.like(await stream.settle('extend', run, { durationMs: 13 * 3_600_000 }), refusal);
   t.like(await stream.settle('acknowledge', run, { count: 3 }), { kind: 'done', value: { lost: [1, 2] } });
+});
+
+test('the invalid settlements of a request are refused in one response, up to a limit that ends the stream', async (t) => {
+  await using gateway = await startGateway();
+  gateway.backend.addTopic('orders');
+  using stream = TestStream.open(gateway.client);
+  const empty = { action: 'acknowledge', handle: '', first: 0, count: 0, durationMs: 0 } as const;
+  const send = (length: number): void =>
+    stream.send({ settlements: Array.from({ length }, (_, sequence) => ({ ...empty, sequence })) });
+  send(1000);
+  await eventually(() => stream.settled.length === 1000);
+  t.is(stream.responseCount, 1);
+  send(settlementsMax + 1);
+  t.is(await stream.ended(), 'INVALID_ARGUMENT');
+  t.is(stream.settled.length, 1000);
 });

@@ -29,17 +29,18 @@ export class Settler {
     const results: Promise<readonly Settled[]>[] = [];
     const acks: Settlement[] = [];
     const checks: Settlement[] = [];
+    const invalid: Settled[] = [];
     let messages = 0;
     for (const settlement of settlements) {
       messages += settlement.count;
       const fault = messages > packLimits.messages ? tooMany : faultOf(settlement);
       const { sequence } = settlement;
-      if (fault !== undefined)
-        results.push(Promise.resolve([{ sequence, outcome: refused('INVALID_ARGUMENT', fault) }]));
+      if (fault !== undefined) invalid.push({ sequence, outcome: refused('INVALID_ARGUMENT', fault) });
       else if (settlement.action === 'acknowledge') acks.push(settlement);
       else if (settlement.action === 'check') checks.push(settlement);
       else results.push(this.#change(settlement, callLimits).then((outcome) => [{ sequence, outcome }]));
     }
+    if (invalid.length > 0) results.push(Promise.resolve(invalid));
     if (acks.length > 0) results.push(this.#settleBatch('ack', acks, callLimits));
     if (checks.length > 0) results.push(this.#settleBatch('checkLeases', checks, callLimits));
     return results;

@@ -7,6 +7,7 @@ import { ackFailures, failureStatus, throwIfRefused, unwrap } from '../outcomes.
 import type { AckResponse } from './ack-response.ts';
 import type { AckRequest, Names } from './requests.ts';
 import { named, okStatus, statusCode, commonStatus, thrownStatus, type BodyStatus } from '../status.ts';
+import { limits } from '../../../gateway/validate/limits.ts';
 import { Rejected } from '../../../gateway/validate/rejected.ts';
 import { durationMs } from '../time.ts';
 import type { ClientCall } from '../client-call.ts';
@@ -27,8 +28,13 @@ export function handleFailure(outcome: Exclude<Outcome<never>, { kind: 'done' }>
   return outcome instanceof Rejected ? status : named(status);
 }
 
-/** Serves AckMessage. The response has one entry for each entry of the request, in order, even if the whole request is refused. */
+/**
+ * Serves AckMessage. The response has one entry for each entry of the request, in order, even if the whole request is refused.
+ * @throws Rejected if the request has too many entries
+ */
 export async function ackMessage(request: AckRequest, call: ClientCall): Promise<AckResponse> {
+  if (request.entries.length > limits.ackEntries)
+    throw new Rejected('requestTooLarge', `more than ${limits.ackEntries} entries in one request; split it`);
   let statuses: readonly BodyStatus[];
   try {
     statuses = await ackEntries(request, call);

@@ -1,3 +1,4 @@
+import { limits } from '../../../gateway/validate/limits.ts';
 import type { ResourceName } from '../../../gateway/validate/names.ts';
 import { WireReader } from '../../../gateway/validate/wire-reader.ts';
 import type { FilterExpression } from '../../../model/filter/message-filter.ts';
@@ -60,13 +61,17 @@ export function decodeReceiveRequest(bytes: Buffer): ReceiveRequest {
   return request;
 }
 
-/** Decodes an AckMessageRequest. @throws Rejected if the request is malformed */
+/**
+ * Decodes an AckMessageRequest. Decoding stops at the first entry above `limits.ackEntries`, and the caller must refuse such a
+ * request.
+ * @throws Rejected if the request is malformed
+ */
 export function decodeAckRequest(bytes: Buffer): AckRequest {
   const [reader, end] = [readerOf(bytes), bytes.length];
   let group: ResourceName | null = null;
   let topic: ResourceName | null = null;
   const entries: AckEntry[] = [];
-  while (reader.at < end) {
+  while (reader.at < end && entries.length <= limits.ackEntries) {
     const tag = reader.tag(end);
     if (tag === 0x1a) entries.push(readAckEntry(reader, end));
     else if (tag === 0x0a) group = readResource(reader, end, group);
