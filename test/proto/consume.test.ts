@@ -87,6 +87,8 @@ test('a response shares a large pack, unless that would retain much more memory'
   const memory = Buffer.alloc(400_000, 9);
   t.deepEqual(encode(memory.subarray(7, 100_007)), { isShared: true, extraBytes: 300_000 });
   t.deepEqual(encode(memory.subarray(7, 20_007)), { isShared: false, extraBytes: 0 });
+  const large = Buffer.alloc(9 << 20, 9).subarray(0, 2 << 20);
+  t.deepEqual(encode(large), { isShared: false, extraBytes: 0 });
   t.deepEqual(encode(Buffer.alloc(100, 9)), { isShared: false, extraBytes: 0 });
 });
 

@@ -105,6 +105,8 @@ const md5Bytes = 16;
 const sharedPackBytesMin = 16 * 1024;
 /** A pack is a view of a larger buffer. A response may retain at most this many times the size of the packs that it shares. */
 const retainedRatioMax = 8;
+/** Retained memory counts as unread, so without this limit, a few large responses would exhaust the limits on unread bytes. */
+const retainedBytesMax = 8 * 1024 * 1024;
 
 export function encodeConsumeResponse(response: ConsumeResponse): MessageParts {
   const { deliveries, settled, stopped = false, batch = 0, leader = '' } = response;
@@ -161,7 +163,8 @@ function sharedPacks(runs: readonly DeliveredRun[]): {
     if (!memory.has(pack.buffer)) retainedBytes += pack.buffer.byteLength;
     memory.add(pack.buffer);
   }
-  return retainedBytes > bytes * retainedRatioMax ? { bytes: 0, retainedBytes: 0 } : { bytes, retainedBytes };
+  const limit = Math.min(bytes * retainedRatioMax, retainedBytesMax);
+  return retainedBytes > limit ? { bytes: 0, retainedBytes: 0 } : { bytes, retainedBytes };
 }
 
 /** Returns the number of bytes that a delivery deducts from the client's flow control credit. Metadata does not count. */
