@@ -58,6 +58,11 @@ export class Platter {
     return pages * pageBytes;
   }
 
+  get freePages(): number {
+    if (this.quotaBytes === Infinity) return Infinity;
+    return Math.floor((this.quotaBytes - this.usedBytes) / pageBytes);
+  }
+
   losePower(): void {
     const files = new Set([...this.names.files().values(), ...this.names.durableFiles().values()]);
     const dirty = [...files].filter((file) => file.dirty).length;

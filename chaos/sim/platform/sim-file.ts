@@ -17,6 +17,8 @@ interface Page {
 export class SimFile {
   #pages: (Page | undefined)[] = [];
   readonly #dirty = new Set<number>();
+  /** The pages that use disk space. Extending a file with `truncate` creates a hole, which uses none. */
+  #allocated = new Set<number>();
   #size = 0;
   #durableSize = 0;
 
@@ -30,7 +32,15 @@ export class SimFile {
     return this.#dirty.size > 0 || this.#size !== this.#durableSize;
   }
   get allocatedPages(): number {
-    return Math.ceil(this.#size / pageBytes);
+    return this.#allocated.size;
+  }
+
+  /** Returns how many bytes of a write fit on a disk that has `freePages` left. */
+  fit(position: number, length: number, freePages: number): number {
+    let left = freePages;
+    for (let number = Math.floor(position / pageBytes); number * pageBytes < position + length; number++)
+      if (!this.#allocated.has(number) && --left < 0) return Math.max(0, number * pageBytes - position);
+    return length;
   }
 
   read(position: number, length: number, durable = false): Buffer {
@@ -60,6 +70,7 @@ export class SimFile {
       const next = Buffer.from(page.cached);
       next.set(bytes.subarray(done, done + count), inPage);
       this.#replace(number, page, next);
+      this.#allocated.add(number);
       done += count;
     }
     this.#size = Math.max(this.#size, position + bytes.length);
@@ -120,6 +131,7 @@ export class SimFile {
     file.#pages = this.#pages.map((page) =>
       page === undefined ? undefined : { cached: page.cached, durable: page.cached, between: [] },
     );
+    file.#allocated = new Set(this.#allocated);
     file.#size = this.#size;
     file.#durableSize = this.#size;
     return file;
@@ -151,10 +163,12 @@ export class SimFile {
     this.#durableSize = this.#size;
     for (const page of this.#pages) if (page !== undefined) page.cached = page.durable;
     this.#zero(this.#size, this.#pages.length * pageBytes);
-    for (const page of this.#pages) {
+    for (const [number, page] of this.#pages.entries()) {
       if (page === undefined) continue;
       page.durable = page.cached;
       page.between = [];
+      if (page.durable === zeroPage) this.#allocated.delete(number);
+      else this.#allocated.add(number);
     }
     this.#dirty.clear();
   }
@@ -165,6 +179,7 @@ export class SimFile {
       if (page === undefined) continue;
       const inPage = Math.max(0, from - number * pageBytes);
       if (inPage === 0) {
+        this.#allocated.delete(number);
         this.#replace(number, page, zeroPage);
         continue;
       }

@@ -4,6 +4,8 @@ import type { Incarnation } from '../event-loop.ts';
 import { CrashedError, DiskError, type Platter } from './platter.ts';
 import { pageBytes, type SimFile } from './sim-file.ts';
 
+const segmentPattern = /\/commitlog\/\d+$/;
+
 interface HandleOptions {
   readonly path: string;
   readonly platter: Platter;
@@ -76,12 +78,11 @@ export class SimHandle implements DiskFile {
   #write(bytes: Uint8Array, position: number): void {
     const { platter, path } = this.#options;
     if (platter.takeFault('writeError')) throw new DiskError('EIO', `write ${path}`);
-    const grows = position + bytes.length > this.#file.size;
-    if (grows && platter.usedBytes + bytes.length > platter.quotaBytes) {
-      platter.onEffect('disk full');
-      throw new DiskError('ENOSPC', `write ${path}`);
-    }
-    this.#file.write(bytes, position);
+    const fitting = this.#file.fit(position, bytes.length, platter.freePages);
+    this.#file.write(bytes.subarray(0, fitting), position);
+    if (fitting === bytes.length) return;
+    platter.onEffect(segmentPattern.test(path) ? 'disk full in a segment' : 'disk full');
+    throw new DiskError('ENOSPC', `write ${path}`);
   }
 
   #usable(): void {

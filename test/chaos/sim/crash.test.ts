@@ -130,7 +130,7 @@ test('disk faults happen as often as they were armed', (t) => {
   disk.syncDirectory('/d');
 });
 
-test('a full disk refuses only writes that extend a file', (t) => {
+test('a full disk refuses only writes that need new pages', (t) => {
   const machine = new Machine(1);
   const { disk, platter } = machine;
   const file = disk.open('/d/file', 'createNew');
@@ -142,6 +142,18 @@ test('a full disk refuses only writes that extend a file', (t) => {
   platter.heal();
   file.write(text('x'), pageBytes);
   t.is(file.size, pageBytes + 1);
+});
+
+test('a hole in a file uses no space, and a write into it stores only the pages that fit', (t) => {
+  const { disk, platter } = new Machine(1);
+  const file = disk.open('/d/file', 'createNew');
+  platter.quotaBytes = platter.usedBytes + pageBytes;
+  file.truncate(4 * pageBytes);
+  t.is(disk.space('/d').freeBytes, pageBytes);
+  t.throws(() => file.write(text('ab'), pageBytes - 1), { code: 'ENOSPC' });
+  t.deepEqual(file.read(pageBytes - 1, 2), text('a\0'));
+  file.truncate(0);
+  t.is(disk.space('/d').freeBytes, pageBytes);
 });
 
 test('a closed file refuses every operation', (t) => {
