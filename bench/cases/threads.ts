@@ -4,13 +4,14 @@ import { connect } from '../../src/client/index.ts';
 import type { BenchCase } from '../support/case.ts';
 import { Http2Sender } from '../support/http2-unary.ts';
 import { closedLoad, during } from '../support/load.ts';
-import { readMetric } from '../support/metrics.ts';
 import { threadUse } from '../support/proc.ts';
 import type { CaseResult, Numbers } from '../support/result.ts';
 import type { Rig } from '../support/rig.ts';
 import { threadCosts, usedBetween } from '../support/threads.ts';
 
 const singlesInFlight = 128;
+/** The common warm-up sends no packs, so it does not cover the path of `sendAll`. */
+const packsWarmUpMs = 8000;
 
 /** Sends messages for `ms`, and returns how many were stored. */
 type Load = (ms: number) => Promise<number>;
@@ -37,7 +38,9 @@ async function measureSendAll(rig: Rig, addresses: string[], bodyBytes: number):
   const topic = await rig.topic('threads');
   const body = randomBytes(bodyBytes);
   const names = { name: `all-${bodyBytes}`, title: `sendAll, ${bodyBytes} B` };
-  return await measure(rig, names, (ms) => flotilla.sendAll(topic, during(ms, body)));
+  const load: Load = (ms) => flotilla.sendAll(topic, during(ms, body));
+  await load(packsWarmUpMs);
+  return await measure(rig, names, load);
 }
 
 async function measureSingles(rig: Rig, name: string, addresses: string[]): Promise<CaseResult[]> {
@@ -69,28 +72,20 @@ async function measure(
   const startedAt = performance.now();
   const messages = await load(rig.measureMs);
   const rate = messages / ((performance.now() - startedAt) / 1000);
-  return Promise.all(
-    Object.entries({ leader, follower }).map(async ([role, costs]) => ({
-      name: `${name}-${role}`,
-      title: `${title}: ${role}`,
-      numbers: { 'msg/s': rate, ...(await costs(messages)) },
-      targets: [],
-    })),
-  );
+  return Object.entries({ leader, follower }).map(([role, costs]) => ({
+    name: `${name}-${role}`,
+    title: `${title}: ${role}`,
+    numbers: { 'msg/s': rate, ...costs(messages) },
+    targets: [],
+  }));
 }
 
 /** Samples the threads of a broker with the given role. The returned function reports their costs since the sample. */
-async function watch(rig: Rig, role: 'leader' | 'follower'): Promise<(messages: number) => Promise<Numbers>> {
+async function watch(rig: Rig, role: 'leader' | 'follower'): Promise<(messages: number) => Numbers> {
   const leader = await rig.leaderName();
   const broker = rig.cluster.brokers.find(({ name }) => (name === leader) === (role === 'leader'));
   if (broker?.pid === undefined) throw new Error(`the cluster has no ${role}`);
-  const { pid, adminAddress } = broker;
-  const written = async (): Promise<number> =>
-    (await readMetric(adminAddress, /^flotilla_log_written_bytes_total$/u)) ?? Number.NaN;
-  const writtenBefore = await written();
+  const { pid } = broker;
   const before = threadUse(pid);
-  return async (messages) => {
-    const used = usedBetween(before, threadUse(pid));
-    return threadCosts(used, { pid, messages, logBytes: (await written()) - writtenBefore });
-  };
+  return (messages) => threadCosts(usedBetween(before, threadUse(pid)), { pid, messages });
 }

@@ -25,22 +25,19 @@ export function usedBetween(before: Threads, after: Threads): Threads {
 interface Interval {
   readonly pid: number;
   readonly messages: number;
-  /** The number of bytes that the broker wrote to its CommitLog. */
-  readonly logBytes: number;
 }
 
 /**
  * Returns the CPU time per message of a broker's threads, and the message rate at which the busiest thread would use a whole
- * core. Node.js 20 gives all threads the same name, so the log writer is identified as the thread whose writes are closest to
- * the growth of the log.
+ * core. Node.js 20 gives all threads the same name, so the log writer is identified as the thread that wrote the most bytes,
+ * apart from the main thread.
  */
-export function threadCosts(used: Threads, { pid, messages, logBytes }: Interval): Numbers {
-  const distance = ({ writtenBytes }: ThreadUse): number => Math.abs(writtenBytes - logBytes);
+export function threadCosts(used: Threads, { pid, messages }: Interval): Numbers {
   const cost = ({ cpuMicros }: ThreadUse): number => cpuMicros / messages;
   const main = used.get(pid);
   const [writer, ...others] = [...used.values()]
     .filter((thread) => thread !== main)
-    .sort((a, b) => distance(a) - distance(b));
+    .sort((a, b) => b.writtenBytes - a.writtenBytes);
   if (main === undefined || writer === undefined)
     throw new Error(`process ${pid} has no main thread or no log writer thread`);
   return {

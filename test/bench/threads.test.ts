@@ -5,15 +5,15 @@ function threadsOf(...rows: (readonly [id: number, cpuMicros: number, writtenByt
   return new Map(rows.map(([id, cpuMicros, writtenBytes]) => [id, { cpuMicros, writtenBytes }]));
 }
 
-const interval = { pid: 7, messages: 100, logBytes: 1000 };
+const interval = { pid: 7, messages: 100 };
 
 test('an interval counts a new thread from zero and omits a thread that exited', (t) => {
   const used = usedBetween(threadsOf([7, 10, 1], [8, 5, 5]), threadsOf([7, 30, 4], [9, 2, 6]));
   t.deepEqual(used, threadsOf([7, 20, 3], [9, 2, 6]));
 });
 
-test('the log writer is the thread other than the main thread whose writes match the log', (t) => {
-  const used = threadsOf([7, 500, 1000], [8, 100, 9000], [9, 200, 1040], [10, 300, 0]);
+test('the log writer is the thread other than the main thread that wrote the most', (t) => {
+  const used = threadsOf([7, 500, 9000], [8, 100, 50], [9, 200, 2040], [10, 300, 0]);
   t.deepEqual(threadCosts(used, interval), {
     'main us/msg': 5,
     'writer us/msg': 2,
