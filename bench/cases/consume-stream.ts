@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { waitFor } from '../../chaos/host/wait.ts';
+import { toError } from '../../src/errors/flotilla-error.ts';
 import type { BenchCase } from '../support/case.ts';
 import { StreamConsumer } from '../support/consume-stream.ts';
 import { SdkConsumer } from '../support/sdk-consumer.ts';
@@ -21,6 +22,8 @@ const sizes = [
 interface MeasuredConsumer extends Disposable {
   /** The number of messages acknowledged so far. A reader counts the messages that it has read. */
   readonly acknowledged: number;
+  /** Set if the consumer has failed. */
+  readonly error: unknown;
 }
 
 interface Kind {
@@ -52,6 +55,12 @@ export const sdkRead: BenchCase = {
   run: (rig) =>
     measure(rig, { name: 'reader', start: (address, { topic }) => new SdkReader(address, topic) }),
 };
+
+/** Returns the number of messages acknowledged so far. Throws if the consumer has failed, so that no caller waits for it. */
+function progressOf({ acknowledged, error }: MeasuredConsumer): number {
+  if (error !== undefined) throw toError(error);
+  return acknowledged;
+}
 
 async function measure(rig: Rig, kind: Kind): Promise<readonly CaseResult[]> {
   const results: CaseResult[] = [];
@@ -85,7 +94,7 @@ async function backlog(
   const costs = await rig.costs(async () => {
     const startedAt = performance.now();
     using consumer = start(address, { group: `bench-${name}-backlog`, topic });
-    await waitFor('the backlog is consumed', async () => consumer.acknowledged >= stored, {
+    await waitFor('the backlog is consumed', async () => progressOf(consumer) >= stored, {
       timeoutMs: drainMs,
     });
     perSecond = (stored * 1000) / (performance.now() - startedAt);
@@ -102,18 +111,18 @@ async function tail(rig: Rig, { name, start }: Kind, bodyBytes: number): Promise
   let sent = 0;
   const load = async (ms: number): Promise<unknown> =>
     closedLoad(packsInFlight, ms, async () => {
-      while (sent - consumer.acknowledged > aheadMax * 2048) await sleep(1);
+      while (sent - progressOf(consumer) > aheadMax * 2048) await sleep(1);
       const messages = await sender.sendPack();
       sent += messages;
       return messages;
     });
   await load(rig.measureMs / 4);
-  const before = consumer.acknowledged;
+  const before = progressOf(consumer);
   const startedAt = performance.now();
   let perSecond = 0;
   const costs = await rig.costs(async () => {
     await load(rig.measureMs);
-    const received = consumer.acknowledged - before;
+    const received = progressOf(consumer) - before;
     perSecond = (received * 1000) / (performance.now() - startedAt);
     return Math.max(1, received);
   });
