@@ -8,6 +8,7 @@ import { LocalCluster } from '../src/local-cluster/local-cluster.ts';
 import { FlotillaError } from '../src/errors/flotilla-error.ts';
 import { cases } from './cases/all.ts';
 import type { BenchCase, CaseContext } from './support/case.ts';
+import { killStarted } from './support/child.ts';
 import { formatNumbers, type CaseResult } from './support/result.ts';
 import { Rig } from './support/rig.ts';
 import { warmUp } from './support/warm-up.ts';
@@ -75,6 +76,8 @@ async function main(flags: Flags): Promise<void> {
     if (flags.json !== undefined)
       await writeFile(flags.json, JSON.stringify(report(flags, results), null, 2) + '\n');
   } finally {
+    // The servers of an interrupted case would otherwise write to the folder while it is deleted.
+    await killStarted();
     await rm(folder, { recursive: true, force: true });
   }
   // An interrupted case may still hold timers.

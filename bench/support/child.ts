@@ -16,11 +16,20 @@ export async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
+const children = new Set<ChildProcess>();
+process.once('exit', () => {
+  for (const child of children) child.kill('SIGKILL');
+});
+
 /** Waits until a child process has started, and rejects if it cannot start. The child is killed when this process exits. */
 export async function started<Child extends ChildProcess>(child: Child): Promise<Child> {
   await once(child, 'spawn');
-  const stop = (): void => void child.kill('SIGKILL');
-  process.once('exit', stop);
-  child.once('exit', () => process.off('exit', stop));
+  children.add(child);
+  child.once('exit', () => children.delete(child));
   return child;
+}
+
+/** Kills every running child that was passed to `started`, and waits until all have exited. */
+export async function killStarted(): Promise<void> {
+  await Promise.all([...children].map(kill));
 }
