@@ -163,6 +163,7 @@ export class ClusterConnection implements Disposable {
       metadata,
     );
     stream.once('metadata', (headers) => this.#spare.learn(brokersInHeaders(headers)));
+    stream.once('status', this.#hold(connection));
     return done({ connection, stream });
   }
 
@@ -199,8 +200,8 @@ export class ClusterConnection implements Disposable {
   }
 
   /**
-   * Switches to the address that a server has reported as the leader's, once a connection to that address is ready. Calls in
-   * flight on the old connection still complete.
+   * Switches to the address that a server has reported as the leader's, once a connection to that address is ready. The old
+   * connection stays open until its calls and streams have ended.
    * @returns whether the switch took place
    */
   async move(address: string): Promise<boolean> {
@@ -223,19 +224,26 @@ export class ClusterConnection implements Disposable {
     return true;
   }
 
-  /**
-   * Counts a call as in flight, so that its connection stays open even if the client switches to the leader's address. Closing
-   * the old connection would drop a waiting long poll. Returns a cleanup function, which the caller must run when the call has
-   * ended.
-   */
+  /** Enforces a call's limits and holds its connection. Returns a cleanup function, which the caller must run when the call has ended. */
   #track(call: { cancel(): void }, connection: Connection, limits: AttemptLimits): () => void {
     const unwatch = cancelAtLimits(call, connection, limits);
+    const release = this.#hold(connection);
+    return () => {
+      unwatch();
+      release();
+    };
+  }
+
+  /**
+   * Counts a call or stream as in flight, so that its connection stays open even if the client switches to the leader's address.
+   * Closing the old connection would break long polls and streams. Returns the function that releases the connection.
+   */
+  #hold(connection: Connection): () => void {
     this.#inFlight.set(connection, (this.#inFlight.get(connection) ?? 0) + 1);
     let hasEnded = false;
     return () => {
       if (hasEnded) return;
       hasEnded = true;
-      unwatch();
       const calls = (this.#inFlight.get(connection) ?? 1) - 1;
       if (calls > 0) this.#inFlight.set(connection, calls);
       else this.#inFlight.delete(connection);

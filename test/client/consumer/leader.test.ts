@@ -1,5 +1,5 @@
 import test from 'ava';
-import { connect } from '../../../src/client/index.ts';
+import { connect, json, topic } from '../../../src/client/index.ts';
 import type { Outcome } from '../../../src/errors/outcome.ts';
 import type { CallLimits } from '../../../src/gateway/call-limits.ts';
 import type { Delivery, ReceiveRequest } from '../../../src/store/api.ts';
@@ -108,4 +108,57 @@ test('a reader with a backlog moves to the leader', async (t) => {
   t.is((await reader.pull({ queueId: 0, offset: 0 })).length, 1);
   await eventually(() => connected.includes(leader.address));
   t.is((await reader.pull({ queueId: 0, offset: 0 })).length, 1);
+});
+
+/** Connects to a server that is not the leader. The topic `orders` has a backlog that makes a reader move to the leader. */
+async function clientWithBacklog() {
+  const backend = new FakeBackend([]);
+  backend.addTopic('orders', { queues: 1 });
+  backend.addTopic('payments', { queues: 1, type: 'TRANSACTION' });
+  const other = await startGateway({}, undefined, { backend, selfName: 'broker-1' });
+  const leader = await startGateway({}, undefined, { backend });
+  await call(other, 'SendMessage', { messages: [message('orders', { body: Buffer.alloc(600_000) })] });
+  const [connected, retried]: [string[], string[]] = [[], []];
+  const flotilla = await connect({
+    addresses: other.address,
+    hooks: {
+      connected: ({ address }) => connected.push(address),
+      repeated: ({ reason }) => retried.push(reason),
+    },
+  });
+  return {
+    flotilla,
+    other,
+    leader,
+    retried,
+    async moveToLeader(): Promise<void> {
+      await flotilla.reader('orders').pull({ queueId: 0, offset: 0 });
+      await eventually(() => connected.includes(leader.address));
+    },
+    async [Symbol.asyncDispose]() {
+      await flotilla.close();
+      await Promise.all([other[Symbol.asyncDispose](), leader[Symbol.asyncDispose]()]);
+    },
+  };
+}
+
+test('a long poll is not interrupted when a reader moves the client to the leader', async (t) => {
+  await using client = await clientWithBacklog();
+  const poll = client.flotilla.reader('orders').pull({ queueId: 0, offset: 1 }, { waitMs: 3000 });
+  await client.moveToLeader();
+  t.deepEqual(await poll, []);
+  t.deepEqual(client.retried, []);
+});
+
+test('the stream for transaction checks stays open when a reader moves the client to the leader', async (t) => {
+  await using client = await clientWithBacklog();
+  await using _transactions = client.flotilla.transactions(topic('payments', json()), () => 'commit');
+  await eventually(() => client.other.stats().telemetryStreams === 1);
+  await client.moveToLeader();
+  // Wait past the next keepalive ping, which fails the streams of a closed connection.
+  await client.flotilla.reader('orders').pull({ queueId: 0, offset: 1 }, { waitMs: 3000 });
+  t.deepEqual(
+    [client.other, client.leader].map((server) => server.stats().telemetryStreams),
+    [1, 0],
+  );
 });
