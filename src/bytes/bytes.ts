@@ -115,6 +115,28 @@ export class Writer {
     return this;
   }
 
+  /**
+   * Starts a value with a varint length prefix, for content that is usually shorter than 128 bytes. Unlike `lengthRoom`, it yields
+   * the same bytes as `bytes`. Returns the payload position to pass to `endPrefixed`.
+   */
+  startPrefixed(): number {
+    return this.u8(0).length;
+  }
+
+  /** Writes the length of the value that `startPrefixed` began. Moves the content if the length needs more than one byte. */
+  endPrefixed(start: number): this {
+    const at = this.headroom + start;
+    const bytes = this.#length - at;
+    const extraBytes = varintBytes(bytes) - 1;
+    if (extraBytes > 0) {
+      this.#reserve(extraBytes);
+      this.#buffer.copyWithin(at + extraBytes, at, this.#length);
+      this.#length += extraBytes;
+    }
+    writeVarint(this.#buffer, at - 1, bytes);
+    return this;
+  }
+
   /** Discards everything from payload position `at` onward. */
   truncate(at: number): this {
     this.#length = this.headroom + at;

@@ -17,3 +17,14 @@ test('short, long and non-ASCII strings are written as length-prefixed UTF-8', (
     { numRuns: 1000 },
   );
 });
+
+test('a value written in place has the same length prefix as a copied one', (t) => {
+  for (const headroom of [0, 5])
+    for (const length of [0, 1, 127, 128, 16_383, 16_384]) {
+      const value = Uint8Array.from({ length }, (_, index) => index);
+      const writer = new Writer({ headroom, capacity: length + 2 }).u8(7);
+      const start = writer.startPrefixed();
+      const bytes = writer.raw(value).endPrefixed(start).u8(9).finish();
+      t.deepEqual(bytes.subarray(headroom), new Writer().u8(7).bytes(value).u8(9).finish());
+    }
+});

@@ -42,8 +42,8 @@ export class PackWriter {
   readonly #ends: number[] = [];
   readonly #tagHashes: Buffer[] = [];
   #tagged = false;
-  #lastTag = '';
-  #lastTagHash = noTag;
+  /** The hash of each distinct tag in the pack. Hashing a tag costs more than encoding a whole message. */
+  readonly #hashesByTag = new Map<string, Buffer>();
 
   /** @param bytes the expected total size of the messages, which sets the initial buffer capacity */
   constructor(head: PackHead, bytes = 4096) {
@@ -92,8 +92,7 @@ export class PackWriter {
     const writer = this.#writer;
     if (properties !== undefined)
       for (const [name, value] of Object.entries(properties)) writeProperty(writer, name, value);
-    const system = systemProperties(message);
-    if (system !== undefined) writer.u8(messageTag.systemProperties).bytes(system);
+    writeSystemProperties(writer, message);
     writer.u8(messageTag.body);
     if (typeof body === 'string') writer.string(body);
     else writer.bytes(body);
@@ -118,23 +117,26 @@ export class PackWriter {
     return record;
   }
 
-  /** Returns a tag's hash. The last hash is cached, because consecutive messages often have the same tag. */
   #hashOf(tag: string): Buffer {
     this.#tagged = true;
-    if (tag !== this.#lastTag) {
-      this.#lastTag = tag;
-      this.#lastTagHash = hash('md5', tag, 'buffer').subarray(0, packColumn.tagHash);
+    let tagHash = this.#hashesByTag.get(tag);
+    if (tagHash === undefined) {
+      tagHash = hash('md5', tag, 'buffer').subarray(0, packColumn.tagHash);
+      this.#hashesByTag.set(tag, tagHash);
     }
-    return this.#lastTagHash;
+    return tagHash;
   }
 }
 
-/** Encodes the message's system properties. Returns undefined if there are none. */
-function systemProperties({ tag = '', keys = [], traceContext = '' }: PackedMessage): Buffer | undefined {
-  if (tag === '' && keys.length === 0 && traceContext === '') return undefined;
-  const system = new Writer({ capacity: 64 });
-  if (tag !== '') system.u8(systemTag.tag).string(tag);
-  for (const key of keys) system.u8(systemTag.keys).string(key);
-  if (traceContext !== '') system.varint(systemTag.traceContext).string(traceContext);
-  return system.finish();
+/** Appends the message's system properties, if it has any. */
+function writeSystemProperties(
+  writer: Writer,
+  { tag = '', keys = [], traceContext = '' }: PackedMessage,
+): void {
+  if (tag === '' && keys.length === 0 && traceContext === '') return;
+  const start = writer.u8(messageTag.systemProperties).startPrefixed();
+  if (tag !== '') writer.u8(systemTag.tag).string(tag);
+  for (const key of keys) writer.u8(systemTag.keys).string(key);
+  if (traceContext !== '') writer.varint(systemTag.traceContext).string(traceContext);
+  writer.endPrefixed(start);
 }
