@@ -38,7 +38,7 @@ export class PlainMessage<out Out> implements Message<Out> {
     this.messageGroup = fields.messageGroup;
     this.priority = fields.priority;
     this.traceContext = fields.traceContext;
-    this.bornAt = new Date(deliveryBatch.packBornMs ?? fields.bornMs);
+    this.bornAt = deliveryBatch.bornAtOf(fields);
     this.queueId = deliveryBatch.run.queueId;
     this.offset = deliveryBatch.run.queueOffset + index;
     this.body = body;

@@ -11,12 +11,15 @@ export class MessageRun {
   readonly count: number;
   readonly #pack: PackReader | undefined;
   readonly #views: Views | undefined;
+  /** The creation time that all messages of a pack share. Copying a `Date` costs half as much as creating one from a number. */
+  readonly #packBornAt: Date | undefined;
 
   /** @throws DecodeError if the messages are in a malformed pack */
   constructor(run: DeliveredRun) {
     this.run = run;
     this.#pack = run.pack === undefined ? undefined : new PackReader(run.pack);
     this.#views = run.pack === undefined ? undefined : new Views(run.pack);
+    this.#packBornAt = this.#pack && new Date(this.#pack.bornMs);
     this.count = this.#pack?.count ?? run.singles.length;
   }
 
@@ -34,9 +37,9 @@ export class MessageRun {
     return this.#pack?.messageId(index) ?? fields.id;
   }
 
-  /** If the messages arrived as a pack, the creation time that they all share, in ms since 1970. Otherwise undefined. */
-  get packBornMs(): number | undefined {
-    return this.#pack?.bornMs;
+  /** Returns a message's creation time as a new `Date`, which the application may modify. */
+  bornAtOf(fields: MessageFields): Date {
+    return new Date(this.#packBornAt ?? fields.bornMs);
   }
 
   /** Returns when the broker stored the message at `index`, in ms since 1970. */

@@ -16,7 +16,7 @@ const nothing: Buffer = Buffer.alloc(0);
  */
 export class MessageFields {
   /** The body as stored, which may be compressed. */
-  readonly rawBody = nothing;
+  rawBody = nothing;
   readonly keys: string[] = [];
   readonly properties: Record<string, string> = {};
   id = '';
@@ -26,7 +26,7 @@ export class MessageFields {
   priority: number | undefined;
   traceContext: string | undefined;
   /** The encoded `classic` field, which only requests and some messages of classic producers have. */
-  declare readonly classic?: Buffer;
+  declare classic?: Buffer;
   #isCompressed = false;
 
   /**
@@ -36,7 +36,13 @@ export class MessageFields {
    * @throws DecodeError
    */
   constructor(bytes: Buffer, start = 0, end = bytes.length, views?: Views) {
-    const reader = new Reader(bytes, start, Math.min(end, bytes.length));
+    const limit = Math.min(end, bytes.length);
+    const bodyStart = startOfLoneBody(bytes, start, limit);
+    if (views !== undefined && bodyStart >= 0) this.rawBody = views.of(bodyStart, limit - bodyStart);
+    else this.#read(new Reader(bytes, start, limit), views);
+  }
+
+  #read(reader: Reader, views: Views | undefined): void {
     while (reader.remaining > 0) {
       const tag = reader.varint();
       if (tag === messageTag.body)
@@ -88,6 +94,18 @@ export class MessageFields {
       else skipField(reader, tag);
     }
   }
+}
+
+/**
+ * Returns where the body starts if the message has no other field and the body is shorter than 16 KiB, and -1 otherwise. Such
+ * messages are common in packs, and need no parser.
+ */
+function startOfLoneBody(bytes: Buffer, start: number, end: number): number {
+  if (bytes[start] !== messageTag.body) return -1;
+  const low = bytes[start + 1] ?? 0;
+  if (low < 0x80) return start + 2 + low === end ? start + 2 : -1;
+  const high = bytes[start + 2] ?? 0;
+  return high < 0x80 && start + 3 + (low & 0x7f) + (high << 7) === end ? start + 3 : -1;
 }
 
 function viewOf(reader: Reader, views: Views): Buffer {
