@@ -1,5 +1,6 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { z } from 'zod';
 import { kill } from '../support/child.ts';
@@ -25,7 +26,11 @@ export class BacklogReader implements AsyncDisposable {
     const program = fileURLToPath(new URL('reader-process.js', import.meta.url));
     this.#child = spawn('nice', ['-n', '19', process.execPath, program, address, topic], {
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+      detached: true,
     });
+    // With Linux autogroups, `nice` ranks a process only within its session, and a broker runs in a session of its own.
+    const autogroup = `/proc/${this.#child.pid}/autogroup`;
+    if (existsSync(autogroup)) writeFileSync(autogroup, '19');
     this.#child.on('error', (error) => this.#ended.abort(error)).once('exit', () => this.#ended.abort());
   }
 
