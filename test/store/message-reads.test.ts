@@ -151,3 +151,25 @@ test('a read is refused or ended with its reason', async (t) => {
   world.elect();
   t.like(ofDeposed.outcomes[0], { kind: 'refused', code: 'NOT_LEADER' });
 });
+
+test("a long scan bypasses the log's cache only while the leader is writing", async (t) => {
+  await using world = await open();
+  for (const id of ['a', 'b', 'c']) await send(world, id);
+  const { log } = world;
+  log.cold = true;
+  let loads = 0;
+  const loadRecord = log.loadRecord.bind(log);
+  log.loadRecord = (offset, bytes) => {
+    loads += 1;
+    return loadRecord(offset, bytes);
+  };
+  const loadsOf = async (maxMessages: number): Promise<number> => {
+    loads = 0;
+    t.deepEqual(await found(world, { maxMessages }), [['a', 'b', 'c'], [3]]);
+    return loads;
+  };
+  t.is(await loadsOf(10_000), 1, 'only the last entry comes from the log');
+  t.is(await loadsOf(100), 3, 'a short read');
+  world.nowMs += 1000;
+  t.is(await loadsOf(10_000), 3, 'after the last write');
+});

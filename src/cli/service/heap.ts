@@ -27,6 +27,15 @@ export function relaxHeapGrowth(): void {
 }
 
 /**
+ * Makes V8 allocate every object in the young generation. By default, V8 allocates directly in the old generation at code
+ * locations whose objects have lived long so far. A broker creates cached log entries and briefly used ones with the same code,
+ * so the buffers of every disk read would stay in memory until a full garbage collection.
+ */
+export function disablePretenuring(): void {
+  setFlagsFromString('--no-allocation-site-pretenuring');
+}
+
+/**
  * Collects the garbage left by startup and log recovery. An idle broker would otherwise never free that memory. Blocks for about
  * 30 ms.
  */

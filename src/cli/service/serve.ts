@@ -4,7 +4,7 @@ import type { Logger } from 'pino';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { exitCodeOf, exitCodes } from '../shared/exit-codes.ts';
 import { leaveStopsToService, stopSignals } from './early-stop.ts';
-import { collectStartGarbage, relaxHeapGrowth } from './heap.ts';
+import { collectStartGarbage, disablePretenuring, relaxHeapGrowth } from './heap.ts';
 import { leave } from './leave.ts';
 import { watchOpenFiles } from './open-files.ts';
 
@@ -91,6 +91,7 @@ function standAlone({ logger, what }: Serve): void {
 export async function serve(options: Serve): Promise<void> {
   const { logger, what } = options;
   relaxHeapGrowth();
+  disablePretenuring();
   standAlone(options);
   watchOpenFiles(logger);
   // Disable gRPC's own logging, which would print malformed headers, including any secrets in them.

@@ -75,7 +75,11 @@ export class Call {
   readonly startedMs: number;
   readonly operation: AnyOperation;
   readonly #what: CallRequest<unknown, unknown>;
-  readonly #settle: Settle<unknown>;
+  /**
+   * Cleared when the call has settled. A finished call often stays reachable until the next full garbage collection, and this
+   * callback would keep the whole response in memory with it.
+   */
+  #settle: Settle<unknown> | undefined;
   readonly #limits: CallLimits;
   readonly #host: CallHost;
   /**
@@ -228,7 +232,9 @@ export class Call {
     if (this.#onAbort !== undefined) this.#limits.signal.removeEventListener('abort', this.#onAbort);
     this.#host.onSettled(this, outcome);
     const what = this.#what;
-    this.#settle(wasMoved(outcome) && what.follow !== undefined ? what.follow(what, this.#limits) : outcome);
+    const settle = this.#settle;
+    this.#settle = undefined;
+    settle?.(wasMoved(outcome) && what.follow !== undefined ? what.follow(what, this.#limits) : outcome);
   }
 }
 

@@ -6,10 +6,14 @@ import { FilterSyntaxError } from '../../model/filter/syntax-error.ts';
 import { epochOf } from '../../raft/core/membership/recovery.ts';
 import type { ReadMessagesRequest, ReadMessagesResult, Reply } from '../api.ts';
 import { QueueReader } from '../queue-reader.ts';
+import { ScanCache } from '../scan-cache.ts';
 import type { TopicState } from '../topics.ts';
 import type { SessionContext } from './context.ts';
-import { ReadScan, type ReadTarget } from './read-scan.ts';
+import { isSequential, ReadScan, type ReadTarget } from './read-scan.ts';
 import { noTopic, notLeader, overloaded } from './refusals.ts';
+
+/** For this long after the newest log entry, the leader assumes that more writes will follow. */
+const writingMs = 1000;
 
 /** A reader's request that is still waiting for its response. */
 interface Read extends ReadTarget {
@@ -33,6 +37,8 @@ export class MessageReads {
   readonly #filters = new FilterCache();
   readonly #waiting = new Map<TopicState, Set<Read>>();
   #count = 0;
+  /** The cache of the scan that finished last. The reader's next request usually starts in the entries that it holds. */
+  #spareCache: ScanCache | undefined;
 
   constructor(context: SessionContext) {
     this.#context = context;
@@ -115,8 +121,7 @@ export class MessageReads {
     try {
       for (let seen = -1; seen !== read.wakes && this.#isOpen(read);) {
         seen = read.wakes;
-        const scan = new ReadScan({ queues: this.#context.queues, reader: this.#reader }, read);
-        await scan.run();
+        const scan = await this.#scan(read);
         const isOver = scan.records.length > 0 || scan.isSpent || read.request.pollMs === 0;
         if (isOver) this.#end(read, done(this.#resultOf(read, scan.records)));
       }
@@ -128,6 +133,24 @@ export class MessageReads {
       );
     }
     read.isBusy = false;
+  }
+
+  /**
+   * Collects the messages for one response. During writes, a sequential scan uses a `ScanCache`, so that it does not cause the
+   * garbage collections that would delay them. Otherwise it uses the log's cache, in which readers share their disk reads.
+   */
+  async #scan(read: Read): Promise<ReadScan> {
+    const { log, queues, state, clock } = this.#context;
+    let cache: ScanCache | undefined;
+    if (isSequential(read) && clock() - state.lastTimestampMs < writingMs) {
+      cache = this.#spareCache ?? new ScanCache(log);
+      this.#spareCache = undefined;
+    }
+    const reader = cache === undefined ? this.#reader : new QueueReader({ log: cache, queues });
+    const scan = new ReadScan({ queues, reader }, read);
+    await scan.run();
+    this.#spareCache = cache ?? this.#spareCache;
+    return scan;
   }
 
   #isOpen(read: Read): boolean {

@@ -24,6 +24,14 @@ interface Sources {
   readonly reader: QueueReader;
 }
 
+/**
+ * Whether a scan reads a long range of the log once, in log order. A scan of more queues than it merges at once passes over the
+ * range several times, and a filter ends a scan early.
+ */
+export function isSequential({ request, filter, next }: ReadTarget): boolean {
+  return filter === undefined && next.size <= mergedMax && request.maxMessages > stepMax;
+}
+
 /** The next unread message of a queue: the entry `i` of `units`, which points to the CommitLog position `position`. */
 interface Cursor {
   readonly queueId: number;
