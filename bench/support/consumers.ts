@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ackRequest, receiveRequest, type ReceiveFilter } from '../../chaos/client/requests.ts';
 import { decodeReceiveFrame, type ReceivedMessage } from '../../chaos/client/responses.ts';
@@ -22,6 +23,7 @@ export function startConsumers(
     client: new Http2Sender(address, `bench@${options.group}@${name}`),
   }));
   const abort = new AbortController();
+  setMaxListeners(0, abort.signal);
   const state = { received: 0 };
   const loops: Promise<void>[] = [];
   for (let n = 0; n < queueCount * consumersPerQueue; n++) {
