@@ -203,7 +203,8 @@ export class Dashboard implements AsyncDisposable {
     try {
       const next = await sections.get(place.section)?.change?.(this.#visitOf(place, visitor), form);
       if (next === undefined) return text(404, 'no such form');
-      return typeof next === 'string' ? redirect(next) : fileResponse(next);
+      if (typeof next === 'string') return redirect(next);
+      return 'fileName' in next ? fileResponse(next) : this.#documentResponse(next, place, visitor);
     } catch (error) {
       const page = problemPage(409, error, headingOf(place.section, place.path));
       return this.#documentResponse(page, place, visitor);

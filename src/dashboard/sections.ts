@@ -21,21 +21,10 @@ import { findMessages, messageQuery, readMessage } from './read/messages.ts';
 import { readNode } from './read/node.ts';
 import { changeTopic, createTopic, deleteTopic, planNewTopic, planTopic } from './read/topic-changes.ts';
 import { readTopic, readTopics } from './read/topics.ts';
-import type { Visit } from './visit.ts';
+import { textOf, type Section, type Visit } from './visit.ts';
 
 /** The maximum number of topic names that the message search form suggests. The limit keeps the page small. */
 const suggestionsMax = 1000;
-
-function textOf(query: URLSearchParams, name: string): string {
-  return query.get(name)?.trim() ?? '';
-}
-
-interface Section {
-  /** Renders a page or a download. Returns undefined if the path does not exist. */
-  show(visit: Visit): Promise<Page | Download | undefined>;
-  /** Handles a form post. Returns the path to redirect to, a file to download, or undefined if the form does not exist. */
-  change?(visit: Visit, form: URLSearchParams): Promise<string | Download | undefined>;
-}
 
 const cluster: Section = {
   async show({ path, visitor, ...sources }) {

@@ -1,6 +1,8 @@
 import type { Setting } from '../config/types.ts';
 import type { HealthChecks } from '../metrics/health.ts';
 import type { ClusterView } from '../model/cluster.ts';
+import type { Download } from './pages/download.ts';
+import type { Page } from './pages/layout.ts';
 import type { ClusterLink } from './read/cluster-link.ts';
 import type { ClusterEvents } from './read/events.ts';
 import type { GroupMemory } from './read/memory.ts';
@@ -39,4 +41,17 @@ export interface Visit {
   readonly trends: Trends;
   readonly memory: GroupMemory;
   readonly process: OwnProcess;
+}
+
+/** Handles the requests for all URL paths that share a first segment. */
+export interface Section {
+  /** Renders a page or a download. Returns undefined if the path does not exist. */
+  show(visit: Visit): Promise<Page | Download | undefined>;
+  /** Handles a form post. Returns the path to redirect to, a page, a download, or undefined if the form does not exist. */
+  change?(visit: Visit, form: URLSearchParams): Promise<string | Page | Download | undefined>;
+}
+
+/** Returns the trimmed value of a query parameter or form field, or '' if it is absent. */
+export function textOf(fields: URLSearchParams, name: string): string {
+  return fields.get(name)?.trim() ?? '';
 }

@@ -158,6 +158,6 @@ test.serial('the package has only runtime files: no source maps, and types for t
     ),
     [],
   );
-  const pages = ['dist/web/morph.js', 'dist/web/page.js', 'web/icon.svg', 'web/style.css'];
+  const pages = ['dist/web/morph.js', 'dist/web/page.js', 'web/icon.svg', 'web/styles/base.css'];
   t.deepEqual(files.filter((file) => pages.includes(file)).toSorted(), pages, 'the dashboard loads them');
 });

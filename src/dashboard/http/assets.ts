@@ -2,9 +2,12 @@ import { readFile } from 'node:fs/promises';
 import { asset } from '../../proto/loader.ts';
 import type { HttpResponse } from './response.ts';
 
-/** Maps the name of each static asset to its media type and its path in the npm package. */
-const files: Readonly<Record<string, readonly [type: string, path: string]>> = {
-  'style.css': ['text/css; charset=utf-8', 'web/style.css'],
+/** The stylesheets in `web/styles`, in cascade order. */
+const styles = ['base', 'frame', 'content', 'forms', 'tables', 'changes', 'messages', 'charts'];
+
+/** Maps the name of each static asset to its media type and the files in the npm package that it concatenates. */
+const files: Readonly<Record<string, readonly [type: string, ...paths: string[]]>> = {
+  'style.css': ['text/css; charset=utf-8', ...styles.map((name) => `web/styles/${name}.css`)],
   'icon.svg': ['image/svg+xml', 'web/icon.svg'],
   'page.js': ['text/javascript; charset=utf-8', 'dist/web/page.js'],
   'morph.js': ['text/javascript; charset=utf-8', 'dist/web/morph.js'],
@@ -17,11 +20,11 @@ const files: Readonly<Record<string, readonly [type: string, path: string]>> = {
 export async function readAsset(name: string): Promise<HttpResponse | undefined> {
   const known = Object.hasOwn(files, name) ? files[name] : undefined;
   if (known === undefined) return undefined;
-  const [type, path] = known;
+  const [type, ...paths] = known;
   return {
     status: 200,
     type,
-    body: await readFile(asset(path)),
+    body: Buffer.concat(await Promise.all(paths.map((path) => readFile(asset(path))))),
     headers: { 'cache-control': 'max-age=300' },
   };
 }
