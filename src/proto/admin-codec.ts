@@ -4,12 +4,18 @@ import { Reader, Writer } from '../bytes/bytes.ts';
 import { rawMethod } from './frame.ts';
 import { readPacked, skipField } from '../bytes/protobuf.ts';
 import { adminMessages, adminMethods } from './gen/admin-schema.ts';
+import type { AdminDefinition } from './gen/flotilla/v1/Admin.ts';
 
 /**
  * The name of a method of `flotilla.v1.Admin`. Clients encode and decode the service's messages using a generated schema table,
  * because loading the .proto files would take longer than an Admin call.
  */
 export type AdminMethodName = keyof typeof adminMethods;
+
+/** The decoded response of an Admin method. */
+export type AdminResponse<Name extends AdminMethodName> = ReturnType<
+  AdminDefinition[Name]['responseDeserialize']
+>;
 
 interface Field {
   readonly name: string;

@@ -1,28 +1,10 @@
 import { assert, FlotillaError } from '../../errors/flotilla-error.ts';
-import type { BrokerGroupRemainsResponse__Output } from '../../proto/gen/flotilla/v1/BrokerGroupRemainsResponse.ts';
-import type { BrokerStatusResponse__Output } from '../../proto/gen/flotilla/v1/BrokerStatusResponse.ts';
-import type { ClusterStatusResponse__Output } from '../../proto/gen/flotilla/v1/ClusterStatusResponse.ts';
-import type { CreateTopicResponse__Output } from '../../proto/gen/flotilla/v1/CreateTopicResponse.ts';
-import type { DescribeGroupResponse__Output } from '../../proto/gen/flotilla/v1/DescribeGroupResponse.ts';
-import type { DescribeLogResponse__Output } from '../../proto/gen/flotilla/v1/DescribeLogResponse.ts';
-import type { DescribeTopicResponse__Output } from '../../proto/gen/flotilla/v1/DescribeTopicResponse.ts';
-import type { GroupMembersResponse__Output } from '../../proto/gen/flotilla/v1/GroupMembersResponse.ts';
-import type { ListDeadLettersResponse__Output } from '../../proto/gen/flotilla/v1/ListDeadLettersResponse.ts';
-import type { ListGroupsResponse__Output } from '../../proto/gen/flotilla/v1/ListGroupsResponse.ts';
-import type { ListUsersResponse__Output } from '../../proto/gen/flotilla/v1/ListUsersResponse.ts';
-import type { ListTopicsResponse__Output } from '../../proto/gen/flotilla/v1/ListTopicsResponse.ts';
-import type { ReadLogResponse__Output } from '../../proto/gen/flotilla/v1/ReadLogResponse.ts';
-import type { ReadQueueResponse__Output } from '../../proto/gen/flotilla/v1/ReadQueueResponse.ts';
-import type { RecoverGroupResponse__Output } from '../../proto/gen/flotilla/v1/RecoverGroupResponse.ts';
-import type { RedriveResponse__Output } from '../../proto/gen/flotilla/v1/RedriveResponse.ts';
-import type { ResetGroupResponse__Output } from '../../proto/gen/flotilla/v1/ResetGroupResponse.ts';
-import type { SearchMessagesResponse__Output } from '../../proto/gen/flotilla/v1/SearchMessagesResponse.ts';
-import type { TraceMessageResponse__Output } from '../../proto/gen/flotilla/v1/TraceMessageResponse.ts';
-import type { SpreadTopicResponse__Output } from '../../proto/gen/flotilla/v1/SpreadTopicResponse.ts';
-import type { TopicTotalsResponse__Output } from '../../proto/gen/flotilla/v1/TopicTotalsResponse.ts';
-import type { TransferLeaderResponse__Output } from '../../proto/gen/flotilla/v1/TransferLeaderResponse.ts';
-import type { UpdateTopicResponse__Output } from '../../proto/gen/flotilla/v1/UpdateTopicResponse.ts';
-import { adminMethod, encodeAdminRequest, type AdminMethodName } from '../../proto/admin-codec.ts';
+import {
+  adminMethod,
+  encodeAdminRequest,
+  type AdminMethodName,
+  type AdminResponse,
+} from '../../proto/admin-codec.ts';
 import type { CallOptions, PartialOptions } from '../arguments/options.ts';
 import { AdminCalls, type AdminClientOptions, type RetryContext } from './admin-calls.ts';
 import { type AccessRule, type RuleKey, type UserInfo } from '../../model/access.ts';
@@ -65,7 +47,13 @@ import {
 } from '../../proto/admin-wire.ts';
 
 export type { AdminClientOptions } from './admin-calls.ts';
+/** Runs `use` with a client that applies the given abort signal and timeout. */
+export type CallAdmin = <T>(
+  options: CallOptions | undefined,
+  use: (client: AdminClient) => Promise<T>,
+) => Promise<T>;
 type OnMissing = PartialOptions['onMissing'];
+type PartialMethodName = 'DescribeTopic' | 'ListTopics' | 'DescribeGroup' | 'ListGroups' | 'ListDeadLetters';
 
 /**
  * The client for `flotilla.v1.Admin`. A failed call throws a `FlotillaError`. Its code is the server's error code, UNREACHABLE if
@@ -86,13 +74,13 @@ export class AdminClient implements Disposable {
   /** @param brokerGroups a list of broker group names, `['all']`, or a count such as `['2']`. If empty, the cluster chooses. */
   async createTopic(config: TopicConfig, brokerGroups: readonly string[] = []): Promise<TopicConfig> {
     const request = { topic: config, brokerGroups };
-    const response = await this.#call<CreateTopicResponse__Output>('CreateTopic', request, change);
+    const response = await this.call('CreateTopic', request, change);
     return topicFrom(response.topic);
   }
 
   /** Changes the topic settings that `update` contains, and keeps the others. Returns all of the topic's settings. */
   async updateTopic(update: TopicUpdate): Promise<TopicConfig> {
-    const response = await this.#call<UpdateTopicResponse__Output>('UpdateTopic', update, change);
+    const response = await this.call('UpdateTopic', update, change);
     return topicFrom(response.topic);
   }
 
@@ -102,45 +90,45 @@ export class AdminClient implements Disposable {
    */
   async spreadTopic(name: string, brokerGroups: readonly string[], dryRun: boolean): Promise<TopicConfig> {
     const request = { name, brokerGroups, dryRun };
-    const response = await this.#call<SpreadTopicResponse__Output>('SpreadTopic', request, change);
+    const response = await this.call('SpreadTopic', request, change);
     return topicFrom(response.topic);
   }
 
   async deleteTopic(name: string): Promise<void> {
     const gone = { kind: 'change', provenBy: 'TOPIC_NOT_FOUND', value: {} } as const;
-    await this.#call<object>('DeleteTopic', { name }, gone);
+    await this.call('DeleteTopic', { name }, gone);
   }
 
   /** @param onMissing allows a partial result; it is called with the names of any broker groups that have no leader */
   async describeTopic(name: string, onMissing?: OnMissing): Promise<TopicStatus> {
-    const pendingCall = this.#callParts<DescribeTopicResponse__Output>('DescribeTopic', { name }, onMissing);
+    const pendingCall = this.#callParts('DescribeTopic', { name }, onMissing);
     const { topic, pending, expired, queues } = await pendingCall;
     return { config: topicFrom(topic), pending, expired, queues };
   }
 
   async listTopics(onMissing?: OnMissing): Promise<readonly TopicConfig[]> {
-    const response = await this.#callParts<ListTopicsResponse__Output>('ListTopics', {}, onMissing);
+    const response = await this.#callParts('ListTopics', {}, onMissing);
     return response.topics.map(topicFrom);
   }
 
   /** Returns one broker group's message counts per topic. Fails with UNSUPPORTED if the leader is too old (data format 1). */
   async topicTotals(brokerGroup: string): Promise<readonly TopicTotal[]> {
-    return (await this.#call<TopicTotalsResponse__Output>('TopicTotals', { brokerGroup })).topics;
+    return (await this.call('TopicTotals', { brokerGroup })).topics;
   }
 
   async describeGroup(group: string, onMissing?: OnMissing): Promise<GroupStatus> {
-    const pendingCall = this.#callParts<DescribeGroupResponse__Output>('DescribeGroup', { group }, onMissing);
+    const pendingCall = this.#callParts('DescribeGroup', { group }, onMissing);
     const { missing: _missing, ...response } = await pendingCall;
     const queues = response.queues.map(queueFrom).toSorted(byPlace);
     return { ...response, settings: settingsFrom(response.settings), queues };
   }
 
   async listGroups(onMissing?: OnMissing): Promise<readonly GroupSummary[]> {
-    return (await this.#callParts<ListGroupsResponse__Output>('ListGroups', {}, onMissing)).groups;
+    return (await this.#callParts('ListGroups', {}, onMissing)).groups;
   }
 
   async setGroup(group: string, settings: GroupSettings): Promise<void> {
-    await this.#call<object>('SetGroup', { group, settings: settingsMessage(settings) }, change);
+    await this.call('SetGroup', { group, settings: settingsMessage(settings) }, change);
   }
 
   /** Changes the given settings of a consumer group, and returns all settings. A new consumer group starts from the defaults. */
@@ -152,7 +140,7 @@ export class AdminClient implements Disposable {
 
   /** Deletes the consumer group's settings and progress. Also succeeds if the consumer group does not exist. */
   async deleteGroup(group: string): Promise<void> {
-    await this.#call<object>('DeleteGroup', { group }, change);
+    await this.call('DeleteGroup', { group }, change);
   }
 
   /**
@@ -160,32 +148,32 @@ export class AdminClient implements Disposable {
    * running.
    */
   async resetGroup(reset: GroupReset): Promise<readonly ResetQueue[]> {
-    return (await this.#call<ResetGroupResponse__Output>('ResetGroup', reset, change)).queues;
+    return (await this.call('ResetGroup', reset, change)).queues;
   }
 
   async listDeadLetters(onMissing?: OnMissing): Promise<readonly DeadLetterQueue[]> {
-    return (await this.#callParts<ListDeadLettersResponse__Output>('ListDeadLetters', {}, onMissing)).queues;
+    return (await this.#callParts('ListDeadLetters', {}, onMissing)).queues;
   }
 
   /** Redrives one batch of dead letters, without retries. Fails with OVERLOADED if a consumer is receiving the same dead letters. */
   async redrive(request: RedriveRequest & { readonly brokerGroup: string }): Promise<RedriveResult> {
-    return this.#call<RedriveResponse__Output>('Redrive', request, { kind: 'never' });
+    return this.call('Redrive', request, { kind: 'never' });
   }
 
   /** Fetches one page of search results. More results may follow even if the page has fewer than `max` messages. */
   async searchMessages(
     search: MessageSearch & { readonly after: string },
-  ): Promise<SearchMessagesResponse__Output> {
-    return this.#call<SearchMessagesResponse__Output>('SearchMessages', search);
+  ): Promise<AdminResponse<'SearchMessages'>> {
+    return this.call('SearchMessages', search);
   }
 
   async traceMessage(messageId: string, topic: string): Promise<MessageTrace> {
-    return traceFrom(await this.#call<TraceMessageResponse__Output>('TraceMessage', { messageId, topic }));
+    return traceFrom(await this.call('TraceMessage', { messageId, topic }));
   }
 
   /** Returns the state of the cluster as seen by the broker or NameServer that responds. */
   async clusterStatus(): Promise<ClusterView> {
-    const response = await this.#call<ClusterStatusResponse__Output>('ClusterStatus', {});
+    const response = await this.call('ClusterStatus', {});
     const groups = response.groups.map(({ leader, topics, format, mode, ...group }) => ({
       ...group,
       leader: leader === '' ? undefined : leader,
@@ -198,21 +186,21 @@ export class AdminClient implements Disposable {
 
   /** Declares a broker group permanently lost, so that it is no longer reported as missing. Also succeeds for an unknown name. */
   async forgetBrokerGroup(name: string): Promise<void> {
-    await this.#call<object>('ForgetBrokerGroup', { name }, change);
+    await this.call('ForgetBrokerGroup', { name }, change);
   }
 
   async setBrokerGroupMode(name: string, mode: BrokerGroupMode): Promise<void> {
-    await this.#call<object>('SetBrokerGroupMode', { name, mode }, change);
+    await this.call('SetBrokerGroupMode', { name, mode }, change);
   }
 
   async brokerGroupRemains(name: string): Promise<BrokerGroupRemains> {
-    const response = await this.#call<BrokerGroupRemainsResponse__Output>('BrokerGroupRemains', { name });
+    const response = await this.call('BrokerGroupRemains', { name });
     return { ...response, mode: modeFrom(response.mode) };
   }
 
   /** Returns a broker's status. The caller must create the client with only that broker's address. */
   async brokerStatus(): Promise<BrokerStatus> {
-    const response = await this.#call<BrokerStatusResponse__Output>('BrokerStatus', {});
+    const response = await this.call('BrokerStatus', {});
     const role = roles.find((known) => known === response.role);
     assert(role !== undefined, `unknown role ${response.role}`);
     return {
@@ -233,49 +221,34 @@ export class AdminClient implements Disposable {
 
   /** Returns a NameServer's diagnostics. The caller must create the client with only that NameServer's address. */
   async nameServerDiagnostics(): Promise<Diagnostics | undefined> {
-    return (
-      (await this.#call<{ diagnostics: Diagnostics | null }>('NameServerStatus', {})).diagnostics ?? undefined
-    );
+    return (await this.call('NameServerStatus', {})).diagnostics ?? undefined;
   }
 
   /** Returns a broker group's members. Like all membership calls, it fails with NOT_LEADER unless it is sent to the leader. */
   async groupMembers(group: string): Promise<GroupMembers> {
-    return membersFrom(await this.#call<GroupMembersResponse__Output>('GroupMembers', { group }));
+    return membersFrom(await this.call('GroupMembers', { group }));
   }
 
   async addMember(group: string, member: { name: string; address: string }): Promise<GroupMembers> {
-    return membersFrom(
-      await this.#call<GroupMembersResponse__Output>('AddMember', { group, ...member }, change),
-    );
+    return membersFrom(await this.call('AddMember', { group, ...member }, change));
   }
 
   async promoteMember(group: string, name: string): Promise<GroupMembers> {
-    return membersFrom(
-      await this.#call<GroupMembersResponse__Output>('PromoteMember', { group, name }, change),
-    );
+    return membersFrom(await this.call('PromoteMember', { group, name }, change));
   }
 
   async removeMember(group: string, name: string, options: RemoveOptions): Promise<GroupMembers> {
     const gone = { kind: 'change', provenBy: 'MEMBER_NOT_FOUND', value: undefined } as const;
-    const request = { group, name, ...options };
-    const response = await this.#call<GroupMembersResponse__Output | undefined>(
-      'RemoveMember',
-      request,
-      gone,
-    );
+    const response = await this.call('RemoveMember', { group, name, ...options }, gone);
     return response === undefined ? this.groupMembers(group) : membersFrom(response);
   }
 
   async setMemberMode(group: string, name: string, mode: MemberMode): Promise<GroupMembers> {
-    return membersFrom(
-      await this.#call<GroupMembersResponse__Output>('SetMemberMode', { group, name, mode }, change),
-    );
+    return membersFrom(await this.call('SetMemberMode', { group, name, mode }, change));
   }
 
   async finalizeUpgrade(group: string, format: number): Promise<GroupMembers> {
-    return membersFrom(
-      await this.#call<GroupMembersResponse__Output>('FinalizeUpgrade', { group, format }, change),
-    );
+    return membersFrom(await this.call('FinalizeUpgrade', { group, format }, change));
   }
 
   /** Previews `recoverGroup`, and reports which data the broker would keep. This client must have only that broker's address. */
@@ -297,30 +270,30 @@ export class AdminClient implements Disposable {
    */
   async transferLeader(group: string, target: string | undefined): Promise<string> {
     const request = { group, target: target ?? '' };
-    const response = this.#call<TransferLeaderResponse__Output>('TransferLeader', request, { kind: 'never' });
+    const response = this.call('TransferLeader', request, { kind: 'never' });
     return (await response).leader;
   }
 
   async listUsers(): Promise<readonly UserInfo[]> {
-    const response = await this.#call<ListUsersResponse__Output>('ListUsers', {});
+    const response = await this.call('ListUsers', {});
     return response.users.map((user) => ({ ...user, rules: user.rules.map(ruleFrom) }));
   }
 
   /** Creates or updates a user. If `secretKey` is omitted, an existing user keeps the current secret key. */
   async setUser(user: Omit<UserInfo, 'rules'> & { readonly secretKey?: string | undefined }): Promise<void> {
-    await this.#call<object>('SetUser', { ...user, secretKey: user.secretKey ?? '' }, change);
+    await this.call('SetUser', { ...user, secretKey: user.secretKey ?? '' }, change);
   }
 
   async deleteUser(name: string): Promise<void> {
-    await this.#call<object>('DeleteUser', { name }, change);
+    await this.call('DeleteUser', { name }, change);
   }
 
   async setRule(user: string, rule: AccessRule): Promise<void> {
-    await this.#call<object>('SetRule', { user, rule }, change);
+    await this.call('SetRule', { user, rule }, change);
   }
 
   async deleteRule(user: string, rule: RuleKey): Promise<void> {
-    await this.#call<object>('DeleteRule', { user, rule }, change);
+    await this.call('DeleteRule', { user, rule }, change);
   }
 
   /** Reads a queue from `offset` onward. A follower may serve the read. Returns an empty array at the end of the queue. */
@@ -329,40 +302,50 @@ export class AdminClient implements Disposable {
     queueId: number,
     range: { offset: number; maxMessages: number },
   ): Promise<readonly StoredMessage[]> {
-    const response = await this.#call<ReadQueueResponse__Output>('ReadQueue', { topic, queueId, ...range });
+    const response = await this.call('ReadQueue', { topic, queueId, ...range });
     return response.records.map(storedMessage);
   }
 
   /** Returns where a broker group's log starts and ends, for a backup. The caller must send this call to the leader. */
   logExtent(group: string): Promise<LogExtent> {
-    return this.#call<DescribeLogResponse__Output>('DescribeLog', { group });
+    return this.call('DescribeLog', { group });
   }
 
   /** Reads bytes of a broker's log or state snapshot. The caller must create the client with only that broker's address. */
   async readLog(group: string, part: LogPart): Promise<Buffer> {
-    return (await this.#call<ReadLogResponse__Output>('ReadLog', { group, ...part })).data;
+    return (await this.call('ReadLog', { group, ...part })).data;
+  }
+
+  /** Calls a method and returns the decoded response. By default, the call counts as a read, which is safe to retry. */
+  async call<Name extends AdminMethodName, Proven = never>(
+    name: Name,
+    message: object,
+    retryContext: RetryContext<Proven> = { kind: 'read' },
+  ): Promise<AdminResponse<Name> | Proven> {
+    const request = encodeAdminRequest(name, message);
+    const method = adminMethod<AdminResponse<Name> | Proven>(name);
+    return this.#calls.run({ method, request, retryContext });
   }
 
   [Symbol.dispose](): void {
     this.#calls[Symbol.dispose]();
   }
 
-  async #callParts<Res extends { readonly missing: readonly string[] }>(
-    name: AdminMethodName,
+  async #callParts<Name extends PartialMethodName>(
+    name: Name,
     request: object,
     onMissing: OnMissing | undefined,
-  ): Promise<Res> {
-    const response = await this.#call<Res>(name, { ...request, partial: onMissing !== undefined });
-    if (response.missing.length > 0) onMissing?.(response.missing);
+  ): Promise<AdminResponse<Name>> {
+    const response = await this.call(name, { ...request, partial: onMissing !== undefined });
+    const { missing }: AdminResponse<PartialMethodName> = response;
+    if (missing.length > 0) onMissing?.(missing);
     return response;
   }
 
   async #settingsOf(group: string): Promise<GroupSettings> {
     const request = { group, settingsOnly: true };
     try {
-      return settingsFrom(
-        (await this.#call<DescribeGroupResponse__Output>('DescribeGroup', request)).settings,
-      );
+      return settingsFrom((await this.call('DescribeGroup', request)).settings);
     } catch (error) {
       // Older brokers ignore `settingsOnly`, and fail if the consumer group does not exist.
       if (FlotillaError.is(error, 'GROUP_NOT_FOUND')) return defaultGroupSettings;
@@ -372,20 +355,11 @@ export class AdminClient implements Disposable {
 
   async #recoverGroup(
     request: RecoverOptions & { group: string; dryRun: boolean },
-    retryContext: RetryContext<RecoverGroupResponse__Output>,
+    retryContext: RetryContext<never>,
   ): Promise<Survivor> {
-    const response = await this.#call('RecoverGroup', request, retryContext);
+    const response = await this.call('RecoverGroup', request, retryContext);
     const { newestMs, obstacle } = response;
     return { ...response, newestMs: newestMs || undefined, obstacle: obstacle || undefined };
-  }
-
-  async #call<Res>(
-    name: AdminMethodName,
-    message: object,
-    retryContext: RetryContext<Res> = { kind: 'read' },
-  ): Promise<Res> {
-    const request = encodeAdminRequest(name, message);
-    return this.#calls.run({ method: adminMethod<Res>(name), request, retryContext });
   }
 }
 

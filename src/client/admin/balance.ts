@@ -5,16 +5,13 @@ import { homeOf, inOrderFor, ownersOf } from '../../model/placement.ts';
 import { slicesOf, type TopicConfig } from '../../model/topics.ts';
 import { isPerBrokerGroup } from '../../model/resource-key.ts';
 import { expect } from '../arguments/expect.ts';
-import type { CallOptions } from '../arguments/options.ts';
 import type { BalancedTopic, BalanceOptions } from './admin.ts';
-import type { AdminClient } from './admin-client.ts';
+import type { AdminClient, CallAdmin } from './admin-client.ts';
 import { dryRunOptions } from './arguments.ts';
 
 type Step = Omit<BalancedTopic, 'refusal'>;
 /** The planned move of one topic to other broker groups. `wanted` is the value to pass to `spreadTopic` as `brokerGroups`. */
 type Plan = Step & { readonly wanted: readonly string[] };
-type Call = <T>(options: CallOptions, use: (client: AdminClient) => Promise<T>) => Promise<T>;
-
 /** The number of topics that are rebalanced concurrently. */
 const atOnce = 8;
 
@@ -81,7 +78,7 @@ export async function balance(
 }
 
 /** Implements `admin.balance`. */
-export function balancer(call: Call): (given?: BalanceOptions) => Promise<readonly BalancedTopic[]> {
+export function balancer(call: CallAdmin): (given?: BalanceOptions) => Promise<readonly BalancedTopic[]> {
   return async (given = {}) => {
     expect('options', given, dryRunOptions);
     const { dryRun, ...limits } = given;

@@ -2,7 +2,6 @@ import { performance } from 'node:perf_hooks';
 import { isDate } from 'node:util/types';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { didYouMean } from '../../errors/nearest.ts';
-import type { UserInfo } from '../../model/access.ts';
 import type { BrokerStatus } from '../../model/brokers.ts';
 import type { ClusterView } from '../../model/cluster.ts';
 import type { DeadLetterQueue } from '../../model/dead-letters.ts';
@@ -11,7 +10,7 @@ import type { MessageTrace } from '../../model/message-trace.ts';
 import type { TopicConfig, TopicStatus, TopicUpdate } from '../../model/topics.ts';
 import { keyIn } from '../../model/resource-key.ts';
 import { callOptions } from '../arguments/rules.ts';
-import { expect, named, optional, whole } from '../arguments/expect.ts';
+import { expect, named, optional } from '../arguments/expect.ts';
 import type { CallOptions, PartialOptions } from '../arguments/options.ts';
 import type { Session } from '../wire/session.ts';
 import { defaultTimeoutMs } from '../wire/retry.ts';
@@ -21,14 +20,11 @@ import type {
   HealthOptions,
   InTopic,
   MemberOptions,
-  Members,
   NewTopic,
   Redrive,
   Redriven,
   ResetGroup,
   SpreadTopic,
-  UserChange,
-  Users,
 } from './admin.ts';
 import type { AdminClient } from './admin-client.ts';
 import { AdminConnections } from './admin-connections.ts';
@@ -49,7 +45,9 @@ import {
   type FoundMessages,
   type MessageSource,
 } from './messages.ts';
+import { membersOf } from './members.ts';
 import { redriveAll, type RedriveCounts } from './redrive.ts';
+import { usersOf } from './users.ts';
 import { brokerGroupsOf } from './whole-groups.ts';
 
 /** Implements `flotilla.admin`. */
@@ -237,58 +235,8 @@ export class ClusterAdmin implements Admin, Disposable {
   }
 
   readonly brokerGroups = brokerGroupsOf((options, use) => this.#call(options, use));
-  readonly members: Members = {
-    list: (options) => this.#callGroup(options, (group) => group.members()),
-    add: async (broker, options) => {
-      expect('broker', broker, rules.newMember);
-      return this.#callGroup(options, (group) => group.add(broker));
-    },
-    promote: async (name, options) => {
-      expect('name', name, named('a broker'));
-      return this.#callGroup(options, (group) => group.promote(name));
-    },
-    remove: async (name, options) => {
-      expect('name', name, named('a broker'));
-      return this.#callGroup(options, (group) => group.remove(name, { force: options?.force === true }));
-    },
-    transferLeader: (options) => this.#callGroup(options, (group) => group.transferLeader(options?.to)),
-    drain: async (name, options) => {
-      expect('name', name, named('a broker'));
-      return this.#callGroup(options, (group) =>
-        group.setMode(name, options?.turnAway === true ? 'closed' : 'drained'),
-      );
-    },
-    undrain: async (name, options) => {
-      expect('name', name, named('a broker'));
-      return this.#callGroup(options, (group) => group.setMode(name, 'open'));
-    },
-    finalizeUpgrade: async (format, options) => {
-      expect('format', format, whole(1));
-      return this.#callGroup(options, (group) => group.finalizeUpgrade(format));
-    },
-  };
-
-  readonly users: Users = {
-    list: (options) => this.#call(options, (client) => client.listUsers()),
-    set: async (user, options) => {
-      expect('user', user, rules.userChange);
-      await this.#call(options, (client) => setUser(client, user));
-    },
-    delete: async (name, options) => {
-      expect('name', name, named('a user'));
-      await this.#call(options, (client) => client.deleteUser(name));
-    },
-    setRule: async (user, rule, options) => {
-      expect('user', user, named('a user'));
-      expect('rule', rule, rules.accessRule);
-      await this.#call(options, (client) => client.setRule(user, rule));
-    },
-    deleteRule: async (user, rule, options) => {
-      expect('user', user, named('a user'));
-      expect('rule', rule, rules.ruleKey);
-      await this.#call(options, (client) => client.deleteRule(user, rule));
-    },
-  };
+  readonly members = membersOf((options, use) => this.#callGroup(options, use));
+  readonly users = usersOf((options, use) => this.#call(options, use));
 
   /** A signal that aborts when the SDK client is closed. */
   get signal(): AbortSignal {
@@ -381,15 +329,6 @@ export class ClusterAdmin implements Admin, Disposable {
       `the cluster has several broker groups; set the option brokerGroup to one of: ${names.join(', ')}`,
     );
   }
-}
-
-/** Creates or updates a user. Any setting that is missing from `change` keeps its current value. */
-async function setUser(client: AdminClient, change: UserChange): Promise<void> {
-  const { name, secretKey } = change;
-  const isKnown = (user: UserInfo): boolean => user.name === name;
-  const known = (await client.listUsers()).find(isKnown) ?? { administrator: false, enabled: true };
-  const { administrator = known.administrator, enabled = known.enabled } = change;
-  await client.setUser({ name, secretKey, administrator, enabled });
 }
 
 /** Converts the `brokerGroups` option to the list that requests carry: broker group names, `['all']`, or a count such as `['2']`. */

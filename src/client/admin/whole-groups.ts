@@ -1,14 +1,12 @@
 import type { BrokerGroupMode } from '../../model/cluster.ts';
 import { expect, named } from '../arguments/expect.ts';
 import type { CallOptions } from '../arguments/options.ts';
-import type { AdminClient } from './admin-client.ts';
+import type { CallAdmin } from './admin-client.ts';
 import type { BrokerGroups, DryRunOptions } from './admin.ts';
 import { dryRunOptions } from './arguments.ts';
 import { drainBlockers } from './new-messages.ts';
 
-type Call = <T>(options: CallOptions | undefined, use: (client: AdminClient) => Promise<T>) => Promise<T>;
-
-export function brokerGroupsOf(call: Call): BrokerGroups {
+export function brokerGroupsOf(call: CallAdmin): BrokerGroups {
   /**
    * Sets the broker group's mode (open, draining or leaving), unless this is a dry run. Returns the options without `dryRun`, so
    * that the caller can use them for further requests.
