@@ -3,19 +3,31 @@ import { FlotillaError, toError } from '../errors/flotilla-error.ts';
 import type { ClusterView } from '../model/cluster.ts';
 import type { Dialer } from '../net/dialer.ts';
 import type { KeyPair } from '../net/signature.ts';
+import { failingFast } from '../proto/fail-fast.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { fileResponse, htmlResponse, redirect, send, text, type HttpResponse } from './http/response.ts';
 import { readAsset } from './http/assets.ts';
 import { BasePath } from './http/base-path.ts';
+import { openIfLate } from './http/early-response.ts';
 import { readForm } from './http/form.ts';
 import { isOwnForm, isOwnHost } from './http/guard.ts';
 import { LiveStreams, type LiveParts } from './http/live.ts';
 import { Login, type Identified, type Identify } from './http/login.ts';
 import type { Download } from './pages/download.ts';
-import { commandsOf, documentOf, headingOf, titleOf, type Page } from './pages/layout.ts';
+import {
+  remainderOf,
+  commandsOf,
+  documentOf,
+  headingOf,
+  lateOpeningOf,
+  titleOf,
+  type Frame,
+  type Page,
+} from './pages/layout.ts';
 import { loginPage } from './pages/login-page.ts';
 import { markup } from './pages/markup.ts';
 import { problemPage } from './pages/problem-page.ts';
+import { ClusterLink } from './read/cluster-link.ts';
 import type { ClusterEvents } from './read/events.ts';
 import { LinkPool } from './read/link-pool.ts';
 import { GroupMemory } from './read/memory.ts';
@@ -89,8 +101,7 @@ export class Dashboard implements AsyncDisposable {
   }
 
   /**
-   * Dispatches an HTTP request. Returns the response to send, or undefined if this method has already responded with an event
-   * stream.
+   * Dispatches an HTTP request. Returns the response to send, or undefined if this method has already responded.
    */
   async #route(request: IncomingMessage, response: ServerResponse): Promise<HttpResponse | undefined> {
     const place = placeOf(this.#basePath.strip(request.url ?? '/'));
@@ -130,8 +141,19 @@ export class Dashboard implements AsyncDisposable {
       const next = new URLSearchParams({ next: place.url.pathname + place.url.search });
       return redirect(`/login?${next.toString()}`);
     }
-    const page = await this.#pageOf(place, visitor);
-    return 'fileName' in page ? fileResponse(page) : this.#documentResponse(page, place, visitor);
+    const isBrowser = request.method === 'GET' && request.headers.accept?.includes('text/html') === true;
+    const isDownload = place.url.searchParams.has('as');
+    const frame = this.#frameOf(place, visitor);
+    const opening = (): string =>
+      this.#basePath.inMarkup(lateOpeningOf(headingOf(place.section, place.path).heading, frame));
+    const pending = this.#pageOf(place, visitor);
+    const page = await (isBrowser && !isDownload
+      ? openIfLate(pending, { response, clock: this.#deps.clock, opening })
+      : pending);
+    if ('fileName' in page) return fileResponse(page);
+    if (!response.headersSent) return this.#documentResponse(page, place, visitor);
+    response.end(this.#basePath.inMarkup(remainderOf(page, frame)));
+    return undefined;
   }
 
   /**
@@ -161,7 +183,7 @@ export class Dashboard implements AsyncDisposable {
   async #pageOf(place: Place, visitor: Identified): Promise<Page | Download> {
     const heading = headingOf(place.section, place.path);
     try {
-      const page = await sections.get(place.section)?.show(this.#visitOf(place, visitor));
+      const page = await sections.get(place.section)?.show(this.#visitOf(place, visitor, 'page'));
       if (page !== undefined) return page;
       const problem = new FlotillaError('USAGE', `page ${place.url.pathname} does not exist`);
       return problemPage(404, problem, heading);
@@ -170,10 +192,14 @@ export class Dashboard implements AsyncDisposable {
     }
   }
 
-  #visitOf({ path, url }: Place, identified: Identified): Visit {
+  /** A change waits for an election, so that it survives a failover. A page reports a leaderless broker group at once. */
+  #visitOf({ path, url }: Place, identified: Identified, purpose: 'page' | 'change'): Visit {
     const { process, view, events, dialer, addresses, mayChange } = this.#deps;
     const { user, keys } = identified;
-    const link = this.#links.linkOf(user ?? '', () => dialer(keys), addresses());
+    const link = this.#links.linkOf(
+      [purpose, user, addresses()],
+      () => new ClusterLink(purpose === 'page' ? failingFast(dialer(keys)) : dialer(keys), addresses(), view),
+    );
     const visitor = { ...identified, mayChange };
     const sources = { process, view: view(), link, events, trends: this.#trends, memory: this.#memory };
     return { path, query: url.searchParams, visitor, ...sources };
@@ -201,7 +227,7 @@ export class Dashboard implements AsyncDisposable {
         'This dashboard is read-only. To allow changes, set the configuration key `dashboard` to `change`.',
       );
     try {
-      const next = await sections.get(place.section)?.change?.(this.#visitOf(place, visitor), form);
+      const next = await sections.get(place.section)?.change?.(this.#visitOf(place, visitor, 'change'), form);
       if (next === undefined) return text(404, 'no such form');
       if (typeof next === 'string') return redirect(next);
       return 'fileName' in next ? fileResponse(next) : this.#documentResponse(next, place, visitor);
@@ -232,12 +258,15 @@ export class Dashboard implements AsyncDisposable {
 
   #documentResponse(
     page: Page,
-    { section }: Pick<Place, 'section'>,
+    place: Pick<Place, 'section'>,
     visitor: Identified | undefined,
   ): HttpResponse {
+    return htmlResponse(page.status ?? 200, documentOf(page, this.#frameOf(place, visitor)));
+  }
+
+  #frameOf({ section }: Pick<Place, 'section'>, visitor: Identified | undefined): Frame {
     const { process, view } = this.#deps;
-    const frame = { clusterName: view().clusterName, servedBy: process.name, section, user: visitor?.user };
-    return htmlResponse(page.status ?? 200, documentOf(page, frame));
+    return { clusterName: view().clusterName, servedBy: process.name, section, user: visitor?.user };
   }
 }
 

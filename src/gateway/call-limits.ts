@@ -29,6 +29,8 @@ export interface CallLimits {
    * skipped broker group. Without the callback, the call waits for leaders until the deadline.
    */
   readonly onMissing?: ((brokerGroups: readonly string[]) => void) | undefined;
+  /** If true, the call does not wait for an election: it treats a broker group without a leader as unavailable at once. */
+  readonly failsFast?: boolean;
 }
 
 /** How long a client waits for its response. */

@@ -10,6 +10,8 @@ export interface Dialer {
   metadata(): Metadata;
   /** Receives reports of failed connection attempts. A server sets this field to track its connections to other servers. */
   readonly connections?: ConnectionObserver | undefined;
+  /** Whether Admin calls fail instead of waiting for an election or a restart. @default false */
+  readonly failsFast?: boolean;
 }
 
 export const plainDialer: Dialer = {

@@ -97,7 +97,7 @@ export class AdminConnections implements Disposable {
       addresses,
       fallbacks,
       dialer: this.#session.identity,
-      persistent: true,
+      persistent: !this.#session.identity.failsFast,
       signal,
       timeoutMs: defaultTimeoutMs,
     });

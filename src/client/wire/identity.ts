@@ -14,6 +14,7 @@ export class Identity implements Dialer {
   /** The client id. It includes a random part, because processes in containers often have the same host name and pid. */
   readonly clientId = `${hostname()}@${process.pid}@${randomUUID()}`;
   readonly credentials: ChannelCredentials;
+  readonly failsFast: boolean;
   readonly #options: IdentityOptions;
   #consumers = 0;
   #signing: Dialer;
@@ -33,6 +34,7 @@ export class Identity implements Dialer {
     this.#signing = dialer;
     this.#options = options;
     this.credentials = dialer.credentials;
+    this.failsFast = dialer.failsFast === true;
   }
 
   metadata(): Metadata {

@@ -56,7 +56,7 @@ export function headingOf(
 
 const logo = markup`<svg class="logo" viewBox="0 0 32 32" aria-hidden="true"><path d="M15 3v19H4z"/><path d="M17.5 9v13H26z"/><path d="M3 24.5h26l-4 5H7z"/></svg>`;
 
-export function titleOf({ title }: Page, clusterName: string): string {
+export function titleOf({ title }: Pick<Page, 'title'>, clusterName: string): string {
   return `${title} – ${clusterName} – Flotilla`;
 }
 
@@ -66,7 +66,16 @@ export function commandsOf({ commands }: Page): Markup {
 
 /** Renders the complete HTML document of a page. */
 export function documentOf(page: Page, frame: Frame): string {
-  const { clusterName, servedBy, section, user } = frame;
+  return openingOf(page.title, frame) + remainderOf(page, frame);
+}
+
+/** Renders the start of a document whose content is late. The stylesheet hides the notice when the content arrives. */
+export function lateOpeningOf(title: string, frame: Frame): string {
+  return `${openingOf(title, frame)}<p class="waiting">Waiting for the cluster to respond…</p>\n`;
+}
+
+/** Renders a document up to the end of the navigation. */
+function openingOf(title: string, { clusterName, section, user }: Frame): string {
   const links = sections.map(
     ([path, name]) =>
       markup`<a href="/${path}"${path === section && markup` aria-current="page"`}>${name}</a>`,
@@ -79,7 +88,7 @@ export function documentOf(page: Page, frame: Frame): string {
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
-<title>${titleOf(page, clusterName)}</title>
+<title>${titleOf({ title }, clusterName)}</title>
 <link rel="icon" href="/assets/icon.svg">
 <link rel="stylesheet" href="/assets/style.css">
 <script type="module" src="/assets/page.js"></script>
@@ -91,7 +100,12 @@ export function documentOf(page: Page, frame: Frame): string {
 ${section !== 'login' && markup`<nav aria-label="Pages">${links}</nav>`}
 <div class="session"><span id="live" role="status"></span>${leave}</div>
 </header>
-<main id="main" tabindex="-1"${page.isLive && markup` data-live`}>${page.main}</main>
+`.text;
+}
+
+/** Renders the rest of a document, after its opening. */
+export function remainderOf(page: Page, { servedBy }: Frame): string {
+  return markup`<main id="main" tabindex="-1"${page.isLive && markup` data-live`}>${page.main}</main>
 <footer>
 <div class="commands">${commandsOf(page)}</div>
 <p>Served by ${servedBy}</p>

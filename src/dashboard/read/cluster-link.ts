@@ -15,12 +15,15 @@ import { Traffic } from './traffic.ts';
  * page.
  */
 const brokerMs = 3000;
+/** The timeout for a request to a broker that the cluster view reports as down. The view may be wrong, so the broker is still asked. */
+const downBrokerMs = 250;
 /** The total timeout of a cluster-wide request, during which the client tries each address in turn. */
 const clusterMs = 5000;
 
 /** The connections that the dashboard opens to the cluster on behalf of one visitor. Every request uses that visitor's credentials. */
 export class ClusterLink implements AsyncDisposable {
   readonly #dialer: Dialer;
+  readonly #view: () => ClusterView;
   readonly #flotilla: Flotilla;
   /** A client for cluster-wide requests. */
   readonly cluster: AdminClient;
@@ -31,8 +34,9 @@ export class ClusterLink implements AsyncDisposable {
   #status: ClusterView | undefined;
 
   /** @param addresses client addresses of brokers, in order of preference */
-  constructor(dialer: Dialer, addresses: readonly string[]) {
+  constructor(dialer: Dialer, addresses: readonly string[], view: () => ClusterView) {
     this.#dialer = dialer;
+    this.#view = view;
     this.#flotilla = connectWith(dialer, addresses);
     this.cluster = new AdminClient({ addresses, dialer, timeoutMs: clusterMs });
     this.traffic = new Traffic((group) => this.cluster.topicTotals(group));
@@ -65,7 +69,10 @@ export class ClusterLink implements AsyncDisposable {
       broker = new AdminClient({ addresses: [address], dialer: this.#dialer, timeoutMs: brokerMs });
       this.#brokers.set(address, broker);
     }
-    return question(broker).catch(() => undefined);
+    const isDown = this.#view().groups.some(({ brokers }) =>
+      brokers.some(({ clientAddress, live }) => clientAddress === address && !live),
+    );
+    return question(isDown ? broker.within({ timeoutMs: downBrokerMs }) : broker).catch(() => undefined);
   };
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -1,6 +1,5 @@
-import type { Dialer } from '../../net/dialer.ts';
 import type { Clock, Scheduled } from '../../runtime/clock.ts';
-import { ClusterLink } from './cluster-link.ts';
+import type { ClusterLink } from './cluster-link.ts';
 
 /** The pool closes a visitor's cluster connections after they have been unused for this long. */
 const idleMs = 30_000;
@@ -24,18 +23,18 @@ export class LinkPool implements AsyncDisposable {
   }
 
   /**
-   * Returns the user's connections, opening them if necessary.
-   * @param addresses client addresses of brokers, in order of preference
+   * Returns pooled connections, opening them if necessary.
+   * @param parts everything that distinguishes these connections from others, such as the user and the addresses
    */
-  linkOf(user: string, dialer: () => Dialer, addresses: readonly string[]): ClusterLink {
-    const key = [user, ...addresses].join(' ');
+  linkOf(parts: readonly unknown[], open: () => ClusterLink): ClusterLink {
+    const key = JSON.stringify(parts);
     const usedMs = this.#clock.monotonicMs();
     const known = this.#links.get(key);
     if (known !== undefined) {
       known.usedMs = usedMs;
       return known.link;
     }
-    const link = new ClusterLink(dialer(), addresses);
+    const link = open();
     this.#links.set(key, { link, usedMs });
     this.#idleTimer ??= this.#clock.every(idleMs / 2, () => this.#closeIdle());
     return link;

@@ -6,6 +6,7 @@ import type { CallLimits } from '../../gateway/call-limits.ts';
 import type { Caller } from '../../gateway/caller.ts';
 import type { Gateway } from '../../gateway/gateway.ts';
 import { isUndecodable } from '../../proto/decoding.ts';
+import { failFastHeader } from '../../proto/fail-fast.ts';
 import { authenticateCall } from '../grpc/authenticate.ts';
 import { headersOf } from '../grpc/headers.ts';
 import { serverError } from './server-error.ts';
@@ -35,7 +36,7 @@ export function unaryMethod<Req, Res>(
     const run = async (): Promise<void> => {
       try {
         const caller = authenticateCall(gateway, headersOf(call.metadata));
-        const limits = limitsOf(call.getDeadline(), cancelled.signal);
+        const limits = limitsOf(call, cancelled.signal);
         const outcome = caller.kind === 'done' ? await handle(caller.value, call.request, limits) : caller;
         if (outcome.kind === 'done') callback(null, outcome.value);
         else if (outcome.kind === 'refused') callback(serverError(outcome));
@@ -59,10 +60,11 @@ export function administratorMethod<Req, Res>(
   });
 }
 
-function limitsOf(deadline: Date | number, signal: AbortSignal): CallLimits {
-  const leftMs = Number(deadline) - Date.now();
+function limitsOf(call: ServerUnaryCall<unknown, unknown>, signal: AbortSignal): CallLimits {
+  const leftMs = Number(call.getDeadline()) - Date.now();
   const usedMs = Number.isFinite(leftMs) ? Math.max(0, leftMs - deadlineMarginMs) : defaultDeadlineMs;
-  return { deadlineMs: performance.now() + usedMs, signal };
+  const failsFast = call.metadata.get(failFastHeader)[0] === '1';
+  return { deadlineMs: performance.now() + usedMs, signal, failsFast };
 }
 
 function fromThrown(error: unknown): ServerErrorResponse {

@@ -125,6 +125,10 @@ export class Call {
     return this.#limits.signal.aborted;
   }
 
+  get failsFast(): boolean {
+    return this.#limits.failsFast === true;
+  }
+
   /** Whether the next attempt should start now: the call is unfinished, has no attempt in flight, and its backoff has elapsed. */
   due(nowMs: number): boolean {
     return !this.#settled && this.#target === undefined && nowMs >= this.#retryAtMs;

@@ -77,10 +77,11 @@ export class Outages implements Disposable {
   /**
    * Whether the broker group has been leaderless for longer than an election takes. Calls that accept a partial result then skip
    * it.
+   * @param failsFast true if the caller does not wait for an election
    */
-  isGivenUp(group: string): boolean {
+  isGivenUp(group: string, failsFast = false): boolean {
     const deadlineMs = this.timeoutDeadline(group);
-    return deadlineMs !== undefined && deadlineMs <= this.#nowMs();
+    return deadlineMs !== undefined && (failsFast || deadlineMs <= this.#nowMs());
   }
 
   /**

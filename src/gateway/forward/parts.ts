@@ -30,11 +30,18 @@ export class PartCalls {
 
   async call<Req, Res>(what: CallRequest<Req, Res>, limits: CallLimits): Promise<Outcome<Res> | 'missing'> {
     const { clock, calls, outages } = this.#deps;
+    if (limits.failsFast === true) {
+      const outcome = await calls.call(what, limits);
+      return isLeaderless(outcome) && !calls.hasLeader(what.group) ? 'missing' : outcome;
+    }
     const giveUpAtMs = outages.timeoutDeadline(what.group);
     if (giveUpAtMs === undefined) return calls.call(what, limits);
     const deadlineMs = Math.min(limits.deadlineMs, Math.max(giveUpAtMs, clock.monotonicMs() + leaderHintMs));
     const outcome = await calls.call(what, { ...limits, deadlineMs });
-    const isMissing = outcome.kind === 'refused' && outcome.code === 'NO_LEADER' && deadlineMs >= giveUpAtMs;
-    return isMissing ? 'missing' : outcome;
+    return isLeaderless(outcome) && deadlineMs >= giveUpAtMs ? 'missing' : outcome;
   }
+}
+
+function isLeaderless(outcome: Outcome<unknown>): boolean {
+  return outcome.kind === 'refused' && outcome.code === 'NO_LEADER';
 }

@@ -155,8 +155,9 @@ export class SharedTopics {
    * Returns the broker groups to call. If the caller accepts a partial result, skips the broker groups that have been leaderless
    * for longer than an election takes. If that applies to every broker group, none is skipped.
    */
-  #needed(groups: readonly string[], { onMissing }: CallLimits): readonly string[] {
-    const missing = onMissing === undefined ? [] : groups.filter((group) => this.#outages.isGivenUp(group));
+  #needed(groups: readonly string[], { onMissing, failsFast }: CallLimits): readonly string[] {
+    const missing =
+      onMissing === undefined ? [] : groups.filter((group) => this.#outages.isGivenUp(group, failsFast));
     if (missing.length === 0 || missing.length === groups.length) return groups;
     onMissing?.(missing);
     return groups.filter((group) => !missing.includes(group));

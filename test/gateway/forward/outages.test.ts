@@ -37,11 +37,12 @@ function world(...led: readonly string[]) {
   const call = async <Req, Res>(
     operation: Operation<Req, Res>,
     request: Req,
-    { passMs = 0, isPartial = true } = {},
+    { passMs = 0, isPartial = true, failsFast = false } = {},
   ): Promise<Outcome<Res>> => {
     const pending = router.call(operation, request, {
       deadlineMs: clock.monotonicMs() + 9000,
       signal: new AbortController().signal,
+      failsFast,
       onMissing: isPartial ? (names) => void missing.push(...names) : undefined,
     });
     await turn();
@@ -73,6 +74,19 @@ test('a request waits out an election, then names the group that has no leader',
   t.deepEqual(missing, ['g1']);
   t.like(await call(listTopics, null, { passMs: 300 }), { kind: 'done' });
   t.deepEqual(missing, ['g1', 'g1'], 'at once, as it has had none for long');
+});
+
+test('a fail-fast request does not wait for an election', async (t) => {
+  await using cluster = world('g0');
+  const { view, info, missing, call } = cluster;
+  const options = { passMs: 50, failsFast: true };
+  t.deepEqual(await call(listTopics, null, options), { kind: 'done', value: [topic('of-g0')] });
+  t.like(await call(listGroups, null, { ...options, isPartial: false }), { code: 'NO_LEADER' });
+  const topics = new Map([['both', { ...topic('both'), placement: placed(['g0', 'g1'], 1) }]]);
+  for (const [name, config] of topics) cluster.leaders.get('g0')?.topics.set(name, config);
+  view.set({ ...info('g0'), topics }, { ...info('g1'), topics });
+  t.like(await call(describeTopic, 'both', options), { kind: 'done' });
+  t.deepEqual(missing, ['g1', 'g1']);
 });
 
 test('a caller that does not accept partial results gets a full result or an error', async (t) => {
