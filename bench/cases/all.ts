@@ -2,6 +2,7 @@ import { classic, classicFailover, classicIdle, rocketmq } from './classic.ts';
 import type { BenchCase } from '../support/case.ts';
 import { consumeBacklog, consumeTail, endToEnd } from './consume.ts';
 import { consumeStream, sdkConsume, sdkRead } from './consume-stream.ts';
+import { dashboard } from './dashboard.ts';
 import { deepBacklog } from './deep-backlog.ts';
 import { features } from './features.ts';
 import { failoverKill, failoverPause } from './failover.ts';
@@ -51,6 +52,7 @@ export const cases: readonly BenchCase[] = [
   failoverPause,
   scaleOut,
   manyTopics,
+  dashboard,
   restart,
   restartLarge,
   deepBacklog,
