@@ -1,9 +1,10 @@
-// Generates docs/reference/{cli,config,errors,limits,metrics}.md and deploy/grafana/*.json from the code. Run `npm run build`
-// first. With `--check`, it writes nothing and exits with 1 if a file is out of date.
+// Generates docs/reference/{cli,config,errors,limits,metrics}.md, deploy/grafana/*.json, and the Helm chart's schema and `files`
+// from the code. Run `npm run build` first. With `--check`, it writes nothing and exits with 1 if a file is out of date.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { format, resolveConfig } from 'prettier';
 import { boardFiles } from './boards.mjs';
+import { chartSchema } from './chart-schema.mjs';
 import { buildChaosProgram } from '../dist/chaos/cli/program.js';
 import { exitCodeRows } from '../dist/src/cli/shared/exit-codes.js';
 import { buildProgram } from '../dist/src/cli/program.js';
@@ -254,6 +255,14 @@ const pages = {
 const files = [
   ...Object.entries(pages).map(([name, parts]) => [`docs/reference/${name}`, parts.join('\n\n')]),
   ...boardFiles().map(([name, text]) => [`deploy/grafana/${name}`, text]),
+  ['deploy/helm/flotilla/values.schema.json', chartSchema()],
+  // A chart can read only its own files, so it has copies of the dashboards and alerts.
+  ...boardFiles().map(([name, text]) => [`deploy/helm/flotilla/files/grafana/${name}`, text]),
+  [
+    'deploy/helm/flotilla/files/alerts.yml',
+    '# Generated from deploy/prometheus/alerts.yml by `npm run docs`.\n' +
+      readFileSync(new URL('../deploy/prometheus/alerts.yml', import.meta.url), 'utf8'),
+  ],
 ];
 const check = process.argv.includes('--check');
 for (const [name, source] of files) {

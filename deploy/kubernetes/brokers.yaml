@@ -1,3 +1,15 @@
+# Generated from deploy/helm/flotilla by `npm run gen:manifests`.
+# Evictions must leave a majority of the broker group running.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: broker
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: broker
+---
 # Headless Service that gives each pod a DNS name. A new group's brokers must reach each other before they are ready.
 apiVersion: v1
 kind: Service
@@ -6,10 +18,12 @@ metadata:
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: { app.kubernetes.io/name: broker }
+  selector:
+    app.kubernetes.io/name: broker
   ports:
     - { name: grpc, port: 10911 }
     - { name: peer, port: 10912 }
+    - { name: admin, port: 10913 }
 ---
 # Routes to the ready brokers, for clients that do not use a NameServer.
 apiVersion: v1
@@ -17,18 +31,9 @@ kind: Service
 metadata:
   name: ready-brokers
 spec:
-  selector: { app.kubernetes.io/name: broker }
-  ports: [{ name: grpc, port: 10911 }]
----
-# A majority needs two of the three brokers, so only one may be unavailable.
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: broker
-spec:
-  maxUnavailable: 1
   selector:
-    matchLabels: { app.kubernetes.io/name: broker }
+    app.kubernetes.io/name: broker
+  ports: [{ name: grpc, port: 10911 }]
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -40,36 +45,40 @@ spec:
   # Starting the pods in order would deadlock, because the first pod is not ready until the group has a leader.
   podManagementPolicy: Parallel
   selector:
-    matchLabels: { app.kubernetes.io/name: broker }
+    matchLabels:
+      app.kubernetes.io/name: broker
   template:
     metadata:
-      labels: { app.kubernetes.io/name: broker }
+      labels:
+        app.kubernetes.io/name: broker
     spec:
       enableServiceLinks: false
       automountServiceAccountToken: false
-      # Must be longer than stopTimeout, during which a broker transfers leadership and finishes its requests.
-      terminationGracePeriodSeconds: 60
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
-      # In production, set whenUnsatisfiable: DoNotSchedule, so that two brokers never share a node.
+        runAsGroup: 65532
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile:
+          type: RuntimeDefault
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
-          labelSelector: &brokers
-            matchLabels: { app.kubernetes.io/name: broker }
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: broker
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
-          labelSelector: *brokers
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: broker
+      # Must be longer than stopTimeout, during which a broker transfers leadership and finishes its requests.
+      terminationGracePeriodSeconds: 60
       containers:
         - name: broker
-          image: flotilla
           args: [broker, start, -c, /etc/flotilla/broker.yaml]
           env:
             - name: FLOTILLA_NAME
@@ -79,23 +88,30 @@ spec:
             - { name: grpc, containerPort: 10911 }
             - { name: peer, containerPort: 10912 }
             - { name: admin, containerPort: 10913 }
-          # Allows up to 10 minutes for recovery at startup.
-          startupProbe:
-            httpGet: { path: /startupz, port: admin }
-            periodSeconds: 5
-            failureThreshold: 120
-          livenessProbe:
-            httpGet: { path: /livez, port: admin }
-          readinessProbe:
-            httpGet: { path: /readyz, port: admin }
-            periodSeconds: 5
+          image: flotilla
+          imagePullPolicy: IfNotPresent
           resources:
-            requests: { cpu: '1', memory: 1Gi }
-            limits: { memory: 2Gi }
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: '1'
+              memory: 1Gi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
+          startupProbe:
+            httpGet: { path: /startupz, port: admin }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
+          livenessProbe:
+            httpGet: { path: /livez, port: admin }
+            timeoutSeconds: 5
+          readinessProbe:
+            httpGet: { path: /readyz, port: admin }
+            periodSeconds: 5
+            timeoutSeconds: 5
           volumeMounts:
             - { name: config, mountPath: /etc/flotilla, readOnly: true }
             - { name: data, mountPath: /var/lib/flotilla }

@@ -1,3 +1,4 @@
+# Generated from deploy/helm/flotilla by `npm run gen:manifests`.
+adminListen: 0.0.0.0:9877
 cluster: kubernetes
 listen: 0.0.0.0:9876
-adminListen: 0.0.0.0:9877

@@ -1,3 +1,14 @@
+# Generated from deploy/helm/flotilla by `npm run gen:manifests`.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: namesrv
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: namesrv
+---
 # Headless Service that gives each pod a DNS name, even before the pod is ready.
 apiVersion: v1
 kind: Service
@@ -6,26 +17,32 @@ metadata:
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: { app.kubernetes.io/name: namesrv }
-  ports: [{ name: grpc, port: 9876 }]
+  selector:
+    app.kubernetes.io/name: namesrv
+  ports:
+    - { name: grpc, port: 9876 }
+    - { name: admin, port: 9877 }
 ---
-# Clients connect to this Service at flotilla.flotilla.svc:9876
+# Clients inside Kubernetes connect to this Service at flotilla.flotilla.svc:9876
 apiVersion: v1
 kind: Service
 metadata:
-  name: flotilla
+  name: 'flotilla'
 spec:
-  selector: { app.kubernetes.io/name: namesrv }
+  selector:
+    app.kubernetes.io/name: namesrv
   ports: [{ name: grpc, port: 9876 }]
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
+# The dashboard. A login is valid on one NameServer only, so each client stays on one pod.
+apiVersion: v1
+kind: Service
 metadata:
-  name: namesrv
+  name: dashboard
 spec:
-  maxUnavailable: 1
+  sessionAffinity: ClientIP
   selector:
-    matchLabels: { app.kubernetes.io/name: namesrv }
+    app.kubernetes.io/name: namesrv
+  ports: [{ name: admin, port: 9877 }]
 ---
 # NameServers store no data. They use a StatefulSet for its stable names, because brokers register with each NameServer.
 apiVersion: apps/v1
@@ -37,47 +54,67 @@ spec:
   serviceName: namesrvs
   podManagementPolicy: Parallel
   selector:
-    matchLabels: { app.kubernetes.io/name: namesrv }
+    matchLabels:
+      app.kubernetes.io/name: namesrv
   template:
     metadata:
-      labels: { app.kubernetes.io/name: namesrv }
+      labels:
+        app.kubernetes.io/name: namesrv
     spec:
       enableServiceLinks: false
       automountServiceAccountToken: false
       securityContext:
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 65532
         runAsNonRoot: true
         runAsUser: 65532
-        runAsGroup: 65532
-        seccompProfile: { type: RuntimeDefault }
+        seccompProfile:
+          type: RuntimeDefault
       topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: namesrv
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
-            matchLabels: { app.kubernetes.io/name: namesrv }
+            matchLabels:
+              app.kubernetes.io/name: namesrv
+      terminationGracePeriodSeconds: 30
       containers:
         - name: namesrv
-          image: flotilla
           args: [namesrv, start, -c, /etc/flotilla/namesrv.yaml]
           ports:
             - { name: grpc, containerPort: 9876 }
             - { name: admin, containerPort: 9877 }
-          startupProbe:
-            httpGet: { path: /startupz, port: admin }
-            periodSeconds: 1
-            failureThreshold: 60
-          livenessProbe:
-            httpGet: { path: /livez, port: admin }
-          readinessProbe:
-            httpGet: { path: /readyz, port: admin }
-            periodSeconds: 5
+          image: flotilla
+          imagePullPolicy: IfNotPresent
           resources:
-            requests: { cpu: 100m, memory: 256Mi }
-            limits: { memory: 512Mi }
+            limits:
+              memory: 512Mi
+            requests:
+              cpu: 100m
+              memory: 256Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
+          startupProbe:
+            httpGet: { path: /startupz, port: admin }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 30
+          livenessProbe:
+            httpGet: { path: /livez, port: admin }
+            timeoutSeconds: 5
+          readinessProbe:
+            httpGet: { path: /readyz, port: admin }
+            periodSeconds: 5
+            timeoutSeconds: 5
           volumeMounts:
             - { name: config, mountPath: /etc/flotilla, readOnly: true }
       volumes:

@@ -1,3 +1,4 @@
+# Generated from deploy/helm/flotilla by `npm run gen:manifests`.
 # Restricts the peer port to brokers and NameServers. Unless peerTls is set, anyone who can reach that port can replicate
 # the log and forward requests.
 apiVersion: networking.k8s.io/v1
@@ -6,12 +7,16 @@ metadata:
   name: broker
 spec:
   podSelector:
-    matchLabels: { app.kubernetes.io/name: broker }
+    matchLabels:
+      app.kubernetes.io/name: broker
   policyTypes: [Ingress]
   ingress:
     - ports: [{ port: grpc }, { port: admin }]
     - ports: [{ port: peer }]
       from:
         - podSelector:
-            matchExpressions:
-              - { key: app.kubernetes.io/name, operator: In, values: [broker, namesrv] }
+            matchLabels:
+              app.kubernetes.io/name: broker
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: namesrv

@@ -1,0 +1,7 @@
+apiVersion: v2
+name: flotilla
+description: A Raft-replicated message broker that RocketMQ clients use unmodified
+type: application
+version: 0.1.0
+appVersion: 0.1.0
+kubeVersion: '>=1.30.0-0'

@@ -1,0 +1,134 @@
+# Generated from deploy/prometheus/alerts.yml by `npm run docs`.
+# Each alert has a runbook in docs/runbooks. The thresholds are starting points; tune them to your service level objectives.
+groups:
+  - name: flotilla
+    rules:
+      - alert: FlotillaProcessDown
+        expr: up{job="flotilla"} == 0
+        for: 30s
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} is not responding'
+          runbook: docs/runbooks/process-down.md
+
+      - alert: FlotillaNoLeader
+        expr: flotilla_raft_has_leader == 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} has no leader, so its broker group cannot store or deliver messages'
+          runbook: docs/runbooks/no-leader.md
+
+      - alert: FlotillaLeaderChanges
+        expr: increase(flotilla_raft_leader_changes_total[1h]) > 3
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} saw {{ $value | printf "%.0f" }} leader changes in the last hour'
+          runbook: docs/runbooks/leader-changes.md
+
+      - alert: FlotillaFollowerBehind
+        expr: >-
+          flotilla_raft_peer_silence_seconds > 10
+          or (min_over_time(flotilla_raft_peer_lag_entries[5m]) > 100
+          and delta(flotilla_raft_peer_lag_entries[5m]) > 0)
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.peer }} is falling behind its leader {{ $labels.instance }}'
+          runbook: docs/runbooks/follower-behind.md
+
+      - alert: FlotillaSlowDisk
+        expr: >-
+          histogram_quantile(0.99,
+          sum by (instance, le) (rate(flotilla_log_fsync_duration_seconds_bucket[5m]))) > 0.1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'p99 disk sync latency on {{ $labels.instance }} is {{ $value | humanizeDuration }}'
+          runbook: docs/runbooks/slow-disk.md
+
+      - alert: FlotillaDiskFillsUp
+        expr: flotilla_disk_used_percent > 85
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'the disk of {{ $labels.instance }} is {{ $value | printf "%.0f" }} % full'
+          runbook: docs/runbooks/disk-full.md
+
+      - alert: FlotillaDiskFull
+        expr: flotilla_disk_full > 0
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} cannot store messages because its disk is full'
+          runbook: docs/runbooks/disk-full.md
+
+      - alert: FlotillaLogDamaged
+        expr: flotilla_log_faulty + flotilla_log_damaged_ranges + flotilla_log_unreadable_ranges > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'the log of {{ $labels.instance }} is damaged, and has not been repaired from other brokers yet'
+          runbook: docs/runbooks/log-damaged.md
+
+      - alert: FlotillaConsumerBehind
+        expr: flotilla_consumer_lag_seconds > 300
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'consumer group {{ $labels.group }} is {{ $value | humanizeDuration }} behind on {{ $labels.topic }}'
+          runbook: docs/runbooks/consumer-behind.md
+
+      - alert: FlotillaDeadLetters
+        # A series first appears with the first message of a consumer group, so it can start above 0, which increase() misses.
+        expr: >-
+          increase(flotilla_messages_dead_lettered_total[15m]) > 0
+          or (flotilla_messages_dead_lettered_total > 0 unless flotilla_messages_dead_lettered_total offset 15m)
+        labels: { severity: warning }
+        annotations:
+          summary: 'consumer group {{ $labels.group }} dead-lettered messages from {{ $labels.topic }}'
+          runbook: docs/runbooks/dead-letters.md
+
+      - alert: FlotillaRequestsRefused
+        expr: sum by (instance, reason) (rate(flotilla_refused_total[5m])) > 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} is refusing requests: {{ $labels.reason }}'
+          runbook: docs/runbooks/requests-refused.md
+
+      - alert: FlotillaEventLoopBlocked
+        # Startup briefly blocks the event loop, so the first 5 minutes are ignored.
+        expr: >-
+          avg_over_time(nodejs_eventloop_lag_seconds{job="flotilla"}[5m]) > 0.2
+          and time() - process_start_time_seconds{job="flotilla"} > 300
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} is overloaded: its event loop delay is {{ $value | humanizeDuration }}'
+          runbook: docs/runbooks/event-loop-blocked.md
+
+      - alert: FlotillaOpenFiles
+        expr: process_open_fds{job="flotilla"} / process_max_fds > 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} is close to its open file limit and will soon refuse connections'
+          runbook: docs/runbooks/open-files.md
+
+      - alert: FlotillaCertificateExpiring
+        # Short-lived certificates are typically renewed when a third of their lifetime is left.
+        expr: >-
+          flotilla_tls_certificate_expiry_seconds > 0 < 14 * 86400
+          and flotilla_tls_certificate_expiry_seconds < flotilla_tls_certificate_lifetime_seconds / 4
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.file }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}'
+          runbook: docs/runbooks/certificate-expiry.md
+
+      - alert: FlotillaCertificateExpired
+        expr: flotilla_tls_certificate_expiry_seconds <= 0
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.file }} on {{ $labels.instance }} has expired, so new TLS connections fail'
+          runbook: docs/runbooks/certificate-expiry.md

@@ -1,0 +1,36 @@
+{{- with .Values.backup }}
+{{- if .enabled }}
+{{- $directory := .directory | default (include "flotilla.cluster" $) -}}
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: {{ $.Release.Name }}-backup
+  labels: {{- include "flotilla.labels" $ | nindent 4 }}
+spec:
+  schedule: {{ quote .schedule }}
+  suspend: {{ $.Values.restore.enabled }}
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: 2
+      activeDeadlineSeconds: {{ int .timeoutSeconds }}
+      template:
+        metadata:
+          labels: {{- include "flotilla.podLabels" (list (include "flotilla.selector" (list $ "backup")) $.Values.jobs) | nindent 12 }}
+          annotations: {{- toYaml $.Values.jobs.podAnnotations | nindent 12 }}
+        spec:
+          restartPolicy: Never
+          {{- include "flotilla.podSpec" (list $ $.Values.jobs) | nindent 10 }}
+          # One pod backs up all broker groups, so a ReadWriteOnce volume is enough.
+          containers:
+            {{- range $name, $_ := $.Values.brokerGroups }}
+            {{- include "flotilla.cliContainer" (list $ $name (printf "backup create /backup/%s/%s --group %s" $directory $name $name)) | nindent 12 }}
+                - { name: backup, mountPath: /backup }
+            {{- end }}
+          volumes:
+            - name: backup
+              persistentVolumeClaim:
+                claimName: {{ required "backup.enabled requires backup.claimName, the name of an existing PersistentVolumeClaim" .claimName | quote }}
+            {{- include "flotilla.secretVolumes" (list $ "client") | indent 12 }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,66 @@
+{{- /* Rejects combinations of values that values.schema.json cannot express. This template renders nothing. */}}
+{{- $security := .Values.security }}
+{{- $groups := include "flotilla.groups" . | fromYaml }}
+{{- $classic := include "flotilla.classicAddresses" . | fromYaml }}
+
+{{- if not (regexMatch "^[a-z][a-z0-9-]*$" .Release.Name) }}
+  {{- fail "the release name becomes a Service name, so it must start with a letter and contain no dots" }}
+{{- end }}
+{{- range append (keys $groups) "namesrv" }}
+  {{- if gt (len (print $.Release.Name "-" .)) 52 }}
+    {{- fail (printf "the StatefulSet name %s-%s is longer than 52 characters; shorten the release name or the group name" $.Release.Name .) }}
+  {{- end }}
+{{- end }}
+
+{{- range $kind := list "tls" "peerTls" }}
+  {{- $tls := get $security $kind }}
+  {{- if and $tls.secretName $tls.certManager.enabled }}
+    {{- fail (printf "set either security.%s.secretName or security.%s.certManager.enabled, not both" $kind $kind) }}
+  {{- end }}
+  {{- if and $tls.certManager.issuerRef (not $tls.certManager.enabled) }}
+    {{- fail (printf "security.%s.certManager.issuerRef has no effect unless security.%s.certManager.enabled is true" $kind $kind) }}
+  {{- end }}
+{{- end }}
+{{- if and .Values.external.enabled (not $security.auth.secretName) (not .Values.external.allowUnauthenticated) }}
+  {{- fail "external.enabled would give anyone who reaches the address full access; set security.auth.secretName, or confirm with external.allowUnauthenticated" }}
+{{- end }}
+{{- if and .Values.external.loadBalancerSourceRanges (ne .Values.external.type "LoadBalancer") }}
+  {{- fail "external.loadBalancerSourceRanges requires external.type LoadBalancer" }}
+{{- end }}
+{{- if and .Values.ingress.enabled (not (and $security.auth.secretName (include "flotilla.tlsSecret" (list . "tls")))) }}
+  {{- fail "ingress.enabled requires security.auth.secretName and security.tls, because the dashboard accepts remote logins only over TLS" }}
+{{- end }}
+{{- if and $classic (not .Values.external.enabled) }}
+  {{- fail "classic.address requires external.enabled" }}
+{{- end }}
+{{- if and $classic (ne (len (values $classic | uniq)) (len $groups)) }}
+  {{- fail "every broker group needs its own classic.address; use {group} in broker.classic.address, or set an address for each group" }}
+{{- end }}
+
+{{- range $name, $group := $groups }}
+  {{- $size := int $group.size }}
+  {{- if gt (int $group.disruptionBudget.maxUnavailable) (max 1 (div $size 2)) }}
+    {{- fail (printf "disruptionBudget.maxUnavailable would let evictions remove the majority of broker group %s; set it to 1" $name) }}
+  {{- end }}
+  {{- if and $.Values.restore.enabled (not $group.join) }}
+    {{- fail (printf "restore.enabled requires brokerGroups.%s.join=true; otherwise the brokers with empty volumes would bootstrap a second, empty group" $name) }}
+  {{- end }}
+
+  {{- /* These checks compare the values with the running release. `helm template` has no cluster, so it skips them. */}}
+  {{- with lookup "apps/v1" "StatefulSet" $.Release.Namespace (print $.Release.Name "-" $name) }}
+    {{- $running := int .spec.replicas }}
+    {{- $cluster := dig "annotations" "flotilla/cluster" (include "flotilla.cluster" $) .metadata }}
+    {{- if ne $cluster (include "flotilla.cluster" $) }}
+      {{- fail (printf "the volumes belong to the cluster %s, which cannot be renamed; set cluster=%s" $cluster $cluster) }}
+    {{- end }}
+    {{- if and $.Values.restore.enabled $running }}
+      {{- fail (printf "restore.enabled would stop the running broker group %s; restore into a new release instead" $name) }}
+    {{- end }}
+    {{- if and (ne $size $running) (not $group.join) }}
+      {{- fail (printf "changing broker group %s from %d to %d brokers requires brokerGroups.%s.join=true; otherwise new brokers could bootstrap a second, empty group" $name $running $size $name) }}
+    {{- end }}
+    {{- if le (mul 2 $size) (int (dig "status" "readyReplicas" 0 .)) }}
+      {{- fail (printf "broker group %s would lose its majority; first remove the other brokers with `flotilla cluster remove`, and wait until their pods are not ready" $name) }}
+    {{- end }}
+  {{- end }}
+{{- end }}

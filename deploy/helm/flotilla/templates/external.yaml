@@ -1,0 +1,39 @@
+{{/* A Service for clients outside Kubernetes. Takes a dict with root, name, selector, port, nodePort and annotations. */}}
+{{- define "flotilla.externalService" }}
+{{- $external := .root.Values.external }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .name }}
+  labels: {{- include "flotilla.labels" .root | nindent 4 }}
+  annotations: {{- merge (dict) .annotations $external.annotations | toYaml | nindent 4 }}
+spec:
+  type: {{ $external.type }}
+  externalTrafficPolicy: {{ $external.externalTrafficPolicy }}
+  {{- with $external.loadBalancerSourceRanges }}
+  loadBalancerSourceRanges: {{ toJson . }}
+  {{- end }}
+  selector: {{- .selector | nindent 4 }}
+  ports:
+    # Some load balancers and service meshes infer the protocol from the name, and this port carries more than gRPC.
+    - name: tcp-client
+      port: {{ .port }}
+      targetPort: grpc
+      {{- with .nodePort }}
+      nodePort: {{ . }}
+      {{- end }}
+{{- end }}
+
+{{- with .Values.external }}
+{{- if .enabled }}
+{{- $selector := include "flotilla.selector" (list $ "broker") }}
+{{- include "flotilla.externalService" (dict "root" $ "name" (print $.Release.Name "-external") "selector" $selector "port" .port "nodePort" .nodePort "annotations" (dict)) }}
+{{- $groups := include "flotilla.groups" $ | fromYaml }}
+{{- range $name, $address := include "flotilla.classicAddresses" $ | fromYaml }}
+{{- $classic := (get $groups $name).classic }}
+{{- $selector := include "flotilla.selector" (list $ "broker" $name) }}
+{{- include "flotilla.externalService" (dict "root" $ "name" (print $.Release.Name "-" $name "-classic") "selector" $selector "port" (splitList ":" $address | last) "nodePort" $classic.nodePort "annotations" $classic.annotations) }}
+{{- end }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,29 @@
+{{- with .Values.ingress }}
+{{- if .enabled -}}
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata:
+  name: {{ $.Release.Name }}-dashboard
+  labels: {{- include "flotilla.labels" $ | nindent 4 }}
+  annotations: {{- toYaml .annotations | nindent 4 }}
+spec:
+  {{- with .className }}
+  ingressClassName: {{ quote . }}
+  {{- end }}
+  tls:
+    - hosts: [{{ required "ingress.enabled requires ingress.host" .host | quote }}]
+      {{- with .tlsSecretName }}
+      secretName: {{ quote . }}
+      {{- end }}
+  rules:
+    - host: {{ quote .host }}
+      http:
+        paths:
+          - path: /
+            pathType: Prefix
+            backend:
+              service:
+                name: {{ $.Release.Name }}-dashboard
+                port: { name: admin }
+{{- end }}
+{{- end }}

@@ -1,0 +1,57 @@
+{{- with .Values.restore }}
+{{- if .enabled }}
+{{- $directory := required "restore.enabled requires restore.directory, which by default is the original cluster's name" .directory }}
+{{- $groups := include "flotilla.groups" $ | fromYaml }}
+{{- range $name, $group := $groups }}
+---
+# The StatefulSet uses this claim for its first pod, because the claim has the name that the StatefulSet would choose.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: data-{{ $.Release.Name }}-{{ $name }}-0
+  labels: {{- include "flotilla.selector" (list $ "broker" $name) | nindent 4 }}
+  annotations:
+    helm.sh/resource-policy: keep
+spec: {{- include "flotilla.claimSpec" $group.storage | nindent 2 }}
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $.Release.Name }}-{{ $name }}-restore
+  labels: {{- include "flotilla.labels" $ | nindent 4 }}
+spec:
+  # A second attempt would fail, because the command refuses a volume that is not empty.
+  backoffLimit: 0
+  template:
+    metadata:
+      labels: {{- include "flotilla.podLabels" (list (include "flotilla.selector" (list $ "restore")) $.Values.jobs) | nindent 8 }}
+      annotations: {{- toYaml $.Values.jobs.podAnnotations | nindent 8 }}
+    spec:
+      restartPolicy: Never
+      {{- /* The volume may be bound to the node or zone of its first pod, so this pod is placed like the group's brokers. */}}
+      {{- include "flotilla.podSpec" (list $ $group) | nindent 6 }}
+      containers:
+        - name: restore
+          args:
+            - backup
+            - restore
+            - /backup/{{ $directory }}/{{ $name }}
+            - /var/lib/flotilla
+            - --cluster={{ include "flotilla.cluster" $ }}
+            - --name={{ $.Release.Name }}-{{ $name }}-0
+            {{- if $.Values.restore.reuseClusterName }}
+            - --yes
+            {{- end }}
+          {{- include "flotilla.container" (list $ $.Values.jobs) | nindent 10 }}
+          volumeMounts:
+            - { name: backup, mountPath: /backup, readOnly: true }
+            - { name: data, mountPath: /var/lib/flotilla }
+      volumes:
+        - name: backup
+          persistentVolumeClaim:
+            claimName: {{ required "restore.enabled requires restore.claimName, the PersistentVolumeClaim that holds the backup" $.Values.restore.claimName | quote }}
+        - name: data
+          persistentVolumeClaim: { claimName: data-{{ $.Release.Name }}-{{ $name }}-0 }
+{{- end }}
+{{- end }}
+{{- end }}

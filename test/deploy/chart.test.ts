@@ -1,0 +1,129 @@
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import test from 'ava';
+import { parse, parseAllDocuments } from 'yaml';
+import { z } from 'zod';
+import { hasHelm, renderText, root } from './helm.ts';
+
+const helmTest = hasHelm ? test : test.skip;
+const manifest = z.looseObject({ kind: z.string(), metadata: z.looseObject({ name: z.string() }) });
+
+/** Returns the objects by `KIND/NAME`. */
+function objectsIn(text: string): Map<string, z.infer<typeof manifest>> {
+  const objects = parseAllDocuments(text).map((document) => manifest.parse(document.toJS()));
+  return new Map(objects.map((object) => [`${object.kind}/${object.metadata.name}`, object]));
+}
+const render = (values: object): ReturnType<typeof objectsIn> => objectsIn(renderText(values));
+const read = (path: string): string => readFileSync(join(root, 'deploy', path), 'utf8');
+const certManager = { certManager: { enabled: true } };
+const security = { auth: { secretName: 'keys' }, tls: certManager, peerTls: certManager };
+
+helmTest('the plain manifests match the chart', (t) => {
+  const { status, stderr } = spawnSync(process.execPath, [
+    join(root, 'scripts/gen-manifests.mjs'),
+    '--check',
+  ]);
+  t.is(status, 0, stderr.toString());
+});
+
+test('the plain manifests keep the fields that Kubernetes cannot change in an installed StatefulSet', (t) => {
+  const objects = objectsIn(`${read('kubernetes/brokers.yaml')}---\n${read('kubernetes/namesrv.yaml')}`);
+  const fixed = z.object({
+    serviceName: z.string(),
+    podManagementPolicy: z.string(),
+    selector: z.unknown(),
+    volumeClaimTemplates: z.unknown().default([]),
+  });
+  const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '50Gi' } } };
+  for (const name of ['broker', 'namesrv'])
+    t.deepEqual(fixed.parse(objects.get(`StatefulSet/${name}`)?.['spec']), {
+      serviceName: `${name}s`,
+      podManagementPolicy: 'Parallel',
+      selector: { matchLabels: { 'app.kubernetes.io/name': name } },
+      volumeClaimTemplates: name === 'broker' ? [{ metadata: { name: 'data' }, spec }] : [],
+    });
+  t.like(parse(read('kubernetes/broker.yaml')), { cluster: 'kubernetes', group: 'g0' });
+});
+
+helmTest('one value adds a broker group, and changes no existing object', (t) => {
+  const before = render({ security });
+  const after = render({ security, brokerGroups: { g1: { size: 5 } } });
+  for (const [name, object] of before) t.deepEqual(after.get(name), object);
+  t.deepEqual([...after.keys()].filter((name) => !before.has(name)).sort(), [
+    'ConfigMap/flotilla-g1',
+    'PodDisruptionBudget/flotilla-g1',
+    'StatefulSet/flotilla-g1',
+  ]);
+  t.like(after.get('StatefulSet/flotilla-g1'), { spec: { replicas: 5 } });
+});
+
+helmTest('a configuration change restarts the brokers, but a change of size or join does not', (t) => {
+  const pod = (g0: object): unknown =>
+    z
+      .object({ spec: z.object({ template: z.unknown() }) })
+      .parse(render({ brokerGroups: { g0 } }).get('StatefulSet/flotilla-g0'));
+  t.deepEqual(pod({ join: true, size: 5 }), pod({}));
+  t.notDeepEqual(pod({ config: { log: { level: 'debug' } } }), pod({}));
+});
+
+helmTest('Prometheus receives the alert rules and the job name that they select', (t) => {
+  const objects = render({ monitoring: { serviceMonitor: { enabled: true }, grafana: { enabled: true } } });
+  t.deepEqual(objects.get('PrometheusRule/flotilla')?.['spec'], parse(read('prometheus/alerts.yml')));
+  t.like(objects.get('ServiceMonitor/flotilla'), {
+    spec: { endpoints: [{ port: 'admin', relabelings: [{ targetLabel: 'job', replacement: 'flotilla' }] }] },
+  });
+  t.like(objects.get('ConfigMap/flotilla-grafana'), {
+    data: { 'flotilla-raft.json': read('grafana/raft.json') },
+  });
+});
+
+helmTest('each external address has a Service and is covered by the certificate', (t) => {
+  const objects = render({
+    security,
+    brokerGroups: { g1: {} },
+    broker: { classic: { address: '{group}.example.com:9000' } },
+    external: { enabled: true, hosts: ['mq.example.com', '192.0.2.1'] },
+  });
+  t.like(objects.get('Service/flotilla-external'), {
+    spec: { ports: [{ port: 10_911, targetPort: 'grpc' }] },
+  });
+  t.like(objects.get('Service/flotilla-g1-classic'), {
+    spec: { selector: { 'flotilla/broker-group': 'g1' }, ports: [{ port: 9000 }] },
+  });
+  t.regex(
+    JSON.stringify(objects.get('ConfigMap/flotilla-g0')),
+    /g0=g0.example.com:9000.*g1=g1.example.com:9000/,
+  );
+  t.notRegex(JSON.stringify(objects.get('ConfigMap/flotilla-namesrv')), /example.com/);
+  const { spec } = z
+    .object({ spec: z.object({ dnsNames: z.array(z.string()), ipAddresses: z.array(z.string()) }) })
+    .parse(objects.get('Certificate/flotilla-tls'));
+  t.deepEqual(spec.ipAddresses, ['127.0.0.1', '192.0.2.1']);
+  for (const name of ['mq.example.com', 'g1.example.com', 'localhost', 'flotilla.flotilla.svc'])
+    t.true(spec.dnsNames.includes(name), name);
+});
+
+const mistakes: readonly (readonly [values: object, message: RegExp])[] = [
+  [{ image: {} }, /set image.repository/],
+  [{ brokers: {} }, /brokers/],
+  [{ broker: { size: 2 } }, /size/],
+  [{ brokerGroups: { G_1: {} } }, /G_1/],
+  [{ brokerGroups: { namesrv: {} } }, /namesrv/],
+  [{ brokerGroups: { ['g'.repeat(50)]: {} } }, /longer than 52/],
+  [{ broker: { storage: { size: '50GB' } } }, /storage.size/],
+  [{ broker: { config: { commitLog: { retension: {} } } } }, /retension/],
+  [{ broker: { config: { commitLog: { retention: { maxAge: 72 } } } } }, /maxAge/],
+  [{ broker: { config: { dataDir: '/tmp' } } }, /dataDir/],
+  [{ broker: { disruptionBudget: { maxUnavailable: 2 } } }, /remove the majority/],
+  [{ external: { enabled: true } }, /allowUnauthenticated/],
+  [{ ingress: { enabled: true, host: 'mq.example.com' } }, /only over TLS/],
+  [{ broker: { classic: { address: 'mq.example.com:1' } } }, /requires external.enabled/],
+  [{ security: { tls: { ...certManager, secretName: 'tls' } } }, /not both/],
+  [{ backup: { enabled: true } }, /backup.claimName/],
+  [{ restore: { enabled: true, claimName: 'backup', directory: 'old' } }, /g0.join=true/],
+];
+for (const [values, message] of mistakes)
+  helmTest(`the chart refuses ${JSON.stringify(values)}`, (t) => {
+    t.throws(() => renderText(values), { message });
+  });
