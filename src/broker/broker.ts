@@ -41,6 +41,7 @@ import { openLevelDb } from '../store/state-db.ts';
 import { SettingsReconciler } from './settings-reconciler.ts';
 import { leaderQueues, observeBroker } from './broker-metrics.ts';
 import { brokerStatistics } from './broker-statistics.ts';
+import { localInventory } from './local-inventory.ts';
 import { localReplica } from './local-replica.ts';
 import { followOwnGroup } from './local-view.ts';
 import { MemberAdmin, type MemberAdminDeps } from './members/member-admin.ts';
@@ -211,6 +212,7 @@ export class Broker {
         diagnostics: () => security.diagnostics(authenticator),
         replica: localReplica(config, replica, { readiness, recentSends, busyClients }),
         pull: (...pull) => (isFollowing(replica) ? pullFromFollower(replica.store, ...pull) : undefined),
+        ...localInventory(config, { replica, security, logger, stack }),
         members: new MemberAdmin(config, {
           ...memberAdminDeps(replica),
           configuredVoters: config.raft.join ? 0 : config.members.length,

@@ -27,6 +27,7 @@ export const dashboardKeys = {
   }),
   dashboardUrl: key(publicUrl.optional(), {
     type: 'URL',
+    scope: 'broker',
     about:
       'URL at which a reverse proxy publishes the dashboard, including any base path. Default: no base path.',
   }),

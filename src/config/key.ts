@@ -1,5 +1,8 @@
 import { z } from 'zod';
 
+/** The brokers on which a key normally has the same value: all of them, those of one broker group, or none. */
+export type SettingScope = 'cluster' | 'group' | 'broker';
+
 /**
  * The definition of a configuration key. `schema` parses the key's value from text or YAML, and converts durations to
  * milliseconds and sizes to bytes.
@@ -12,6 +15,10 @@ export interface Key<T> {
   /** A human-readable name for the value's type, such as `duration` or `host:port`. */
   readonly type: string;
   readonly about: string;
+  /** Whether the value must never leave the process, for example through the dashboard or `flotilla cluster config`. */
+  readonly isSecret: boolean;
+  /** The brokers between which `flotilla cluster config` compares the value. */
+  readonly scope: SettingScope;
   /** Formats a value in the syntax of the configuration file. */
   show(value: T): string;
 }
@@ -21,6 +28,10 @@ interface KeyText<T> {
   readonly about: string;
   readonly fallback?: string;
   readonly required?: boolean;
+  /** @default false */
+  readonly isSecret?: boolean;
+  /** @default 'cluster' */
+  readonly scope?: SettingScope;
   readonly show?: (value: T) => string;
 }
 
@@ -31,6 +42,8 @@ export function key<T>(schema: z.ZodType<T>, text: KeyText<T>): Key<T> {
     required: text.required ?? false,
     type: text.type,
     about: text.about,
+    isSecret: text.isSecret ?? false,
+    scope: text.scope ?? 'cluster',
     show: text.show ?? String,
   };
 }

@@ -89,6 +89,7 @@ const clusterName = key(NAME, {
 });
 const adminListen = key(ADDRESS.optional(), {
   type: 'host:port',
+  scope: 'broker',
   about: 'Address for /livez, /readyz, /startupz, /metrics and the dashboard (HTTP). Default: disabled.',
 });
 const maxDelay = key(duration('1s', '36500d', '40d'), {
@@ -116,7 +117,12 @@ function showMembers(members: readonly MemberAddress[]): string {
 }
 
 function file(about: string): Key<string | undefined> {
-  return key(z.string().min(1).optional(), { type: 'path', about });
+  return key(z.string().min(1).optional(), { type: 'path', about, scope: 'broker' });
+}
+
+/** Defines a key that names a file of secrets. The path is hidden too, because an operator may enter the secret in its place. */
+function secretFile(about: string): Key<string | undefined> {
+  return { ...file(about), isSecret: true };
 }
 
 /** Keys that apply to both brokers and NameServers (docs/security.md). */
@@ -127,10 +133,10 @@ const securityKeys = {
       'Enables authentication and authorization. Every request on the client port must be signed by a user whose ACL rules allow it.',
     fallback: 'false',
   }),
-  'auth.adminFile': file(
+  'auth.adminFile': secretFile(
     'File containing the ACCESS_KEY:SECRET_KEY of the initial administrator, who cannot be locked out. Processes also use these credentials to sign their requests to NameServers. Required with auth.enabled. Must be the same on all brokers and NameServers.',
   ),
-  'auth.secretsKeyFile': file(
+  'auth.secretsKeyFile': secretFile(
     "File containing the encryption keys that protect users' secret keys, one key of 64 hexadecimal digits per line. The first key is used to encrypt, and any key can decrypt. Required with auth.enabled. Must be the same on all brokers and NameServers.",
   ),
   'auth.clockSkew': key(duration('1s', '36500d', '15h'), {
@@ -143,7 +149,7 @@ const securityKeys = {
   'tls.certFile': file(
     'Certificate chain (PEM) for the client port. It is reloaded when the file changes. Default: no TLS.',
   ),
-  'tls.keyFile': file('Private key (PEM) for tls.certFile.'),
+  'tls.keyFile': secretFile('Private key (PEM) for tls.certFile.'),
   'tls.required': key(flag, {
     type: 'true|false',
     about:
@@ -156,7 +162,7 @@ const securityKeys = {
   'peerTls.certFile': file(
     'Certificate chain (PEM) that this process presents on peer connections, as both server and client. Set it on all brokers and NameServers or on none.',
   ),
-  'peerTls.keyFile': file('Private key (PEM) for peerTls.certFile.'),
+  'peerTls.keyFile': secretFile('Private key (PEM) for peerTls.certFile.'),
   'peerTls.caFile': file(
     'CA certificate (PEM) for peer connections. Any holder of a certificate from this CA can replicate and forward messages, so use a dedicated CA.',
   ),
@@ -166,27 +172,32 @@ export const brokerKeys = {
   cluster: clusterName,
   group: key(NAME, {
     type: 'name',
+    scope: 'group',
     about: 'Broker group (Raft group) that this broker belongs to.',
     required: true,
   }),
   name: key(NAME, {
     type: 'name',
+    scope: 'broker',
     about: 'Name of this broker. Must be unique in the cluster and must never change.',
     required: true,
   }),
   dataDir: key(z.string().min(1), {
     type: 'path',
+    scope: 'broker',
     about: 'Directory for the CommitLog and all other data of the broker.',
     required: true,
   }),
   listen: key(ADDRESS, {
     type: 'host:port',
+    scope: 'broker',
     about:
       'Address to listen on for clients. Use 0.0.0.0 or [::] to listen on all interfaces. Clients connect to the address given in members.',
     fallback: '127.0.0.1:10911',
   }),
   peerListen: key(ADDRESS, {
     type: 'host:port',
+    scope: 'broker',
     about:
       'Address to listen on for other brokers (Raft and forwarding). Brokers connect to the address given in members.',
     fallback: '127.0.0.1:10912',
@@ -201,6 +212,7 @@ export const brokerKeys = {
   }),
   members: key(MEMBERS, {
     type: 'list of NAME=PEER,CLIENT',
+    scope: 'broker',
     about:
       'Initial members of the broker group: 1, 3 or 5 brokers, including this one, with their advertised addresses. Must be the same on all members. Use `flotilla cluster` to change the membership later. With raft.join, you only need to list this broker.',
     required: true,
@@ -221,6 +233,7 @@ export const brokerKeys = {
   }),
   'raft.join': key(flag, {
     type: 'true|false',
+    scope: 'broker',
     about:
       'If the data directory is empty, wait to be added by `flotilla cluster add` or `replace` instead of bootstrapping a new broker group. Has no effect if the directory already contains a log.',
     fallback: 'false',
@@ -233,6 +246,7 @@ export const brokerKeys = {
   }),
   'raft.preferredLeader': key(NAME.optional(), {
     type: 'name',
+    scope: 'group',
     about:
       'Broker that becomes the leader whenever it is up to date. Must be the same on all brokers in the group. Default: no preference.',
   }),

@@ -1,5 +1,6 @@
 import type { ClassicSettings } from './classic-config.ts';
 import type { AvoidTable } from './avoid-table.ts';
+import type { SettingScope } from './key.ts';
 
 export interface MemberAddress {
   readonly name: string;
@@ -80,10 +81,11 @@ export interface DiskSettings {
 /** The effective value of a configuration key. */
 export interface Setting {
   readonly key: string;
-  /** The value as it would be written in a file, or undefined if the key is not set. */
+  /** The value as it would be written in a file, `(hidden)` for a secret, or undefined if the key is not set. */
   readonly value: string | undefined;
   /** The source that set the value, or `default`. */
   readonly origin: string;
+  readonly scope: SettingScope;
 }
 
 /** What visitors may do in the dashboard on the admin port: nothing (`off`), only view (`read`), or also make changes (`change`). */

@@ -86,6 +86,8 @@ export interface TopicPicture {
   readonly silent: readonly string[];
   /** The topic's message counts and rates. Undefined if none of the topic's broker groups responded. */
   readonly traffic: TopicTraffic | undefined;
+  /** The bytes of the retained messages on one replica. They are a lower bound if a broker group did not report them. */
+  readonly size?: { readonly bytes: number; readonly isLeast: boolean } | undefined;
 }
 
 export interface TopicList {

@@ -1,4 +1,5 @@
 import { asFlotillaError, FlotillaError } from '../errors/flotilla-error.ts';
+import { clients, showConfig } from './inventory-sections.ts';
 import { clusterPage } from './pages/cluster-page.ts';
 import type { Download } from './pages/download.ts';
 import { groupPage } from './pages/group-page.ts';
@@ -27,7 +28,9 @@ import { textOf, type Section, type Visit } from './visit.ts';
 const suggestionsMax = 1000;
 
 const cluster: Section = {
-  async show({ path, visitor, ...sources }) {
+  async show(visit) {
+    const { path, visitor, ...sources } = visit;
+    if (path[0] === 'config') return showConfig(visit);
     if (path.length > 0) return undefined;
     return clusterPage(await readCluster({ ...sources, ...visitor }));
   },
@@ -128,5 +131,5 @@ const node: Section = {
 
 /** The handlers of the dashboard's pages, keyed by the first segment of the URL path. */
 export const sections: ReadonlyMap<string, Section> = new Map(
-  Object.entries({ cluster, topics, groups, messages, node }),
+  Object.entries({ cluster, topics, groups, clients, messages, node }),
 );

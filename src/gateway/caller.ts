@@ -3,6 +3,7 @@ import { Requests } from './classic/requests.ts';
 import { routeOf, type RoutePart } from './classic/routes.ts';
 import { done, type Outcome, type Refusal, type Checked } from '../errors/outcome.ts';
 import { actions, type Action, type ResourceKind } from '../model/access.ts';
+import type { ClientIdentity } from '../model/clients.ts';
 import type { ClusterView } from '../model/cluster.ts';
 import type { FilterExpression } from '../model/filter/message-filter.ts';
 import type { GroupSettings } from '../model/groups.ts';
@@ -10,8 +11,10 @@ import type { TopicConfig } from '../model/topics.ts';
 import { authorize, authorizeAdministrator, type Rights } from './access/rights.ts';
 import { ClusterAdmin } from './admin/cluster-admin.ts';
 import { GroupAdmin } from './admin/group-admin.ts';
+import { Inventory } from './admin/inventory.ts';
 import { TopicAdmin } from './admin/topic-admin.ts';
 import type { CallLimits } from './call-limits.ts';
+import type { TrackedClient } from './clients/client-registry.ts';
 import type { ClientTracker } from './clients/clients.ts';
 import { findTopic, type GatewayState } from './gateway-state.ts';
 import { groupSettings } from './operations/consumer-groups.ts';
@@ -47,6 +50,29 @@ export class Caller {
 
   get clients(): ClientTracker {
     return this.#state.clients;
+  }
+
+  /** Lists the client in `flotilla cluster clients`. The front must close the record when the stream or connection ends. */
+  track(identity: ClientIdentity): TrackedClient {
+    return this.#state.registry.open(this.#rights, identity);
+  }
+
+  /**
+   * Lists a client that sends separate requests instead of keeping a stream open. The record expires when the client is idle.
+   * @param identify is called with `request` only if the client is not listed yet
+   */
+  trackRequest<T>(clientId: string, request: T, identify: (request: T) => ClientIdentity): TrackedClient {
+    return this.#state.registry.touch(this.#rights, clientId, request, identify);
+  }
+
+  /** Removes the record that `trackRequest` created, because the client has shut down. */
+  untrack(clientId: string): void {
+    this.#state.registry.forget(this.#rights, clientId);
+  }
+
+  /** Describes this process's clients, stored data and configuration. */
+  get inventory(): Inventory {
+    return new Inventory(this.#state, this.#rights);
   }
 
   /** Sends and recalls messages, and ends transactions. */

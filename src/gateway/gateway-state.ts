@@ -3,16 +3,25 @@ import { done, type Outcome } from '../errors/outcome.ts';
 import type { Refusals } from '../metrics/refusals.ts';
 import type { Diagnostics } from '../model/diagnostics.ts';
 import type { FilterCache } from '../model/filter/filter-cache.ts';
+import type { Setting } from '../model/settings.ts';
 import type { TopicConfig } from '../model/topics.ts';
 import type { SecretBox } from './access/secret-box.ts';
-import type { LocalReplica } from './admin/local-replica.ts';
+import type { LocalReplica, StoredSizes } from './admin/local-replica.ts';
 import type { MemberService } from './admin/members.ts';
 import type { ClusterBackend } from './backend.ts';
 import type { CallLimits } from './call-limits.ts';
+import type { ClientListing, ClientRegistry } from './clients/client-registry.ts';
 import type { Clients } from './clients/clients.ts';
 import type { EarlyConsumers } from './receive/early-consumers.ts';
 import { Rejected } from './validate/rejected.ts';
 import { topicInView } from './view/topics.ts';
+
+/** The NameServers that a broker registers with. They serve clients too. */
+export interface NameServerClients {
+  readonly addresses: readonly string[];
+  /** Returns all clients of one NameServer, regardless of the user's rights. */
+  list(address: string, limits: CallLimits): Promise<Outcome<ClientListing>>;
+}
 
 /** The parts of this broker or NameServer process that administrator requests can inspect and change. */
 export interface LocalProcess {
@@ -23,6 +32,10 @@ export interface LocalProcess {
   readonly replica?: LocalReplica;
   readonly members?: MemberService;
   readonly pull?: LocalPull;
+  readonly topicSizes?: () => Promise<StoredSizes>;
+  /** A broker's effective configuration, with secrets hidden. */
+  readonly settings?: readonly Setting[];
+  readonly nameServers?: NameServerClients;
 }
 
 /**
@@ -32,6 +45,7 @@ export interface LocalProcess {
 export interface GatewayState {
   readonly backend: ClusterBackend;
   readonly clients: Clients;
+  readonly registry: ClientRegistry;
   readonly classic: ClassicState;
   readonly filters: FilterCache;
   readonly earlyConsumers: EarlyConsumers;

@@ -7,6 +7,7 @@ import { noAuthentication, type Authenticator, type Credentials } from './access
 import type { ClusterBackend } from './backend.ts';
 import { Caller } from './caller.ts';
 import type { BusyClientTable } from './clients/busy-clients.ts';
+import { ClientRegistry } from './clients/client-registry.ts';
 import { Clients, type ClientLimits } from './clients/clients.ts';
 import type { GatewayState, LocalProcess } from './gateway-state.ts';
 import type { GatewayLogger } from './logger.ts';
@@ -57,6 +58,7 @@ export class Gateway implements Authenticator<Caller> {
     this.#state = {
       backend,
       clients: new Clients(backend, options, this.onInternalError),
+      registry: new ClientRegistry(),
       classic: new ClassicState(backend, this.onInternalError),
       filters: new FilterCache(),
       earlyConsumers: new EarlyConsumers(),

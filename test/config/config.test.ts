@@ -99,7 +99,7 @@ test('every key reaches the configuration that the broker gets', (t) => {
   const { settings, ...config } = broker({ sets });
   t.deepEqual(
     settings?.find(({ key }) => key === 'raft.join'),
-    { key: 'raft.join', value: 'true', origin: '--set' },
+    { key: 'raft.join', value: 'true', origin: '--set', scope: 'broker' },
   );
   t.deepEqual(config, {
     classic: { address: ['g0=h:4'], aliases: false, autoCreateTopics: false, vipPort: true },

@@ -62,6 +62,19 @@ function addReading(cluster: CliCommand): void {
     .runs(async () => (await import('./members.ts')).listMembers);
 }
 
+function addInventory(cluster: CliCommand): void {
+  withOutput(withCluster(cluster.command('clients')))
+    .description('list the connected producers and consumers of all protocols (read-only)')
+    .option('--topic <name>', 'list only the clients that produce to or consume from this topic')
+    .option('--consumer-group <name>', 'list only the members of this consumer group')
+    .examples('flotilla cluster clients', 'flotilla cluster clients --consumer-group billing --json')
+    .runs(async () => (await import('./clients.ts')).clusterClients);
+  withOutput(withCluster(cluster.command('config [broker]')))
+    .description("show a broker's effective configuration, or the differences between brokers (read-only)")
+    .examples('flotilla cluster config', 'flotilla cluster config broker-1')
+    .runs(async () => (await import('./config.ts')).clusterConfig);
+}
+
 function addForgetting(cluster: CliCommand): void {
   withOutput(withCluster(cluster.command('forget <group>')))
     .description('declare a broker group and all its data permanently lost (modifies state)')
@@ -209,6 +222,7 @@ function addShrinking(cluster: CliCommand): void {
 export function addClusterCommands(program: CliCommand): void {
   const cluster = program.command('cluster').description('inspect and manage brokers and broker groups');
   addReading(cluster);
+  addInventory(cluster);
   withDryRun(cluster.command('transfer-leader'))
     .description("transfer a broker group's leadership to another voter (modifies state)")
     .option('--to <broker>', 'the new leader (default: the voter with the most complete log)')

@@ -140,6 +140,10 @@ export function addTopicCommands(program: CliCommand): void {
     .description('show settings, and the offsets of each queue (read-only)')
     .examples('flotilla topic describe orders', 'flotilla topic describe orders -o json')
     .runs(async () => (await import('./run.ts')).describeTopic);
+  withOutput(withCluster(topic.command('sizes [name]')))
+    .description('show the number and total size of stored messages, largest topic first (read-only)')
+    .examples('flotilla topic sizes', 'flotilla topic sizes orders --json')
+    .runs(async () => (await import('./sizes.ts')).topicSizes);
   withCluster(topic.command('delete <name>'))
     .description('delete a topic and all its messages (modifies state)')
     .option('--yes', 'do not ask for confirmation', false)

@@ -19,6 +19,10 @@ import type { Start } from '../reader/reader.ts';
 import type { RetryList } from './retry-list.ts';
 import type { Finding } from './findings.ts';
 import type { FindMessages, FoundMessage, FoundMessages } from './messages.ts';
+import type { ClientFilter } from '../../model/clients.ts';
+import type { BrokerConfigs } from './broker-configs.ts';
+import type { ClientList } from './connected-clients.ts';
+import type { TopicSizes } from './topic-sizes.ts';
 
 /**
  * Settings for a new topic. Only `name` is required.
@@ -109,7 +113,7 @@ export type GroupUpdate = Omit<GroupSettingsChange, 'retry'> & {
  * The admin API, which offers the same operations as the `flotilla` command. A call that changes the cluster is retried until the
  * change takes effect or the call times out.
  */
-export interface Admin {
+export interface Admin extends Inventory {
   /** Creates a topic. Also succeeds if the topic already exists with the same settings. */
   createTopic(topic: NewTopic, options?: CallOptions): Promise<TopicConfig>;
   /** Changes the given settings of a topic and keeps the others. Returns all settings. */
@@ -188,6 +192,26 @@ export interface Admin {
   readonly brokerGroups: BrokerGroups;
   readonly members: Members;
   readonly users: Users;
+}
+
+/** Queries that go to individual servers. They need no leader, and report the servers that failed in the result's `missing`. */
+export interface Inventory {
+  /**
+   * Lists the connected producers and consumers of all protocols. Administrators see all clients. Other users see their own
+   * clients, and those of the topics and consumer groups on which they have the right `admin`.
+   */
+  clients(filter?: ClientFilter, options?: CallOptions): Promise<ClientList>;
+  /**
+   * Returns the number and total size of each topic's retained messages.
+   * @param topic the only topic to measure; by default, all topics on which the user has a right
+   * @throws FlotillaError TOPIC_NOT_FOUND
+   */
+  topicSizes(topic?: string, options?: CallOptions): Promise<TopicSizes>;
+  /**
+   * Returns each broker's effective configuration with secrets hidden, and the keys on which the brokers disagree.
+   * @throws FlotillaError FORBIDDEN unless the user is an administrator
+   */
+  brokerConfigs(options?: CallOptions): Promise<BrokerConfigs>;
 }
 
 /**

@@ -47,6 +47,7 @@ import {
 } from './messages.ts';
 import { membersOf } from './members.ts';
 import { redriveAll, type RedriveCounts } from './redrive.ts';
+import { inventoryOf } from './inventory.ts';
 import { usersOf } from './users.ts';
 import { brokerGroupsOf } from './whole-groups.ts';
 
@@ -234,6 +235,10 @@ export class ClusterAdmin implements Admin, Disposable {
     return healthOf(this, options);
   }
 
+  readonly #inventory = inventoryOf(this);
+  readonly clients: Admin['clients'] = (...args) => this.#inventory.clients(...args);
+  readonly topicSizes: Admin['topicSizes'] = (...args) => this.#inventory.topicSizes(...args);
+  readonly brokerConfigs: Admin['brokerConfigs'] = (...args) => this.#inventory.brokerConfigs(...args);
   readonly brokerGroups = brokerGroupsOf((options, use) => this.#call(options, use));
   readonly members = membersOf((options, use) => this.#callGroup(options, use));
   readonly users = usersOf((options, use) => this.#call(options, use));

@@ -1,6 +1,7 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { didYouMean } from '../../errors/nearest.ts';
 import type { BrokerGroupInfo } from '../../model/cluster.ts';
+import type { CallOptions } from '../arguments/options.ts';
 import type { Admin, HealthOptions } from './admin.ts';
 import type { AdminClient } from './admin-client.ts';
 import { factsOf, type QueryBroker } from './facts.ts';
@@ -42,26 +43,30 @@ export function findingsIn(
   return findingsWithout(homeOf(facts, without), without);
 }
 
-interface Source extends Pick<Admin, 'cluster'> {
+export interface BrokerSource extends Pick<Admin, 'cluster'> {
   open(addresses: readonly string[]): Promise<AdminClient>;
   release(client: AdminClient): void;
 }
 
 /** Implements `admin.health`. */
 export async function healthOf(
-  admin: Source,
+  admin: BrokerSource,
   { without, brokerGroup, ...limits }: HealthOptions,
 ): Promise<readonly Finding[]> {
   const { groups } = await admin.cluster(limits);
   const wanted = groups.filter(({ name }) => brokerGroup === undefined || name === brokerGroup);
   if (wanted.length === 0) throw new FlotillaError('NO_LEADER', 'no such broker group is known');
+  return clusterFindings(wanted, askerOf(admin, limits), { without });
+}
+
+/** Creates a function that sends a query to one broker, with a timeout of at most 2 s. */
+export function askerOf(admin: BrokerSource, limits: CallOptions): QueryBroker {
   const timeoutMs = Math.min(limits.timeoutMs ?? statusTimeoutMs, statusTimeoutMs);
-  const ask: QueryBroker = async (address, query) => {
+  return async (address, query) => {
     const client = await admin.open([address]);
     const response = query(client.within({ ...limits, timeoutMs }));
     return response.catch(() => undefined).finally(() => admin.release(client));
   };
-  return clusterFindings(wanted, ask, { without });
 }
 
 /**

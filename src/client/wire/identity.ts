@@ -3,6 +3,7 @@ import { hostname } from 'node:os';
 import { credentials, type ChannelCredentials, type Metadata } from '@grpc/grpc-js';
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import { checkIdsHeader } from '../../proto/check-ids.ts';
+import { sdkVersion } from '../../proto/sdk-version.ts';
 import { plainDialer, signingDialer, type Dialer } from '../../net/dialer.ts';
 import { parseCertificates, parsePrivateKey, pemOf } from '../../net/pem.ts';
 import { tlsCredentials } from '../../net/tls-credentials.ts';
@@ -42,6 +43,7 @@ export class Identity implements Dialer {
     metadata.set('x-mq-client-id', this.clientId);
     // Report the client's programming language as OTHER, because RocketMQ servers refuse language names that they do not list.
     metadata.set('x-mq-language', 'OTHER');
+    metadata.set('x-mq-client-version', sdkVersion);
     metadata.set('x-mq-protocol', 'v2');
     metadata.set(checkIdsHeader, '1');
     const { namespace } = this.#options;

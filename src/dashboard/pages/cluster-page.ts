@@ -28,6 +28,7 @@ export function clusterPage(picture: ClusterPicture): Page {
 ${healthOf(picture)}
 ${picture.moves.total > 0 && movesSection(picture.moves)}
 ${groups.map((group) => groupSection(group, isWhole))}
+${isWhole && groups.length > 0 && markup`<p><a href="/cluster/config">Compare the brokers’ configuration</a></p>`}
 ${groups.length > 0 && recentActivity(picture)}`,
   };
 }

@@ -46,6 +46,7 @@ export function groupPage(details: ConsumerGroupDetails, mayChange: boolean): Pa
     isMiss: status === undefined,
     main: markup`<p class="path"><a href="/groups">Consumer groups</a></p><h1>${group}</h1>
 ${status === undefined ? silence(details) : statusOf(details, status, mayChange)}
+${status !== undefined && markup`<p><a href="/clients?group=${encodeURIComponent(group)}">Connected consumers</a></p>`}
 ${earlier && earlierSection(earlier)}
 ${mayChange && queues.length > 0 && resetSection(group, topics)}`,
   };

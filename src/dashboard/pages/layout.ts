@@ -34,6 +34,7 @@ const sections = [
   ['cluster', 'Cluster'],
   ['topics', 'Topics'],
   ['groups', 'Consumer groups'],
+  ['clients', 'Clients'],
   ['messages', 'Messages'],
   ['node', 'This process'],
 ] as const;

@@ -83,8 +83,11 @@ function heading<T>({ header, sort }: Column<T>, query: ListQuery | undefined): 
  * Returns a link to the current list, in which the query parameters in `change` override the current parameters. The link leads
  * to the first page, unless `change` sets `page`.
  */
-function hrefOf({ find, sort, isDescending }: ListQuery, change: Readonly<Record<string, string>>): string {
-  const now = { ...(find !== '' && { find }), sort: `${isDescending ? '-' : ''}${sort}` };
+function hrefOf(
+  { find, sort, isDescending, kept }: ListQuery,
+  change: Readonly<Record<string, string>>,
+): string {
+  const now = { ...kept, ...(find !== '' && { find }), sort: `${isDescending ? '-' : ''}${sort}` };
   return `?${new URLSearchParams({ ...now, ...change }).toString()}`;
 }
 
@@ -92,6 +95,8 @@ interface ListOptions<T> extends TableOptions<T> {
   readonly query: ListQuery;
   /** The singular noun for what a row represents, such as "topic". */
   readonly noun: string;
+  /** What the search field matches. @default 'Name' */
+  readonly searched?: string;
   /** Whether rows may be missing because a leader did not respond. */
   readonly isPartial: boolean;
 }
@@ -99,15 +104,15 @@ interface ListOptions<T> extends TableOptions<T> {
 /** Renders a paginated table with a search field. */
 export function listTable<T>(listing: Listing<T>, options: ListOptions<T>): Markup {
   const { rows, total, page, pages } = listing;
-  const { query, noun, isPartial } = options;
+  const { query, noun, searched = 'Name', isPartial } = options;
   const turn = (to: number, text: string): Content =>
     to >= 1 && to <= pages
       ? markup`<a href="${hrefOf(query, { page: String(to) })}">${text}</a>`
       : markup`<span>${text}</span>`;
-  return markup`<form id="search" class="search" role="search"><label>Name contains <input name="find" type="search" value="${query.find}" spellcheck="false"></label>
-<input type="hidden" name="sort" value="${query.isDescending ? '-' : ''}${query.sort}"><button class="outlined">Search</button>
+  return markup`<form id="search" class="search" role="search"><label>${searched} contains <input name="find" type="search" value="${query.find}" spellcheck="false"></label>
+<input type="hidden" name="sort" value="${query.isDescending ? '-' : ''}${query.sort}">${Object.entries(query.kept ?? {}).map(([name, value]) => markup`<input type="hidden" name="${name}" value="${value}">`)}<button class="outlined">Search</button>
 <a class="export" href="${hrefOf(query, { as: 'csv' })}" download>Export CSV</a></form>
-${rows.length === 0 ? markup`<p class="empty">No ${noun}s${query.find !== '' && markup` with “${query.find}” in the name`}${isPartial && ' are currently known'}.</p>` : table(rows, options)}
+${rows.length === 0 ? markup`<p class="empty">No ${noun}s${query.find !== '' && markup` with “${query.find}” in ${searched === 'Name' ? 'the name' : searched.toLowerCase()}`}${isPartial && ' are currently known'}.</p>` : table(rows, options)}
 ${total > 0 && markup`<p class="pages">${atLeast(several(total, noun), isPartial)}${pages > 1 && markup`. ${turn(page - 1, 'Previous')} <span>page ${page} of ${pages}</span> ${turn(page + 1, 'Next')}`}</p>`}`;
 }
 

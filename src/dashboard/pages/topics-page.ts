@@ -1,4 +1,4 @@
-import { count } from '../../model/figures.ts';
+import { bytes, count } from '../../model/figures.ts';
 import type { QueuePicture, TopicDetails, TopicList, TopicPicture } from '../model.ts';
 import { paged, sorted, type ListQuery, type SortKeys } from '../read/listing.ts';
 import { isMoving } from '../read/placements.ts';
@@ -37,6 +37,7 @@ const keys: SortKeys<TopicPicture> = {
   in: ({ traffic }) => traffic?.inRate,
   out: outRateOf,
   stored: ({ traffic }) => traffic?.stored,
+  size: ({ size }) => size?.bytes,
   lag: largestLagOf,
   place: placeOf,
 };
@@ -68,6 +69,13 @@ const columns: readonly Column<TopicPicture>[] = [
   },
   { header: 'Stored', sort: 'stored', value: ({ traffic }) => traffic?.stored, isLeast },
   {
+    header: 'Size',
+    sort: 'size',
+    value: ({ size }) => size?.bytes,
+    cell: ({ size }) => bytes(size?.bytes ?? 0),
+    isLeast: ({ size }) => size?.isLeast === true,
+  },
+  {
     header: 'Largest lag',
     sort: 'lag',
     value: largestLagOf,
@@ -94,7 +102,7 @@ export function topicsPage({ topics, silent }: TopicList, query: ListQuery, mayC
   const rows = sorted(topics, query, { keys, name: nameOf });
   return {
     title: 'Topics',
-    commands: ['flotilla topic ls'],
+    commands: ['flotilla topic ls', 'flotilla topic sizes'],
     isLive: true,
     main: markup`<h1>Topics</h1>
 ${silent.length > 0 ? missingPart(silent, 'topics may be missing') : missingPart([...new Set(topics.flatMap((topic) => topic.silent))], 'the figures for these topics are incomplete')}
@@ -122,6 +130,7 @@ export function topicPage(topic: TopicDetails, mayChange: boolean): Page {
     [brokerGroups.length > 1 ? 'Broker groups' : 'Broker group', placeOf(topic)],
     ['Sent per second', known(traffic?.inRate, (sent) => atLeast(rate(sent), isLeast(topic)))],
     ['Stored', known(traffic?.stored, (stored) => atLeast(count(stored), isLeast(topic)))],
+    ['Size', known(topic.size, (size) => atLeast(bytes(size.bytes), size.isLeast))],
     ['Pending messages', known(pending, (waiting) => atLeast(count(waiting), isLeast(topic)))],
     [
       'Unconsumed messages',
@@ -138,11 +147,12 @@ export function topicPage(topic: TopicDetails, mayChange: boolean): Page {
   ];
   return {
     title: name,
-    commands: [command`flotilla topic describe ${name}`],
+    commands: [command`flotilla topic describe ${name}`, command`flotilla topic sizes ${name}`],
     isLive: true,
     main: markup`<p class="path"><a href="/topics">Topics</a></p><h1>${name}</h1>
 ${missingPart(silent, 'the figures for this topic are incomplete')}
 ${factList(facts)}
+<p><a href="/clients?topic=${encodeURIComponent(name)}">Connected producers and consumers</a></p>
 ${placement && placementSection(placement, type)}
 <section><h2>Consumer groups</h2>${known(
       largestLagOf(topic) === undefined ? undefined : traffic,

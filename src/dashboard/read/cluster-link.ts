@@ -8,6 +8,7 @@ import type { ClusterView } from '../../model/cluster.ts';
 import type { Dialer } from '../../net/dialer.ts';
 import { OldestTimes } from './oldest-times.ts';
 import { FactsReader } from './recent-facts.ts';
+import { RecentSizes } from './topic-sizes.ts';
 import { Traffic } from './traffic.ts';
 
 /**
@@ -29,6 +30,7 @@ export class ClusterLink implements AsyncDisposable {
   readonly cluster: AdminClient;
   readonly traffic: Traffic;
   readonly facts: FactsReader;
+  readonly sizes: RecentSizes;
   readonly oldestTimes = new OldestTimes();
   readonly #brokers = new Map<string, AdminClient>();
   #status: ClusterView | undefined;
@@ -41,6 +43,7 @@ export class ClusterLink implements AsyncDisposable {
     this.cluster = new AdminClient({ addresses, dialer, timeoutMs: clusterMs });
     this.traffic = new Traffic((group) => this.cluster.topicTotals(group));
     this.facts = new FactsReader(this.ask);
+    this.sizes = new RecentSizes(this.ask);
   }
 
   /** The SDK's admin API, for operations that take several requests. */

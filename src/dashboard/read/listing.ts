@@ -9,6 +9,8 @@ export interface ListQuery {
   readonly sort: string;
   readonly isDescending: boolean;
   readonly page: number;
+  /** Other parameters of the URL query, which the list's links and search form must keep. */
+  readonly kept?: Readonly<Record<string, string>>;
 }
 
 /** Maps each sortable column to a function that returns a row's sort key. Rows with an undefined key come last in both directions. */
@@ -17,8 +19,13 @@ export type SortKeys<T> = Readonly<Record<string, (row: T) => string | number | 
 /**
  * Parses the list options from a URL query.
  * @param byDefault the default sort column; a leading `-` means descending
+ * @param filters the names of other parameters that select the rows
  */
-export function listQuery(query: URLSearchParams, byDefault: string): ListQuery {
+export function listQuery(
+  query: URLSearchParams,
+  byDefault: string,
+  filters: readonly string[] = [],
+): ListQuery {
   const sort = query.get('sort') ?? byDefault;
   const page = Number(query.get('page'));
   return {
@@ -26,6 +33,7 @@ export function listQuery(query: URLSearchParams, byDefault: string): ListQuery 
     sort: sort.replace(/^-/, ''),
     isDescending: sort.startsWith('-'),
     page: Number.isSafeInteger(page) && page > 0 ? page : 1,
+    kept: Object.fromEntries([...query].filter(([name]) => filters.includes(name))),
   };
 }
 

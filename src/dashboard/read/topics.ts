@@ -4,6 +4,7 @@ import { groupOfQueue } from '../../model/placement.ts';
 import type { QueuePicture, RoutedTopic, TopicDetails, TopicList, TopicPicture } from '../model.ts';
 import type { ClusterLink } from './cluster-link.ts';
 import { configIn, newestTopics, placementPicture } from './placements.ts';
+import type { BytesOf } from './topic-sizes.ts';
 import type { SharedTraffic } from './traffic.ts';
 
 /**
@@ -13,9 +14,12 @@ import type { SharedTraffic } from './traffic.ts';
 export async function readTopics(link: ClusterLink): Promise<TopicList> {
   const { groups } = await link.status();
   requireBrokers(groups);
-  const traffic = await link.traffic.ofAll(groups.map(({ name }) => name));
+  const [traffic, bytesOf] = await Promise.all([
+    link.traffic.ofAll(groups.map(({ name }) => name)),
+    link.sizes.of(groups),
+  ]);
   return {
-    topics: newestTopics(groups).map((config) => pictureOf(config, groups, traffic)),
+    topics: newestTopics(groups).map((config) => pictureOf(config, groups, traffic, bytesOf)),
     silent: groups.filter((group) => group.hasUnknownTopics === true).map(({ name }) => name),
   };
 }
@@ -32,13 +36,17 @@ function pictureOf(
   config: RoutedTopic,
   groups: readonly BrokerGroupInfo[],
   { topics, silent }: SharedTraffic,
+  bytesOf: BytesOf,
 ): TopicPicture {
   const { name, placement } = config;
   const brokerGroups = groups
     .filter((group) => group.topics.has(name) || placement?.groups.includes(group.name) === true)
     .map((group) => group.name);
+  const sizes = brokerGroups.flatMap((group) => bytesOf(name, group) ?? []);
+  const bytes = sizes.reduce((sum, size) => sum + size, 0);
   return {
     config,
+    size: sizes.length === 0 ? undefined : { bytes, isLeast: sizes.length < brokerGroups.length },
     brokerGroups,
     silent: brokerGroups.filter((group) => silent.includes(group)),
     traffic: topics.get(name),
@@ -50,11 +58,12 @@ export async function readTopic(link: ClusterLink, name: string): Promise<TopicD
   const { groups } = await link.status();
   const config = findTopic(groups, name);
   const missing: string[] = [];
-  const [traffic, status] = await Promise.all([
+  const [bytesOf, traffic, status] = await Promise.all([
+    link.sizes.of(groups),
     link.traffic.ofAll(groups.map((group) => group.name)),
     link.cluster.describeTopic(name, (names) => void missing.push(...names)).catch(() => undefined),
   ]);
-  const picture = pictureOf(config, groups, traffic);
+  const picture = pictureOf(config, groups, traffic, bytesOf);
   const oldest = { isForbidden: false };
   const times = await link.oldestTimes.of(name, status?.queues ?? [], ({ queueId, minOffset }) =>
     storedAt(link, groups, { topic: name, queueId, offset: minOffset }, () => (oldest.isForbidden = true)),

@@ -4,6 +4,10 @@ import type { ClientPeer } from '../../gateway/classic/client-reporter.ts';
 import type { ClassicMembers } from '../../gateway/classic/members.ts';
 import type { ClassicClient, ClassicConsumer } from '../../model/classic/clients.ts';
 import type { Connection } from './connection.ts';
+import type { Caller } from '../../gateway/caller.ts';
+import type { TrackedClient } from '../../gateway/clients/client-registry.ts';
+import type { Command } from '../../proto/remoting/command.ts';
+import { classicIdentity } from './client-identity.ts';
 
 /** A client's registration with the gateway. */
 interface Membership {
@@ -22,6 +26,7 @@ export class Session {
   /** The end of the connection's chain of lock requests. A late unlock must not overtake a later lock of the same queue. */
   locking: Promise<unknown> = Promise.resolve();
   readonly #pulls = new CancelSignal();
+  #tracked: TrackedClient | undefined;
 
   constructor(connection: Connection, address: string) {
     this.connection = connection;
@@ -42,6 +47,12 @@ export class Session {
     return this.membership?.client.consumers.find((consumer) => consumer.group === group);
   }
 
+  /** Returns the client's record for `flotilla cluster clients`, or undefined if the connection is closing. */
+  tracked({ caller, command }: { caller: Caller; command: Command }): TrackedClient | undefined {
+    if (this.#pulls.aborted) return undefined;
+    return (this.#tracked ??= caller.track(classicIdentity(command, this)));
+  }
+
   /** Ends the connection's long polls. */
   stop(): void {
     this.#pulls.abort();
@@ -49,6 +60,7 @@ export class Session {
 
   closed(): void {
     this.stop();
+    this.#tracked?.close();
     this.membership?.members.remove(this.membership.peer);
   }
 }

@@ -4,6 +4,8 @@ import { checkClientId } from '../../gateway/validate/receive-options.ts';
 import { authenticateCall } from '../grpc/authenticate.ts';
 import type { CallContext } from './context.ts';
 import { unwrap } from './outcomes.ts';
+import type { TrackedClient } from '../../gateway/clients/client-registry.ts';
+import { grpcIdentity } from '../grpc/client-identity.ts';
 
 /** An RPC from an authenticated client. */
 export interface ClientCall {
@@ -25,4 +27,9 @@ export function admit(gateway: Gateway, context: CallContext): ClientCall {
   const caller = unwrap(authenticateCall(gateway, context));
   const clientId = checkClientId(context.header('x-mq-client-id'));
   return { caller, clientId, namespace: context.header('x-mq-namespace'), context };
+}
+
+/** Returns the calling client's record for `flotilla cluster clients`. */
+export function tracked({ caller, clientId, context }: ClientCall): TrackedClient {
+  return caller.trackRequest(clientId, context, grpcIdentity);
 }

@@ -16,6 +16,13 @@ export interface LocalReplica {
   readLog(part: LogPart): Promise<Buffer>;
 }
 
+/** The sizes of the topics on this broker. A topic has no `messages` and `bytes` if its size is unknown. */
+export interface StoredSizes {
+  readonly topics: readonly { readonly name: string; readonly messages?: number; readonly bytes?: number }[];
+  /** Whether the broker is still counting, so that a later request may return more sizes. */
+  readonly isCounting: boolean;
+}
+
 export const noReplica = refused(
   'INVALID_ARGUMENT',
   'a NameServer holds no replica; send this request to a broker',

@@ -8,6 +8,7 @@ export const adminMethods = {
   DescribeTopic: ['DescribeTopicRequest', 'DescribeTopicResponse'],
   ListTopics: ['ListTopicsRequest', 'ListTopicsResponse'],
   TopicTotals: ['TopicTotalsRequest', 'TopicTotalsResponse'],
+  TopicSizes: ['TopicSizesRequest', 'TopicSizesResponse'],
   DescribeGroup: ['DescribeGroupRequest', 'DescribeGroupResponse'],
   ListGroups: ['ListGroupsRequest', 'ListGroupsResponse'],
   SetGroup: ['SetGroupRequest', 'SetGroupResponse'],
@@ -23,6 +24,8 @@ export const adminMethods = {
   SetBrokerGroupMode: ['SetBrokerGroupModeRequest', 'SetBrokerGroupModeResponse'],
   BrokerGroupRemains: ['BrokerGroupRemainsRequest', 'BrokerGroupRemainsResponse'],
   BrokerStatus: ['BrokerStatusRequest', 'BrokerStatusResponse'],
+  BrokerConfig: ['BrokerConfigRequest', 'BrokerConfigResponse'],
+  ListClients: ['ListClientsRequest', 'ListClientsResponse'],
   NameServerStatus: ['NameServerStatusRequest', 'NameServerStatusResponse'],
   ReadQueue: ['ReadQueueRequest', 'ReadQueueResponse'],
   DescribeLog: ['DescribeLogRequest', 'DescribeLogResponse'],
@@ -147,6 +150,18 @@ export const adminMessages = {
   ListTopicsResponse: [
     { name: 'topics', number: 1, type: 'TopicSettings', label: 'repeated' },
     { name: 'missing', number: 2, type: 'string', label: 'repeated' },
+  ],
+  TopicSizesRequest: [
+    { name: 'topic', number: 1, type: 'string', label: 'single' },
+  ],
+  TopicSizesResponse: [
+    { name: 'topics', number: 1, type: 'TopicSize', label: 'repeated' },
+    { name: 'isCounting', number: 2, type: 'bool', label: 'single' },
+  ],
+  TopicSize: [
+    { name: 'name', number: 1, type: 'string', label: 'single' },
+    { name: 'messages', number: 2, type: 'uint64', label: 'optional' },
+    { name: 'bytes', number: 3, type: 'uint64', label: 'optional' },
   ],
   TopicTotalsRequest: [
     { name: 'brokerGroup', number: 1, type: 'string', label: 'single' },
@@ -336,6 +351,42 @@ export const adminMessages = {
     { name: 'group', number: 2, type: 'string', label: 'single' },
     { name: 'messages', number: 3, type: 'uint64', label: 'single' },
     { name: 'isConsumed', number: 4, type: 'bool', label: 'single' },
+  ],
+  BrokerConfigRequest: [],
+  BrokerConfigResponse: [
+    { name: 'settings', number: 1, type: 'ConfigSetting', label: 'repeated' },
+  ],
+  ConfigSetting: [
+    { name: 'key', number: 1, type: 'string', label: 'single' },
+    { name: 'value', number: 2, type: 'string', label: 'optional' },
+    { name: 'origin', number: 3, type: 'string', label: 'single' },
+    { name: 'scope', number: 4, type: 'string', label: 'single' },
+  ],
+  ListClientsRequest: [
+    { name: 'topic', number: 1, type: 'string', label: 'single' },
+    { name: 'group', number: 2, type: 'string', label: 'single' },
+    { name: 'nameServer', number: 3, type: 'string', label: 'single' },
+  ],
+  ListClientsResponse: [
+    { name: 'records', number: 1, type: 'ClientRecord', label: 'repeated' },
+    { name: 'isTruncated', number: 2, type: 'bool', label: 'single' },
+    { name: 'nameServers', number: 3, type: 'string', label: 'repeated' },
+  ],
+  ClientRecord: [
+    { name: 'id', number: 1, type: 'string', label: 'single' },
+    { name: 'protocol', number: 2, type: 'string', label: 'single' },
+    { name: 'library', number: 3, type: 'string', label: 'single' },
+    { name: 'version', number: 4, type: 'string', label: 'single' },
+    { name: 'address', number: 5, type: 'string', label: 'single' },
+    { name: 'user', number: 6, type: 'string', label: 'single' },
+    { name: 'sinceMs', number: 7, type: 'uint64', label: 'single' },
+    { name: 'produces', number: 8, type: 'string', label: 'repeated' },
+    { name: 'consumes', number: 9, type: 'ConsumedTopic', label: 'repeated' },
+    { name: 'hasMoreTopics', number: 10, type: 'bool', label: 'single' },
+  ],
+  ConsumedTopic: [
+    { name: 'topic', number: 1, type: 'string', label: 'single' },
+    { name: 'group', number: 2, type: 'string', label: 'single' },
   ],
   BrokerStatusRequest: [],
   BrokerStatusResponse: [

@@ -4,6 +4,7 @@ import { loadService } from '../../../proto/loader.ts';
 import type { FrontService } from '../../grpc/grpc-front.ts';
 import { clusterMethods } from './cluster-methods.ts';
 import { groupMethods } from './group-methods.ts';
+import { inventoryMethods } from './inventory-methods.ts';
 import { memberMethods } from './member-methods.ts';
 import { messageMethods } from './message-methods.ts';
 import { topicMethods } from './topic-methods.ts';
@@ -18,6 +19,7 @@ export function createAdminService(gateway: Gateway): FrontService {
       ...groupMethods(gateway),
       ...messageMethods(gateway),
       ...clusterMethods(gateway),
+      ...inventoryMethods(gateway),
       ...memberMethods(gateway),
       ...userMethods(gateway),
     },

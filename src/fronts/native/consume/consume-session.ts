@@ -12,6 +12,7 @@ import { creditBytes, type ConsumeResponse } from '../../../proto/consume/respon
 import { advertiseFormats } from '../../../proto/format-headers.ts';
 import { streamBelow } from '../../../net/joined-messages.ts';
 import type { Delivery } from '../../../store/api.ts';
+import { nativeIdentity } from '../../grpc/client-identity.ts';
 import { headersOf } from '../../grpc/headers.ts';
 import type { CallLimits } from '../../../gateway/call-limits.ts';
 import type { Batch, Feed, FeedHost } from '../../../gateway/receive/feed.ts';
@@ -24,6 +25,7 @@ import type { Caller } from '../../../gateway/caller.ts';
 import type { Subscription } from '../../../gateway/receive/subscription.ts';
 import { filterOf } from '../filter.ts';
 import { writtenName } from '../../../gateway/validate/names.ts';
+import type { TrackedClient } from '../../../gateway/clients/client-registry.ts';
 
 interface SessionDeps {
   readonly caller: Caller;
@@ -42,6 +44,7 @@ interface Opened {
   readonly subscription: Subscription;
   readonly settler: Settler;
   readonly feed: Feed;
+  readonly client: TrackedClient;
 }
 
 /**
@@ -184,7 +187,10 @@ export class ConsumeSession {
     if (feed.kind !== 'done') return feed;
     this.#keepAlive(clientId);
     this.#refreshPolicy(subscription.group);
+    const client = this.#deps.caller.track(nativeIdentity({ ...headers, connection: this.#call.getPeer() }));
+    client.consumes(subscription.topic, subscription.group);
     this.#opened = {
+      client,
       clientId,
       autoRenew: leaseMs === 0,
       subscription,
@@ -317,6 +323,7 @@ export class ConsumeSession {
   #close(): void {
     this.#isEnded = true;
     this.#opened?.feed.close();
+    this.#opened?.client.close();
     const hasSentAll = this.#responses.close();
     this.#deps.onEnd();
     // The stream ended cleanly only if `stopped` reached the client. Otherwise, the client may have missed some deliveries.

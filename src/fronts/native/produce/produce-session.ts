@@ -9,6 +9,7 @@ import { DecodeError } from '../../../bytes/bytes.ts';
 import { checkIdsHeader } from '../../../proto/check-ids.ts';
 import { advertiseFormats } from '../../../proto/format-headers.ts';
 import { messageType } from '../../../model/message/fields.ts';
+import { nativeIdentity } from '../../grpc/client-identity.ts';
 import { headersOf } from '../../grpc/headers.ts';
 import type { CallLimits } from '../../../gateway/call-limits.ts';
 import { messageHandles } from '../../../gateway/send/message-handle.ts';
@@ -23,6 +24,7 @@ import {
   type ProduceHeader,
 } from '../../../proto/produce-wire.ts';
 import type { Caller } from '../../../gateway/caller.ts';
+import type { TrackedClient } from '../../../gateway/clients/client-registry.ts';
 
 /** Counters summed over all produce streams of this server. */
 export interface ProduceStats {
@@ -67,6 +69,7 @@ export class ProduceSession {
   readonly #checksIds: boolean;
   /** The id from the client's headers, or the client's network address if it sent no id. */
   readonly #clientId: string;
+  readonly #client: TrackedClient;
   #frames = 0;
   #bytes = 0;
   /** Whether the client has stopped reading its responses. */
@@ -81,6 +84,7 @@ export class ProduceSession {
     this.#namespace = headers.header('x-mq-namespace');
     this.#checksIds = headers.header(checkIdsHeader) === '1';
     this.#clientId = headers.header('x-mq-client-id') || call.getPeer();
+    this.#client = deps.caller.track(nativeIdentity({ ...headers, connection: call.getPeer() }));
   }
 
   start(): void {
@@ -96,6 +100,7 @@ export class ProduceSession {
       this.#endWhenIdle();
     });
     for (const event of ['cancelled', 'error', 'close']) call.on(event, () => this.#closed.abort());
+    this.#closed.signal.addEventListener('abort', () => this.#client.close());
     // Send the response headers at once, because the client waits for them before it sends its first request.
     const headers = new Metadata();
     advertiseFormats(headers);
@@ -190,6 +195,7 @@ export class ProduceSession {
     const drained = caller.clients.streamRefusal(this.#clientId);
     if (drained !== undefined) return drained;
     const { topic, types } = prepared;
+    this.#client.produces(topic);
     // Refuse transactional messages, because a Produce response has no field in which to return their transaction ids.
     if (types === 1 << messageType.TRANSACTION)
       return (

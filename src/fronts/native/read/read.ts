@@ -15,10 +15,13 @@ import {
   type ReadRequest,
 } from '../../../proto/read-wire.ts';
 import type { FrontService } from '../../grpc/grpc-front.ts';
+import { nativeIdentity } from '../../grpc/client-identity.ts';
+import { headersOf } from '../../grpc/headers.ts';
 import { readRunOf } from '../consume/runs.ts';
 import { filterOf } from '../filter.ts';
 import { unaryMethod } from '../unary-method.ts';
 
+const same = <T>(value: T): T => value;
 const stopping = refused('CLOSED', 'the server is stopping');
 const notReading = refused(
   'OVERLOADED',
@@ -60,6 +63,8 @@ export function createReadService(gateway: Gateway, selfName?: string): FrontSer
   const messages: handleUnaryCall<ReadRequest, Buffer> = (call, callback) => {
     const connection = call.getPeer();
     const serve = unaryMethod(gateway, async (caller, request: ReadRequest, limits) => {
+      const identity = nativeIdentity({ ...headersOf(call.metadata), connection });
+      caller.trackRequest(identity.id, identity, same).consumes(request.topic, '');
       const { unread } = caller.clients;
       const outcome = unread.isFull(connection) ? notReading : await read(caller, request, limits);
       // Count the response as unread until the call ends. grpc-js emits `cancelled` at the end of every call, even a successful

@@ -7,6 +7,7 @@ import type { FilterExpression } from '../../../model/filter/message-filter.ts';
 import { responseCodes } from '../../../proto/remoting/codes.ts';
 import { optionalText, requiredText } from '../../../proto/remoting/fields.ts';
 import { callLimits, parseBody, type BrokerCall } from '../call.ts';
+import { classicIdentity } from '../client-identity.ts';
 import { peerOf } from '../peer.ts';
 import { failureResponse, isTransient, jsonResponse, success, unwrap, type Response } from '../response.ts';
 
@@ -96,6 +97,10 @@ function register(call: BrokerCall, client: ClassicClient): Promise<Refusal | un
   const { session, classic } = call;
   const peer = session.membership?.peer ?? peerOf(call);
   session.membership = { client, peer, members: classic.members };
+  const tracked = session.tracked(call);
+  tracked?.reintroduce(classicIdentity(call.command, session));
+  for (const { group, subscriptions } of client.consumers)
+    for (const { topic } of subscriptions) tracked?.consumes(topic, group);
   return classic.members.register(peer, client);
 }
 

@@ -44,6 +44,7 @@ export function notifyClientTermination(
 ): NotifyClientTerminationResponse {
   const group = (request.group?.name ?? '') === '' ? '' : groupKey(request.group, namespace);
   if (group !== '') throwIfRefused(caller.authorize('sub', 'group', group));
+  caller.untrack(clientId);
   caller.clients.leave(clientId, { connection: context.connection, authority: context.authority, group });
   return { status: okStatus };
 }

@@ -16,6 +16,7 @@ import { admit, type ClientCall } from '../client-call.ts';
 import { unwrap } from '../outcomes.ts';
 import type { Gateway } from '../../../gateway/gateway.ts';
 import { encodeTransactionCheck } from './transaction-check.ts';
+import { grpcIdentity } from '../../grpc/client-identity.ts';
 
 type ClientSettings = NonNullable<TelemetryCommand__Output['settings']>;
 
@@ -90,11 +91,15 @@ export function openTelemetry(
     },
   };
   clients.attach(clientId, own, context.connection);
+  const client = caller.track(grpcIdentity(context));
   const respond = async (settings: ClientSettings): Promise<void> => {
     try {
       stream.send(await responseTo(settings, call));
       const topics = settings.publishing?.topics.map((topic) => topicKey(topic, namespace)) ?? [];
       unwrap(caller.sender.acceptChecks(clientId, own, topics));
+      for (const topic of topics) client.produces(topic);
+      for (const { topic } of settings.subscription?.subscriptions ?? [])
+        client.consumes(topicKey(topic, namespace), groupKey(settings.subscription?.group, namespace));
     } catch (error) {
       clients.detach(clientId, own);
       refuse(stream, error);
@@ -112,6 +117,8 @@ export function openTelemetry(
       last = last.then(() => respond(settings)).finally(() => (pending -= 1));
     },
     onClose(broke) {
+      client.close();
+      caller.untrack(clientId);
       clients.detach(clientId, own, broke && !endedByServer && !expired());
       void last.then(() => stream.end());
     },

@@ -8,7 +8,7 @@ import { spliceResponse } from './splice.ts';
 import { nothingFound, okStatus, type BodyStatus } from '../status.ts';
 import { durationMs } from '../time.ts';
 import { storeHostOf } from '../../../gateway/view/topics.ts';
-import type { ClientCall } from '../client-call.ts';
+import { tracked, type ClientCall } from '../client-call.ts';
 import type { ReceiveRequest } from './requests.ts';
 
 /**
@@ -18,11 +18,10 @@ import type { ReceiveRequest } from './requests.ts';
 const pollReserveMs = 500;
 
 /** Serves ReceiveMessage. The response stream contains a status, then one frame per message, and finally the delivery timestamp. */
-export async function receiveMessage(
-  request: ReceiveRequest,
-  { caller, clientId, namespace, context }: ClientCall,
-): Promise<StreamResponse> {
+export async function receiveMessage(request: ReceiveRequest, call: ClientCall): Promise<StreamResponse> {
+  const { caller, clientId, namespace, context } = call;
   const subscription = unwrap(caller.subscribe(request.topic, request.group, namespace));
+  tracked(call).consumes(subscription.topic, subscription.group);
   const options = {
     clientId,
     filter: request.filter,

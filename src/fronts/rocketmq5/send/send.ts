@@ -6,7 +6,7 @@ import { failureStatus, sendFailures } from '../outcomes.ts';
 import { messageHandles } from '../../../gateway/send/message-handle.ts';
 import { copyMessageIds, emptyMessageIds, encodeSendResponse, type Stored } from './send-response.ts';
 import { okStatus, rejectedStatus, type BodyStatus } from '../status.ts';
-import type { ClientCall } from '../client-call.ts';
+import { tracked, type ClientCall } from '../client-call.ts';
 
 /**
  * Maps a message type to the response field that returns each message's handle. A producer needs the handle to recall a delayed
@@ -21,15 +21,14 @@ const handleFields: Readonly<Record<number, Stored['handleField']>> = {
  * Serves SendMessage without decoding the request. The messages of a request are stored atomically, so all response entries have
  * the same status. The sender's queue id is ignored, because the leader chooses the queue.
  */
-export async function sendMessage(
-  request: Buffer,
-  { caller, namespace, context }: ClientCall,
-): Promise<Buffer> {
+export async function sendMessage(request: Buffer, call: ClientCall): Promise<Buffer> {
+  const { caller, namespace, context } = call;
   const { sender } = caller;
   const prepared = sender.prepare(request, namespace);
   if (!prepared.ok)
     return encodeSendResponse(rejectedStatus(prepared.rejected), emptyMessageIds(prepared.count), undefined);
   const { topic, records, types } = prepared;
+  tracked(call).produces(topic);
   const ids = copyMessageIds(records);
   const handleField = handleFields[types];
   const handles = handleField === undefined ? undefined : messageHandles(records);

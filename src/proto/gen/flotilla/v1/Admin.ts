@@ -3,6 +3,8 @@
 import type * as grpc from '@grpc/grpc-js'
 import type { MethodDefinition } from '@grpc/proto-loader'
 import type { AddMemberRequest as _flotilla_v1_AddMemberRequest, AddMemberRequest__Output as _flotilla_v1_AddMemberRequest__Output } from '../../flotilla/v1/AddMemberRequest.ts';
+import type { BrokerConfigRequest as _flotilla_v1_BrokerConfigRequest, BrokerConfigRequest__Output as _flotilla_v1_BrokerConfigRequest__Output } from '../../flotilla/v1/BrokerConfigRequest.ts';
+import type { BrokerConfigResponse as _flotilla_v1_BrokerConfigResponse, BrokerConfigResponse__Output as _flotilla_v1_BrokerConfigResponse__Output } from '../../flotilla/v1/BrokerConfigResponse.ts';
 import type { BrokerGroupRemainsRequest as _flotilla_v1_BrokerGroupRemainsRequest, BrokerGroupRemainsRequest__Output as _flotilla_v1_BrokerGroupRemainsRequest__Output } from '../../flotilla/v1/BrokerGroupRemainsRequest.ts';
 import type { BrokerGroupRemainsResponse as _flotilla_v1_BrokerGroupRemainsResponse, BrokerGroupRemainsResponse__Output as _flotilla_v1_BrokerGroupRemainsResponse__Output } from '../../flotilla/v1/BrokerGroupRemainsResponse.ts';
 import type { BrokerStatusRequest as _flotilla_v1_BrokerStatusRequest, BrokerStatusRequest__Output as _flotilla_v1_BrokerStatusRequest__Output } from '../../flotilla/v1/BrokerStatusRequest.ts';
@@ -32,6 +34,8 @@ import type { GroupMembersRequest as _flotilla_v1_GroupMembersRequest, GroupMemb
 import type { GroupMembersResponse as _flotilla_v1_GroupMembersResponse, GroupMembersResponse__Output as _flotilla_v1_GroupMembersResponse__Output } from '../../flotilla/v1/GroupMembersResponse.ts';
 import type { ImportMessagesRequest as _flotilla_v1_ImportMessagesRequest, ImportMessagesRequest__Output as _flotilla_v1_ImportMessagesRequest__Output } from '../../flotilla/v1/ImportMessagesRequest.ts';
 import type { ImportMessagesResponse as _flotilla_v1_ImportMessagesResponse, ImportMessagesResponse__Output as _flotilla_v1_ImportMessagesResponse__Output } from '../../flotilla/v1/ImportMessagesResponse.ts';
+import type { ListClientsRequest as _flotilla_v1_ListClientsRequest, ListClientsRequest__Output as _flotilla_v1_ListClientsRequest__Output } from '../../flotilla/v1/ListClientsRequest.ts';
+import type { ListClientsResponse as _flotilla_v1_ListClientsResponse, ListClientsResponse__Output as _flotilla_v1_ListClientsResponse__Output } from '../../flotilla/v1/ListClientsResponse.ts';
 import type { ListDeadLettersRequest as _flotilla_v1_ListDeadLettersRequest, ListDeadLettersRequest__Output as _flotilla_v1_ListDeadLettersRequest__Output } from '../../flotilla/v1/ListDeadLettersRequest.ts';
 import type { ListDeadLettersResponse as _flotilla_v1_ListDeadLettersResponse, ListDeadLettersResponse__Output as _flotilla_v1_ListDeadLettersResponse__Output } from '../../flotilla/v1/ListDeadLettersResponse.ts';
 import type { ListGroupsRequest as _flotilla_v1_ListGroupsRequest, ListGroupsRequest__Output as _flotilla_v1_ListGroupsRequest__Output } from '../../flotilla/v1/ListGroupsRequest.ts';
@@ -67,6 +71,8 @@ import type { SetUserRequest as _flotilla_v1_SetUserRequest, SetUserRequest__Out
 import type { SetUserResponse as _flotilla_v1_SetUserResponse, SetUserResponse__Output as _flotilla_v1_SetUserResponse__Output } from '../../flotilla/v1/SetUserResponse.ts';
 import type { SpreadTopicRequest as _flotilla_v1_SpreadTopicRequest, SpreadTopicRequest__Output as _flotilla_v1_SpreadTopicRequest__Output } from '../../flotilla/v1/SpreadTopicRequest.ts';
 import type { SpreadTopicResponse as _flotilla_v1_SpreadTopicResponse, SpreadTopicResponse__Output as _flotilla_v1_SpreadTopicResponse__Output } from '../../flotilla/v1/SpreadTopicResponse.ts';
+import type { TopicSizesRequest as _flotilla_v1_TopicSizesRequest, TopicSizesRequest__Output as _flotilla_v1_TopicSizesRequest__Output } from '../../flotilla/v1/TopicSizesRequest.ts';
+import type { TopicSizesResponse as _flotilla_v1_TopicSizesResponse, TopicSizesResponse__Output as _flotilla_v1_TopicSizesResponse__Output } from '../../flotilla/v1/TopicSizesResponse.ts';
 import type { TopicTotalsRequest as _flotilla_v1_TopicTotalsRequest, TopicTotalsRequest__Output as _flotilla_v1_TopicTotalsRequest__Output } from '../../flotilla/v1/TopicTotalsRequest.ts';
 import type { TopicTotalsResponse as _flotilla_v1_TopicTotalsResponse, TopicTotalsResponse__Output as _flotilla_v1_TopicTotalsResponse__Output } from '../../flotilla/v1/TopicTotalsResponse.ts';
 import type { TraceMessageRequest as _flotilla_v1_TraceMessageRequest, TraceMessageRequest__Output as _flotilla_v1_TraceMessageRequest__Output } from '../../flotilla/v1/TraceMessageRequest.ts';
@@ -79,6 +85,7 @@ import type { UpdateTopicResponse as _flotilla_v1_UpdateTopicResponse, UpdateTop
 /**
  * Cluster administration, served on the client port of every broker and NameServer. Topic requests are routed to the topic's
  * broker groups. Failures are gRPC errors with the Flotilla error code in the trailer `flotilla-code`.
+ * With the request header `flotilla-fail-fast: 1`, a call does not wait for a broker group to elect a leader.
  */
 export interface AdminClient extends grpc.Client {
   AddMember(argument: _flotilla_v1_AddMemberRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_GroupMembersResponse__Output>): grpc.ClientUnaryCall;
@@ -89,6 +96,21 @@ export interface AdminClient extends grpc.Client {
   addMember(argument: _flotilla_v1_AddMemberRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_GroupMembersResponse__Output>): grpc.ClientUnaryCall;
   addMember(argument: _flotilla_v1_AddMemberRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_GroupMembersResponse__Output>): grpc.ClientUnaryCall;
   addMember(argument: _flotilla_v1_AddMemberRequest, callback: grpc.requestCallback<_flotilla_v1_GroupMembersResponse__Output>): grpc.ClientUnaryCall;
+  
+  /**
+   * Returns the effective configuration of the responding broker, with secrets hidden. Requires an administrator.
+   */
+  BrokerConfig(argument: _flotilla_v1_BrokerConfigRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_BrokerConfigResponse__Output>): grpc.ClientUnaryCall;
+  BrokerConfig(argument: _flotilla_v1_BrokerConfigRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_BrokerConfigResponse__Output>): grpc.ClientUnaryCall;
+  BrokerConfig(argument: _flotilla_v1_BrokerConfigRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_BrokerConfigResponse__Output>): grpc.ClientUnaryCall;
+  BrokerConfig(argument: _flotilla_v1_BrokerConfigRequest, callback: grpc.requestCallback<_flotilla_v1_BrokerConfigResponse__Output>): grpc.ClientUnaryCall;
+  /**
+   * Returns the effective configuration of the responding broker, with secrets hidden. Requires an administrator.
+   */
+  brokerConfig(argument: _flotilla_v1_BrokerConfigRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_BrokerConfigResponse__Output>): grpc.ClientUnaryCall;
+  brokerConfig(argument: _flotilla_v1_BrokerConfigRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_BrokerConfigResponse__Output>): grpc.ClientUnaryCall;
+  brokerConfig(argument: _flotilla_v1_BrokerConfigRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_BrokerConfigResponse__Output>): grpc.ClientUnaryCall;
+  brokerConfig(argument: _flotilla_v1_BrokerConfigRequest, callback: grpc.requestCallback<_flotilla_v1_BrokerConfigResponse__Output>): grpc.ClientUnaryCall;
   
   /**
    * Returns what blocks the decommissioning of a broker group. The group retires when nothing remains.
@@ -304,6 +326,21 @@ export interface AdminClient extends grpc.Client {
   importMessages(argument: _flotilla_v1_ImportMessagesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ImportMessagesResponse__Output>): grpc.ClientUnaryCall;
   importMessages(argument: _flotilla_v1_ImportMessagesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ImportMessagesResponse__Output>): grpc.ClientUnaryCall;
   importMessages(argument: _flotilla_v1_ImportMessagesRequest, callback: grpc.requestCallback<_flotilla_v1_ImportMessagesResponse__Output>): grpc.ClientUnaryCall;
+  
+  /**
+   * Lists the producers and consumers that are connected to the responding broker or NameServer.
+   */
+  ListClients(argument: _flotilla_v1_ListClientsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListClientsResponse__Output>): grpc.ClientUnaryCall;
+  ListClients(argument: _flotilla_v1_ListClientsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ListClientsResponse__Output>): grpc.ClientUnaryCall;
+  ListClients(argument: _flotilla_v1_ListClientsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListClientsResponse__Output>): grpc.ClientUnaryCall;
+  ListClients(argument: _flotilla_v1_ListClientsRequest, callback: grpc.requestCallback<_flotilla_v1_ListClientsResponse__Output>): grpc.ClientUnaryCall;
+  /**
+   * Lists the producers and consumers that are connected to the responding broker or NameServer.
+   */
+  listClients(argument: _flotilla_v1_ListClientsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListClientsResponse__Output>): grpc.ClientUnaryCall;
+  listClients(argument: _flotilla_v1_ListClientsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ListClientsResponse__Output>): grpc.ClientUnaryCall;
+  listClients(argument: _flotilla_v1_ListClientsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListClientsResponse__Output>): grpc.ClientUnaryCall;
+  listClients(argument: _flotilla_v1_ListClientsRequest, callback: grpc.requestCallback<_flotilla_v1_ListClientsResponse__Output>): grpc.ClientUnaryCall;
   
   /**
    * Lists the dead letters in each queue.
@@ -583,6 +620,21 @@ export interface AdminClient extends grpc.Client {
   spreadTopic(argument: _flotilla_v1_SpreadTopicRequest, callback: grpc.requestCallback<_flotilla_v1_SpreadTopicResponse__Output>): grpc.ClientUnaryCall;
   
   /**
+   * Returns the size of each topic on the responding broker's replica. It needs no leader, and fails on a NameServer.
+   */
+  TopicSizes(argument: _flotilla_v1_TopicSizesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_TopicSizesResponse__Output>): grpc.ClientUnaryCall;
+  TopicSizes(argument: _flotilla_v1_TopicSizesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_TopicSizesResponse__Output>): grpc.ClientUnaryCall;
+  TopicSizes(argument: _flotilla_v1_TopicSizesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_TopicSizesResponse__Output>): grpc.ClientUnaryCall;
+  TopicSizes(argument: _flotilla_v1_TopicSizesRequest, callback: grpc.requestCallback<_flotilla_v1_TopicSizesResponse__Output>): grpc.ClientUnaryCall;
+  /**
+   * Returns the size of each topic on the responding broker's replica. It needs no leader, and fails on a NameServer.
+   */
+  topicSizes(argument: _flotilla_v1_TopicSizesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_TopicSizesResponse__Output>): grpc.ClientUnaryCall;
+  topicSizes(argument: _flotilla_v1_TopicSizesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_TopicSizesResponse__Output>): grpc.ClientUnaryCall;
+  topicSizes(argument: _flotilla_v1_TopicSizesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_TopicSizesResponse__Output>): grpc.ClientUnaryCall;
+  topicSizes(argument: _flotilla_v1_TopicSizesRequest, callback: grpc.requestCallback<_flotilla_v1_TopicSizesResponse__Output>): grpc.ClientUnaryCall;
+  
+  /**
    * Returns the message count of each topic in a broker group, and the backlog of each consumer group.
    */
   TopicTotals(argument: _flotilla_v1_TopicTotalsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_TopicTotalsResponse__Output>): grpc.ClientUnaryCall;
@@ -643,9 +695,15 @@ export interface AdminClient extends grpc.Client {
 /**
  * Cluster administration, served on the client port of every broker and NameServer. Topic requests are routed to the topic's
  * broker groups. Failures are gRPC errors with the Flotilla error code in the trailer `flotilla-code`.
+ * With the request header `flotilla-fail-fast: 1`, a call does not wait for a broker group to elect a leader.
  */
 export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   AddMember: grpc.handleUnaryCall<_flotilla_v1_AddMemberRequest__Output, _flotilla_v1_GroupMembersResponse>;
+  
+  /**
+   * Returns the effective configuration of the responding broker, with secrets hidden. Requires an administrator.
+   */
+  BrokerConfig: grpc.handleUnaryCall<_flotilla_v1_BrokerConfigRequest__Output, _flotilla_v1_BrokerConfigResponse>;
   
   /**
    * Returns what blocks the decommissioning of a broker group. The group retires when nothing remains.
@@ -716,6 +774,11 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
    * queue at once, even if their properties ask for a delay or a transaction. Requires an administrator and data format 6.
    */
   ImportMessages: grpc.handleUnaryCall<_flotilla_v1_ImportMessagesRequest__Output, _flotilla_v1_ImportMessagesResponse>;
+  
+  /**
+   * Lists the producers and consumers that are connected to the responding broker or NameServer.
+   */
+  ListClients: grpc.handleUnaryCall<_flotilla_v1_ListClientsRequest__Output, _flotilla_v1_ListClientsResponse>;
   
   /**
    * Lists the dead letters in each queue.
@@ -809,6 +872,11 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   SpreadTopic: grpc.handleUnaryCall<_flotilla_v1_SpreadTopicRequest__Output, _flotilla_v1_SpreadTopicResponse>;
   
   /**
+   * Returns the size of each topic on the responding broker's replica. It needs no leader, and fails on a NameServer.
+   */
+  TopicSizes: grpc.handleUnaryCall<_flotilla_v1_TopicSizesRequest__Output, _flotilla_v1_TopicSizesResponse>;
+  
+  /**
    * Returns the message count of each topic in a broker group, and the backlog of each consumer group.
    */
   TopicTotals: grpc.handleUnaryCall<_flotilla_v1_TopicTotalsRequest__Output, _flotilla_v1_TopicTotalsResponse>;
@@ -830,6 +898,7 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
 
 export interface AdminDefinition extends grpc.ServiceDefinition {
   AddMember: MethodDefinition<_flotilla_v1_AddMemberRequest, _flotilla_v1_GroupMembersResponse, _flotilla_v1_AddMemberRequest__Output, _flotilla_v1_GroupMembersResponse__Output>
+  BrokerConfig: MethodDefinition<_flotilla_v1_BrokerConfigRequest, _flotilla_v1_BrokerConfigResponse, _flotilla_v1_BrokerConfigRequest__Output, _flotilla_v1_BrokerConfigResponse__Output>
   BrokerGroupRemains: MethodDefinition<_flotilla_v1_BrokerGroupRemainsRequest, _flotilla_v1_BrokerGroupRemainsResponse, _flotilla_v1_BrokerGroupRemainsRequest__Output, _flotilla_v1_BrokerGroupRemainsResponse__Output>
   BrokerStatus: MethodDefinition<_flotilla_v1_BrokerStatusRequest, _flotilla_v1_BrokerStatusResponse, _flotilla_v1_BrokerStatusRequest__Output, _flotilla_v1_BrokerStatusResponse__Output>
   ClusterStatus: MethodDefinition<_flotilla_v1_ClusterStatusRequest, _flotilla_v1_ClusterStatusResponse, _flotilla_v1_ClusterStatusRequest__Output, _flotilla_v1_ClusterStatusResponse__Output>
@@ -845,6 +914,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   ForgetBrokerGroup: MethodDefinition<_flotilla_v1_ForgetBrokerGroupRequest, _flotilla_v1_ForgetBrokerGroupResponse, _flotilla_v1_ForgetBrokerGroupRequest__Output, _flotilla_v1_ForgetBrokerGroupResponse__Output>
   GroupMembers: MethodDefinition<_flotilla_v1_GroupMembersRequest, _flotilla_v1_GroupMembersResponse, _flotilla_v1_GroupMembersRequest__Output, _flotilla_v1_GroupMembersResponse__Output>
   ImportMessages: MethodDefinition<_flotilla_v1_ImportMessagesRequest, _flotilla_v1_ImportMessagesResponse, _flotilla_v1_ImportMessagesRequest__Output, _flotilla_v1_ImportMessagesResponse__Output>
+  ListClients: MethodDefinition<_flotilla_v1_ListClientsRequest, _flotilla_v1_ListClientsResponse, _flotilla_v1_ListClientsRequest__Output, _flotilla_v1_ListClientsResponse__Output>
   ListDeadLetters: MethodDefinition<_flotilla_v1_ListDeadLettersRequest, _flotilla_v1_ListDeadLettersResponse, _flotilla_v1_ListDeadLettersRequest__Output, _flotilla_v1_ListDeadLettersResponse__Output>
   ListGroups: MethodDefinition<_flotilla_v1_ListGroupsRequest, _flotilla_v1_ListGroupsResponse, _flotilla_v1_ListGroupsRequest__Output, _flotilla_v1_ListGroupsResponse__Output>
   ListTopics: MethodDefinition<_flotilla_v1_ListTopicsRequest, _flotilla_v1_ListTopicsResponse, _flotilla_v1_ListTopicsRequest__Output, _flotilla_v1_ListTopicsResponse__Output>
@@ -864,6 +934,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   SetRule: MethodDefinition<_flotilla_v1_SetRuleRequest, _flotilla_v1_SetRuleResponse, _flotilla_v1_SetRuleRequest__Output, _flotilla_v1_SetRuleResponse__Output>
   SetUser: MethodDefinition<_flotilla_v1_SetUserRequest, _flotilla_v1_SetUserResponse, _flotilla_v1_SetUserRequest__Output, _flotilla_v1_SetUserResponse__Output>
   SpreadTopic: MethodDefinition<_flotilla_v1_SpreadTopicRequest, _flotilla_v1_SpreadTopicResponse, _flotilla_v1_SpreadTopicRequest__Output, _flotilla_v1_SpreadTopicResponse__Output>
+  TopicSizes: MethodDefinition<_flotilla_v1_TopicSizesRequest, _flotilla_v1_TopicSizesResponse, _flotilla_v1_TopicSizesRequest__Output, _flotilla_v1_TopicSizesResponse__Output>
   TopicTotals: MethodDefinition<_flotilla_v1_TopicTotalsRequest, _flotilla_v1_TopicTotalsResponse, _flotilla_v1_TopicTotalsRequest__Output, _flotilla_v1_TopicTotalsResponse__Output>
   TraceMessage: MethodDefinition<_flotilla_v1_TraceMessageRequest, _flotilla_v1_TraceMessageResponse, _flotilla_v1_TraceMessageRequest__Output, _flotilla_v1_TraceMessageResponse__Output>
   TransferLeader: MethodDefinition<_flotilla_v1_TransferLeaderRequest, _flotilla_v1_TransferLeaderResponse, _flotilla_v1_TransferLeaderRequest__Output, _flotilla_v1_TransferLeaderResponse__Output>

@@ -1,0 +1,31 @@
+import type { Logger } from 'pino';
+import type { BrokerConfig } from '../config/types.ts';
+import type { Security } from '../gateway/access/security.ts';
+import type { LocalProcess } from '../gateway/gateway-state.ts';
+import type { ResourceStack } from '../lifecycle/resource-stack.ts';
+import { systemClock } from '../runtime/clock.ts';
+import { NameServerClientLists } from './name-server-clients.ts';
+import type { Replica } from './replica/replica.ts';
+import { TopicSizeCounter } from './topic-sizes.ts';
+
+interface InventoryParts {
+  readonly replica: Replica;
+  readonly security: Security;
+  readonly logger: Logger;
+  readonly stack: ResourceStack;
+}
+
+/** Creates the sources from which a broker reports its topic sizes, its configuration and its NameServers' clients. */
+export function localInventory(
+  { settings = [], namesrv }: BrokerConfig,
+  { replica, security, logger, stack }: InventoryParts,
+): Pick<LocalProcess, 'topicSizes' | 'settings' | 'nameServers'> {
+  const counter = new TopicSizeCounter(replica.store, systemClock, (err, topic) =>
+    logger.warn({ err, topic }, 'the size of a topic could not be measured'),
+  );
+  return {
+    topicSizes: stack.use(counter).sizes,
+    settings,
+    nameServers: stack.use(new NameServerClientLists(namesrv, security.namesrvDialer)),
+  };
+}

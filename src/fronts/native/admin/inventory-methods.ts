@@ -1,0 +1,20 @@
+import type { UntypedServiceImplementation } from '@grpc/grpc-js';
+import { mapDone } from '../../../errors/outcome.ts';
+import type { Gateway } from '../../../gateway/gateway.ts';
+import type { ListClientsRequest__Output } from '../../../proto/gen/flotilla/v1/ListClientsRequest.ts';
+import type { TopicSizesRequest__Output } from '../../../proto/gen/flotilla/v1/TopicSizesRequest.ts';
+import { unaryMethod } from '../unary-method.ts';
+
+export function inventoryMethods(gateway: Gateway): UntypedServiceImplementation {
+  return {
+    ListClients: unaryMethod(gateway, ({ inventory }, query: ListClientsRequest__Output, limits) =>
+      inventory.clients(query, limits),
+    ),
+    TopicSizes: unaryMethod(gateway, ({ inventory }, { topic }: TopicSizesRequest__Output) =>
+      inventory.topicSizes(topic),
+    ),
+    BrokerConfig: unaryMethod(gateway, ({ inventory }) =>
+      mapDone(inventory.settings(), (settings) => ({ settings })),
+    ),
+  };
+}

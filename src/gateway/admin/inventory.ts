@@ -1,0 +1,101 @@
+import { done, mapDone, refused, type Outcome } from '../../errors/outcome.ts';
+import type { ClientRecord } from '../../model/clients.ts';
+import type { Setting } from '../../model/settings.ts';
+import {
+  authorize,
+  authorizeAdministrator,
+  maySeeGroup,
+  maySeeTopic,
+  type Rights,
+} from '../access/rights.ts';
+import { noReplica, type StoredSizes } from './local-replica.ts';
+import type { CallLimits } from '../call-limits.ts';
+import type { GatewayState } from '../gateway-state.ts';
+import type { ClientListing } from '../clients/client-registry.ts';
+
+/** An empty field matches every client. `nameServer` is the address of a NameServer, or '' for this process. */
+type ClientQuery = Readonly<Record<'topic' | 'group' | 'nameServer', string>>;
+
+const notBroker = refused('INVALID_ARGUMENT', 'this process is a NameServer; send this request to a broker');
+
+/** Describes this process: its clients, its stored data and its configuration. No request needs a leader. */
+export class Inventory {
+  readonly #state: GatewayState;
+  readonly #rights: Rights;
+
+  constructor(state: GatewayState, rights: Rights) {
+    this.#state = state;
+    this.#rights = rights;
+  }
+
+  /**
+   * Lists the clients of this process, or of one of its NameServers. An administrator sees all of them. Other users see their own
+   * clients, and the clients of the topics and consumer groups on which they have the right `admin`.
+   */
+  async clients(
+    { nameServer, ...filter }: ClientQuery,
+    limits: CallLimits,
+  ): Promise<Outcome<ClientListing & { readonly nameServers: readonly string[] }>> {
+    const { registry, local } = this.#state;
+    const listing =
+      nameServer === ''
+        ? done(registry.list())
+        : await (local.nameServers?.list(nameServer, limits) ?? notBroker);
+    return mapDone(listing, ({ records, isTruncated }) => ({
+      records: records
+        .flatMap((record) => visiblePart(record, this.#rights) ?? [])
+        .filter((record) => matches(record, filter)),
+      isTruncated,
+      nameServers: local.nameServers?.addresses ?? [],
+    }));
+  }
+
+  /**
+   * Returns the sizes of the topics on which the caller has a right.
+   * @param topic the only topic to return, or '' for all topics
+   */
+  async topicSizes(topic: string): Promise<Outcome<StoredSizes>> {
+    const { topicSizes } = this.#state.local;
+    if (topicSizes === undefined) return noReplica;
+    const maySee = (name: string): boolean => maySeeTopic(this.#rights, name);
+    const refusal =
+      topic === '' || maySee(topic) ? undefined : authorize(this.#rights, 'sub', 'topic', topic);
+    if (refusal !== undefined) return refusal;
+    const { topics, isCounting } = await topicSizes();
+    const wanted = topics.filter(({ name }) => (topic === '' ? maySee(name) : name === topic));
+    return done({ topics: wanted, isCounting });
+  }
+
+  /** Returns the broker's configuration, in which secrets are already hidden. Requires an administrator. */
+  settings(): Outcome<readonly Setting[]> {
+    const { settings } = this.#state.local;
+    return authorizeAdministrator(this.#rights) ?? (settings === undefined ? notBroker : done(settings));
+  }
+}
+
+/** Returns the record without the names that the viewer may not see, or undefined if the viewer may not see the client. */
+function visiblePart(record: ClientRecord, viewer: Rights): ClientRecord | undefined {
+  if (viewer.administrator) return record;
+  const administers = (topic: string): boolean => viewer.may('admin', 'topic', topic);
+  const produces = record.produces.filter((topic) => maySeeTopic(viewer, topic));
+  const consumes = record.consumes.filter(
+    ({ topic, group }) => maySeeTopic(viewer, topic) && (group === '' || maySeeGroup(viewer, group)),
+  );
+  const isVisible =
+    record.user === viewer.user ||
+    produces.some(administers) ||
+    consumes.some(
+      ({ topic, group }) => administers(topic) || (group !== '' && viewer.may('admin', 'group', group)),
+    );
+  return isVisible ? { ...record, produces, consumes } : undefined;
+}
+
+function matches(
+  { produces, consumes }: ClientRecord,
+  { topic, group }: Omit<ClientQuery, 'nameServer'>,
+): boolean {
+  if (group === '' && (topic === '' || produces.includes(topic))) return true;
+  return consumes.some(
+    (one) => (topic === '' || one.topic === topic) && (group === '' || one.group === group),
+  );
+}

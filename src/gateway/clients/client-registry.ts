@@ -1,0 +1,205 @@
+import type { ClientIdentity, ClientRecord, ConsumedTopic } from '../../model/clients.ts';
+import type { Rights } from '../access/rights.ts';
+
+export const registryLimits = {
+  /** The number of records. A client has one for each of its streams and connections. */
+  records: 20_000,
+  /** The number of topics in one record. */
+  topicsPerRecord: 1000,
+  /** The number of topics in all records together. */
+  topics: 100_000,
+  /** The length to which a text from a client is truncated. */
+  textChars: 512,
+  /** How long a client without a stream stays listed after its last request. It exceeds the longest long poll. */
+  idleMs: 30_000,
+} as const;
+
+/** A client's record in the registry. Repeating a topic costs one lookup, so a front can report the topic of every request. */
+export interface TrackedClient {
+  produces(topic: string): void;
+  /** @param group the consumer group, or '' if the client reads without one */
+  consumes(topic: string, group: string): void;
+  /** Replaces the client's identity and forgets what it consumes, for protocols in which a client announces both again. */
+  reintroduce(identity: ClientIdentity): void;
+  /** Removes the record. Later calls have no effect. */
+  close(): void;
+}
+
+export interface ClientListing {
+  readonly records: readonly ClientRecord[];
+  /** Whether clients are missing from `records` because the registry was full. */
+  readonly isTruncated: boolean;
+}
+
+/** The state that the registry shares with its entries. */
+interface Table {
+  readonly listed: Set<Entry>;
+  /** The number of open entries that did not fit into `listed`. */
+  unlisted: number;
+  topics: number;
+}
+
+/**
+ * Records the producers and consumers that are connected to this process, for all protocols. The records are only shown to
+ * operators, so a full registry never refuses a client.
+ */
+export class ClientRegistry {
+  readonly #table: Table = { listed: new Set(), unlisted: 0, topics: 0 };
+  /** The entries that expire, by user and then by client id. */
+  readonly #expiring = new Map<string, Map<string, Entry>>();
+  readonly #now: () => number;
+  #sweptMs: number;
+  /** When an expiring entry last did not fit. */
+  #overflowMs = -Infinity;
+
+  /** @param now returns the monotonic time in milliseconds */
+  constructor(now: () => number = () => performance.now()) {
+    this.#now = now;
+    this.#sweptMs = now();
+  }
+
+  /** Lists a client until the front closes the returned record, which it must do when the stream or connection ends. */
+  open(rights: Rights, identity: ClientIdentity): TrackedClient {
+    return this.#add(rights, identity);
+  }
+
+  /**
+   * Lists a client that sends separate requests, until it has been idle for `registryLimits.idleMs`.
+   * @param identify is called with `source` only if the client is not listed yet
+   */
+  touch<T>(rights: Rights, id: string, source: T, identify: (source: T) => ClientIdentity): TrackedClient {
+    let entry = this.#expiring.get(rights.user)?.get(id);
+    if (entry === undefined) {
+      entry = this.#add(rights, identify(source));
+      if (this.#table.listed.has(entry)) {
+        const ofUser = this.#expiring.get(rights.user) ?? new Map<string, Entry>();
+        this.#expiring.set(rights.user, ofUser.set(id, entry));
+      } else {
+        entry.close();
+        this.#overflowMs = this.#now();
+      }
+    }
+    entry.touchedMs = this.#now();
+    return entry;
+  }
+
+  /** Removes the record that `touch` created, because the client has shut down. */
+  forget({ user }: Rights, id: string): void {
+    const ofUser = this.#expiring.get(user);
+    ofUser?.get(id)?.close();
+    ofUser?.delete(id);
+    if (ofUser?.size === 0) this.#expiring.delete(user);
+  }
+
+  list(): ClientListing {
+    this.#sweep();
+    const hasOverflowed = this.#now() - this.#overflowMs <= registryLimits.idleMs;
+    return {
+      records: [...this.#table.listed].map((entry) => entry.record()),
+      isTruncated: this.#table.unlisted > 0 || hasOverflowed,
+    };
+  }
+
+  #add(rights: Rights, identity: ClientIdentity): Entry {
+    if (this.#now() - this.#sweptMs > registryLimits.idleMs) this.#sweep();
+    return new Entry(this.#table, rights, identity);
+  }
+
+  #sweep(): void {
+    this.#sweptMs = this.#now();
+    for (const ofUser of this.#expiring.values())
+      for (const [id, entry] of ofUser)
+        if (this.#sweptMs - entry.touchedMs > registryLimits.idleMs) this.forget(entry.rights, id);
+  }
+}
+
+class Entry implements TrackedClient {
+  readonly rights: Rights;
+  touchedMs = 0;
+  readonly #table: Table;
+  readonly #sinceMs = Date.now();
+  readonly #produces = new Set<string>();
+  /** The consumed topics of each consumer group. */
+  readonly #consumes = new Map<string, Set<string>>();
+  #identity: ClientIdentity;
+  #state: 'listed' | 'unlisted' | 'closed';
+  #topics = 0;
+  #hasMoreTopics = false;
+
+  constructor(table: Table, rights: Rights, identity: ClientIdentity) {
+    this.#table = table;
+    this.rights = rights;
+    this.#identity = truncated(identity);
+    this.#state = table.listed.size < registryLimits.records ? 'listed' : 'unlisted';
+    if (this.#state === 'listed') table.listed.add(this);
+    else table.unlisted += 1;
+  }
+
+  produces(topic: string): void {
+    if (this.#produces.has(topic) || !this.rights.may('pub', 'topic', topic)) return;
+    if (this.#reserve(topic)) this.#produces.add(topic);
+  }
+
+  consumes(topic: string, group: string): void {
+    const topics = this.#consumes.get(group);
+    if (topics?.has(topic) === true || !this.rights.may('sub', 'topic', topic)) return;
+    if (group !== '' && !this.rights.may('sub', 'group', group)) return;
+    if (this.#reserve(topic)) this.#consumes.set(group, (topics ?? new Set<string>()).add(topic));
+  }
+
+  reintroduce(identity: ClientIdentity): void {
+    this.#identity = truncated(identity);
+    this.#consumes.clear();
+    this.#release(this.#topics - this.#produces.size);
+  }
+
+  close(): void {
+    if (this.#state === 'unlisted') this.#table.unlisted -= 1;
+    this.#state = 'closed';
+    this.#table.listed.delete(this);
+    this.#produces.clear();
+    this.#consumes.clear();
+    this.#release(this.#topics);
+  }
+
+  record(): ClientRecord {
+    const consumes = [...this.#consumes].flatMap(([group, topics]) =>
+      [...topics].map((topic): ConsumedTopic => ({ topic, group })),
+    );
+    return {
+      ...this.#identity,
+      user: this.rights.user,
+      sinceMs: this.#sinceMs,
+      produces: [...this.#produces],
+      consumes,
+      hasMoreTopics: this.#hasMoreTopics,
+    };
+  }
+
+  /** Counts one more topic against the limits. Returns false if the topic must not be recorded. */
+  #reserve(topic: string): boolean {
+    if (this.#state !== 'listed' || topic.length > registryLimits.textChars) return false;
+    if (this.#topics >= registryLimits.topicsPerRecord || this.#table.topics >= registryLimits.topics) {
+      this.#hasMoreTopics = true;
+      return false;
+    }
+    this.#topics += 1;
+    this.#table.topics += 1;
+    return true;
+  }
+
+  #release(topics: number): void {
+    this.#topics -= topics;
+    this.#table.topics -= topics;
+  }
+}
+
+function truncated({ id, protocol, library, version, address }: ClientIdentity): ClientIdentity {
+  return { protocol, address, id: shortCopy(id), library: shortCopy(library), version: shortCopy(version) };
+}
+
+/** Truncates a text. The result is a copy, because a substring would keep the whole text in memory. */
+function shortCopy(text: string): string {
+  const { textChars } = registryLimits;
+  return text.length <= textChars ? text : Buffer.from(text.slice(0, textChars)).toString();
+}

@@ -1,0 +1,27 @@
+// Original file: proto/flotilla/v1/admin.proto
+
+import type { ClientRecord as _flotilla_v1_ClientRecord, ClientRecord__Output as _flotilla_v1_ClientRecord__Output } from '../../flotilla/v1/ClientRecord.ts';
+
+export interface ListClientsResponse {
+  'records'?: (_flotilla_v1_ClientRecord)[];
+  /**
+   * Whether the server has more clients than it can list.
+   */
+  'isTruncated'?: (boolean);
+  /**
+   * The NameServers that a broker registers with. They can have clients too.
+   */
+  'nameServers'?: (string)[];
+}
+
+export interface ListClientsResponse__Output {
+  'records': (_flotilla_v1_ClientRecord__Output)[];
+  /**
+   * Whether the server has more clients than it can list.
+   */
+  'isTruncated': (boolean);
+  /**
+   * The NameServers that a broker registers with. They can have clients too.
+   */
+  'nameServers': (string)[];
+}
