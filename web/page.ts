@@ -2,6 +2,7 @@
  * Runs on every dashboard page. It applies live updates, handles the copy buttons, and converts timestamps to local time. The
  * pages also work without it, but do not update.
  */
+import { enhanceCharts } from './charts.ts';
 import { morphChildren } from './morph.ts';
 
 const main = document.querySelector('main');
@@ -36,6 +37,7 @@ function show(markup: string): void {
   const next = new DOMParser().parseFromString(`<main>${markup}</main>`, 'text/html').querySelector('main');
   if (next === null) return;
   localTimes(next);
+  enhanceCharts(next);
   const focused = document.activeElement;
   morphChildren(main, next);
   if (focused instanceof HTMLElement && focused.isConnected && focused !== document.activeElement)
@@ -108,4 +110,5 @@ document.addEventListener('selectionchange', () => {
 });
 document.addEventListener('visibilitychange', resume);
 localTimes(document);
+enhanceCharts(document);
 resume();

@@ -6,6 +6,7 @@ import { dashboard } from './dashboard.ts';
 import { deepBacklog } from './deep-backlog.ts';
 import { features } from './features.ts';
 import { failoverKill, failoverPause } from './failover.ts';
+import { history } from './history.ts';
 import { idle, restart } from './process.ts';
 import { restartLarge } from './restart-large.ts';
 import { kafka } from './kafka.ts';
@@ -26,6 +27,7 @@ export const cases: readonly BenchCase[] = [
   stream,
   packs,
   overhead,
+  history,
   sdkSend,
   kafka,
   nats,

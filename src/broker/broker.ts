@@ -42,6 +42,7 @@ import { SettingsReconciler } from './settings-reconciler.ts';
 import { leaderQueues, observeBroker } from './broker-metrics.ts';
 import { brokerStatistics } from './broker-statistics.ts';
 import { localInventory } from './local-inventory.ts';
+import { recordHistory } from './history/record-history.ts';
 import { localReplica } from './local-replica.ts';
 import { followOwnGroup } from './local-view.ts';
 import { MemberAdmin, type MemberAdminDeps } from './members/member-admin.ts';
@@ -211,6 +212,9 @@ export class Broker {
         secrets: security.secrets,
         diagnostics: () => security.diagnostics(authenticator),
         replica: localReplica(config, replica, { readiness, recentSends, busyClients }),
+        history: stack.use(
+          recordHistory(config.name, { replica, readiness, directory, sendTimes, clock, logger }),
+        ),
         pull: (...pull) => (isFollowing(replica) ? pullFromFollower(replica.store, ...pull) : undefined),
         ...localInventory(config, { replica, security, logger, stack }),
         members: new MemberAdmin(config, {

@@ -59,6 +59,7 @@ export type {
   ResetQueue,
   RetryPolicy,
 } from '../model/groups.ts';
+export type { ClusterEvent, History, HistoryMeasure, HistoryQuery, HistorySeries } from '../model/history.ts';
 export type { GroupMember, GroupMembers } from '../model/members.ts';
 export type { BrokerGroupRemains, RemainingBacklog } from '../model/remains.ts';
 export type { Consumption, MessageTrace, TraceStep } from '../model/message-trace.ts';

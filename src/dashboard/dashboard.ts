@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { FlotillaError, toError } from '../errors/flotilla-error.ts';
+import type { ClusterEvents } from '../model/cluster-events.ts';
 import type { ClusterView } from '../model/cluster.ts';
 import type { Dialer } from '../net/dialer.ts';
 import type { KeyPair } from '../net/signature.ts';
@@ -28,11 +29,9 @@ import { loginPage } from './pages/login-page.ts';
 import { markup } from './pages/markup.ts';
 import { problemPage } from './pages/problem-page.ts';
 import { ClusterLink } from './read/cluster-link.ts';
-import type { ClusterEvents } from './read/events.ts';
 import { LinkPool } from './read/link-pool.ts';
 import { GroupMemory } from './read/memory.ts';
 import { missesMax } from './read/recent-facts.ts';
-import { Trends } from './read/trends.ts';
 import { sections } from './sections.ts';
 import type { OwnProcess, Visit } from './visit.ts';
 
@@ -73,7 +72,6 @@ export class Dashboard implements AsyncDisposable {
   readonly #login: Login;
   readonly #live: LiveStreams;
   readonly #links: LinkPool;
-  readonly #trends = new Trends();
   readonly #memory = new GroupMemory();
 
   constructor(deps: DashboardDeps) {
@@ -201,7 +199,7 @@ export class Dashboard implements AsyncDisposable {
       () => new ClusterLink(purpose === 'page' ? failingFast(dialer(keys)) : dialer(keys), addresses(), view),
     );
     const visitor = { ...identified, mayChange };
-    const sources = { process, view: view(), link, events, trends: this.#trends, memory: this.#memory };
+    const sources = { process, view: view(), link, events, memory: this.#memory };
     return { path, query: url.searchParams, visitor, ...sources };
   }
 

@@ -17,20 +17,6 @@ import type { TopicConfig } from '../model/topics.ts';
  * undefined means that a value is unknown, not that it is zero.
  */
 
-export interface Sample {
-  /** Unix time in milliseconds. */
-  readonly atMs: number;
-  readonly value: number;
-}
-
-/** An event in a broker group, such as an election. */
-export interface ClusterEvent {
-  readonly atMs: number;
-  readonly group: string;
-  readonly kind: 'leader' | 'trouble' | 'change';
-  readonly text: string;
-}
-
 export interface BrokerPicture {
   readonly name: string;
   readonly clientAddress: string | undefined;
@@ -42,8 +28,6 @@ export interface BrokerPicture {
   readonly isLate: boolean;
   /** The broker's membership and replication state, as the leader of its broker group reports them. */
   readonly member: GroupMember | undefined;
-  /** Recent samples of how many log entries the broker is behind its leader. */
-  readonly behind: readonly Sample[];
 }
 
 export interface BrokerGroupPicture {
@@ -224,8 +208,6 @@ export interface ConsumerGroupDetails {
   readonly earlier: EarlierGroup | undefined;
   /** The number of the consumer group's dead letters that have not been redriven. Undefined if any leader did not respond. */
   readonly deadLetters: number | undefined;
-  /** Lag samples from the last 15 minutes. */
-  readonly lag: readonly Sample[];
 }
 
 /** The current value of one metric series of the process that serves the dashboard. */
@@ -254,8 +236,6 @@ export interface NodePicture {
   readonly settings: readonly Setting[] | undefined;
   /** The recent log lines, newest first. Undefined if the visitor is not an administrator or the process does not retain log lines. */
   readonly logLines: readonly LogLine[] | undefined;
-  /** Recent samples of the mean disk sync latency, in milliseconds. Undefined if the process does not sync a log. */
-  readonly syncTimes: readonly Sample[] | undefined;
 }
 
 /** The fields of the message search form. An empty field matches everything. */
@@ -291,11 +271,6 @@ export interface ClusterPicture {
   /** The cluster's health problems, with the critical ones first. */
   readonly findings: readonly Finding[];
   readonly moves: MoveList;
-  /** Recent events, such as elections and broker failures, newest first. */
-  readonly events: readonly ClusterEvent[];
-  /** Recent samples of the cluster's send rate, in messages per second. No samples are recorded while any leader is unresponsive. */
-  readonly sent: readonly Sample[];
-  readonly consumed: readonly Sample[];
   /** Whether the data includes the status of each broker. Only administrators may see that status. */
   readonly isWhole: boolean;
 }

@@ -4,6 +4,7 @@ import { clusterPage } from './pages/cluster-page.ts';
 import type { Download } from './pages/download.ts';
 import { groupPage } from './pages/group-page.ts';
 import { groupsFile, groupsPage } from './pages/groups-page.ts';
+import { clusterCharts, diskChart, groupCharts, topicCharts } from './pages/history.ts';
 import type { Page } from './pages/layout.ts';
 import { messagePage, messagesPage } from './pages/messages-page.ts';
 import { nodePage } from './pages/node-page.ts';
@@ -17,6 +18,7 @@ import { takeCpuProfile } from './read/cpu-profile.ts';
 import { readCluster } from './read/cluster.ts';
 import { readGroup } from './read/group.ts';
 import { readGroups } from './read/groups.ts';
+import { readHistory } from './read/history.ts';
 import { listQuery } from './read/listing.ts';
 import { findMessages, messageQuery, readMessage } from './read/messages.ts';
 import { readNode } from './read/node.ts';
@@ -32,7 +34,11 @@ const cluster: Section = {
     const { path, visitor, ...sources } = visit;
     if (path[0] === 'config') return showConfig(visit);
     if (path.length > 0) return undefined;
-    return clusterPage(await readCluster({ ...sources, ...visitor }));
+    const [picture, history] = await Promise.all([
+      readCluster({ ...sources, ...visitor }),
+      readHistory(sources),
+    ]);
+    return clusterPage(picture, clusterCharts(history));
   },
 };
 
@@ -52,7 +58,13 @@ const topics: Section = {
     if (rest.length > 0) return undefined;
     if (name === undefined) return showTopics(visit);
     const { mayChange } = visitor;
-    if (action === undefined) return topicPage(await readTopic(link, name), mayChange);
+    if (action === undefined) {
+      const [topic, history] = await Promise.all([
+        readTopic(link, name),
+        readHistory(visit, { topic: name }),
+      ]);
+      return topicPage(topic, mayChange, topicCharts(history, name));
+    }
     if (action === 'change' && mayChange) return changePage(await planTopic(link, name, query));
     return action === 'delete' && mayChange ? deletePage(await readTopic(link, name)) : undefined;
   },
@@ -70,6 +82,11 @@ const topics: Section = {
   },
 };
 
+async function showGroup(visit: Visit, name: string): Promise<Page> {
+  const [group, history] = await Promise.all([readGroup(visit, name), readHistory(visit, { group: name })]);
+  return groupPage(group, visit.visitor.mayChange, groupCharts(history, name));
+}
+
 const groups: Section = {
   async show(visit) {
     const { path, query, link, visitor } = visit;
@@ -80,7 +97,7 @@ const groups: Section = {
       return shown(await readGroups(visit), listQuery(query, '-lag'));
     }
     const { mayChange } = visitor;
-    if (action === undefined) return groupPage(await readGroup(visit, name), mayChange);
+    if (action === undefined) return showGroup(visit, name);
     if (!mayChange) return undefined;
     if (action === 'redrive')
       return redrivePage(name, await redrive(link, name, true).catch(asFlotillaError));
@@ -119,9 +136,10 @@ const messages: Section = {
 };
 
 const node: Section = {
-  async show({ path, process, visitor, trends }) {
+  async show({ path, process, visitor, ...sources }) {
     if (path.length > 0) return undefined;
-    return nodePage(await readNode(process, visitor, trends), visitor.isAdministrator && visitor.mayChange);
+    const [picture, history] = await Promise.all([readNode(process, visitor), readHistory(sources)]);
+    return nodePage(picture, visitor.isAdministrator && visitor.mayChange, diskChart(history, process.name));
   },
 
   async change({ path: [action, ...rest], process, visitor }, form) {

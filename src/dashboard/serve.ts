@@ -2,10 +2,10 @@ import { hostname } from 'node:os';
 import type { DashboardAccess } from '../config/types.ts';
 import type { ResourceStack } from '../lifecycle/resource-stack.ts';
 import type { AdminHttp } from '../metrics/admin-http.ts';
+import { ClusterEvents, type ViewSource } from '../model/cluster-events.ts';
 import { splitAddress } from '../net/address.ts';
 import type { ClusterView } from '../model/cluster.ts';
 import type { Dashboard, DashboardDeps } from './dashboard.ts';
-import { ClusterEvents, type ViewSource } from './read/events.ts';
 
 type ServedDashboard = Omit<DashboardDeps, 'events' | 'hosts' | 'mayChange'> &
   ViewSource & {
@@ -16,7 +16,7 @@ type ServedDashboard = Omit<DashboardDeps, 'events' | 'hosts' | 'mayChange'> &
 
 /**
  * Serves the dashboard on the admin port. The dashboard's code is loaded on the first visit. Until then, the process only records
- * cluster events, such as elections, for the dashboard to show later.
+ * cluster events, such as elections, which the dashboard shows if no broker responds.
  */
 export function serveDashboard(
   http: AdminHttp | undefined,

@@ -1,12 +1,11 @@
 import type { Setting } from '../config/types.ts';
 import type { HealthChecks } from '../metrics/health.ts';
+import type { ClusterEvents } from '../model/cluster-events.ts';
 import type { ClusterView } from '../model/cluster.ts';
 import type { Download } from './pages/download.ts';
 import type { Page } from './pages/layout.ts';
 import type { ClusterLink } from './read/cluster-link.ts';
-import type { ClusterEvents } from './read/events.ts';
 import type { GroupMemory } from './read/memory.ts';
-import type { Trends } from './read/trends.ts';
 
 /** A user of the dashboard. */
 export interface Visitor {
@@ -38,7 +37,6 @@ export interface Visit {
   readonly view: ClusterView;
   readonly link: ClusterLink;
   readonly events: ClusterEvents;
-  readonly trends: Trends;
   readonly memory: GroupMemory;
   readonly process: OwnProcess;
 }

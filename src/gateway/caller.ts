@@ -7,12 +7,14 @@ import type { ClientIdentity } from '../model/clients.ts';
 import type { ClusterView } from '../model/cluster.ts';
 import type { FilterExpression } from '../model/filter/message-filter.ts';
 import type { GroupSettings } from '../model/groups.ts';
+import type { BrokerHistory, HistoryQuery } from '../model/history.ts';
 import type { TopicConfig } from '../model/topics.ts';
 import { authorize, authorizeAdministrator, type Rights } from './access/rights.ts';
 import { ClusterAdmin } from './admin/cluster-admin.ts';
 import { GroupAdmin } from './admin/group-admin.ts';
 import { Inventory } from './admin/inventory.ts';
 import { TopicAdmin } from './admin/topic-admin.ts';
+import { readHistory } from './admin/history.ts';
 import type { CallLimits } from './call-limits.ts';
 import type { TrackedClient } from './clients/client-registry.ts';
 import type { ClientTracker } from './clients/clients.ts';
@@ -138,6 +140,11 @@ export class Caller {
    */
   authorize(action: Action, resource: ResourceKind, key: string): Refusal | undefined {
     return authorize(this.#rights, action, resource, key);
+  }
+
+  /** Returns what this broker has recorded about the cluster, a topic or a consumer group, as far as the user may see it. */
+  history(query: HistoryQuery): Outcome<BrokerHistory> {
+    return readHistory(this.#state.local.history, this.#rights, query);
   }
 
   checkFilter(filter: FilterExpression): Outcome<FilterExpression> {

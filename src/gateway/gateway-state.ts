@@ -6,6 +6,7 @@ import type { FilterCache } from '../model/filter/filter-cache.ts';
 import type { Setting } from '../model/settings.ts';
 import type { TopicConfig } from '../model/topics.ts';
 import type { SecretBox } from './access/secret-box.ts';
+import type { LocalHistory } from './admin/history.ts';
 import type { LocalReplica, StoredSizes } from './admin/local-replica.ts';
 import type { MemberService } from './admin/members.ts';
 import type { ClusterBackend } from './backend.ts';
@@ -31,6 +32,7 @@ export interface LocalProcess {
   /** This broker's copy of its broker group's data. `replica` and `members` are undefined on a NameServer. */
   readonly replica?: LocalReplica;
   readonly members?: MemberService;
+  readonly history?: LocalHistory;
   readonly pull?: LocalPull;
   readonly topicSizes?: () => Promise<StoredSizes>;
   /** A broker's effective configuration, with secrets hidden. */

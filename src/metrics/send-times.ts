@@ -18,6 +18,11 @@ export class SendTimes {
     return this.#times.done;
   }
 
+  /** The number of send requests that were refused, or whose outcome is unknown. */
+  get failures(): number {
+    return this.#times.refused.count + this.#times.unknown.count;
+  }
+
   *samples(): Generator<HistogramSample> {
     for (const [result, times] of Object.entries(this.#times)) yield [{ result }, times];
   }

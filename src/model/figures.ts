@@ -7,6 +7,11 @@ export function count(value: number): string {
   return grouped.format(value);
 }
 
+/** Formats a measured value: `0.034`, `2.5` and `12,345`. Only values below 100 keep decimals. */
+export function figure(value: number): string {
+  return value < 100 ? String(Number(value.toPrecision(value < 1 ? 2 : 3))) : count(value);
+}
+
 /** Formats a count with its noun: `1 broker`, `3 brokers`. */
 export function several(number: number, noun: string, plural: string = `${noun}s`): string {
   return `${count(number)} ${number === 1 ? noun : plural}`;

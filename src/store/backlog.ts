@@ -95,7 +95,7 @@ export async function lagMs(
  * Returns the time at which a consumer group's oldest unacknowledged message was stored. The function compares the first
  * unacknowledged message of each queue. The CommitLog is in time order, so only the record with the lowest position is read.
  */
-async function oldestOf(
+export async function oldestOf(
   store: Sources,
   topics: readonly TopicState[],
   group: string,

@@ -101,6 +101,9 @@ export class QueueProgress {
    * like `offsets`, but commits are ignored until a consumer continues from the offset of a reset.
    */
   mode: (typeof modes)[number] = 'leases';
+  /** The numbers of messages acknowledged and redelivered since the last history sample, which resets them. They are not stored. */
+  recentlyConsumed = 0;
+  recentlyRedelivered = 0;
 
   constructor(ref: QueueRef, next: number) {
     this.ref = ref;
@@ -160,6 +163,7 @@ export class QueueProgress {
       }
       if (lease.attempt === 0) this.waiting -= 1;
       if (attempt === 0) this.waiting += 1;
+      if (attempt > 1) this.recentlyRedelivered += 1;
       this.leases.set(offset, grant(attempt, lease.messageGroup));
       addNumber(granted, offset);
     }
@@ -172,6 +176,7 @@ export class QueueProgress {
       const lease = this.leases.get(offset);
       if (lease === undefined || lease.generation !== command.entries[i + 1]) continue;
       this.leases.delete(offset);
+      this.recentlyConsumed += 1;
       if (lease.attempt === 0) this.waiting -= 1;
       // The ack may have unblocked later messages of the same message group.
       if (lease.messageGroup !== noMessageGroup) this.nextExpiryMs = 0;
@@ -200,6 +205,7 @@ export class QueueProgress {
     const isFenced = this.mode === 'fenced';
     if (reason === 'unfence' && isFenced && offset === this.next) this.mode = 'offsets';
     if (reason === 'unfence' || (reason === 'commit' && isFenced)) return;
+    if (reason === 'commit') this.recentlyConsumed += Math.max(0, offset - this.next);
     this.mode = reason === 'fence' ? 'fenced' : 'offsets';
     this.next = offset;
     this.leases.clear();

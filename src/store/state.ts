@@ -109,6 +109,7 @@ export class ReplicatedState {
     this.#checkNext(topic, queueId, offset);
     this.#queues.append(topic.config.name, batch.offset + at, data, at);
     topic.advance(queueId, offset + 1);
+    topic.recentlyStored += 1;
     this.ids.push(data, at + messageRecord.idHash, queueId, offset);
     const type = messageView.messageType(data, at);
     if (type === messageType.DELAY) endWait(this.delays, data, at + messageRecord.idHash);
@@ -131,7 +132,9 @@ export class ReplicatedState {
     const offset = messageView.queueOffset(data, at);
     this.#checkNext(topic, queueId, offset);
     this.#queues.append(topic.config.name, batch.offset + at, data, at);
-    topic.advance(queueId, offset + data.readUInt32LE(at + packRecord.count));
+    const count = data.readUInt32LE(at + packRecord.count);
+    topic.advance(queueId, offset + count);
+    topic.recentlyStored += count;
     this.ids.push(data, at + messageRecord.idHash, queueId, offset);
   }
 

@@ -46,6 +46,8 @@ export class TopicState {
   readonly barriers = new QueueBarriers();
   /** How much of the 60-second cooldown after the last slice move is known to have elapsed. Only the topic's home tracks this time. */
   cooldownElapsedMs = 0;
+  /** The number of messages stored since the last history sample, which resets it. It is not part of the stored state. */
+  recentlyStored = 0;
   /** Maps each consumer group to its progress on each queue, in queue id order. */
   readonly groups = new Map<string, (QueueProgress | undefined)[]>();
 

@@ -1,7 +1,8 @@
 import test from 'ava';
 import type { Finding } from '../../src/client/admin/findings.ts';
-import type { BrokerGroupPicture, BrokerPicture, Sample } from '../../src/dashboard/model.ts';
+import type { BrokerGroupPicture, BrokerPicture } from '../../src/dashboard/model.ts';
 import { clusterPage, verdict } from '../../src/dashboard/pages/cluster-page.ts';
+import { markup } from '../../src/dashboard/pages/markup.ts';
 
 const broker = (name: string): BrokerPicture => ({
   name,
@@ -11,7 +12,6 @@ const broker = (name: string): BrokerPicture => ({
   status: undefined,
   isLate: false,
   member: undefined,
-  behind: [],
 });
 const group: BrokerGroupPicture = {
   name: 'g0',
@@ -27,13 +27,11 @@ const finding = (level: Finding['level'], what: string): Finding => ({
   what,
   next: 'wait',
 });
+const history = { charts: markup`messages per second`, command: 'flotilla cluster history' };
 const nothing = {
   clusterName: 'c',
   findings: [],
   moves: { first: [], total: 0 },
-  events: [],
-  sent: [],
-  consumed: [],
   isWhole: true,
 };
 
@@ -53,19 +51,15 @@ test('one sentence summarizes the health of the cluster', (t) => {
 
 test('a drained broker group comes with an explanation', (t) => {
   const textOf = (mode: BrokerGroupPicture['mode']) =>
-    clusterPage({ ...nothing, groups: [{ ...group, mode }] }).main.text;
+    clusterPage({ ...nothing, groups: [{ ...group, mode }] }, history).main.text;
   t.regex(textOf('draining'), /drained: new messages go to other broker groups/);
   t.notRegex(textOf('open'), /other broker groups/);
 });
 
 test('unavailable values are shown as unknown, never as zero', (t) => {
-  const text = clusterPage({ ...nothing, groups: [group] }).main.text;
+  const text = clusterPage({ ...nothing, groups: [group] }, history).main.text;
   t.regex(text, /<dt>Disk<\/dt><dd><span class="unknown">unknown<\/span>/);
-  t.regex(text, /<strong>–<\/strong> sent per second/);
-  const samples = (agoMs: number): Sample[] => [{ atMs: Date.now() - agoMs, value: 57 }];
-  const sent = { ...nothing, groups: [group], sent: samples(60_000), consumed: samples(1000) };
-  t.regex(clusterPage(sent).main.text, /<strong>–<\/strong> sent .*<strong>57<\/strong> consumed /);
-  const empty = clusterPage({ ...nothing, groups: [] }).main.text;
+  const empty = clusterPage({ ...nothing, groups: [] }, history).main.text;
   t.regex(empty, /No brokers have registered yet/);
   t.notRegex(empty, /per second/);
 });

@@ -166,17 +166,15 @@ test('the list of 2,000 topics is paginated and can be exported', async (t) => {
   t.deepEqual([lines.length, lines[1]?.split(',')[0]], [2003, "'-1+2"]);
 });
 
-test('the page of a process shows its newest log lines and its disk syncs, and takes a CPU profile', async (t) => {
+test('the page of a process shows its newest log lines, and takes a CPU profile', async (t) => {
   await using gateway = await startGateway({}, (backend) => authenticatorOf(backend));
   await using pages = await startDashboard(gateway, { gate: authenticatorOf(gateway.backend) });
   const logIn = async (accessKey: string): Promise<Record<string, string>> => ({
     cookie: cookieOf(await pages.post('/login', { accessKey, secretKey })),
   });
   const root = await logIn('root');
-  await pages.get('/node', root);
   const text = await (await pages.get('/node', root)).text();
   t.regex(text, /second &lt;i&gt;[\s\S]*&lt;b&gt;[\s\S]*first/, 'newest first, as text');
-  t.regex(text, /4\.0 ms<\/strong> mean per disk sync/);
   t.regex(text, /Take a CPU profile/);
   const file = await pages.post('/node/profile', { seconds: '0.1' }, root);
   t.is(file.headers.get('content-disposition'), 'attachment; filename="broker-0.cpuprofile"');

@@ -1,10 +1,7 @@
 import test from 'ava';
-import { ClusterEvents } from '../../src/dashboard/read/events.ts';
 import { listQuery, paged, sorted } from '../../src/dashboard/read/listing.ts';
 import { Traffic } from '../../src/dashboard/read/traffic.ts';
-import { Trends } from '../../src/dashboard/read/trends.ts';
 import { FlotillaError } from '../../src/errors/flotilla-error.ts';
-import type { ClusterView } from '../../src/model/cluster.ts';
 import type { TopicTotal } from '../../src/model/topics.ts';
 
 interface Row {
@@ -78,63 +75,6 @@ test('rates need two responses, so the first one and a silent leader give none',
   });
   nowMs = 10_000;
   t.is(await traffic.of('g0'), undefined);
-});
-
-test('trends keep 15 minutes, and no unknown values', (t) => {
-  const trends = new Trends();
-  t.deepEqual(trends.note('lag', undefined, 0), []);
-  trends.note('lag', 1, 0);
-  trends.note('lag', 2, 3000);
-  trends.note('lag', 3, 4000);
-  t.deepEqual(
-    trends.note('lag', 4, 4500).map(({ value }) => value),
-    [1, 2, 4],
-    'close samples replace each other',
-  );
-  t.deepEqual(
-    trends.note('lag', 5, 4000 + 15 * 60_000).map(({ value }) => value),
-    [4, 5],
-  );
-});
-
-test('elections, lost brokers and new members are noted, newest first', (t) => {
-  const broker = (name: string, live = true): ClusterView['groups'][number]['brokers'][number] => ({
-    name,
-    live,
-    clientAddress: 'a:1',
-    peerAddress: 'a:2',
-  });
-  const group = {
-    name: 'g0',
-    term: 1,
-    leader: 'a' as string | undefined,
-    brokers: [broker('a'), broker('b')],
-    topics: new Map(),
-  };
-  let notify: (view: ClusterView) => void = () => t.fail();
-  const first: ClusterView = { clusterName: 'c', groups: [group] };
-  const events = new ClusterEvents({
-    view: () => first,
-    onViewChange(listener) {
-      notify = listener;
-      return () => (notify = () => undefined);
-    },
-    now: () => 7,
-  });
-  t.deepEqual(events.newest, []);
-  notify({ ...first, groups: [{ ...group, leader: undefined, brokers: [broker('a', false), broker('b')] }] });
-  notify({ ...first, groups: [{ ...group, leader: 'b', term: 2, brokers: [broker('b'), broker('c')] }] });
-  t.deepEqual(
-    events.newest.map(({ kind, text }) => `${kind}: ${text}`),
-    [
-      'leader: b became leader in term 2',
-      'trouble: a became unreachable or was removed',
-      'change: c joined',
-      'trouble: a is no longer the leader; no new leader yet',
-      'trouble: a stopped responding',
-    ],
-  );
-  events[Symbol.dispose]();
 });
 
 test('a slow leader keeps its last numbers until it misses three polls in a row', async (t) => {

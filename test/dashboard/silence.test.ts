@@ -83,7 +83,7 @@ test('a consumer group without fresh data keeps its last figures, with their age
     known,
     / its current progress cannot be determined\. .* Connected clients unknown Last known state, /,
   );
-  t.regex(known, /Last known state, .* ago The lag was 4 messages .* up to 17, .* orders 3 4 5 9 1$/);
+  t.regex(known, /Last known state, .* ago The lag was 4 messages .* up to 17, .* orders 3 4 5 9 1 History /);
   t.regex(await read('/groups/audit'), /Last known state, .* ago The lag was 7 messages/, 'from the list');
   t.notRegex(await read('/groups/other'), /Last known state,/);
   backend.describeGroup = () => Promise.resolve(refused('GROUP_NOT_FOUND', 'no consumer group billing'));

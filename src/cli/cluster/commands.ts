@@ -34,6 +34,17 @@ Columns:
   HEARD  the time since the member last responded to the leader
   DISK   the id of the broker's data directory, shortened`;
 
+const historyColumns = `
+Columns:
+  DEAD/S       messages moved to a dead-letter topic, per second
+  LAG S        the age of the oldest unacknowledged message, in seconds
+  SEND P99 MS  the send latency of the slowest broker, for all topics
+  FAILED/S     send requests that were refused or whose outcome is unknown, per second, for all topics
+  DATA         partial if a broker group lacks a sample, so that the row may be too low
+
+Brokers take a sample every 10 seconds. The table has at most 30 rows, each with the mean of the rates and the peak of
+the other values. A dash is an unknown value. CSV output has every sample, and JSON and YAML output have every series.`;
+
 function addReading(cluster: CliCommand): void {
   withOutput(withCluster(cluster.command('status')))
     .description('show role, term and log progress of every broker (read-only)')
@@ -55,6 +66,18 @@ function addReading(cluster: CliCommand): void {
     .addOption(durationOption('--interval <duration>', 'refresh interval', '2s'))
     .examples('flotilla cluster watch', 'flotilla cluster watch --interval 10s | tee outage.txt')
     .runs(async () => (await import('./watch.ts')).watchCluster);
+  withOutput(withCluster(cluster.command('history')))
+    .description('show recent rates, latency, lag and events such as elections (read-only)')
+    .option('--topic <name>', 'show the history of one topic')
+    .option('--group <name>', 'show the history of one consumer group')
+    .addOption(durationOption('--since <duration>', 'how far back to go, from 10s to 1h', '15m'))
+    .addHelpText('after', historyColumns)
+    .examples(
+      'flotilla cluster history',
+      'flotilla cluster history --group billing --since 5m',
+      'flotilla cluster history --topic orders --since 1h -o csv',
+    )
+    .runs(async () => (await import('./history.ts')).printHistory);
   withBrokerGroup(cluster.command('members'))
     .description('show the members of each broker group, as its leader sees them (read-only)')
     .addHelpText('after', memberColumns)

@@ -11,6 +11,7 @@ import type {
   ResetQueue,
 } from '../../model/groups.ts';
 import type { MessageTrace } from '../../model/message-trace.ts';
+import type { History, HistoryQuery } from '../../model/history.ts';
 import type { GroupMembers } from '../../model/members.ts';
 import type { BrokerGroupRemains } from '../../model/remains.ts';
 import type { TopicConfig, TopicStatus, TopicUpdate } from '../../model/topics.ts';
@@ -189,6 +190,12 @@ export interface Admin extends Inventory {
   broker(name: string, options?: CallOptions): Promise<BrokerStatus>;
   /** Returns the cluster's problems, or an empty list if it is healthy. Only administrators see all findings. */
   health(options?: HealthOptions): Promise<readonly Finding[]>;
+  /**
+   * Returns the last hour of rates, latency, lag and events of the cluster, a topic or a consumer group. It works without a leader.
+   * Only administrators get the measures of brokers.
+   * @throws FlotillaError TOPIC_NOT_FOUND, GROUP_NOT_FOUND, or UNSUPPORTED if all brokers run a release that records no history
+   */
+  history(query?: HistoryQuery, options?: CallOptions): Promise<History>;
   readonly brokerGroups: BrokerGroups;
   readonly members: Members;
   readonly users: Users;

@@ -21,6 +21,7 @@ import {
 } from '../arguments/expect.ts';
 import { actions, effects, matches, resources, type AccessRule, type RuleKey } from '../../model/access.ts';
 import { consumeStarts, type GroupSettingsChange, type RetryPolicy } from '../../model/groups.ts';
+import type { HistoryQuery } from '../../model/history.ts';
 import { searchLimits } from '../../model/message-search.ts';
 import { permissions, topicIndexes, topicTypes, type TopicUpdate } from '../../model/topics.ts';
 import type {
@@ -163,6 +164,11 @@ export const healthOptions = shape<HealthOptions>({
   ...callRules,
   brokerGroup: optional(named('a broker group')),
   without: optional(named('a broker')),
+});
+export const historyQuery = shape<HistoryQuery>({
+  topic: optional(named('a topic')),
+  group: optional(named('a consumer group')),
+  sinceMs: amount,
 });
 export const newMember = shape({
   name: named('a broker'),

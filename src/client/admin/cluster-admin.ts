@@ -6,6 +6,7 @@ import type { BrokerStatus } from '../../model/brokers.ts';
 import type { ClusterView } from '../../model/cluster.ts';
 import type { DeadLetterQueue } from '../../model/dead-letters.ts';
 import type { GroupSettings, GroupStatus, GroupSummary, ResetQueue } from '../../model/groups.ts';
+import type { History, HistoryQuery } from '../../model/history.ts';
 import type { MessageTrace } from '../../model/message-trace.ts';
 import type { TopicConfig, TopicStatus, TopicUpdate } from '../../model/topics.ts';
 import { keyIn } from '../../model/resource-key.ts';
@@ -35,8 +36,9 @@ import { startOffsets } from '../reader/start.ts';
 import { sleep } from '../wire/aborts.ts';
 import { balancer } from './balance.ts';
 import { BrokerGroupClient } from './broker-group.ts';
-import { healthOf } from './cluster-findings.ts';
+import { askerOf, healthOf } from './cluster-findings.ts';
 import type { Finding } from './findings.ts';
+import { clusterHistory } from './history.ts';
 import {
   findMessages,
   firstWithId,
@@ -239,6 +241,22 @@ export class ClusterAdmin implements Admin, Disposable {
   readonly clients: Admin['clients'] = (...args) => this.#inventory.clients(...args);
   readonly topicSizes: Admin['topicSizes'] = (...args) => this.#inventory.topicSizes(...args);
   readonly brokerConfigs: Admin['brokerConfigs'] = (...args) => this.#inventory.brokerConfigs(...args);
+
+  async history(query: HistoryQuery = {}, options: CallOptions = {}): Promise<History> {
+    expect('query', query, rules.historyQuery);
+    const [topic, group] = [query.topic, query.group].map((name) =>
+      name === undefined ? undefined : this.key(name),
+    );
+    const view = await this.cluster(options);
+    const history = clusterHistory(view, askerOf(this, options), {
+      topic,
+      group,
+      sinceMs: query.sinceMs,
+    });
+    // An aborted call must not look like brokers that did not respond.
+    return history.finally(() => options.signal?.throwIfAborted());
+  }
+
   readonly brokerGroups = brokerGroupsOf((options, use) => this.#call(options, use));
   readonly members = membersOf((options, use) => this.#callGroup(options, use));
   readonly users = usersOf((options, use) => this.#call(options, use));

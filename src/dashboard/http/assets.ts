@@ -10,6 +10,7 @@ const files: Readonly<Record<string, readonly [type: string, ...paths: string[]]
   'style.css': ['text/css; charset=utf-8', ...styles.map((name) => `web/styles/${name}.css`)],
   'icon.svg': ['image/svg+xml', 'web/icon.svg'],
   'page.js': ['text/javascript; charset=utf-8', 'dist/web/page.js'],
+  'charts.js': ['text/javascript; charset=utf-8', 'dist/web/charts.js'],
   'morph.js': ['text/javascript; charset=utf-8', 'dist/web/morph.js'],
 };
 

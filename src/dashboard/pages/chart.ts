@@ -1,119 +1,142 @@
-import { span } from '../../model/figures.ts';
-import type { Sample } from '../model.ts';
-import { markup, type Markup } from './markup.ts';
-import { moment, rate } from './words.ts';
+import { figure } from '../../model/figures.ts';
+import { historyRows, historyStepMs, peakOf, type History, type HistorySeries } from '../../model/history.ts';
+import { markup, type Content, type Markup } from './markup.ts';
+import { moment } from './words.ts';
 
-interface Frame {
-  readonly fromMs: number;
-  readonly untilMs: number;
-  readonly max: number;
-  readonly width: number;
-  readonly height: number;
+export interface ChartLine extends Pick<HistorySeries, 'measure' | 'values'> {
+  readonly label: string;
+  readonly href?: string;
 }
 
-/**
- * If two samples are further apart than this, the chart leaves a gap between them. Samples are missing for periods in which no
- * one had the page open or the cluster did not respond.
- */
-const gapMs = 20_000;
-
-/** Returns the SVG path through the samples. */
-function path(samples: readonly Sample[], { fromMs, untilMs, max, width, height }: Frame): string {
-  let lastMs = -Infinity;
-  const points = samples.map(({ atMs, value }) => {
-    const x = ((atMs - fromMs) / Math.max(1, untilMs - fromMs)) * width;
-    const y = height - (value / Math.max(1, max)) * height;
-    const move = atMs - lastMs > gapMs ? 'M' : 'L';
-    lastMs = atMs;
-    return `${move}${x.toFixed(1)} ${y.toFixed(1)}`;
-  });
-  return points.join('');
-}
-
-/**
- * Renders a small line chart without axes. The chart is empty until there are two samples.
- * @param top the lowest allowed maximum of the y-axis, which keeps small fluctuations from looking like large swings
- */
-export function sparkline(samples: readonly Sample[], meaning: string, top: number): Markup {
-  const [first, last] = [samples[0], samples.at(-1)];
-  const isLine = first !== undefined && last !== undefined && samples.length > 1;
-  const max = Math.max(top, ...samples.map(({ value }) => value));
-  const frame = { fromMs: first?.atMs ?? 0, untilMs: last?.atMs ?? 0, max, width: 100, height: 20 };
-  return markup`<svg class="sparkline" viewBox="0 -2 100 24" preserveAspectRatio="none" role="img" aria-label="${meaning}">${
-    isLine && markup`<path d="${path(samples, frame)}"/>`
-  }</svg>`;
-}
-
-interface Line {
-  /** The name of the chart line, which serves as both its CSS class and its legend label. */
-  readonly name: string;
-  readonly samples: readonly Sample[];
-}
-
-interface Mark {
-  readonly atMs: number;
-  readonly text: string;
-}
-
-const [width, height] = [600, 150];
-const shortestMs = 60_000;
-const rowsMax = 30;
-
-/** The unit and number format of a chart. */
-interface Scale {
-  /** The unit, such as "per second", which the legend shows after the name of each line. */
+export interface Chart {
+  readonly title: string;
   readonly unit: string;
-  readonly show: (value: number) => string;
+  readonly lines: readonly ChartLine[];
+  /** Whether to shade the intervals in which broker groups have no sample. Charts of single brokers do not. */
+  readonly showsCoverage: boolean;
 }
 
-const perSecond: Scale = { unit: 'per second', show: rate };
+type Frame = Pick<History, 'timesMs' | 'coverage' | 'events'>;
 
-/** Renders a time series chart with event markers and a table of its values. */
-export function lineChart(
-  lines: readonly Line[],
-  marks: readonly Mark[],
-  nowMs: number,
-  { unit, show }: Scale = perSecond,
-): Markup {
-  const all = lines.flatMap(({ samples }) => samples);
-  const fromMs = Math.min(nowMs - shortestMs, ...all.map(({ atMs }) => atMs));
-  const max = ceiling(Math.max(1, ...all.map(({ value }) => value)));
-  const frame = { fromMs, untilMs: nowMs, max, width, height };
-  const legend = lines.map(({ name, samples }) => {
-    const last = samples.at(-1);
-    const isKnown = last !== undefined && nowMs - last.atMs <= gapMs;
-    return markup`<span class="${name}"><strong>${isKnown ? show(last.value) : '–'}</strong> ${name} ${unit}</span>`;
+/** The height of the coordinate system of the lines, whose x-coordinate is the index of a sample. */
+const height = 500;
+const tableRowsMax = 12;
+const ticksMax = 5;
+const tickMinutes = [1, 2, 5, 10, 15];
+const markLetters = { election: 'E', drain: 'D', failure: '' } as const;
+
+/**
+ * Renders a line chart as SVG, with a legend and a table as text alternatives. The chart needs no script. `web/charts.ts` adds a
+ * cursor and converts the time axis to the visitor's time zone.
+ */
+export function lineChart(chart: Chart, frame: Frame): Markup {
+  const { title, unit, lines, showsCoverage } = chart;
+  const top = axisTop(peakOf(lines.flatMap(({ values }) => values)) ?? 0);
+  const { timesMs } = frame;
+  const name = `${title}, in ${unit}`;
+  return markup`<figure class="chart" id="chart-${title.toLowerCase().replaceAll(/\W+/g, '-')}" data-first="${timesMs[0]}" data-step="${historyStepMs}" data-count="${timesMs.length}">
+<figcaption><h3>${title} <small>${unit}</small></h3></figcaption>
+<div class="plot" role="img" aria-label="${name}"><svg aria-hidden="true">${showsCoverage && gaps(frame)}${valueAxis(top)}${timeAxis(frame)}${marks(frame)}
+<svg viewBox="0 0 ${timesMs.length - 1} ${height}" preserveAspectRatio="none">${lines.map(
+    ({ values }, at) => markup`<path class="series-${at}" d="${pathOf(values, top)}"/>`,
+  )}</svg><line class="cursor" y2="100%"/></svg></div>
+<ul class="legend">${lines.map(legendItem)}</ul><p class="readout"></p>
+<details><summary>Show as table<span class="visually-hidden">: ${title}</span></summary>${valueTable(name, lines, frame)}</details></figure>`;
+}
+
+function legendItem({ label, href, values }: ChartLine, at: number): Markup {
+  const peak = peakOf(values);
+  const texts = values.map((value) => (value === undefined ? '' : figure(value)));
+  const latest = texts.at(-1) ?? '';
+  return markup`<li class="series-${at}"><svg aria-hidden="true"><path d="M1 6H21"/></svg><span>${
+    href === undefined ? label : markup`<a href="${href}">${label}</a>`
+  }</span> <strong data-values="${texts.join(' ')}">${latest === '' ? 'no data' : latest}</strong>${
+    peak !== undefined && markup` <small>peak ${figure(peak)}</small>`
+  }</li>`;
+}
+
+/** Returns the SVG path through the values. It breaks at each unknown value, and draws a single known value as a dot. */
+function pathOf(values: ChartLine['values'], top: number): string {
+  const heights = values.map((value) =>
+    value === undefined ? undefined : Math.round(height * (1 - value / top)),
+  );
+  return heights
+    .map((y, x) => {
+      if (y === undefined) return '';
+      if (heights[x - 1] === undefined) return `M${x} ${y}h0`;
+      return y === heights[x - 1] && y === heights[x + 1] ? '' : `L${x} ${y}`;
+    })
+    .join('');
+}
+
+/** Rounds up to a maximum whose half is also a round number. */
+function axisTop(peak: number): number {
+  if (peak <= 1) return 1;
+  const power = 10 ** Math.floor(Math.log10(peak));
+  return ([1, 2, 3, 4, 6, 8].find((step) => step * power >= peak) ?? 10) * power;
+}
+
+function valueAxis(top: number): Content {
+  const prefixes = [
+    [1e9, 'G'],
+    [1e6, 'M'],
+    [1e3, 'k'],
+  ] as const;
+  return [0, 0.5, 1].map((part) => {
+    const value = top * part;
+    const [size, prefix] = prefixes.find(([least]) => value >= least) ?? [1, ''];
+    const y = `${100 - 100 * part}%`;
+    return markup`<line class="grid" x2="100%" y1="${y}" y2="${y}"/><text class="value" x="-6" y="${y}">${value / size}${prefix}</text>`;
   });
-  const shown = marks.filter(({ atMs }) => atMs >= fromMs);
-  return markup`<figure class="chart"><figcaption>${legend}</figcaption>
-<div class="plot"><span class="top">${show(max)}</span><svg viewBox="0 0 ${width} ${height}" preserveAspectRatio="none" aria-hidden="true">${shown.map(
-    ({ atMs, text }) => {
-      const x = (((atMs - fromMs) / (nowMs - fromMs)) * width).toFixed(1);
-      return markup`<path class="mark" d="M${x} 0V${height}"><title>${text}</title></path>`;
-    },
-  )}${lines.map(({ name, samples }) => markup`<path class="${name}" d="${path(samples, frame)}"/>`)}</svg>
-<span>${span(nowMs - fromMs)} ago</span><span class="now">now</span></div>
-<details><summary>Show as table</summary>${numbers(lines, { unit, show })}</details></figure>`;
 }
 
-function numbers(lines: readonly Line[], { unit, show }: Scale): Markup {
-  const [first] = lines;
-  const step = Math.ceil((first?.samples.length ?? 0) / rowsMax);
-  const rows = first?.samples.filter((_, at) => at % step === 0).toReversed() ?? [];
-  const valueAt = (atMs: number, { samples }: Line): string => {
-    const sample = samples.find((one) => one.atMs === atMs);
-    return sample === undefined ? 'unknown' : show(sample.value);
-  };
-  return markup`<table><thead><tr><th scope="col">Time</th>${lines.map(
-    ({ name }) => markup`<th scope="col" class="number">${name} ${unit}</th>`,
+/** Returns the horizontal position of a time, in percent of the plot's width. */
+function percentOf(atMs: number, { timesMs }: Frame): number {
+  const part = (atMs - (timesMs[0] ?? 0)) / ((timesMs.length - 1) * historyStepMs);
+  return Math.round(10_000 * Math.min(1, Math.max(0, part))) / 100;
+}
+
+function timeAxis(frame: Frame): Content {
+  const { timesMs } = frame;
+  const minutes =
+    tickMinutes.find((step) => step * 60_000 * ticksMax >= timesMs.length * historyStepMs) ?? 15;
+  return timesMs
+    .filter((atMs) => atMs % (minutes * 60_000) === 0)
+    .map((atMs) => {
+      const x = `${percentOf(atMs, frame)}%`;
+      return markup`<line class="grid" x1="${x}" x2="${x}" y2="100%"/><text class="time" x="${x}" y="100%" dy="16" data-at="${atMs}">${new Date(atMs).toISOString().slice(11, 16)}Z</text>`;
+    });
+}
+
+function gaps(frame: Frame): Content {
+  const { timesMs, coverage } = frame;
+  return coverage.map((kind, start) => {
+    if (kind === 'all' || kind === coverage[start - 1]) return undefined;
+    let end = start;
+    while (coverage[end + 1] === kind) end += 1;
+    const from = percentOf((timesMs[start] ?? 0) - historyStepMs / 2, frame);
+    const to = percentOf((timesMs[end] ?? 0) + historyStepMs / 2, frame);
+    return markup`<rect class="gap-${kind}" x="${from}%" width="${(to - from).toFixed(2)}%" height="100%"/>`;
+  });
+}
+
+function marks(frame: Frame): Content {
+  const { timesMs, events } = frame;
+  return events.map(({ atMs, brokerGroup, kind, text }) => {
+    if (kind === 'change' || atMs <= (timesMs[0] ?? 0) - historyStepMs) return undefined;
+    const x = `${percentOf(atMs, frame)}%`;
+    return markup`<g class="mark ${kind}" data-at="${atMs}"><title>${brokerGroup}: ${text}</title><line x1="${x}" x2="${x}" y2="100%"/><text x="${x}" y="-4">${markLetters[kind]}</text></g>`;
+  });
+}
+
+function valueTable(name: string, lines: readonly ChartLine[], frame: Frame): Markup {
+  const rows = historyRows(frame, lines, tableRowsMax).toReversed();
+  return markup`<div class="table" tabindex="0" role="group" aria-label="${name}"><table><thead><tr><th scope="col">Until</th>${lines.map(
+    ({ label }) => markup`<th scope="col" class="number">${label}</th>`,
   )}</tr></thead><tbody>${rows.map(
-    ({ atMs }) =>
-      markup`<tr><td>${moment(atMs)}</td>${lines.map((line) => markup`<td class="number">${valueAt(atMs, line)}</td>`)}</tr>`,
-  )}</tbody></table>`;
-}
-
-/** Rounds up to a readable axis maximum: one significant digit, or 1.5 or 2.5 times a power of ten. */
-function ceiling(value: number): number {
-  const power = 10 ** Math.floor(Math.log10(value));
-  return ([1, 1.5, 2, 2.5, 3, 4, 5, 6, 8, 10].find((step) => step * power >= value) ?? 10) * power;
+    ({ atMs, values, coverage }) =>
+      markup`<tr><td>${moment(atMs)}${coverage === 'some' && markup` <small>partial</small>`}</td>${values.map(
+        (value) => markup`<td class="number">${value === undefined ? 'no data' : figure(value)}</td>`,
+      )}</tr>`,
+  )}</tbody></table></div>`;
 }

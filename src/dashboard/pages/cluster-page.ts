@@ -1,35 +1,33 @@
 import type { BrokerStatus } from '../../model/brokers.ts';
 import { count, several, span } from '../../model/figures.ts';
 import type { GroupMember } from '../../model/members.ts';
-import type { BrokerGroupPicture, BrokerPicture, ClusterEvent, ClusterPicture, MoveList } from '../model.ts';
-import { lineChart, sparkline } from './chart.ts';
+import type { BrokerGroupPicture, BrokerPicture, ClusterPicture, MoveList } from '../model.ts';
+import type { HistorySection } from './history.ts';
 import type { Page } from './layout.ts';
 import { markup, type Content, type Markup } from './markup.ts';
 import { changesOf } from './placement.ts';
 import { table } from './table.ts';
 import { topicLink } from './topics-page.ts';
-import { known, moment, prose } from './words.ts';
+import { known, prose } from './words.ts';
 
-const eventsShown = 12;
-/**
- * The y-axis of the replication lag chart extends to at least this many log entries, so that a follower's normal, small lag does
- * not look large.
- */
-const behindTop = 200;
-
-/** Renders the cluster page, which shows the cluster's health and problems, each broker group with its brokers, and recent events. */
-export function clusterPage(picture: ClusterPicture): Page {
+/** Renders the cluster page, which shows the cluster's health and problems, each broker group with its brokers, and its history. */
+export function clusterPage(picture: ClusterPicture, history: HistorySection): Page {
   const { groups, isWhole } = picture;
   return {
     title: 'Cluster',
-    commands: ['flotilla cluster health', 'flotilla cluster status', 'flotilla cluster members'],
+    commands: [
+      'flotilla cluster health',
+      'flotilla cluster status',
+      'flotilla cluster members',
+      history.command,
+    ],
     isLive: true,
     main: markup`<h1 class="visually-hidden">Cluster</h1>
 ${healthOf(picture)}
 ${picture.moves.total > 0 && movesSection(picture.moves)}
 ${groups.map((group) => groupSection(group, isWhole))}
 ${isWhole && groups.length > 0 && markup`<p><a href="/cluster/config">Compare the brokers’ configuration</a></p>`}
-${groups.length > 0 && recentActivity(picture)}`,
+${groups.length > 0 && history.charts}`,
   };
 }
 
@@ -52,17 +50,6 @@ ${table(first, {
     },
   ],
 })}${total > first.length && markup`<p class="move">And ${count(total - first.length)} more, marked in the <a href="/topics">topic list</a>.</p>`}</section>`;
-}
-
-/** Renders a chart of the cluster's send and consumption rates, next to the list of recent events. */
-function recentActivity({ sent, consumed, events }: ClusterPicture): Markup {
-  const lines = [
-    { name: 'sent', samples: sent },
-    { name: 'consumed', samples: consumed },
-  ];
-  const marks = events.filter(({ kind }) => kind !== 'change');
-  return markup`<div class="halves"><section><h2>Messages</h2>${lineChart(lines, marks, Date.now())}</section>
-${timeline(events)}</div>`;
 }
 
 function healthOf(picture: ClusterPicture): Markup {
@@ -116,7 +103,7 @@ function groupSection(group: BrokerGroupPicture, isWhole: boolean): Markup {
 }
 
 function tile(broker: BrokerPicture, isWhole: boolean): Markup {
-  const { name, clientAddress, leads, status, member, behind } = broker;
+  const { name, clientAddress, leads, status, member } = broker;
   const [level, state] = stateOf(broker, isWhole);
   const details: readonly (readonly [string, Content])[] = [
     [
@@ -139,7 +126,6 @@ function tile(broker: BrokerPicture, isWhole: boolean): Markup {
   return markup`<li class="tile ${level}" id="broker-${name}">
 <h3>${name}${leads && markup` <span class="badge">leader</span>`}</h3>
 <p class="state">${state}</p>
-${sparkline(behind, `replication lag in entries over the last ${span(age(behind))}`, behindTop)}
 <dl>${facts.map(([term, fact]) => markup`<div><dt>${term}</dt><dd>${fact}</dd></div>`)}</dl>
 </li>`;
 }
@@ -152,10 +138,6 @@ function behindOf({ lagEntries }: GroupMember): string {
 function latencyOf({ sendLatency }: BrokerStatus): string {
   if (sendLatency === undefined) return 'no recent sends';
   return `p50 ${sendLatency.p50Ms.toFixed(1)} ms, p99 ${sendLatency.p99Ms.toFixed(1)} ms`;
-}
-
-function age(samples: BrokerPicture['behind']): number {
-  return (samples.at(-1)?.atMs ?? 0) - (samples[0]?.atMs ?? 0);
 }
 
 function stateOf(
@@ -180,17 +162,4 @@ function stateOf(
 function readyAs({ role, mode }: GroupMember): readonly [string, string] {
   if (mode !== 'open') return ['warning', 'drained: clients use the other brokers'];
   return ['good', role === 'learner' ? 'learner, ready' : 'ready'];
-}
-
-function timeline(events: readonly ClusterEvent[]): Markup {
-  const shown = events.slice(0, eventsShown);
-  return markup`<section><h2>Events <small>since this process started</small></h2>
-${
-  shown.length === 0
-    ? markup`<p class="empty">No elections or broker failures.</p>`
-    : markup`<ol class="events">${shown.map(
-        ({ atMs, group, kind, text }) =>
-          markup`<li class="${kind}">${moment(atMs)} <span>${group}</span> ${text}</li>`,
-      )}</ol>`
-}</section>`;
 }

@@ -3,7 +3,7 @@ import { count, span } from '../../model/figures.ts';
 import { classicNotice, type GroupSettings, type Subscription } from '../../model/groups.ts';
 import { isPerBrokerGroup } from '../../model/resource-key.ts';
 import type { ConsumerGroupDetails, EarlierGroup, GroupQueuePicture } from '../model.ts';
-import { sparkline } from './chart.ts';
+import type { HistorySection } from './history.ts';
 import type { Page } from './layout.ts';
 import { markup, type Content, type Markup } from './markup.ts';
 import { resetForm } from './reset-page.ts';
@@ -32,7 +32,7 @@ const lagTime: Column<GroupQueuePicture> = {
 const idOf = ({ topic, queueId }: Queue): string => `${topic}/${queueId}`;
 
 /** Shows a consumer group's current state, followed by the last known state of any unavailable queues. */
-export function groupPage(details: ConsumerGroupDetails, mayChange: boolean): Page {
+export function groupPage(details: ConsumerGroupDetails, mayChange: boolean, history: HistorySection): Page {
   const { group, status, queues, earlier } = details;
   const topics = topicsOf(queues);
   const topic = topics[0] ?? 'TOPIC';
@@ -41,13 +41,15 @@ export function groupPage(details: ConsumerGroupDetails, mayChange: boolean): Pa
     commands: [
       command`flotilla group describe ${group}`,
       command`flotilla group reset ${group} --topic ${topic} --to 1h --dry-run`,
+      history.command,
     ],
     isLive: true,
     isMiss: status === undefined,
     main: markup`<p class="path"><a href="/groups">Consumer groups</a></p><h1>${group}</h1>
-${status === undefined ? silence(details) : statusOf(details, status, mayChange)}
+${status === undefined ? silence(details) : statusOf(details, status, mayChange, history.charts)}
 ${status !== undefined && markup`<p><a href="/clients?group=${encodeURIComponent(group)}">Connected consumers</a></p>`}
 ${earlier && earlierSection(earlier)}
+${status === undefined && history.charts}
 ${mayChange && queues.length > 0 && resetSection(group, topics)}`,
   };
 }
@@ -73,6 +75,7 @@ function statusOf(
   details: ConsumerGroupDetails,
   { settings, subscriptions }: NonNullable<ConsumerGroupDetails['status']>,
   mayChange: boolean,
+  charts: Markup,
 ): Markup {
   const { group, silent, queues, deadLetters } = details;
   const notice = classicNotice(subscriptions);
@@ -80,15 +83,16 @@ function statusOf(
 ${figureOf(details)}
 ${deadLetterNotice(group, deadLetters, mayChange)}
 ${settingsOf(settings)}
+${charts}
 <section><h2>Connected clients</h2>${notice !== undefined && markup`<p>${notice}</p>`}${clientsOf(subscriptions, silent)}</section>
 <section><h2>Progress</h2>${progressOf(queues, silent)}</section>`;
 }
 
-function figureOf({ silent, queues, lag }: ConsumerGroupDetails): Markup {
+function figureOf({ silent, queues }: ConsumerGroupDetails): Markup {
   const isLeast = silent.length > 0;
   const total = queues.reduce((sum, queue) => sum + queue.lag, 0);
   const leased = queues.reduce((sum, queue) => sum + queue.leased, 0);
-  return markup`<p class="figure">Lag: <strong>${atLeast(count(total), isLeast)}</strong> ${total === 1 ? 'message' : 'messages'}, ${atLeast(count(leased), isLeast)} of them in flight ${sparkline(lag, 'recent lag', 100)}</p>`;
+  return markup`<p class="figure">Lag: <strong>${atLeast(count(total), isLeast)}</strong> ${total === 1 ? 'message' : 'messages'}, ${atLeast(count(leased), isLeast)} of them in flight</p>`;
 }
 
 function clientsOf(subscriptions: readonly Subscription[], silent: readonly string[]): Content {

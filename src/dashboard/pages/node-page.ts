@@ -1,7 +1,6 @@
 import type { Setting } from '../../config/types.ts';
 import { bytes, count, span } from '../../model/figures.ts';
 import type { LogLine, NodePicture, Reading } from '../model.ts';
-import { lineChart } from './chart.ts';
 import type { Page } from './layout.ts';
 import { markup, type Content, type Markup } from './markup.ts';
 import { table } from './table.ts';
@@ -20,15 +19,14 @@ const figures: readonly (readonly [term: string, metric: string, show: (value: n
   ['Open file limit', 'process_max_fds', count],
 ];
 
-const milliseconds = { unit: 'per disk sync', show: (ms: number): string => `${ms.toPrecision(2)} ms` };
-
 /**
  * Shows the state of the process that serves the dashboard.
  * @param mayProfile whether the visitor may take a CPU profile
  */
 export function nodePage(
-  { name, checks, readings, settings, logLines, syncTimes }: NodePicture,
+  { name, checks, readings, settings, logLines }: NodePicture,
   mayProfile: boolean,
+  diskChart: Content,
 ): Page {
   const valueOf = (metric: string): number | undefined => readings.find((one) => one.name === metric)?.value;
   return {
@@ -43,10 +41,7 @@ export function nodePage(
       ({ name: check, ok, reason }) =>
         markup`<li class="${ok ? 'good' : 'critical'}"><span class="state">${ok ? 'passing' : 'failing'}</span> ${check}${reason !== undefined && `: ${reason}`}</li>`,
     )}</ul></section>
-${
-  syncTimes !== undefined &&
-  markup`<section><h2>Disk</h2>${lineChart([{ name: 'mean', samples: syncTimes }], [], Date.now(), milliseconds)}</section>`
-}
+${diskChart}
 <section><h2>Recent log lines</h2>${logTable(logLines)}</section>
 ${mayProfile && profileForm}
 <section><h2>Configuration</h2>${configuration(settings)}</section>

@@ -4,6 +4,7 @@ import { paged, sorted, type ListQuery, type SortKeys } from '../read/listing.ts
 import { isMoving } from '../read/placements.ts';
 import { sumOf } from '../read/traffic.ts';
 import type { Download } from './download.ts';
+import type { HistorySection } from './history.ts';
 import type { Page } from './layout.ts';
 import { markup, type Content, type Markup } from './markup.ts';
 import { placementSection } from './placement.ts';
@@ -120,7 +121,7 @@ export function topicsFile({ topics }: TopicList, query: ListQuery): Download {
   return exported(sorted(topics, query, { keys, name: nameOf }), columns, 'topics');
 }
 
-export function topicPage(topic: TopicDetails, mayChange: boolean): Page {
+export function topicPage(topic: TopicDetails, mayChange: boolean, history: HistorySection): Page {
   const denial = topic.isOldestForbidden === true ? 'not permitted' : undefined;
   const { config, settings, placement, brokerGroups, silent, traffic, queues, pending } = topic;
   const { name, type, permission } = settings ?? config;
@@ -147,12 +148,17 @@ export function topicPage(topic: TopicDetails, mayChange: boolean): Page {
   ];
   return {
     title: name,
-    commands: [command`flotilla topic describe ${name}`, command`flotilla topic sizes ${name}`],
+    commands: [
+      command`flotilla topic describe ${name}`,
+      command`flotilla topic sizes ${name}`,
+      history.command,
+    ],
     isLive: true,
     main: markup`<p class="path"><a href="/topics">Topics</a></p><h1>${name}</h1>
 ${missingPart(silent, 'the figures for this topic are incomplete')}
 ${factList(facts)}
 <p><a href="/clients?topic=${encodeURIComponent(name)}">Connected producers and consumers</a></p>
+${history.charts}
 ${placement && placementSection(placement, type)}
 <section><h2>Consumer groups</h2>${known(
       largestLagOf(topic) === undefined ? undefined : traffic,

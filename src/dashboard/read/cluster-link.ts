@@ -6,6 +6,7 @@ import type { Flotilla } from '../../client/connect/flotilla.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { ClusterView } from '../../model/cluster.ts';
 import type { Dialer } from '../../net/dialer.ts';
+import { HistoryReader } from './history-reader.ts';
 import { OldestTimes } from './oldest-times.ts';
 import { FactsReader } from './recent-facts.ts';
 import { RecentSizes } from './topic-sizes.ts';
@@ -31,6 +32,7 @@ export class ClusterLink implements AsyncDisposable {
   readonly traffic: Traffic;
   readonly facts: FactsReader;
   readonly sizes: RecentSizes;
+  readonly history: HistoryReader;
   readonly oldestTimes = new OldestTimes();
   readonly #brokers = new Map<string, AdminClient>();
   #status: ClusterView | undefined;
@@ -44,6 +46,7 @@ export class ClusterLink implements AsyncDisposable {
     this.traffic = new Traffic((group) => this.cluster.topicTotals(group));
     this.facts = new FactsReader(this.ask);
     this.sizes = new RecentSizes(this.ask);
+    this.history = new HistoryReader(this.ask);
   }
 
   /** The SDK's admin API, for operations that take several requests. */

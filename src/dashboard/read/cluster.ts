@@ -8,50 +8,38 @@ import { absentMembers, modeOf, type BrokerGroupInfo, type ClusterView } from '.
 import { span } from '../../model/figures.ts';
 import type { BrokerGroupPicture, ClusterPicture } from '../model.ts';
 import type { ClusterLink } from './cluster-link.ts';
-import type { ClusterEvents } from './events.ts';
 import { movesIn } from './placements.ts';
 import type { RecentFacts } from './recent-facts.ts';
-import { sumOf, type SharedTraffic } from './traffic.ts';
-import type { Trends } from './trends.ts';
 
 interface ClusterSources {
   readonly view: ClusterView;
   readonly link: ClusterLink;
-  readonly events: ClusterEvents;
-  readonly trends: Trends;
-  readonly user: string | undefined;
   /** Whether the visitor is an administrator. Brokers report their status only to administrators. */
   readonly isAdministrator: boolean;
 }
 
 /** Reads the data for the cluster page. If a broker does not respond, its values are undefined. */
 export async function readCluster(sources: ClusterSources): Promise<ClusterPicture> {
-  const { view, link, events, trends, user, isAdministrator } = sources;
+  const { view, link, isAdministrator } = sources;
   const [facts, traffic] = await Promise.all([
     isAdministrator
       ? Promise.all(view.groups.map((group) => link.facts.of(group)))
       : view.groups.map(outerFacts),
     link.traffic.ofAll(view.groups.map(({ name }) => name)),
   ]);
-  const rates = ratesOf(traffic, view);
   const findings = isAdministrator ? facts.flatMap(innerFindings) : view.groups.flatMap(publicFindings);
-  const nowMs = Date.now();
   return {
     clusterName: view.clusterName,
-    groups: facts.map((known) => pictureOf(known, trends)),
+    groups: facts.map(pictureOf),
     findings: findings.toSorted((a, b) => Number(a.level === 'warning') - Number(b.level === 'warning')),
     // `view` contains all topics, but `traffic` contains only the topics that the visitor may access. Use `traffic` to hide the
     // other topics.
     moves: movesIn(view.groups, (topic) => isAdministrator || traffic.topics.has(topic)),
-    events: events.newest,
-    // Keep separate rate samples for each user, because a user's rates cover only the topics that the user may access.
-    sent: trends.note(`sent ${user}`, rates.sent, nowMs),
-    consumed: trends.note(`consumed ${user}`, rates.consumed, nowMs),
     isWhole: isAdministrator,
   };
 }
 
-function pictureOf({ group, statuses, members, late }: RecentFacts, trends: Trends): BrokerGroupPicture {
+function pictureOf({ group, statuses, members, late }: RecentFacts): BrokerGroupPicture {
   const leader = members?.leader ?? group.leader;
   const listed = new Set(group.brokers.map(({ name }) => name));
   const others =
@@ -61,7 +49,6 @@ function pictureOf({ group, statuses, members, late }: RecentFacts, trends: Tren
   const all = [...group.brokers, ...places].toSorted((a, b) => (a.name < b.name ? -1 : 1));
   const brokers = all.map(({ name, clientAddress, live }) => {
     const member = members?.members.find((one) => one.name === name);
-    const behind = member?.alive === false ? undefined : member?.lagEntries;
     return {
       name,
       clientAddress,
@@ -70,29 +57,10 @@ function pictureOf({ group, statuses, members, late }: RecentFacts, trends: Tren
       status: statuses.find((status) => status.name === name),
       isLate: late.has(name),
       member,
-      behind: trends.note(`behind ${group.name} ${name}`, behind, Date.now()),
     };
   });
   const term = Math.max(group.term, ...statuses.map((status) => status.term));
   return { name: group.name, mode: modeOf(group), term, leader, topics: group.topics.size, brokers };
-}
-
-/**
- * The cluster's send and consumption rates in messages per second. A rate is undefined if it is unknown for any topic or broker
- * group.
- */
-interface Rates {
-  readonly sent: number | undefined;
-  readonly consumed: number | undefined;
-}
-
-function ratesOf({ topics, silent }: SharedTraffic, { groups }: ClusterView): Rates {
-  if (groups.length === 0 || silent.length > 0) return { sent: undefined, consumed: undefined };
-  const all = [...topics.values()];
-  return {
-    sent: sumOf(all.map(({ inRate }) => inRate)),
-    consumed: sumOf(all.flatMap((topic) => topic.groups.map(({ outRate }) => outRate))),
-  };
 }
 
 /** Returns a broker group's health problems, including those found in the status of each broker. Only administrators may see them. */

@@ -9,14 +9,14 @@ import { storedAt } from './topics.ts';
 
 const queuesRead = 32;
 
-type GroupSources = Pick<Visit, 'link' | 'view' | 'trends' | 'memory' | 'visitor'>;
+type GroupSources = Pick<Visit, 'link' | 'view' | 'memory' | 'visitor'>;
 
 /**
  * Reads the current state of a consumer group, plus the last known state of any unavailable queues.
  * @throws FlotillaError GROUP_NOT_FOUND, or an authorization error
  */
 export async function readGroup(
-  { link, view: { groups }, trends, memory, visitor: { user = '' } }: GroupSources,
+  { link, view: { groups }, memory, visitor: { user = '' } }: GroupSources,
   group: string,
 ): Promise<ConsumerGroupDetails> {
   const deadLetterCount = countDeadLetters(link, group);
@@ -34,11 +34,10 @@ export async function readGroup(
     const late = groups.length === 1 ? groups : groups.filter(({ leader }) => leader === undefined);
     const names = late.map(({ name }) => name);
     const earlier = earlierOf(memory, user, group);
-    return { group, status, silent: names, queues: [], earlier, deadLetters: undefined, lag: [] };
+    return { group, status, silent: names, queues: [], earlier, deadLetters: undefined };
   }
   const isWhole = silent.length === 0;
   if (isWhole) memory.statuses.note(`${user} ${group}`, status, performance.now());
-  const lag = isWhole ? lagOf(status.queues) : undefined;
   return {
     group,
     status,
@@ -46,7 +45,6 @@ export async function readGroup(
     queues: await withTimes(link, groups, status.queues),
     earlier: isWhole ? undefined : missingIn(status.queues, earlierOf(memory, user, group)),
     deadLetters: await deadLetterCount,
-    lag: trends.note(`lag ${group}`, lag, Date.now()),
   };
 }
 

@@ -1,14 +1,12 @@
 import { z } from 'zod';
 import { runChecks } from '../../metrics/health.ts';
-import type { LogLine, NodePicture, Reading, Sample } from '../model.ts';
+import type { LogLine, NodePicture, Reading } from '../model.ts';
 import type { OwnProcess, Visitor } from '../visit.ts';
-import type { Trends } from './trends.ts';
 
 /** Reads the health checks, metrics, configuration and log lines of the process that serves the dashboard. */
 export async function readNode(
   { name, checks, settings, metrics, logLines }: OwnProcess,
   { isAdministrator }: Visitor,
-  trends: Trends,
 ): Promise<NodePicture> {
   const { live, startup, ready } = checks;
   const readings = readingsIn(await metrics());
@@ -22,26 +20,7 @@ export async function readNode(
           .map((one) => readLogLine(one, name))
           .toReversed()
       : undefined,
-    syncTimes: syncTimes(readings, trends, Date.now()),
   };
-}
-
-/**
- * Returns the mean fsync latency in milliseconds for each interval between two page updates. The mean comes from the fsync
- * histogram: `(increase in sum) / (increase in count)`.
- */
-function syncTimes(readings: readonly Reading[], trends: Trends, nowMs: number): Sample[] | undefined {
-  const trendOf = (part: 'count' | 'sum'): readonly Sample[] => {
-    const name = `flotilla_log_fsync_duration_seconds_${part}`;
-    return trends.note(name, readings.find((one) => one.name === name)?.value, nowMs);
-  };
-  const [counts, sums] = [trendOf('count'), trendOf('sum')];
-  if (counts.length === 0) return undefined;
-  return counts.slice(1).flatMap(({ atMs, value }, at) => {
-    const syncs = value - (counts[at]?.value ?? 0);
-    const seconds = (sums[at + 1]?.value ?? 0) - (sums[at]?.value ?? 0);
-    return syncs > 0 ? [{ atMs, value: (seconds / syncs) * 1000 }] : [];
-  });
 }
 
 const logLine = z.looseObject({ level: z.number(), time: z.number(), msg: z.string().default('') });

@@ -26,6 +26,7 @@ export const adminMethods = {
   BrokerStatus: ['BrokerStatusRequest', 'BrokerStatusResponse'],
   BrokerConfig: ['BrokerConfigRequest', 'BrokerConfigResponse'],
   ListClients: ['ListClientsRequest', 'ListClientsResponse'],
+  History: ['HistoryRequest', 'HistoryResponse'],
   NameServerStatus: ['NameServerStatusRequest', 'NameServerStatusResponse'],
   ReadQueue: ['ReadQueueRequest', 'ReadQueueResponse'],
   DescribeLog: ['DescribeLogRequest', 'DescribeLogResponse'],
@@ -387,6 +388,38 @@ export const adminMessages = {
   ConsumedTopic: [
     { name: 'topic', number: 1, type: 'string', label: 'single' },
     { name: 'group', number: 2, type: 'string', label: 'single' },
+  ],
+  HistoryRequest: [
+    { name: 'topic', number: 1, type: 'string', label: 'single' },
+    { name: 'group', number: 2, type: 'string', label: 'single' },
+    { name: 'sinceMs', number: 3, type: 'double', label: 'single' },
+  ],
+  HistoryResponse: [
+    { name: 'broker', number: 1, type: 'string', label: 'single' },
+    { name: 'brokerGroup', number: 2, type: 'string', label: 'single' },
+    { name: 'lastStep', number: 3, type: 'uint64', label: 'single' },
+    { name: 'sources', number: 4, type: 'bytes', label: 'single' },
+    { name: 'series', number: 5, type: 'HistorySeries', label: 'repeated' },
+    { name: 'unlistedLag', number: 6, type: 'bytes', label: 'single' },
+    { name: 'events', number: 7, type: 'HistoryEvent', label: 'repeated' },
+    { name: 'brokerGroups', number: 8, type: 'HistoryBrokerGroup', label: 'repeated' },
+    { name: 'isKnown', number: 9, type: 'bool', label: 'single' },
+  ],
+  HistorySeries: [
+    { name: 'measure', number: 1, type: 'string', label: 'single' },
+    { name: 'name', number: 2, type: 'string', label: 'single' },
+    { name: 'values', number: 3, type: 'bytes', label: 'single' },
+  ],
+  HistoryEvent: [
+    { name: 'atMs', number: 1, type: 'uint64', label: 'single' },
+    { name: 'brokerGroup', number: 2, type: 'string', label: 'single' },
+    { name: 'kind', number: 3, type: 'string', label: 'single' },
+    { name: 'text', number: 4, type: 'string', label: 'single' },
+  ],
+  HistoryBrokerGroup: [
+    { name: 'name', number: 1, type: 'string', label: 'single' },
+    { name: 'firstStep', number: 2, type: 'uint64', label: 'single' },
+    { name: 'lastStep', number: 3, type: 'uint64', label: 'single' },
   ],
   BrokerStatusRequest: [],
   BrokerStatusResponse: [

@@ -81,6 +81,7 @@ export const seeds: Readonly<Record<string, Record<string, unknown>>> = {
   },
   DescribeLog: { group: 'g0' },
   ReadLog: { group: 'g0', of: 'log', index: 1, position: 0, offset: 0, bytes: 100 },
+  History: { topic: 'orders', sinceMs: 60_000 },
   ForgetBrokerGroup: { name: 'g9' },
   SetBrokerGroupMode: { name: 'g9', mode: 'draining' },
   BrokerGroupRemains: { name: 'g0' },

@@ -6,6 +6,8 @@ import { topicMessage } from '../../../proto/admin-wire.ts';
 import type { BrokerGroupRemainsResponse } from '../../../proto/gen/flotilla/v1/BrokerGroupRemainsResponse.ts';
 import type { ClusterStatusResponse } from '../../../proto/gen/flotilla/v1/ClusterStatusResponse.ts';
 import type { DescribeLogRequest__Output } from '../../../proto/gen/flotilla/v1/DescribeLogRequest.ts';
+import type { HistoryRequest__Output } from '../../../proto/gen/flotilla/v1/HistoryRequest.ts';
+import { historyMessage } from '../../../proto/history-wire.ts';
 import type { ReadLogRequest__Output } from '../../../proto/gen/flotilla/v1/ReadLogRequest.ts';
 import type { ClusterAdmin } from '../../../gateway/admin/cluster-admin.ts';
 import { formatOf } from '../../../gateway/view/formats.ts';
@@ -32,6 +34,10 @@ export function clusterMethods(gateway: Gateway): UntypedServiceImplementation {
         })),
     ),
     BrokerStatus: administratorMethod(gateway, brokerStatus),
+    History: unaryMethod(gateway, (caller, { topic, group, sinceMs }: HistoryRequest__Output) => {
+      const query = { topic: topic || undefined, group: group || undefined, sinceMs: sinceMs || undefined };
+      return mapDone(caller.history(query), historyMessage);
+    }),
     NameServerStatus: administratorMethod(gateway, (admin) =>
       admin.brokerStatus().kind === 'done'
         ? refused('INVALID_ARGUMENT', 'this process is a broker, not a NameServer')

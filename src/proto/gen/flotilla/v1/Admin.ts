@@ -32,6 +32,8 @@ import type { ForgetBrokerGroupRequest as _flotilla_v1_ForgetBrokerGroupRequest,
 import type { ForgetBrokerGroupResponse as _flotilla_v1_ForgetBrokerGroupResponse, ForgetBrokerGroupResponse__Output as _flotilla_v1_ForgetBrokerGroupResponse__Output } from '../../flotilla/v1/ForgetBrokerGroupResponse.ts';
 import type { GroupMembersRequest as _flotilla_v1_GroupMembersRequest, GroupMembersRequest__Output as _flotilla_v1_GroupMembersRequest__Output } from '../../flotilla/v1/GroupMembersRequest.ts';
 import type { GroupMembersResponse as _flotilla_v1_GroupMembersResponse, GroupMembersResponse__Output as _flotilla_v1_GroupMembersResponse__Output } from '../../flotilla/v1/GroupMembersResponse.ts';
+import type { HistoryRequest as _flotilla_v1_HistoryRequest, HistoryRequest__Output as _flotilla_v1_HistoryRequest__Output } from '../../flotilla/v1/HistoryRequest.ts';
+import type { HistoryResponse as _flotilla_v1_HistoryResponse, HistoryResponse__Output as _flotilla_v1_HistoryResponse__Output } from '../../flotilla/v1/HistoryResponse.ts';
 import type { ImportMessagesRequest as _flotilla_v1_ImportMessagesRequest, ImportMessagesRequest__Output as _flotilla_v1_ImportMessagesRequest__Output } from '../../flotilla/v1/ImportMessagesRequest.ts';
 import type { ImportMessagesResponse as _flotilla_v1_ImportMessagesResponse, ImportMessagesResponse__Output as _flotilla_v1_ImportMessagesResponse__Output } from '../../flotilla/v1/ImportMessagesResponse.ts';
 import type { ListClientsRequest as _flotilla_v1_ListClientsRequest, ListClientsRequest__Output as _flotilla_v1_ListClientsRequest__Output } from '../../flotilla/v1/ListClientsRequest.ts';
@@ -309,6 +311,23 @@ export interface AdminClient extends grpc.Client {
   groupMembers(argument: _flotilla_v1_GroupMembersRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_GroupMembersResponse__Output>): grpc.ClientUnaryCall;
   groupMembers(argument: _flotilla_v1_GroupMembersRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_GroupMembersResponse__Output>): grpc.ClientUnaryCall;
   groupMembers(argument: _flotilla_v1_GroupMembersRequest, callback: grpc.requestCallback<_flotilla_v1_GroupMembersResponse__Output>): grpc.ClientUnaryCall;
+  
+  /**
+   * Returns the rates, latency and lag that the responding broker has recorded in the last hour. It needs no leader, and fails
+   * on a NameServer.
+   */
+  History(argument: _flotilla_v1_HistoryRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_HistoryResponse__Output>): grpc.ClientUnaryCall;
+  History(argument: _flotilla_v1_HistoryRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_HistoryResponse__Output>): grpc.ClientUnaryCall;
+  History(argument: _flotilla_v1_HistoryRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_HistoryResponse__Output>): grpc.ClientUnaryCall;
+  History(argument: _flotilla_v1_HistoryRequest, callback: grpc.requestCallback<_flotilla_v1_HistoryResponse__Output>): grpc.ClientUnaryCall;
+  /**
+   * Returns the rates, latency and lag that the responding broker has recorded in the last hour. It needs no leader, and fails
+   * on a NameServer.
+   */
+  history(argument: _flotilla_v1_HistoryRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_HistoryResponse__Output>): grpc.ClientUnaryCall;
+  history(argument: _flotilla_v1_HistoryRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_HistoryResponse__Output>): grpc.ClientUnaryCall;
+  history(argument: _flotilla_v1_HistoryRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_HistoryResponse__Output>): grpc.ClientUnaryCall;
+  history(argument: _flotilla_v1_HistoryRequest, callback: grpc.requestCallback<_flotilla_v1_HistoryResponse__Output>): grpc.ClientUnaryCall;
   
   /**
    * Stores messages from another cluster in one queue, regardless of the topic's permission and quotas. The messages enter the
@@ -770,6 +789,12 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   GroupMembers: grpc.handleUnaryCall<_flotilla_v1_GroupMembersRequest__Output, _flotilla_v1_GroupMembersResponse>;
   
   /**
+   * Returns the rates, latency and lag that the responding broker has recorded in the last hour. It needs no leader, and fails
+   * on a NameServer.
+   */
+  History: grpc.handleUnaryCall<_flotilla_v1_HistoryRequest__Output, _flotilla_v1_HistoryResponse>;
+  
+  /**
    * Stores messages from another cluster in one queue, regardless of the topic's permission and quotas. The messages enter the
    * queue at once, even if their properties ask for a delay or a transaction. Requires an administrator and data format 6.
    */
@@ -913,6 +938,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   FinalizeUpgrade: MethodDefinition<_flotilla_v1_FinalizeUpgradeRequest, _flotilla_v1_GroupMembersResponse, _flotilla_v1_FinalizeUpgradeRequest__Output, _flotilla_v1_GroupMembersResponse__Output>
   ForgetBrokerGroup: MethodDefinition<_flotilla_v1_ForgetBrokerGroupRequest, _flotilla_v1_ForgetBrokerGroupResponse, _flotilla_v1_ForgetBrokerGroupRequest__Output, _flotilla_v1_ForgetBrokerGroupResponse__Output>
   GroupMembers: MethodDefinition<_flotilla_v1_GroupMembersRequest, _flotilla_v1_GroupMembersResponse, _flotilla_v1_GroupMembersRequest__Output, _flotilla_v1_GroupMembersResponse__Output>
+  History: MethodDefinition<_flotilla_v1_HistoryRequest, _flotilla_v1_HistoryResponse, _flotilla_v1_HistoryRequest__Output, _flotilla_v1_HistoryResponse__Output>
   ImportMessages: MethodDefinition<_flotilla_v1_ImportMessagesRequest, _flotilla_v1_ImportMessagesResponse, _flotilla_v1_ImportMessagesRequest__Output, _flotilla_v1_ImportMessagesResponse__Output>
   ListClients: MethodDefinition<_flotilla_v1_ListClientsRequest, _flotilla_v1_ListClientsResponse, _flotilla_v1_ListClientsRequest__Output, _flotilla_v1_ListClientsResponse__Output>
   ListDeadLetters: MethodDefinition<_flotilla_v1_ListDeadLettersRequest, _flotilla_v1_ListDeadLettersResponse, _flotilla_v1_ListDeadLettersRequest__Output, _flotilla_v1_ListDeadLettersResponse__Output>

@@ -1,0 +1,73 @@
+import { oldestOf } from '../../store/backlog.ts';
+import { ScanCache } from '../../store/scan-cache.ts';
+import type { RecordReader } from '../../store/sources.ts';
+import type { Store } from '../../store/store.ts';
+import type { Backlog, TrafficSample } from './traffic-sample.ts';
+
+/** The maximum number of queues in which one sample looks up the oldest message. */
+const queuesMax = 2048;
+/** The maximum number of those messages that one sample loads from disk. */
+const loadsMax = 16;
+
+interface Oldest {
+  /** The sum of the consumer group's committed offsets, which changes when the oldest message is acknowledged. */
+  readonly committed: number;
+  readonly storedMs: number;
+}
+
+/**
+ * Finds the age of each backlog's oldest message with a bounded number of reads, starting with the largest backlog. The age of any
+ * further backlog is unknown. A backlog that has not advanced since the previous sample needs no read.
+ */
+export class BacklogAges {
+  #known = new Map<string, Oldest>();
+  #floorPosition = 0;
+
+  async addTo(
+    sample: TrafficSample,
+    store: Pick<Store, 'log' | 'queues' | 'state'>,
+    nowMs: number,
+  ): Promise<void> {
+    // Retention may have deleted the oldest message of a backlog.
+    if (store.state.floor.position !== this.#floorPosition) this.#known.clear();
+    this.#floorPosition = store.state.floor.position;
+    const sources = { queues: store.queues, log: boundedReader(new ScanCache(store.log)) };
+    const known = new Map<string, Oldest>();
+    let queues = 0;
+    for (const [key, backlog] of [...sample.backlogs].sort(([, a], [, b]) => b.lag - a.lag)) {
+      const committed = committedOf(backlog);
+      const before = this.#known.get(key);
+      queues += backlog.topic.queueIds.length;
+      let storedMs = before?.committed === committed && queues <= queuesMax ? before.storedMs : undefined;
+      if (storedMs === undefined && queues <= queuesMax) {
+        storedMs = await oldestOf(sources, [backlog.topic], backlog.group);
+        // The consumers may have acknowledged the whole backlog since the sample was taken.
+        if (storedMs === undefined && committedOf(backlog) === endOf(backlog)) continue;
+      }
+      if (storedMs !== undefined) known.set(key, { committed, storedMs });
+      sample.add(backlog, {
+        lagSeconds: storedMs === undefined ? NaN : Math.max(0, nowMs - storedMs) / 1000,
+      });
+    }
+    this.#known = known;
+  }
+}
+
+function committedOf({ topic, group }: Backlog): number {
+  let sum = 0;
+  for (const queueId of topic.queueIds)
+    sum += topic.progress(group, queueId)?.committed ?? topic.baseOffset(queueId);
+  return sum;
+}
+
+function endOf({ topic }: Backlog): number {
+  return topic.queueIds.reduce((sum, queueId) => sum + topic.maxOffset(queueId), 0);
+}
+
+function boundedReader(log: RecordReader): RecordReader {
+  let loads = 0;
+  return {
+    readRecord: (...place) => log.readRecord(...place),
+    loadRecord: (...place) => (++loads > loadsMax ? Promise.resolve(undefined) : log.loadRecord(...place)),
+  };
+}

@@ -1,0 +1,106 @@
+import { combined, trafficMeasures, type TrafficMeasure } from '../../model/history.ts';
+import { groupOfDeadLetters, groupOfRetries } from '../../model/resource-key.ts';
+import { unacknowledged } from '../../store/backlog.ts';
+import type { QueueIndex } from '../../store/sources.ts';
+import type { TopicState } from '../../store/topics.ts';
+
+export type TrafficValues = Record<TrafficMeasure, number>;
+
+/** A consumer group's backlog on one topic. */
+export interface Backlog {
+  readonly topic: TopicState;
+  readonly group: string;
+  readonly lag: number;
+}
+
+function zero(): TrafficValues {
+  return { sent: 0, consumed: 0, redelivered: 0, deadLettered: 0, lag: 0, lagSeconds: 0 };
+}
+
+/** Returns the key of a consumer group's backlog on a topic. Names cannot contain spaces. */
+export function backlogKey(topic: string, group: string): string {
+  return `${topic} ${group}`;
+}
+
+export function splitBacklogKey(key: string): { readonly topic: string; readonly group: string } {
+  const [topic = '', group = ''] = key.split(' ');
+  return { topic, group };
+}
+
+/**
+ * Collects the rates and lag of one interval from a replica's state. It lists only the topics and consumer groups that were active
+ * or have a backlog, so idle ones cost no memory.
+ */
+export class TrafficSample {
+  readonly total: TrafficValues = zero();
+  readonly topics = new Map<string, TrafficValues>();
+  readonly groups = new Map<string, TrafficValues>();
+  /** The backlogs by `backlogKey`. */
+  readonly backlogs = new Map<string, Backlog>();
+  readonly #queues: QueueIndex;
+  readonly #seconds: number;
+
+  /** @param seconds the length of the interval */
+  constructor(queues: QueueIndex, seconds: number) {
+    this.#queues = queues;
+    this.#seconds = seconds;
+  }
+
+  /** Adds a topic and its consumer groups to the sample, and resets their activity counters. */
+  take(topic: TopicState): void {
+    const { name } = topic.config;
+    const sent = topic.recentlyStored / this.#seconds;
+    topic.recentlyStored = 0;
+    if (topic.deleted) return;
+    const deadLetterGroup = groupOfDeadLetters(name);
+    const owner = deadLetterGroup ?? groupOfRetries(name);
+    if (sent > 0) this.#addStored(name, sent, owner);
+    for (const group of topic.groups.keys()) {
+      const values = this.#takeProgress(topic, group);
+      // A consumer group's progress on its own dead-letter topic records what was redriven, so it is neither consumption nor lag.
+      if (group === deadLetterGroup) continue;
+      if (sent > 0 && owner === undefined) valuesIn(this.groups, group).sent += sent;
+      if (values.consumed + values.redelivered + values.lag > 0) this.add({ topic, group }, values);
+      if (values.lag > 0) this.backlogs.set(backlogKey(name, group), { topic, group, lag: values.lag });
+    }
+  }
+
+  /** Adds the values of a consumer group on one topic to the topic, to the consumer group and to the total. */
+  add({ topic, group }: Pick<Backlog, 'topic' | 'group'>, values: Partial<TrafficValues>): void {
+    for (const sum of [this.total, valuesIn(this.topics, topic.config.name), valuesIn(this.groups, group)])
+      for (const measure of trafficMeasures)
+        sum[measure] = combined(measure, sum[measure], values[measure] ?? 0);
+  }
+
+  /** @param owner the consumer group that owns the topic, if it is a dead-letter or retry topic */
+  #addStored(topic: string, perSecond: number, owner: string | undefined): void {
+    valuesIn(this.topics, topic).sent = perSecond;
+    // A message in a dead-letter or retry topic is a copy that the broker made, so it does not count as sent to the cluster.
+    const copies = groupOfDeadLetters(topic) === undefined ? 'redelivered' : 'deadLettered';
+    this.total[owner === undefined ? 'sent' : copies] += perSecond;
+    if (owner !== undefined) valuesIn(this.groups, owner)[copies] += perSecond;
+  }
+
+  #takeProgress(topic: TopicState, group: string): Pick<TrafficValues, 'consumed' | 'redelivered' | 'lag'> {
+    let [consumed, redelivered, lag] = [0, 0, 0];
+    for (const queueId of topic.queueIds) {
+      const progress = topic.progress(group, queueId);
+      // Skip queues without a backlog, because `unacknowledged` may have to open the ConsumeQueue.
+      const next = progress?.next ?? topic.baseOffset(queueId);
+      if (next < topic.maxOffset(queueId) || (progress !== undefined && progress.leases.size > 0))
+        lag += unacknowledged(this.#queues, topic, { group, queueId });
+      if (progress === undefined) continue;
+      consumed += progress.recentlyConsumed;
+      redelivered += progress.recentlyRedelivered;
+      progress.recentlyConsumed = 0;
+      progress.recentlyRedelivered = 0;
+    }
+    return { consumed: consumed / this.#seconds, redelivered: redelivered / this.#seconds, lag };
+  }
+}
+
+function valuesIn(subjects: Map<string, TrafficValues>, name: string): TrafficValues {
+  let values = subjects.get(name);
+  if (values === undefined) subjects.set(name, (values = zero()));
+  return values;
+}
