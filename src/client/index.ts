@@ -50,6 +50,7 @@ export type { BrokerSettings, Setting, SettingDifference } from '../model/settin
 export type { AccessRule, RuleKey, UserInfo } from '../model/access.ts';
 export type { BrokerStatus } from '../model/brokers.ts';
 export type { BrokerGroupInfo, BrokerInfo, ClusterView } from '../model/cluster.ts';
+export type { DeadLetter, DeadLetters, ReadDeadLetters, RedriveOne } from './admin/dead-letters.ts';
 export type { DeadLetterQueue } from '../model/dead-letters.ts';
 export type {
   GroupSettings,

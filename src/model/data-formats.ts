@@ -22,6 +22,7 @@ export const dataFormats = {
   cooldown: 6,
   releases: 6,
   classic: 6,
+  singleDeadLetters: 6,
   newest: 6,
 } as const;
 

@@ -32,3 +32,49 @@ export interface RedriveResult {
   /** The reason why a dead letter could not be redriven, or '' if none was skipped. */
   readonly problem: string;
 }
+
+/** A request to redrive the dead letter at one offset. The dead letters before it stay pending. */
+export interface RedriveOneRequest extends Pick<RedriveRequest, 'topic' | 'queueId' | 'to' | 'dryRun'> {
+  readonly offset: number;
+}
+
+/** A request for the pending dead letters of one queue that have offsets in the range [from, until). */
+export interface DeadLetterPageRequest extends Pick<RedriveRequest, 'topic' | 'queueId' | 'max'> {
+  readonly from: number;
+  readonly until: number;
+  readonly isNewestFirst: boolean;
+}
+export interface DeadLetterPage {
+  /** Whole message records. */
+  readonly records: readonly Buffer[];
+  /** Whether the requested range has pending dead letters beyond this page. */
+  readonly hasMore: boolean;
+}
+
+/** The limits of reading dead letters. They are documented in docs/consumer-groups.md. */
+export const deadLetterLimits = {
+  defaultLetters: 100,
+  pageLetters: 1000,
+  /** The size of one response from a leader. A single larger dead letter is still returned. */
+  pageBytes: 1024 * 1024,
+} as const;
+
+/** Where a dead letter is stored. Every broker group has its own queue for the dead letters of a consumer group. */
+export interface DeadLetterPosition {
+  readonly brokerGroup: string;
+  readonly queueId: number;
+  readonly offset: number;
+}
+
+/** Formats a position as users see it, such as `g0:0:17`. */
+export function positionOf({ brokerGroup, queueId, offset }: DeadLetterPosition): string {
+  return `${brokerGroup}:${queueId}:${offset}`;
+}
+
+/** Parses the result of `positionOf`. Returns undefined if the text is not a position. */
+export function parsePosition(text: string): DeadLetterPosition | undefined {
+  const [, brokerGroup, queueId, offset] = /^([^:,\s]+):(\d{1,9}):(\d{1,15})$/.exec(text) ?? [];
+  return brokerGroup === undefined
+    ? undefined
+    : { brokerGroup, queueId: Number(queueId), offset: Number(offset) };
+}

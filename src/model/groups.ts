@@ -69,6 +69,36 @@ export interface GroupStatus {
   }[];
   /** The filters that the consumer group's connected clients use. Two different filters for the same topic indicate a conflict. */
   readonly subscriptions: readonly Subscription[];
+  /** The queues in which messages are being retried or are overdue. Brokers of older releases do not report them. */
+  readonly stalls?: readonly QueueStall[];
+}
+
+/** A delivered message counts as overdue if its consumer has not acknowledged it within this time. */
+export const overdueMs = 30_000;
+
+/**
+ * The messages that hold a consumer group back in one queue. `offset` and the fields after it describe the message that blocks
+ * the most FIFO messages, or otherwise the oldest one, preferring a message that is being retried.
+ */
+export interface QueueStall {
+  readonly topic: string;
+  readonly queueId: number;
+  /** The number of unacknowledged messages that were given back, or whose lease expired, at least once. */
+  readonly retrying: number;
+  /** The number of messages that a consumer has held for at least 30 seconds in their first attempt. */
+  readonly overdue: number;
+  /** A lower bound for the number of FIFO messages that wait behind a retrying or overdue message of their message group. */
+  readonly blocked: number;
+  /** The error that a consumer last reported on this queue, or '' if the current leader has received none. */
+  readonly error: string;
+  readonly offset: number;
+  readonly attempt: number;
+  /** The client that received the message last. */
+  readonly clientId: string;
+  /** The time since the message was last delivered or given back. */
+  readonly ageMs: number;
+  /** The time until the message may be redelivered. Undefined while a consumer holds it. */
+  readonly retryInMs?: number | undefined;
 }
 
 /** A request to reset a consumer group's offsets. */

@@ -127,7 +127,7 @@ test('groups are listed with their unacknowledged messages', async (t) => {
   const status = await world.value<GroupStatus>((reply) =>
     world.session.consumerGroups.describe('idle', reply),
   );
-  t.deepEqual(status, { group: 'idle', settings: custom, queues: [], subscriptions: [] });
+  t.deepEqual(status, { group: 'idle', settings: custom, queues: [], subscriptions: [], stalls: [] });
 });
 
 test('a deleted consumer group starts over, and cannot be deleted while its clients consume', async (t) => {

@@ -272,6 +272,7 @@ test('a message group keeps its order, including that of its dead letters', asyn
 const steps = fc.array(
   fc.oneof(
     fc.record({ kind: fc.constant('redrive' as const), max: fc.integer({ min: 1, max: 4 }) }),
+    fc.record({ kind: fc.constant('one' as const), offset: fc.nat(7) }),
     fc.record({ kind: fc.constantFrom('propose', 'apply', 'settle', 'elect', 'consume', 'wait', 'refuse') }),
   ),
   { minLength: 4, maxLength: 40 },
@@ -287,6 +288,8 @@ test('each dead letter is redriven once across any leader changes', async (t) =>
       await fail(world);
       for (const step of plan) {
         if ('max' in step) world.session.redrives.redrive({ ...whole, max: step.max }, () => undefined);
+        else if ('offset' in step)
+          world.session.redrives.redriveOne({ ...whole, offset: step.offset }, () => undefined);
         else if (step.kind === 'propose') world.propose();
         else if (step.kind === 'apply') world.applyTo(world.log.last);
         else if (step.kind === 'wait') world.nowMs += 6000;

@@ -1,4 +1,4 @@
-import { InvalidArgumentError } from 'commander';
+import { InvalidArgumentError, Option } from 'commander';
 import type { CliCommand } from '../shared/command.ts';
 import { positiveNumber, withCluster, withOutput } from '../shared/options.ts';
 
@@ -16,14 +16,31 @@ export function addDeadLetterCommands(program: CliCommand): void {
     .description('show how many dead letters each consumer group has (read-only)')
     .examples('flotilla dlq ls', 'flotilla dlq ls -o json')
     .runs(async () => (await import('./run.ts')).listDeadLetters);
+  withOutput(withCluster(dlq.command('show <group>')))
+    .description("list a consumer group's dead letters with their errors, newest first (read-only)")
+    .option('--oldest', 'start at the oldest dead letter', false)
+    .option('--max <n>', 'maximum number of dead letters, up to 1000', positiveNumber, 100)
+    .option('--after <cursor>', 'continue after the previous page')
+    .examples('flotilla dlq show billing', 'flotilla dlq show billing --max 1 -o json')
+    .runs(async () => (await import('./show.ts')).showDeadLetters);
   withOutput(withCluster(dlq.command('redrive <group>')))
     .description(
       "resend a consumer group's dead letters; stop with Ctrl-C and run again to resume (modifies state)",
     )
     .option('--rate <n/s>', 'maximum number of messages per second', readRate)
     .option('--limit <n>', 'maximum number of messages', positiveNumber)
+    .addOption(
+      new Option('--position <position>', 'redrive only this dead letter, as `dlq show` lists it').conflicts([
+        'rate',
+        'limit',
+      ]),
+    )
     .option('--to <topic>', 'send the messages to this topic (default: their original topic)')
     .option('--dry-run', 'only count the messages that would be sent', false)
-    .examples('flotilla dlq redrive billing --dry-run', 'flotilla dlq redrive billing --rate 100/s')
+    .examples(
+      'flotilla dlq redrive billing --dry-run',
+      'flotilla dlq redrive billing --rate 100/s',
+      'flotilla dlq redrive billing --position g0:0:17',
+    )
     .runs(async () => (await import('./run.ts')).redrive);
 }

@@ -6,6 +6,7 @@ import type { ClusterOptions } from '../shared/options.ts';
 import { note, printList, printObject, type OutputOptions } from '../shared/format.ts';
 import { MissingGroups } from '../shared/missing.ts';
 import { count } from '../shared/table.ts';
+import { redriveOne } from '../../client/admin/dead-letters.ts';
 import { redriveAll, type RedriveCounts } from '../../client/admin/redrive.ts';
 import type { DeadLetterQueue } from '../../model/dead-letters.ts';
 
@@ -13,6 +14,8 @@ interface RedriveOptions extends ClusterOptions, OutputOptions {
   /** The maximum number of dead letters to redrive per second. */
   readonly rate?: number | undefined;
   readonly limit?: number | undefined;
+  /** The position of the only dead letter to redrive. */
+  readonly position?: string | undefined;
   readonly to?: string | undefined;
   readonly dryRun: boolean;
 }
@@ -54,6 +57,11 @@ function progressNotes(total: number): (counts: RedriveCounts) => void {
 export async function redrive(group: string, options: RedriveOptions): Promise<void> {
   const { rate = Number.POSITIVE_INFINITY, limit = Number.POSITIVE_INFINITY, to = '', dryRun } = options;
   const counts: RedriveCounts = { moved: 0, skipped: 0, problem: '', unsure: false };
+  const { position, timeout: timeoutMs } = options;
+  if (position !== undefined) {
+    await withAdmin(options, (admin) => redriveOne(admin, { group, position, to, dryRun }, { timeoutMs }));
+    return report(group, { ...counts, moved: 1 }, options);
+  }
   const missing = new MissingGroups();
   await withAdmin(options, async (admin) => {
     const queues = (await admin.listDeadLetters(missing.note)).filter((queue) => queue.group === group);
@@ -67,7 +75,7 @@ export async function redrive(group: string, options: RedriveOptions): Promise<v
       nowMs: () => performance.now(),
       pause: (ms: number) => setTimeout(ms, undefined, { signal }).catch(() => undefined),
       onProgress: progressNotes(queues.reduce((sum, { left }) => sum + left, 0)),
-      timeoutMs: options.timeout,
+      timeoutMs,
     };
     try {
       await redriveAll({ queues, to, limit, rate, dryRun }, counts, world);
@@ -75,7 +83,7 @@ export async function redrive(group: string, options: RedriveOptions): Promise<v
       report(group, counts, options);
     }
   });
-  missing.demandNone();
+  return missing.demandNone();
 }
 
 function report(group: string, counts: RedriveCounts, options: RedriveOptions): void {

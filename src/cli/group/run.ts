@@ -1,3 +1,4 @@
+import { lagCauses } from '../../client/admin/lag-causes.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { confirm } from '../shared/confirm.ts';
@@ -68,14 +69,17 @@ function shown({ maxAttempts, retry, consumeFrom }: GroupSettings): Readonly<Rec
 
 export async function describeGroup(group: string, options: ClusterOptions & OutputOptions): Promise<void> {
   const missing = new MissingGroups();
-  const { settings, subscriptions, queues } = await withAdmin(options, (admin) =>
-    admin.describeGroup(group, missing.note),
-  );
+  const {
+    settings,
+    subscriptions,
+    queues,
+    stalls = [],
+  } = await withAdmin(options, (admin) => admin.describeGroup(group, missing.note));
   const lag = queues.reduce((sum, queue) => sum + queue.lag, 0);
   const leased = queues.reduce((sum, queue) => sum + queue.leased, 0);
   const format = formatOf(options);
   if (format !== 'table' && format !== 'csv') {
-    const status = { group, settings: shown(settings), lag, leased, queues, subscriptions };
+    const status = { group, settings: shown(settings), lag, leased, queues, subscriptions, stalls };
     printObject(options, { ...status, ...missing.shown }, group);
     return missing.demandNone();
   }
@@ -90,6 +94,11 @@ export async function describeGroup(group: string, options: ClusterOptions & Out
     if (notice !== undefined) print(notice);
     for (const { topic, filter, clientId } of subscriptions)
       print(`client ${clientId} subscribes to ${topic}, filter ${filter}`);
+    for (const { what, next, stall } of lagCauses({ queues, subscriptions, stalls })) {
+      const error =
+        stall === undefined || stall.error === '' ? '' : ` Latest error: ${JSON.stringify(stall.error)}.`;
+      note(`${what}${error} Next: ${next}.`);
+    }
   }
   printList(options, {
     rows: queues,

@@ -120,7 +120,8 @@ export class AdminClient implements Disposable {
     const pendingCall = this.#callParts('DescribeGroup', { group }, onMissing);
     const { missing: _missing, ...response } = await pendingCall;
     const queues = response.queues.map(queueFrom).toSorted(byPlace);
-    return { ...response, settings: settingsFrom(response.settings), queues };
+    const stalls = response.stalls.map(({ _retryInMs, ...stall }) => stall);
+    return { ...response, settings: settingsFrom(response.settings), queues, stalls };
   }
 
   async listGroups(onMissing?: OnMissing): Promise<readonly GroupSummary[]> {

@@ -18,6 +18,7 @@ import type { TopicConfig, TopicStatus, TopicUpdate } from '../../model/topics.t
 import type { CallOptions, PartialOptions } from '../arguments/options.ts';
 import type { Start } from '../reader/reader.ts';
 import type { RetryList } from './retry-list.ts';
+import type { DeadLetters, ReadDeadLetters, RedriveOne } from './dead-letters.ts';
 import type { Finding } from './findings.ts';
 import type { FindMessages, FoundMessage, FoundMessages } from './messages.ts';
 import type { ClientFilter } from '../../model/clients.ts';
@@ -157,6 +158,18 @@ export interface Admin extends Inventory {
    * @param group a consumer group; all consumer groups by default
    */
   deadLetters(group?: string, options?: PartialOptions): Promise<readonly DeadLetterQueue[]>;
+  /**
+   * Returns one page of a consumer group's dead letters with their errors, newest first by default. Dead letters that were
+   * redriven or acknowledged are omitted. Reading changes nothing.
+   * @throws FlotillaError GROUP_NOT_FOUND
+   */
+  readDeadLetters(request: ReadDeadLetters, options?: CallOptions): Promise<DeadLetters>;
+  /**
+   * Republishes one dead letter. The other dead letters stay pending, and a later `redrive` does not republish this one again.
+   * @throws FlotillaError MESSAGE_NOT_FOUND if the dead letter is no longer pending; CHANGE_REFUSED if it cannot be republished;
+   * LIMIT_EXCEEDED if more than 20,000 older dead letters are pending in its queue
+   */
+  redriveOne(request: RedriveOne, options?: CallOptions): Promise<void>;
   /**
    * Republishes a consumer group's dead letters, by default to their original topics. Every consumer group of the destination
    * topic receives the republished messages. Dead letters in a broker group that has no leader are left in place. Aborting the

@@ -22,6 +22,7 @@ import {
 import { actions, effects, matches, resources, type AccessRule, type RuleKey } from '../../model/access.ts';
 import { consumeStarts, type GroupSettingsChange, type RetryPolicy } from '../../model/groups.ts';
 import type { HistoryQuery } from '../../model/history.ts';
+import { deadLetterLimits } from '../../model/dead-letters.ts';
 import { searchLimits } from '../../model/message-search.ts';
 import { permissions, topicIndexes, topicTypes, type TopicUpdate } from '../../model/topics.ts';
 import type {
@@ -35,6 +36,7 @@ import type {
   SpreadTopic,
   UserChange,
 } from './admin.ts';
+import type { ReadDeadLetters, RedriveOne } from './dead-letters.ts';
 import { durationMs } from './retry-list.ts';
 import type { FindMessages } from './messages.ts';
 
@@ -142,12 +144,28 @@ export const findMessages = options<FindMessages>('messages', {
 });
 export const inTopic = shape<InTopic>({ ...callRules, topic: optional(named('a topic')) });
 
-export const redriveRequest = options<Redrive>('redrive', {
+export const redriveRequest = options<Redrive & { readonly position?: undefined }>('redrive', {
+  // If this option were ignored like other unknown options, the call would redrive every dead letter.
+  position: (value) => (value === undefined ? undefined : ': use redriveOne to redrive a single dead letter'),
   group: named('a consumer group'),
   to: optional(named('a topic')),
   max: optional(whole(1)),
   perSecond: optional(whole(1)),
   dryRun: optional(flag),
+});
+
+export const redriveOneRequest = options<RedriveOne>('redriveOne', {
+  group: named('a consumer group'),
+  position: text,
+  to: optional(named('a topic')),
+  dryRun: optional(flag),
+});
+
+export const readDeadLettersRequest = options<ReadDeadLetters>('readDeadLetters', {
+  group: named('a consumer group'),
+  order: optional(oneOf('newest', 'oldest')),
+  max: optional(whole(1, deadLetterLimits.pageLetters)),
+  after: optional(text),
 });
 
 export const memberOptions = shape<

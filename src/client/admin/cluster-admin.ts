@@ -37,6 +37,13 @@ import { sleep } from '../wire/aborts.ts';
 import { balancer } from './balance.ts';
 import { BrokerGroupClient } from './broker-group.ts';
 import { askerOf, healthOf } from './cluster-findings.ts';
+import {
+  readDeadLetters,
+  redriveOne,
+  type DeadLetters,
+  type ReadDeadLetters,
+  type RedriveOne,
+} from './dead-letters.ts';
 import type { Finding } from './findings.ts';
 import { clusterHistory } from './history.ts';
 import {
@@ -147,6 +154,25 @@ export class ClusterAdmin implements Admin, Disposable {
     expect('group', group, optional(named('a consumer group')));
     const queues = await this.#callPartial(options, (client, onMissing) => client.listDeadLetters(onMissing));
     return group === undefined ? queues : queues.filter((queue) => queue.group === this.key(group));
+  }
+
+  async readDeadLetters(request: ReadDeadLetters, options?: CallOptions): Promise<DeadLetters> {
+    expect('request', request, rules.readDeadLettersRequest);
+    return this.#call(options, (client) =>
+      readDeadLetters(client, { ...request, group: this.key(request.group) }),
+    );
+  }
+
+  async redriveOne(request: RedriveOne, options?: CallOptions): Promise<void> {
+    expect('request', request, rules.redriveOneRequest);
+    const { group, to } = request;
+    const keyed = { ...request, group: this.key(group), to: to && this.key(to) };
+    await this.#call(options, (client) =>
+      redriveOne(client, keyed, {
+        timeoutMs: options?.timeoutMs ?? defaultTimeoutMs,
+        signal: options?.signal,
+      }),
+    );
   }
 
   async redrive(params: Redrive, options: CallOptions = {}): Promise<Redriven> {

@@ -103,7 +103,7 @@ export async function firstWithId(id: string, topic: string, source: MessageSour
   throw new FlotillaError('MESSAGE_NOT_FOUND', `no stored message has the id ${id}`);
 }
 
-function foundMessage(brokerGroup: string, record: Buffer): FoundMessage {
+export function foundMessage(brokerGroup: string, record: Buffer): FoundMessage {
   const {
     topic,
     messageId: id,

@@ -1,5 +1,12 @@
 import { mapDone, refused, type Outcome, type Refusal } from '../../errors/outcome.ts';
-import type { DeadLetterQueue, RedriveRequest, RedriveResult } from '../../model/dead-letters.ts';
+import type {
+  DeadLetterPage,
+  DeadLetterPageRequest,
+  DeadLetterQueue,
+  RedriveOneRequest,
+  RedriveRequest,
+  RedriveResult,
+} from '../../model/dead-letters.ts';
 import type { GroupReset, GroupSettings, GroupStatus, GroupSummary, ResetQueue } from '../../model/groups.ts';
 import { groupOfDeadLetters } from '../../model/resource-key.ts';
 import { authorize, maySeeGroup, type Rights } from '../access/rights.ts';
@@ -12,7 +19,7 @@ import {
   listGroups,
   resetGroup,
 } from '../operations/consumer-groups.ts';
-import { listDeadLetters, redrive } from '../operations/dead-letters.ts';
+import { listDeadLetters, readDeadLetters, redrive, redriveOne } from '../operations/dead-letters.ts';
 import type { Operation, Placed } from '../operations/operation.ts';
 import { groupKey, writtenName } from '../validate/names.ts';
 import { validated } from '../validate/rejected.ts';
@@ -54,6 +61,16 @@ export class GroupAdmin {
     return this.#listVisible(listDeadLetters, partial, limits);
   }
 
+  /** Reads pending dead letters. They contain message bodies, so the caller needs the right `sub` on the dead-letter topic. */
+  async readDeadLetters(
+    request: Placed<DeadLetterPageRequest>,
+    limits: CallLimits,
+  ): Promise<Outcome<DeadLetterPage>> {
+    const refusal =
+      authorize(this.#rights, 'sub', 'topic', request.topic) ?? checkOffsets([request.from, request.until]);
+    return refusal ?? this.#backend.call(readDeadLetters, request, limits);
+  }
+
   async set(group: string, settings: GroupSettings, limits: CallLimits): Promise<Outcome<unknown>> {
     const key = this.#authorize(group) ?? validated(() => groupKey(writtenName(group), ''));
     return key.kind === 'done'
@@ -71,20 +88,27 @@ export class GroupAdmin {
     limits: CallLimits,
     brokerGroup?: string,
   ): Promise<Outcome<readonly ResetQueue[]>> {
-    const refusal = this.#authorize(request.group);
-    if (refusal !== undefined) return refusal;
-    if (!request.positions.every(({ queueOffset }) => Number.isSafeInteger(queueOffset)))
-      return refused('INVALID_ARGUMENT', 'a queue offset is above 2^53 - 1');
-    return this.#backend.call(sentTo(resetGroup, brokerGroup), request, limits);
+    const refusal =
+      this.#authorize(request.group) ?? checkOffsets(request.positions.map(({ queueOffset }) => queueOffset));
+    return refusal ?? this.#backend.call(sentTo(resetGroup, brokerGroup), request, limits);
   }
 
   /** Redrives dead letters. If the request names a target topic, the caller also needs the right `pub` on that topic. */
   async redrive(request: Placed<RedriveRequest>, limits: CallLimits): Promise<Outcome<RedriveResult>> {
-    const { topic, to } = request;
-    const refusal =
+    return this.#authorizeRedrive(request) ?? this.#backend.call(redrive, request, limits);
+  }
+
+  /** Redrives one dead letter. It requires the same rights as `redrive`. */
+  async redriveOne(request: Placed<RedriveOneRequest>, limits: CallLimits): Promise<Outcome<null>> {
+    const refusal = this.#authorizeRedrive(request) ?? checkOffsets([request.offset]);
+    return refusal ?? this.#backend.call(redriveOne, request, limits);
+  }
+
+  #authorizeRedrive({ topic, to }: Pick<RedriveRequest, 'topic' | 'to'>): Refusal | undefined {
+    return (
       this.#authorize(groupOfDeadLetters(topic) ?? topic) ??
-      (to === '' ? undefined : authorize(this.#rights, 'pub', 'topic', to));
-    return refusal ?? this.#backend.call(redrive, request, limits);
+      (to === '' ? undefined : authorize(this.#rights, 'pub', 'topic', to))
+    );
   }
 
   async #listVisible<T extends { readonly group: string }>(
@@ -106,4 +130,10 @@ export class GroupAdmin {
   #authorizeView(group: string): Refusal | undefined {
     return maySeeGroup(this.#rights, group) ? undefined : this.#authorize(group);
   }
+}
+
+function checkOffsets(offsets: readonly number[]): Refusal | undefined {
+  return offsets.every(Number.isSafeInteger)
+    ? undefined
+    : refused('INVALID_ARGUMENT', 'a queue offset is above 2^53 - 1');
 }

@@ -6,7 +6,7 @@ import {
   writeSettings,
   type GroupChange,
 } from '../../store/group-settings.ts';
-import { asLogged, listOf, maybe, nothing, queuePositions, text, whole } from './codecs.ts';
+import { asLogged, listOf, maybe, maybeNumber, nothing, queuePositions, text, whole } from './codecs.ts';
 import type { Operation } from './operation.ts';
 import { positionsOfPart } from '../../model/placement.ts';
 import { dataFormats } from '../../model/data-formats.ts';
@@ -18,6 +18,7 @@ import {
   type GroupPart,
   type GroupSummary,
   mostLag,
+  type QueueStall,
   type Subscription,
 } from '../../model/groups.ts';
 
@@ -69,6 +70,32 @@ const groupSubscriptions = listOf<Subscription>(
   3,
 );
 
+const queueStalls = maybe(
+  listOf<QueueStall>(
+    {
+      write(writer, stall) {
+        writer.string(stall.topic).varint(stall.queueId).varint(stall.retrying).varint(stall.overdue);
+        writer.varint(stall.blocked).string(stall.error).varint(stall.offset).varint(stall.attempt);
+        maybeNumber.write(writer.string(stall.clientId).varint(stall.ageMs), stall.retryInMs);
+      },
+      read: (reader, brokerGroup) => ({
+        topic: reader.string(),
+        queueId: reader.varint(),
+        retrying: reader.varint(),
+        overdue: reader.varint(),
+        blocked: reader.varint(),
+        error: reader.string(),
+        offset: reader.varint(),
+        attempt: reader.varint(),
+        clientId: reader.string(),
+        ageMs: reader.varint(),
+        retryInMs: maybeNumber.read(reader, brokerGroup),
+      }),
+    },
+    11,
+  ),
+);
+
 export const describeGroup: Operation<string, GroupStatus> = {
   name: 'describeGroup',
   code: 10,
@@ -82,17 +109,19 @@ export const describeGroup: Operation<string, GroupStatus> = {
         settings: first.settings,
         queues: parts.flatMap(({ queues }) => queues),
         subscriptions: parts.flatMap(({ subscriptions }) => subscriptions),
+        stalls: parts.flatMap(({ stalls = [] }) => stalls),
       });
     },
   },
   changes: false,
   request: text,
   result: {
-    write(writer, { group, queues, subscriptions, settings }) {
+    write(writer, { group, queues, subscriptions, settings, stalls = null }) {
       groupQueues.write(writer.string(group), queues);
       groupSubscriptions.write(writer, subscriptions);
       settingsCodec.write(writer, settings);
       for (const { lag } of queues) writer.varint(lag);
+      queueStalls.write(writer, stalls);
     },
     read(reader, brokerGroup) {
       const group = reader.string();
@@ -104,7 +133,8 @@ export const describeGroup: Operation<string, GroupStatus> = {
         ...queue,
         lag: reader.remaining === 0 ? mostLag(queue) : reader.varint(),
       }));
-      return { group, queues, subscriptions, settings };
+      const stalls = queueStalls.read(reader, brokerGroup);
+      return { group, queues, subscriptions, settings, ...(stalls && { stalls }) };
     },
   },
   run: ({ consumerGroups }, group, reply) => consumerGroups.describe(group, reply),

@@ -1,7 +1,15 @@
 import { done } from '../../errors/outcome.ts';
-import { listOf, nothing, whole } from './codecs.ts';
+import { dataFormats } from '../../model/data-formats.ts';
+import { bytes, flag, listOf, nothing, whole } from './codecs.ts';
 import type { Operation, Placed } from './operation.ts';
-import type { DeadLetterQueue, RedriveRequest, RedriveResult } from '../../model/dead-letters.ts';
+import type {
+  DeadLetterPage,
+  DeadLetterPageRequest,
+  DeadLetterQueue,
+  RedriveOneRequest,
+  RedriveRequest,
+  RedriveResult,
+} from '../../model/dead-letters.ts';
 
 /** Lists the dead-letter queues of all broker groups. A dead letter is stored in the broker group that held the original message. */
 export const listDeadLetters: Operation<null, readonly DeadLetterQueue[]> = {
@@ -64,4 +72,63 @@ export const redrive: Operation<Placed<RedriveRequest>, RedriveResult> = {
     }),
   },
   run: ({ redrives }, request, reply) => redrives.redrive(request, reply),
+};
+
+/** Redrives one dead letter. It is not a flag of `redrive`, because an older leader would ignore the flag and redrive many. */
+export const redriveOne: Operation<Placed<RedriveOneRequest>, null> = {
+  name: 'redriveOne',
+  code: 81,
+  since: dataFormats.singleDeadLetters,
+  route: { to: 'broker group', brokerGroup: ({ brokerGroup }) => brokerGroup },
+  changes: true,
+  request: {
+    write(writer, { topic, queueId, offset, to, dryRun }) {
+      flag.write(writer.string(topic).varint(queueId).varint(offset).string(to), dryRun);
+    },
+    read: (reader, brokerGroup) => ({
+      brokerGroup,
+      topic: reader.string(),
+      queueId: reader.varint(),
+      offset: reader.varint(),
+      to: reader.string(),
+      dryRun: flag.read(reader, brokerGroup),
+    }),
+  },
+  result: nothing,
+  run: ({ redrives }, request, reply) => redrives.redriveOne(request, reply),
+};
+
+const records = listOf(bytes, 1);
+
+export const readDeadLetters: Operation<Placed<DeadLetterPageRequest>, DeadLetterPage> = {
+  name: 'readDeadLetters',
+  code: 80,
+  since: dataFormats.singleDeadLetters,
+  route: { to: 'broker group', brokerGroup: ({ brokerGroup }) => brokerGroup },
+  changes: false,
+  request: {
+    write(writer, { topic, queueId, from, until, max, isNewestFirst }) {
+      flag.write(writer.string(topic).varint(queueId).varint(from).varint(until).varint(max), isNewestFirst);
+    },
+    read: (reader, brokerGroup) => ({
+      brokerGroup,
+      topic: reader.string(),
+      queueId: reader.varint(),
+      from: reader.varint(),
+      until: reader.varint(),
+      max: reader.varint(),
+      isNewestFirst: flag.read(reader, brokerGroup),
+    }),
+  },
+  result: {
+    write(writer, page) {
+      records.write(writer, page.records);
+      flag.write(writer, page.hasMore);
+    },
+    read: (reader, brokerGroup) => ({
+      records: records.read(reader, brokerGroup),
+      hasMore: flag.read(reader, brokerGroup),
+    }),
+  },
+  run: ({ pendingDeadLetters }, request, reply) => pendingDeadLetters.read(request, reply),
 };

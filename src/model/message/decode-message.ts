@@ -3,7 +3,7 @@ import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import { Reader } from '../../bytes/bytes.ts';
 import { skipField } from '../../bytes/protobuf.ts';
 import type { Views } from '../../bytes/views.ts';
-import { bodyEncoding, messageTag, propertyTag, systemTag } from './fields.ts';
+import { bodyEncoding, deadLetterQueueTag, messageTag, propertyTag, systemTag } from './fields.ts';
 import { readTime } from './time.ts';
 
 /** The maximum size of a message body after decompression. The limit guards against gzip bombs. */
@@ -27,6 +27,8 @@ export class MessageFields {
   traceContext: string | undefined;
   /** The encoded `classic` field, which only requests and some messages of classic producers have. */
   declare classic?: Buffer;
+  /** The original topic of a dead letter. */
+  declare deadLetterTopic?: string;
   #isCompressed = false;
 
   /**
@@ -91,6 +93,15 @@ export class MessageFields {
       else if (tag === systemTag.messageGroup) this.messageGroup = reader.string();
       else if (tag === systemTag.traceContext) this.traceContext = reader.string();
       else if (tag === systemTag.priority) this.priority = reader.varint();
+      else if (tag === systemTag.deadLetterQueue) this.#readOrigin(reader.sub(reader.varint()));
+      else skipField(reader, tag);
+    }
+  }
+
+  #readOrigin(reader: Reader): void {
+    while (reader.remaining > 0) {
+      const tag = reader.varint();
+      if (tag === deadLetterQueueTag.topic) this.deadLetterTopic = reader.string();
       else skipField(reader, tag);
     }
   }

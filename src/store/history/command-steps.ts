@@ -81,6 +81,8 @@ export class CommandSteps {
     const fresh = freshness(command, queueOffset);
     if (fresh === 'waits') return undefined;
     if (fresh === 'passed') return { step: clientId === '' ? 'reset' : 'filtered', group };
+    // A redrive passed over this dead letter and left it pending.
+    if (clientId === '') return undefined;
     this.#attempts.set(group, 1);
     return { step: 'delivered', ...lease, attempt: 1 };
   }

@@ -9,6 +9,7 @@ import { commandWork } from './command-work.ts';
 import type { SessionContext } from './context.ts';
 import { groupQueues, subscriptionsOf } from './group-queues.ts';
 import type { ReceiveProcessor } from './waiting-receives/receive-processor.ts';
+import type { Stalls } from './leases/stalls.ts';
 import { migrationGroup } from './decommission/dead-letter-migrator.ts';
 import { noVersions, notLeader, overloaded } from './refusals.ts';
 import { type GroupSettings, type GroupStatus, type GroupPart, settingsFault } from '../../model/groups.ts';
@@ -17,21 +18,26 @@ const groupPattern = /^[%|a-zA-Z0-9_-]{1,255}$/;
 /** How many consumer groups `list` processes before it yields to the event loop, so that a long list does not block other requests. */
 const groupsPerTurn = 64;
 
+interface Parts {
+  readonly receives: ReceiveProcessor;
+  readonly stalls: Stalls;
+  /** Yields to the event loop and then calls its argument. */
+  readonly soon: (run: () => void) => void;
+}
+
 /** Handles changes to consumer groups and queries about them. */
 export class ConsumerGroupProcessor {
   /** Called when the deletion of a consumer group has been applied. */
   onDeleted: (group: string) => void = () => undefined;
   readonly #context: SessionContext;
   readonly #receives: ReceiveProcessor;
+  readonly #stalls: Stalls;
   readonly #soon: (run: () => void) => void;
 
-  /** @param soon yields to the event loop and then calls its argument */
-  constructor(
-    context: SessionContext,
-    { receives, soon }: { readonly receives: ReceiveProcessor; readonly soon: (run: () => void) => void },
-  ) {
+  constructor(context: SessionContext, { receives, stalls, soon }: Parts) {
     this.#context = context;
     this.#receives = receives;
+    this.#stalls = stalls;
     this.#soon = soon;
   }
 
@@ -51,6 +57,7 @@ export class ConsumerGroupProcessor {
         settings: groups.settings(group),
         queues: topics.flatMap((topic) => groupQueues(this.#context, topic, group)),
         subscriptions,
+        stalls: topics.flatMap((topic) => this.#stalls.of(topic, group)),
       });
     });
   }

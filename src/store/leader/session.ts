@@ -27,6 +27,7 @@ import { WorkQueue } from './work-queue.ts';
 import { MessageReads } from './message-reads.ts';
 import { ReadProcessor, type ConfirmLeadership } from './reads.ts';
 import { RecallProcessor } from './delays-and-transactions/recalls.ts';
+import { PendingDeadLetters } from './dead-letters/pending-dead-letters.ts';
 import { RedriveProcessor } from './dead-letters/redrive.ts';
 import { FirstEnds } from './waiting-receives/first-ends.ts';
 import { PassedBarriers } from './waiting-receives/passed-barriers.ts';
@@ -43,6 +44,7 @@ import { PlacementProcessor } from './placements/placements.ts';
 import { TopicUpdateProcessor } from './topic-updates.ts';
 import type { SubscriptionConflict } from './waiting-receives/subscriptions.ts';
 import { TransactionProcessor } from './delays-and-transactions/transactions.ts';
+import { Stalls } from './leases/stalls.ts';
 import { ResetProcessor } from './leases/resets.ts';
 import type { RecordIndex } from '../history/log-finder.ts';
 import { HistoryProcessor } from './history.ts';
@@ -108,6 +110,7 @@ export class LeaderSession implements BrokerGroupLeader {
   readonly brokerGroups: BrokerGroupProcessor;
   readonly deadLetters: DeadLetterProcessor;
   readonly consumerGroups: ConsumerGroupProcessor;
+  readonly pendingDeadLetters: PendingDeadLetters;
   readonly redrives: RedriveProcessor;
   readonly resets: ResetProcessor;
   readonly history: HistoryProcessor;
@@ -183,14 +186,17 @@ export class LeaderSession implements BrokerGroupLeader {
     this.brokerGroups = new BrokerGroupProcessor(this.#context);
     const processors = { sends: this.sends, acks: this.acks, topics: this.topics, receives: this.receives };
     this.deadLetters = new DeadLetterProcessor(this.#context, processors);
-    this.giveBacks = new GiveBackProcessor(this.#context, this.deadLetters);
+    const stalls = new Stalls(this.#context);
+    this.giveBacks = new GiveBackProcessor(this.#context, this.deadLetters, stalls);
     const exhausted = new ExhaustedLeases(this.#context, this.deadLetters);
     this.#context.onExhausted = (...message) => exhausted.found(...message);
     this.consumerGroups = new ConsumerGroupProcessor(this.#context, {
       receives: this.receives,
+      stalls,
       soon: options.soon,
     });
-    this.redrives = new RedriveProcessor(this.#context, processors);
+    this.pendingDeadLetters = new PendingDeadLetters(this.#context);
+    this.redrives = new RedriveProcessor(this.#context, processors, this.pendingDeadLetters);
     this.resets = new ResetProcessor(this.#context, this.receives);
     this.history = new HistoryProcessor(this.#context, options);
     this.#leasesBelowFloor = new LeasesBelowFloor(this.#context);

@@ -5,6 +5,8 @@ import { unaryMethod } from '../unary-method.ts';
 import { settingsFrom, settingsMessage } from '../../../proto/admin-wire.ts';
 import type { DescribeGroupRequest__Output } from '../../../proto/gen/flotilla/v1/DescribeGroupRequest.ts';
 import type { DescribeGroupResponse } from '../../../proto/gen/flotilla/v1/DescribeGroupResponse.ts';
+import type { ReadDeadLettersRequest__Output } from '../../../proto/gen/flotilla/v1/ReadDeadLettersRequest.ts';
+import type { RedriveOneRequest__Output } from '../../../proto/gen/flotilla/v1/RedriveOneRequest.ts';
 import type { RedriveRequest__Output } from '../../../proto/gen/flotilla/v1/RedriveRequest.ts';
 import type { RedriveResponse } from '../../../proto/gen/flotilla/v1/RedriveResponse.ts';
 import type { ResetGroupRequest__Output } from '../../../proto/gen/flotilla/v1/ResetGroupRequest.ts';
@@ -25,6 +27,10 @@ export function groupMethods(gateway: Gateway): UntypedServiceImplementation {
           settings: settingsMessage(status.settings),
           queues: [...status.queues],
           subscriptions: [...status.subscriptions],
+          stalls: (status.stalls ?? []).map(({ retryInMs, ...stall }) => ({
+            ...stall,
+            ...(retryInMs !== undefined && { retryInMs }),
+          })),
           missing,
         }));
       },
@@ -49,6 +55,12 @@ export function groupMethods(gateway: Gateway): UntypedServiceImplementation {
         queues: value,
         missing,
       })),
+    ),
+    ReadDeadLetters: unaryMethod(gateway, ({ groups }, request: ReadDeadLettersRequest__Output, limits) =>
+      groups.readDeadLetters(request, limits),
+    ),
+    RedriveOne: unaryMethod(gateway, async ({ groups }, request: RedriveOneRequest__Output, limits) =>
+      mapDone(await groups.redriveOne(request, limits), () => ({})),
     ),
     Redrive: unaryMethod<RedriveRequest__Output, RedriveResponse>(gateway, ({ groups }, request, limits) =>
       groups.redrive(request, limits),

@@ -33,6 +33,8 @@ interface Step {
   readonly letters: readonly DeadLetter[];
   readonly fromNext: number;
   readonly toNext: number;
+  /** If set, the undelivered dead letters from this offset up to the first of `letters` must stay pending. */
+  readonly passedFrom?: number;
 }
 
 /** The retryable refusal for a redrive of dead letters that a consumer is receiving at the same time. */
@@ -116,7 +118,7 @@ export class RedriveWork implements Work {
 
   #end(draft: DraftBuilder): void {
     const { ref } = this.#at;
-    const { letters, fromNext, toNext } = this.#step;
+    const { letters, fromNext, toNext, passedFrom = toNext } = this.#step;
     const entries = letters
       .filter(({ lease, problem }) => lease !== undefined && problem === undefined)
       .flatMap(({ offset, generation }) => [offset, generation]);
@@ -125,6 +127,8 @@ export class RedriveWork implements Work {
     const fresh = letters
       .filter(({ lease, problem }) => lease === undefined && problem !== undefined)
       .flatMap(({ offset }) => [offset, 1]);
+    const passed = (letters[0]?.offset ?? passedFrom) - passedFrom;
+    if (passed > 0) fresh.unshift(passedFrom, passed);
     const noClient = { autoRenew: false, clientId: '', attemptId: '', again: [] };
     const lease = { kind: 'lease', ...ref, ...noClient, fromNext, next: toNext, fresh } as const;
     addRecord(draft, encodeCommand({ ...lease, deadlineMs: draft.nowMs }));

@@ -1,5 +1,5 @@
 import { FlotillaError, toError } from '../../../errors/flotilla-error.ts';
-import { done, refused } from '../../../errors/outcome.ts';
+import { done, refused, type Outcome } from '../../../errors/outcome.ts';
 import { ownerOf, versionOf } from '../../../model/placement.ts';
 import { messageRecord } from '../../../model/message/message-record.ts';
 import type { Reply, SendRequest } from '../../api.ts';
@@ -7,18 +7,22 @@ import { deadLetterQueues } from '../../backlog.ts';
 import { keyElsewhere, originOf, redrivenRecord } from '../../dead-letter.ts';
 import { copyRoomBytes } from '../../limits.ts';
 import { messageGroupHash } from '../../../model/message/record-fields.ts';
-import type { QueueProgress } from '../../progress.ts';
-import { QueueReader } from '../../queue-reader.ts';
 import { groupOfDeadLetters } from '../../../model/resource-key.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics.ts';
 import type { SessionContext } from '../context.ts';
 import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
+import { pendingOffsets, type OffsetRange, type PendingDeadLetters } from './pending-dead-letters.ts';
 import { deadLettersInUse, RedriveWork, type DeadLetter, type QueueOwner } from './redrive-work.ts';
 import { noTopic, notLeader, overloaded } from '../refusals.ts';
 import { checkMessages } from '../send/send-checks.ts';
 import type { SendProcessor } from '../send/sends.ts';
-import type { DeadLetterQueue, RedriveRequest, RedriveResult } from '../../../model/dead-letters.ts';
+import type {
+  DeadLetterQueue,
+  RedriveOneRequest,
+  RedriveRequest,
+  RedriveResult,
+} from '../../../model/dead-letters.ts';
 
 /** The maximum number and total size of the dead letters that one request redrives. The batch must fit in one log entry. */
 const deadLettersMax = 64;
@@ -37,6 +41,15 @@ interface Step {
   readonly fromNext: number;
   toNext: number;
   next: number;
+  /** The first of the undelivered offsets that a redrive of one dead letter passes over. */
+  readonly passedFrom?: number;
+}
+
+/** A consumer group's dead-letter queue. */
+interface Queue {
+  readonly topic: TopicState;
+  readonly group: string;
+  readonly queueId: number;
 }
 
 /**
@@ -54,16 +67,17 @@ export class RedriveProcessor {
   readonly #context: SessionContext;
   readonly #sends: SendProcessor;
   readonly #receives: ReceiveProcessor;
-  readonly #reader: QueueReader;
+  readonly #pending: PendingDeadLetters;
 
   constructor(
     context: SessionContext,
     processors: { readonly sends: SendProcessor; readonly receives: ReceiveProcessor },
+    pending: PendingDeadLetters,
   ) {
     this.#context = context;
     this.#sends = processors.sends;
     this.#receives = processors.receives;
-    this.#reader = new QueueReader(context);
+    this.#pending = pending;
   }
 
   /** Lists the queues of all dead-letter topics. */
@@ -77,6 +91,35 @@ export class RedriveProcessor {
    * The message may then be sent more than once, but the other broker group deduplicates it by id.
    */
   redrive(request: RedriveRequest, reply: Reply<RedriveResult>): void {
+    this.#withQueue(request, reply, async (queue, finish) => {
+      const step = await this.#scan(request, queue);
+      const end: Reply<null> = (outcome) => finish(outcome.kind === 'done' ? done(resultOf(step)) : outcome);
+      await this.#commit(step, { ...queue, dryRun: request.dryRun }, end);
+    });
+  }
+
+  /**
+   * Redrives the dead letter at one offset. The consumer group's progress is a single offset plus leases, so the undelivered dead
+   * letters before that offset get an expired lease. They stay pending, and a later redrive finds them but not this dead letter.
+   */
+  redriveOne(request: RedriveOneRequest, reply: Reply<null>): void {
+    this.#withQueue(request, reply, async (queue, finish) => {
+      const step = await this.#single(request, queue);
+      // Confirm leadership before refusing, because a former leader's progress may be stale.
+      if (step.kind !== 'done') return this.#context.reads.read(finish, () => step);
+      return this.#commit(step.value, { ...queue, dryRun: request.dryRun }, (outcome) => {
+        const problem = step.value.letters[0]?.problem;
+        finish(outcome.kind === 'done' && problem !== undefined ? notRedriven(problem) : outcome);
+      });
+    });
+  }
+
+  /** Validates a redrive request, and keeps the dead-letter queue reserved until `run` calls `finish` or fails. */
+  #withQueue<T>(
+    request: Pick<RedriveRequest, 'topic' | 'queueId'>,
+    reply: Reply<T>,
+    run: (queue: Queue, finish: Reply<T>) => Promise<void>,
+  ): void {
     const refusal = this.#context.closed ? notLeader : this.#sends.refusal();
     if (refusal !== undefined) return reply(refusal);
     const group = groupOfDeadLetters(request.topic);
@@ -84,30 +127,31 @@ export class RedriveProcessor {
     if (topic === undefined) return this.#context.reads.read(reply, () => noTopic(request.topic));
     if (group === undefined || topic.config.type !== 'NORMAL')
       return reply(refused('INVALID_ARGUMENT', `${request.topic} is not a dead-letter topic of type NORMAL`));
+    if (!topic.has(request.queueId))
+      return reply(refused('INVALID_ARGUMENT', `topic ${request.topic} has no queue ${request.queueId}`));
     // Reserve the queue, because a concurrent receive would lease the dead letters that this step redrives.
     const release = this.#receives.reserve(topic, group, request.queueId);
     if (release === undefined) return reply(deadLettersInUse);
-    const finish: Reply<RedriveResult> = (outcome) => {
+    const finish: Reply<T> = (outcome) => {
       release();
       reply(outcome);
     };
-    this.#step(request, { topic, group }, finish).catch((error: unknown) => {
+    run({ topic, group, queueId: request.queueId }, finish).catch((error: unknown) => {
       const code = error instanceof FlotillaError ? error.code : 'INTERNAL';
       finish(refused(code, toError(error).message));
     });
   }
 
-  async #step(
-    request: RedriveRequest,
-    place: { readonly topic: TopicState; readonly group: string },
-    reply: Reply<RedriveResult>,
+  /** Stores the redriven messages of a batch and acknowledges its dead letters, unless this is a dry run. */
+  async #commit(
+    step: Step,
+    request: Queue & { readonly dryRun: boolean },
+    reply: Reply<null>,
   ): Promise<void> {
-    const step = await this.#scan(request, place);
     if (this.#context.closed) return reply(notLeader);
-    if (request.dryRun) return reply(done(resultOf(step)));
+    if (request.dryRun) return reply(done(null));
     await this.#sendRemoteCopies(step.letters);
-    const { topic, group } = place;
-    const { queueId } = request;
+    const { topic, group, queueId } = request;
     const ref = { group, topic: topic.config.name, queueId };
     const work = new RedriveWork(
       {
@@ -118,7 +162,7 @@ export class RedriveProcessor {
           this.#sends.topic(ref.topic) === topic && step.fromNext >= topic.baseOffset(queueId),
       },
       step,
-      (outcome) => reply(outcome.kind === 'done' ? done(resultOf(step)) : outcome),
+      reply,
     );
     return this.#log(work, reply);
   }
@@ -157,18 +201,14 @@ export class RedriveProcessor {
   }
 
   /** Reads the next batch of dead letters to redrive. */
-  async #scan(
-    request: RedriveRequest,
-    { topic, group }: { readonly topic: TopicState; readonly group: string },
-  ): Promise<Step> {
-    const { queueId } = request;
+  async #scan(request: RedriveRequest, { topic, group, queueId }: Queue): Promise<Step> {
     const progress = topic.progress(group, queueId);
     const fromNext = progress?.next ?? topic.baseOffset(queueId);
     const step: Step = { letters: [], fromNext, toNext: fromNext, next: request.until };
     const max = Math.min(Math.max(1, request.max), deadLettersMax);
     const room = Math.min(bytesMax, this.#context.limits.maxEntryBytes - copyRoomBytes / 2);
     let bytes = 0;
-    for (const offset of wanted(progress, this.#range(request, topic, fromNext))) {
+    for (const offset of pendingOffsets(progress, this.#range(request, topic, fromNext))) {
       const lease = progress?.leases.get(offset);
       const deadLetter = await this.#read(topic, { queueId, offset, lease }, request.to);
       bytes += deadLetter === undefined ? 0 : bytesOf(deadLetter);
@@ -184,7 +224,31 @@ export class RedriveProcessor {
     return step;
   }
 
-  #range(request: RedriveRequest, topic: TopicState, fromNext: number): Range {
+  /** Reads one dead letter as a batch of its own. Returns a refusal if it is not pending or cannot be redriven. */
+  async #single({ offset, to }: RedriveOneRequest, { topic, group, queueId }: Queue): Promise<Outcome<Step>> {
+    const { queues, limits } = this.#context;
+    if (offset >= topic.maxOffset(queueId))
+      return refused('INVALID_ARGUMENT', `the dead-letter queue ends before offset ${offset}`);
+    const progress = topic.progress(group, queueId);
+    const fromNext = progress?.next ?? topic.baseOffset(queueId);
+    const kept = minOffset(topic, queues, queueId);
+    const lease = progress?.leases.get(offset);
+    const passedFrom = Math.max(kept, fromNext);
+    const older = offset - passedFrom + (progress?.leases.size ?? 0);
+    if (offset > passedFrom && older > limits.maxLeasesPerQueue) {
+      const text = `${older} older dead letters are pending, and a single redrive can pass at most ${limits.maxLeasesPerQueue}; redrive older ones first`;
+      return refused('LIMIT_EXCEEDED', text);
+    }
+    const isPending = offset >= kept && (offset >= fromNext || lease !== undefined);
+    const letter = isPending ? await this.#read(topic, { queueId, offset, lease }, to) : undefined;
+    if (letter === undefined)
+      return refused('MESSAGE_NOT_FOUND', 'the dead letter was already redriven, acknowledged or deleted');
+    if (letter.problem !== undefined) return notRedriven(letter.problem);
+    const next = offset + 1;
+    return done({ letters: [letter], fromNext, toNext: Math.max(fromNext, next), next, passedFrom });
+  }
+
+  #range(request: RedriveRequest, topic: TopicState, fromNext: number): OffsetRange {
     const kept = minOffset(topic, this.#context.queues, request.queueId);
     const from = Math.max(request.from, kept);
     // Only a dry run may skip undelivered dead letters below `request.from`. In a real redrive, they would count as consumed and
@@ -200,8 +264,7 @@ export class RedriveProcessor {
     to: string,
   ): Promise<DeadLetter | undefined> {
     const { queueId, offset, lease } = at;
-    const units = await this.#context.queues.read(topic.config.name, queueId, offset, 1);
-    const record = units.count === 0 ? undefined : await this.#reader.record(topic, queueId, units, 0);
+    const record = await this.#pending.record(topic, queueId, offset);
     if (record === undefined) return undefined;
     const deadLetter = { offset, lease, generation: lease?.generation ?? 0 };
     const { clients, clock } = this.#context;
@@ -241,18 +304,8 @@ export class RedriveProcessor {
   }
 }
 
-interface Range {
-  readonly from: number;
-  /** The first offset that has never been leased to the consumer group. */
-  readonly fresh: number;
-  readonly until: number;
-}
-
-/** Yields the offsets of the dead letters that are not yet acknowledged: first those with a lease, then those never delivered. */
-function* wanted(progress: QueueProgress | undefined, range: Range): Generator<number> {
-  const held = [...(progress?.leases.keys() ?? [])];
-  for (const offset of held) if (offset >= range.from && offset < range.until) yield offset;
-  for (let offset = range.fresh; offset < range.until; offset++) yield offset;
+function notRedriven(problem: string): Outcome<never> {
+  return refused('CHANGE_REFUSED', `the dead letter cannot be redriven: ${problem}`);
 }
 
 function bytesOf({ copy }: DeadLetter): number {

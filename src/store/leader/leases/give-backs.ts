@@ -14,6 +14,7 @@ import { notLeader, overloaded } from '../refusals.ts';
 import { checkInvisible, deadHandle, isLive } from './acks.ts';
 import { maxAttemptsOf } from './attempt-limit.ts';
 import { isAsSeen } from './seen-progress.ts';
+import type { Stalls } from './stalls.ts';
 
 /** Consecutive messages that were leased together. */
 interface Run {
@@ -38,10 +39,12 @@ interface Terms {
 export class GiveBackProcessor {
   readonly #context: SessionContext;
   readonly #deadLetters: DeadLetterProcessor;
+  readonly #stalls: Stalls;
 
-  constructor(context: SessionContext, deadLetters: DeadLetterProcessor) {
+  constructor(context: SessionContext, deadLetters: DeadLetterProcessor, stalls: Stalls) {
     this.#context = context;
     this.#deadLetters = deadLetters;
+    this.#stalls = stalls;
   }
 
   /**
@@ -64,6 +67,7 @@ export class GiveBackProcessor {
     const { state, clock, format } = this.#context;
     const { topic, progress, handle, count } = run;
     const { group, isUntouched = false, isByPolicy = false, error = '' } = request;
+    if (error !== '') this.#stalls.recordError(progress, error);
     const { offset, generation } = handle;
     const lease = progress.leases.get(offset);
     const attempts = lease !== undefined && isLive(lease, handle, clock()) ? lease.attempt : 1;

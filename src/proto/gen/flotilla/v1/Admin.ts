@@ -49,12 +49,16 @@ import type { ListUsersResponse as _flotilla_v1_ListUsersResponse, ListUsersResp
 import type { NameServerStatusRequest as _flotilla_v1_NameServerStatusRequest, NameServerStatusRequest__Output as _flotilla_v1_NameServerStatusRequest__Output } from '../../flotilla/v1/NameServerStatusRequest.ts';
 import type { NameServerStatusResponse as _flotilla_v1_NameServerStatusResponse, NameServerStatusResponse__Output as _flotilla_v1_NameServerStatusResponse__Output } from '../../flotilla/v1/NameServerStatusResponse.ts';
 import type { PromoteMemberRequest as _flotilla_v1_PromoteMemberRequest, PromoteMemberRequest__Output as _flotilla_v1_PromoteMemberRequest__Output } from '../../flotilla/v1/PromoteMemberRequest.ts';
+import type { ReadDeadLettersRequest as _flotilla_v1_ReadDeadLettersRequest, ReadDeadLettersRequest__Output as _flotilla_v1_ReadDeadLettersRequest__Output } from '../../flotilla/v1/ReadDeadLettersRequest.ts';
+import type { ReadDeadLettersResponse as _flotilla_v1_ReadDeadLettersResponse, ReadDeadLettersResponse__Output as _flotilla_v1_ReadDeadLettersResponse__Output } from '../../flotilla/v1/ReadDeadLettersResponse.ts';
 import type { ReadLogRequest as _flotilla_v1_ReadLogRequest, ReadLogRequest__Output as _flotilla_v1_ReadLogRequest__Output } from '../../flotilla/v1/ReadLogRequest.ts';
 import type { ReadLogResponse as _flotilla_v1_ReadLogResponse, ReadLogResponse__Output as _flotilla_v1_ReadLogResponse__Output } from '../../flotilla/v1/ReadLogResponse.ts';
 import type { ReadQueueRequest as _flotilla_v1_ReadQueueRequest, ReadQueueRequest__Output as _flotilla_v1_ReadQueueRequest__Output } from '../../flotilla/v1/ReadQueueRequest.ts';
 import type { ReadQueueResponse as _flotilla_v1_ReadQueueResponse, ReadQueueResponse__Output as _flotilla_v1_ReadQueueResponse__Output } from '../../flotilla/v1/ReadQueueResponse.ts';
 import type { RecoverGroupRequest as _flotilla_v1_RecoverGroupRequest, RecoverGroupRequest__Output as _flotilla_v1_RecoverGroupRequest__Output } from '../../flotilla/v1/RecoverGroupRequest.ts';
 import type { RecoverGroupResponse as _flotilla_v1_RecoverGroupResponse, RecoverGroupResponse__Output as _flotilla_v1_RecoverGroupResponse__Output } from '../../flotilla/v1/RecoverGroupResponse.ts';
+import type { RedriveOneRequest as _flotilla_v1_RedriveOneRequest, RedriveOneRequest__Output as _flotilla_v1_RedriveOneRequest__Output } from '../../flotilla/v1/RedriveOneRequest.ts';
+import type { RedriveOneResponse as _flotilla_v1_RedriveOneResponse, RedriveOneResponse__Output as _flotilla_v1_RedriveOneResponse__Output } from '../../flotilla/v1/RedriveOneResponse.ts';
 import type { RedriveRequest as _flotilla_v1_RedriveRequest, RedriveRequest__Output as _flotilla_v1_RedriveRequest__Output } from '../../flotilla/v1/RedriveRequest.ts';
 import type { RedriveResponse as _flotilla_v1_RedriveResponse, RedriveResponse__Output as _flotilla_v1_RedriveResponse__Output } from '../../flotilla/v1/RedriveResponse.ts';
 import type { RemoveMemberRequest as _flotilla_v1_RemoveMemberRequest, RemoveMemberRequest__Output as _flotilla_v1_RemoveMemberRequest__Output } from '../../flotilla/v1/RemoveMemberRequest.ts';
@@ -440,6 +444,23 @@ export interface AdminClient extends grpc.Client {
   promoteMember(argument: _flotilla_v1_PromoteMemberRequest, callback: grpc.requestCallback<_flotilla_v1_GroupMembersResponse__Output>): grpc.ClientUnaryCall;
   
   /**
+   * Returns the dead letters of one queue that were neither redriven nor acknowledged. It takes no leases, and requires the
+   * right to consume the dead-letter topic.
+   */
+  ReadDeadLetters(argument: _flotilla_v1_ReadDeadLettersRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ReadDeadLettersResponse__Output>): grpc.ClientUnaryCall;
+  ReadDeadLetters(argument: _flotilla_v1_ReadDeadLettersRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ReadDeadLettersResponse__Output>): grpc.ClientUnaryCall;
+  ReadDeadLetters(argument: _flotilla_v1_ReadDeadLettersRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ReadDeadLettersResponse__Output>): grpc.ClientUnaryCall;
+  ReadDeadLetters(argument: _flotilla_v1_ReadDeadLettersRequest, callback: grpc.requestCallback<_flotilla_v1_ReadDeadLettersResponse__Output>): grpc.ClientUnaryCall;
+  /**
+   * Returns the dead letters of one queue that were neither redriven nor acknowledged. It takes no leases, and requires the
+   * right to consume the dead-letter topic.
+   */
+  readDeadLetters(argument: _flotilla_v1_ReadDeadLettersRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ReadDeadLettersResponse__Output>): grpc.ClientUnaryCall;
+  readDeadLetters(argument: _flotilla_v1_ReadDeadLettersRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ReadDeadLettersResponse__Output>): grpc.ClientUnaryCall;
+  readDeadLetters(argument: _flotilla_v1_ReadDeadLettersRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ReadDeadLettersResponse__Output>): grpc.ClientUnaryCall;
+  readDeadLetters(argument: _flotilla_v1_ReadDeadLettersRequest, callback: grpc.requestCallback<_flotilla_v1_ReadDeadLettersResponse__Output>): grpc.ClientUnaryCall;
+  
+  /**
    * Reads bytes of the log, which are identical on all brokers of the group. It fails on a NameServer.
    */
   ReadLog(argument: _flotilla_v1_ReadLogRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ReadLogResponse__Output>): grpc.ClientUnaryCall;
@@ -500,6 +521,23 @@ export interface AdminClient extends grpc.Client {
   redrive(argument: _flotilla_v1_RedriveRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_RedriveResponse__Output>): grpc.ClientUnaryCall;
   redrive(argument: _flotilla_v1_RedriveRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_RedriveResponse__Output>): grpc.ClientUnaryCall;
   redrive(argument: _flotilla_v1_RedriveRequest, callback: grpc.requestCallback<_flotilla_v1_RedriveResponse__Output>): grpc.ClientUnaryCall;
+  
+  /**
+   * Resends one dead letter, and leaves the others pending. Fails with MESSAGE_NOT_FOUND if the dead letter is no longer pending,
+   * with CHANGE_REFUSED if it cannot be resent, and with LIMIT_EXCEEDED if more than 20,000 older dead letters are pending.
+   */
+  RedriveOne(argument: _flotilla_v1_RedriveOneRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_RedriveOneResponse__Output>): grpc.ClientUnaryCall;
+  RedriveOne(argument: _flotilla_v1_RedriveOneRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_RedriveOneResponse__Output>): grpc.ClientUnaryCall;
+  RedriveOne(argument: _flotilla_v1_RedriveOneRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_RedriveOneResponse__Output>): grpc.ClientUnaryCall;
+  RedriveOne(argument: _flotilla_v1_RedriveOneRequest, callback: grpc.requestCallback<_flotilla_v1_RedriveOneResponse__Output>): grpc.ClientUnaryCall;
+  /**
+   * Resends one dead letter, and leaves the others pending. Fails with MESSAGE_NOT_FOUND if the dead letter is no longer pending,
+   * with CHANGE_REFUSED if it cannot be resent, and with LIMIT_EXCEEDED if more than 20,000 older dead letters are pending.
+   */
+  redriveOne(argument: _flotilla_v1_RedriveOneRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_RedriveOneResponse__Output>): grpc.ClientUnaryCall;
+  redriveOne(argument: _flotilla_v1_RedriveOneRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_RedriveOneResponse__Output>): grpc.ClientUnaryCall;
+  redriveOne(argument: _flotilla_v1_RedriveOneRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_RedriveOneResponse__Output>): grpc.ClientUnaryCall;
+  redriveOne(argument: _flotilla_v1_RedriveOneRequest, callback: grpc.requestCallback<_flotilla_v1_RedriveOneResponse__Output>): grpc.ClientUnaryCall;
   
   RemoveMember(argument: _flotilla_v1_RemoveMemberRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_GroupMembersResponse__Output>): grpc.ClientUnaryCall;
   RemoveMember(argument: _flotilla_v1_RemoveMemberRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_GroupMembersResponse__Output>): grpc.ClientUnaryCall;
@@ -830,6 +868,12 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   PromoteMember: grpc.handleUnaryCall<_flotilla_v1_PromoteMemberRequest__Output, _flotilla_v1_GroupMembersResponse>;
   
   /**
+   * Returns the dead letters of one queue that were neither redriven nor acknowledged. It takes no leases, and requires the
+   * right to consume the dead-letter topic.
+   */
+  ReadDeadLetters: grpc.handleUnaryCall<_flotilla_v1_ReadDeadLettersRequest__Output, _flotilla_v1_ReadDeadLettersResponse>;
+  
+  /**
    * Reads bytes of the log, which are identical on all brokers of the group. It fails on a NameServer.
    */
   ReadLog: grpc.handleUnaryCall<_flotilla_v1_ReadLogRequest__Output, _flotilla_v1_ReadLogResponse>;
@@ -849,6 +893,12 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
    * Resends dead letters from one queue. A single log entry stores each copy and settles its dead letter.
    */
   Redrive: grpc.handleUnaryCall<_flotilla_v1_RedriveRequest__Output, _flotilla_v1_RedriveResponse>;
+  
+  /**
+   * Resends one dead letter, and leaves the others pending. Fails with MESSAGE_NOT_FOUND if the dead letter is no longer pending,
+   * with CHANGE_REFUSED if it cannot be resent, and with LIMIT_EXCEEDED if more than 20,000 older dead letters are pending.
+   */
+  RedriveOne: grpc.handleUnaryCall<_flotilla_v1_RedriveOneRequest__Output, _flotilla_v1_RedriveOneResponse>;
   
   RemoveMember: grpc.handleUnaryCall<_flotilla_v1_RemoveMemberRequest__Output, _flotilla_v1_GroupMembersResponse>;
   
@@ -947,10 +997,12 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   ListUsers: MethodDefinition<_flotilla_v1_ListUsersRequest, _flotilla_v1_ListUsersResponse, _flotilla_v1_ListUsersRequest__Output, _flotilla_v1_ListUsersResponse__Output>
   NameServerStatus: MethodDefinition<_flotilla_v1_NameServerStatusRequest, _flotilla_v1_NameServerStatusResponse, _flotilla_v1_NameServerStatusRequest__Output, _flotilla_v1_NameServerStatusResponse__Output>
   PromoteMember: MethodDefinition<_flotilla_v1_PromoteMemberRequest, _flotilla_v1_GroupMembersResponse, _flotilla_v1_PromoteMemberRequest__Output, _flotilla_v1_GroupMembersResponse__Output>
+  ReadDeadLetters: MethodDefinition<_flotilla_v1_ReadDeadLettersRequest, _flotilla_v1_ReadDeadLettersResponse, _flotilla_v1_ReadDeadLettersRequest__Output, _flotilla_v1_ReadDeadLettersResponse__Output>
   ReadLog: MethodDefinition<_flotilla_v1_ReadLogRequest, _flotilla_v1_ReadLogResponse, _flotilla_v1_ReadLogRequest__Output, _flotilla_v1_ReadLogResponse__Output>
   ReadQueue: MethodDefinition<_flotilla_v1_ReadQueueRequest, _flotilla_v1_ReadQueueResponse, _flotilla_v1_ReadQueueRequest__Output, _flotilla_v1_ReadQueueResponse__Output>
   RecoverGroup: MethodDefinition<_flotilla_v1_RecoverGroupRequest, _flotilla_v1_RecoverGroupResponse, _flotilla_v1_RecoverGroupRequest__Output, _flotilla_v1_RecoverGroupResponse__Output>
   Redrive: MethodDefinition<_flotilla_v1_RedriveRequest, _flotilla_v1_RedriveResponse, _flotilla_v1_RedriveRequest__Output, _flotilla_v1_RedriveResponse__Output>
+  RedriveOne: MethodDefinition<_flotilla_v1_RedriveOneRequest, _flotilla_v1_RedriveOneResponse, _flotilla_v1_RedriveOneRequest__Output, _flotilla_v1_RedriveOneResponse__Output>
   RemoveMember: MethodDefinition<_flotilla_v1_RemoveMemberRequest, _flotilla_v1_GroupMembersResponse, _flotilla_v1_RemoveMemberRequest__Output, _flotilla_v1_GroupMembersResponse__Output>
   ResetGroup: MethodDefinition<_flotilla_v1_ResetGroupRequest, _flotilla_v1_ResetGroupResponse, _flotilla_v1_ResetGroupRequest__Output, _flotilla_v1_ResetGroupResponse__Output>
   SearchMessages: MethodDefinition<_flotilla_v1_SearchMessagesRequest, _flotilla_v1_SearchMessagesResponse, _flotilla_v1_SearchMessagesRequest__Output, _flotilla_v1_SearchMessagesResponse__Output>

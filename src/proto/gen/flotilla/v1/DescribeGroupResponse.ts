@@ -3,6 +3,7 @@
 import type { GroupQueue as _flotilla_v1_GroupQueue, GroupQueue__Output as _flotilla_v1_GroupQueue__Output } from '../../flotilla/v1/GroupQueue.ts';
 import type { GroupSubscription as _flotilla_v1_GroupSubscription, GroupSubscription__Output as _flotilla_v1_GroupSubscription__Output } from '../../flotilla/v1/GroupSubscription.ts';
 import type { GroupSettings as _flotilla_v1_GroupSettings, GroupSettings__Output as _flotilla_v1_GroupSettings__Output } from '../../flotilla/v1/GroupSettings.ts';
+import type { QueueStall as _flotilla_v1_QueueStall, QueueStall__Output as _flotilla_v1_QueueStall__Output } from '../../flotilla/v1/QueueStall.ts';
 
 export interface DescribeGroupResponse {
   'group'?: (string);
@@ -14,6 +15,10 @@ export interface DescribeGroupResponse {
   'subscriptions'?: (_flotilla_v1_GroupSubscription)[];
   'settings'?: (_flotilla_v1_GroupSettings | null);
   'missing'?: (string)[];
+  /**
+   * The queues in which messages are being retried or are overdue. Older brokers do not report them.
+   */
+  'stalls'?: (_flotilla_v1_QueueStall)[];
 }
 
 export interface DescribeGroupResponse__Output {
@@ -26,4 +31,8 @@ export interface DescribeGroupResponse__Output {
   'subscriptions': (_flotilla_v1_GroupSubscription__Output)[];
   'settings': (_flotilla_v1_GroupSettings__Output | null);
   'missing': (string)[];
+  /**
+   * The queues in which messages are being retried or are overdue. Older brokers do not report them.
+   */
+  'stalls': (_flotilla_v1_QueueStall__Output)[];
 }

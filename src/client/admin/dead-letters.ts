@@ -1,0 +1,243 @@
+import { performance } from 'node:perf_hooks';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import {
+  deadLetterLimits,
+  parsePosition,
+  positionOf,
+  type DeadLetterQueue,
+} from '../../model/dead-letters.ts';
+import { MessageFields } from '../../model/message/decode-message.ts';
+import { storedMessage } from '../../model/message/stored-message.ts';
+import { deadLetterKey } from '../../model/resource-key.ts';
+import { sleep } from '../wire/aborts.ts';
+import type { AdminClient } from './admin-client.ts';
+import { foundMessage, type FoundMessage } from './messages.ts';
+
+export interface ReadDeadLetters {
+  readonly group: string;
+  /** Whether to start at the newest or the oldest dead letter. @default 'newest' */
+  readonly order?: 'newest' | 'oldest' | undefined;
+  /** The maximum number of dead letters to return, 1 to 1,000. @default 100 */
+  readonly max?: number | undefined;
+  /** Continues an earlier call that had the same `order`. Pass the `next` value from its result. */
+  readonly after?: string | undefined;
+}
+
+/** A message that a consumer group could not process. `topic` is the dead-letter topic, and `storedAt` is the time of the failure. */
+export interface DeadLetter extends FoundMessage {
+  /** Identifies the dead letter for `redriveOne`. The id does not, because a redriven message can fail again. */
+  readonly position: string;
+  /** The topic that the message was sent to. Undefined if the dead letter does not record it. */
+  readonly originalTopic: string | undefined;
+  /** The number of deliveries. Undefined if the dead letter does not record it. */
+  readonly attempts: number | undefined;
+  /** `attempts exhausted` or `given up by consumer`. Undefined if the dead letter does not record it. */
+  readonly reason: string | undefined;
+  /** The last error of the consumer's handler. Only Flotilla's SDK reports errors. */
+  readonly error: string | undefined;
+}
+
+export interface DeadLetters {
+  readonly letters: readonly DeadLetter[];
+  /** The number of pending dead letters on all pages together. */
+  readonly total: number;
+  /** The cursor of the next page: pass it as the `after` option of the next call. Undefined on the last page. */
+  readonly next: string | undefined;
+  /** The names of the broker groups that have no leader. Their dead letters are neither listed nor counted. */
+  readonly missing: readonly string[];
+}
+
+export interface RedriveOne {
+  readonly group: string;
+  /** The `position` of the dead letter, as `readDeadLetters` returns it. */
+  readonly position: string;
+  /** The destination topic. @default the dead letter's original topic */
+  readonly to?: string | undefined;
+  /** Checks that the dead letter can be redriven, without moving it. @default false */
+  readonly dryRun?: boolean | undefined;
+}
+
+type Client = Pick<AdminClient, 'call' | 'listDeadLetters'>;
+
+/** A page ends early once its dead letters have this many bytes, which bounds the client's memory. */
+const resultBytesMax = 16 * 1024 * 1024;
+const busyPauseMs = 50;
+
+/**
+ * Reads one page of a consumer group's pending dead letters. Each broker group has its own dead-letter queue, so the function
+ * merges the queues by time.
+ * @throws FlotillaError GROUP_NOT_FOUND, UNSUPPORTED if a leader runs an older release
+ */
+export async function readDeadLetters(client: Client, request: ReadDeadLetters): Promise<DeadLetters> {
+  const { group, order = 'newest', max = deadLetterLimits.defaultLetters, after = '' } = request;
+  const missing: string[] = [];
+  const all = await client.listDeadLetters((names) => void missing.push(...names));
+  const queues = all.filter((queue) => queue.group === group);
+  // A mistyped name must not look like a consumer group without dead letters.
+  if (queues.length === 0 && missing.length === 0)
+    await client.call('DescribeGroup', { group, partial: true });
+  const passed = new Map(after === '' ? [] : after.split(',').map(cursorEntry));
+  const isNewestFirst = order === 'newest';
+  const cursors = queues
+    .filter(({ left }) => left > 0)
+    .map((queue) => new QueueCursor(client, queue, { isNewestFirst, passed }));
+  const letters = await merged(cursors, { max, isNewestFirst });
+  const positions = [...passed].map(([queue, offset]) => `${queue}:${offset}`);
+  return {
+    letters,
+    total: queues.reduce((sum, { left }) => sum + left, 0),
+    next: cursors.some(({ hasMore }) => hasMore) ? positions.join(',') : undefined,
+    missing,
+  };
+}
+
+/** Parses one entry of a page cursor, which lists the position of the last returned dead letter of each queue. */
+function cursorEntry(text: string): readonly [queue: string, offset: number] {
+  const position = parsePosition(text);
+  if (position === undefined)
+    throw new FlotillaError('INVALID_ARGUMENT', 'the cursor is invalid; use the one from the previous page');
+  return [`${position.brokerGroup}:${position.queueId}`, position.offset];
+}
+
+async function merged(
+  cursors: readonly QueueCursor[],
+  { max, isNewestFirst }: { readonly max: number; readonly isNewestFirst: boolean },
+): Promise<DeadLetter[]> {
+  const letters: DeadLetter[] = [];
+  const direction = isNewestFirst ? -1 : 1;
+  for (let bytes = 0; letters.length < max && bytes < resultBytesMax;) {
+    await Promise.all(cursors.map((cursor) => cursor.fill(max - letters.length)));
+    const [first] = cursors
+      .filter(({ hasMore }) => hasMore)
+      .toSorted((a, b) => direction * (a.nextAtMs - b.nextAtMs));
+    const letter = first?.take();
+    if (letter === undefined) break;
+    letters.push(letter);
+    bytes += letter.body.length;
+  }
+  return letters;
+}
+
+interface CursorOptions {
+  readonly isNewestFirst: boolean;
+  /** The offset of the last returned dead letter of each queue. The cursor updates its own entry. */
+  readonly passed: Map<string, number>;
+}
+
+/** Reads the pending dead letters of one queue, one response at a time. */
+class QueueCursor {
+  readonly #client: Client;
+  readonly #queue: DeadLetterQueue;
+  readonly #options: CursorOptions;
+  readonly #name: string;
+  #records: Buffer[] = [];
+  #isExhausted = false;
+
+  constructor(client: Client, queue: DeadLetterQueue, options: CursorOptions) {
+    this.#client = client;
+    this.#queue = queue;
+    this.#options = options;
+    this.#name = `${queue.brokerGroup}:${queue.queueId}`;
+  }
+
+  get hasMore(): boolean {
+    return this.#records.length > 0 || !this.#isExhausted;
+  }
+
+  /** The time at which the next dead letter was stored. Call `fill` first. */
+  get nextAtMs(): number {
+    const [record] = this.#records;
+    return record === undefined ? 0 : storedMessage(record).storeTimestamp;
+  }
+
+  /** Fetches up to `max` dead letters, unless some are left from the previous response. */
+  async fill(max: number): Promise<void> {
+    if (this.#records.length > 0 || this.#isExhausted) return;
+    const { topic, brokerGroup, queueId, from, end } = this.#queue;
+    const { isNewestFirst, passed } = this.#options;
+    const last = passed.get(this.#name);
+    const range = isNewestFirst
+      ? { from, until: last ?? end }
+      : { from: last === undefined ? from : last + 1, until: end };
+    const request = { topic, brokerGroup, queueId, ...range, max, isNewestFirst };
+    const { records, hasMore } = await this.#client.call('ReadDeadLetters', request).catch(explained);
+    this.#records = [...records];
+    this.#isExhausted = !hasMore;
+  }
+
+  take(): DeadLetter | undefined {
+    const record = this.#records.shift();
+    if (record === undefined) return undefined;
+    this.#options.passed.set(this.#name, storedMessage(record).queueOffset);
+    return deadLetterOf(this.#queue.brokerGroup, record);
+  }
+}
+
+function deadLetterOf(brokerGroup: string, record: Buffer): DeadLetter {
+  const found = foundMessage(brokerGroup, record);
+  const { queueId, queueOffset: offset, message } = storedMessage(record);
+  const { DLQ_ATTEMPTS: attempts, DLQ_REASON: reason, DLQ_ERROR: error } = found.properties;
+  return {
+    ...found,
+    position: positionOf({ brokerGroup, queueId, offset }),
+    originalTopic: new MessageFields(message).deadLetterTopic,
+    attempts: attempts === undefined ? undefined : Number(attempts),
+    reason,
+    error,
+  };
+}
+
+/**
+ * Returns the pending dead letter at a position.
+ * @throws FlotillaError MESSAGE_NOT_FOUND
+ */
+export async function readDeadLetter(client: Client, group: string, position: string): Promise<DeadLetter> {
+  const { offset, ...queue } = addressOf(group, position);
+  const request = { ...queue, from: offset, until: offset + 1, max: 1 };
+  const [record] = (await client.call('ReadDeadLetters', request).catch(explained)).records;
+  if (record !== undefined) return deadLetterOf(queue.brokerGroup, record);
+  const text = `consumer group ${group} has no pending dead letter at ${position}; it may have been redriven already`;
+  throw new FlotillaError('MESSAGE_NOT_FOUND', text);
+}
+
+/**
+ * Redrives one dead letter. Retries while the queue is busy with another redrive or a receive request.
+ * @throws FlotillaError MESSAGE_NOT_FOUND if the dead letter is no longer pending, CHANGE_REFUSED if it cannot be redriven
+ */
+export async function redriveOne(
+  client: Client,
+  { group, position, to = '', dryRun = false }: RedriveOne,
+  { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal?: AbortSignal | undefined },
+): Promise<void> {
+  const request = { ...addressOf(group, position), to, dryRun };
+  // If a retry no longer finds the dead letter, the attempt whose response was lost has redriven it.
+  const retry = dryRun
+    ? ({ kind: 'read' } as const)
+    : ({ kind: 'change', provenBy: 'MESSAGE_NOT_FOUND', value: {} } as const);
+  const untilMs = performance.now() + timeoutMs;
+  for (;;) {
+    try {
+      await client.call('RedriveOne', request, retry).catch(explained);
+      return;
+    } catch (error) {
+      if (!FlotillaError.is(error, 'OVERLOADED') || performance.now() > untilMs) throw error;
+    }
+    await sleep(busyPauseMs, signal);
+  }
+}
+
+function addressOf(
+  group: string,
+  position: string,
+): NonNullable<ReturnType<typeof parsePosition>> & { readonly topic: string } {
+  const parsed = parsePosition(position);
+  if (parsed !== undefined) return { ...parsed, topic: deadLetterKey(group) };
+  const text = `"${position}" is not the position of a dead letter; expected BROKER_GROUP:QUEUE:OFFSET, such as g0:0:17`;
+  throw new FlotillaError('INVALID_ARGUMENT', text);
+}
+
+function explained(error: unknown): never {
+  if (!FlotillaError.is(error, 'UNSUPPORTED')) throw error;
+  const text = 'a broker runs an older release, which cannot list or redrive single dead letters; upgrade it';
+  throw new FlotillaError('UNSUPPORTED', text, { cause: error });
+}

@@ -1,0 +1,158 @@
+import { count, several, span } from '../../model/figures.ts';
+import type { GroupStatus, QueueStall } from '../../model/groups.ts';
+import { groupOfDeadLetters, groupOfRetries } from '../../model/resource-key.ts';
+
+/** One reason why a consumer group is behind on a topic. */
+export interface LagCause {
+  readonly kind: 'noConsumer' | 'blocked' | 'retries' | 'overdue' | 'slow';
+  readonly topic: string;
+  /** What is wrong, as one or more sentences. */
+  readonly what: string;
+  /** What the operator should do, as a clause without a final period. */
+  readonly next: string;
+  /** The queue and message that show the problem best, if the cause concerns single messages. */
+  readonly stall?: QueueStall;
+}
+
+/** The messages per second that a topic receives, and that the consumer group acknowledges. */
+export interface TopicRates {
+  readonly inRate: number;
+  readonly outRate: number;
+}
+
+interface Backlog {
+  readonly topic: string;
+  readonly lag: number;
+  readonly leased: number;
+}
+
+/** A backlog that the consumers can process within this many seconds does not mean that they are too slow. */
+const toleratedSeconds = 5;
+
+/**
+ * Explains a consumer group's lag, starting with the topic that has the largest backlog.
+ * @param ratesOf returns a topic's current rates. Without them, slow consumers cannot be detected.
+ */
+export function lagCauses(
+  { queues, subscriptions, stalls = [] }: Pick<GroupStatus, 'queues' | 'subscriptions' | 'stalls'>,
+  ratesOf: (topic: string) => TopicRates | undefined = () => undefined,
+): readonly LagCause[] {
+  const backlogs = new Map<string, Backlog>();
+  for (const { topic, lag, leased } of queues) {
+    const known = backlogs.get(topic) ?? { lag: 0, leased: 0 };
+    backlogs.set(topic, { topic, lag: known.lag + lag, leased: known.leased + leased });
+  }
+  const behind = [...backlogs.values()].filter(
+    ({ topic, lag }) => lag > 0 && groupOfDeadLetters(topic) === undefined,
+  );
+  return behind
+    .toSorted((a, b) => b.lag - a.lag)
+    .flatMap(({ topic, lag, leased }) => {
+      const own = stalls.filter((stall) => stall.topic === topic);
+      const isConsumed = subscriptions.some((subscription) => subscription.topic === topic);
+      // A consumer that holds leases may not have contacted a new leader yet.
+      if (!isConsumed && leased === 0) return [noConsumer(topic, lag)];
+      if (groupOfRetries(topic) !== undefined) return [classicRetries(topic, lag)];
+      const causes = [blocked(own), retries(own), overdue(own)].filter((cause) => cause !== undefined);
+      const unexplained = lag - sum(own, 'retrying') - sum(own, 'overdue') - sum(own, 'blocked');
+      // A blocked message group can stop a whole queue, which would look like slow consumers.
+      const isBlocked = causes.some(({ kind }) => kind === 'blocked');
+      const tooSlow = isBlocked ? undefined : slow({ topic, lag: unexplained, leased }, ratesOf(topic));
+      return tooSlow === undefined ? causes : [...causes, tooSlow];
+    });
+}
+
+function sum<Key extends string>(rows: readonly Readonly<Record<Key, number>>[], key: Key): number {
+  return rows.reduce((total, row) => total + row[key], 0);
+}
+
+function noConsumer(topic: string, lag: number): LagCause {
+  return {
+    kind: 'noConsumer',
+    topic,
+    what: `No consumer is receiving from ${topic}, which has a backlog of ${several(lag, 'message')}.`,
+    next: 'start a consumer, or reset the offsets if the group no longer needs these messages',
+  };
+}
+
+function classicRetries(topic: string, lag: number): LagCause {
+  return {
+    kind: 'retries',
+    topic,
+    what: `Classic consumers failed to process ${several(lag, 'message')}, now due for a retry in ${topic}.`,
+    next: "find the error in the consumers' logs, and fix the handler",
+  };
+}
+
+function blocked(stalls: readonly QueueStall[]): LagCause | undefined {
+  const [stall] = stalls.toSorted((a, b) => b.blocked - a.blocked);
+  if (stall === undefined || stall.blocked === 0) return undefined;
+  const { topic, queueId, offset } = stall;
+  const isFailing = stall.attempt > 1 || stall.retryInMs !== undefined;
+  return {
+    kind: 'blocked',
+    topic,
+    what: `FIFO order blocks at least ${several(sum(stalls, 'blocked'), 'message')} of ${topic}. The message at queue ${queueId}, offset ${offset} ${stateOf(stall)}.`,
+    next: isFailing
+      ? 'fix the handler, or lower the delivery attempts so that the message becomes a dead letter and its message group continues'
+      : 'check whether the handler hangs, and restart that client if it does',
+    stall,
+  };
+}
+
+/** Reports the failing messages of the queues that `blocked` does not already explain. */
+function retries(stalls: readonly QueueStall[]): LagCause | undefined {
+  const failing = stalls.filter((stall) => stall.retrying > 0 && stall.blocked === 0);
+  const [stall] = failing.toSorted((a, b) => b.attempt - a.attempt);
+  if (stall === undefined) return undefined;
+  const { topic, queueId, offset } = stall;
+  return {
+    kind: 'retries',
+    topic,
+    what: `Consumers failed to process ${several(sum(failing, 'retrying'), 'message')} of ${topic}. The message at queue ${queueId}, offset ${offset} ${stateOf(stall)}.`,
+    next: 'fix the handler or the service that it calls; the messages are retried until they run out of delivery attempts',
+    stall,
+  };
+}
+
+function overdue(stalls: readonly QueueStall[]): LagCause | undefined {
+  const held = stalls.filter((stall) => stall.overdue > 0 && stall.retrying + stall.blocked === 0);
+  const [stall] = held.toSorted((a, b) => b.ageMs - a.ageMs);
+  if (stall === undefined) return undefined;
+  const { topic, queueId, offset } = stall;
+  return {
+    kind: 'overdue',
+    topic,
+    what: `Consumers are slow to acknowledge ${several(sum(held, 'overdue'), 'message')} of ${topic}. The message at queue ${queueId}, offset ${offset} ${stateOf(stall)}.`,
+    next: 'check whether the handler hangs, and restart that client if it does; otherwise add consumers',
+    stall,
+  };
+}
+
+function stateOf({ attempt, clientId, ageMs, retryInMs }: QueueStall): string {
+  if (retryInMs === undefined)
+    return `has been with client ${clientId} for ${span(ageMs)}, in attempt ${count(attempt)}`;
+  const retry = retryInMs < 1000 ? 'is due for a retry' : `is retried in ${span(retryInMs)}`;
+  return `has failed ${attempt === 1 ? 'once' : `${count(attempt)} times`} and ${retry}`;
+}
+
+function slow({ topic, lag, leased }: Backlog, rates: TopicRates | undefined): LagCause | undefined {
+  if (rates === undefined || lag <= rates.outRate * toleratedSeconds) return undefined;
+  const { inRate, outRate } = rates;
+  // A few messages that a consumer has just received are not a backlog, even though none was acknowledged yet.
+  if (outRate === 0 && lag <= leased) return undefined;
+  const outlook =
+    outRate > inRate
+      ? `They catch up in about ${span((lag / (outRate - inRate)) * 1000)}.`
+      : 'At this rate they do not catch up.';
+  return {
+    kind: 'slow',
+    topic,
+    what: `Consumers of ${topic} acknowledge ${perSecond(outRate)} messages per second while ${perSecond(inRate)} arrive. ${outlook}`,
+    next: 'add consumers, raise their concurrency, or speed up the handler',
+  };
+}
+
+function perSecond(rate: number): string {
+  return rate > 0 && rate < 10 ? rate.toFixed(1) : count(rate);
+}
