@@ -14,6 +14,7 @@ const retryMs = 5000;
 let source: EventSource | undefined;
 /** An update that arrived while text was selected. */
 let waiting: string | undefined;
+let isPaused = false;
 let lastEventAt = new Date();
 
 function localTimes(root: ParentNode): void {
@@ -44,7 +45,7 @@ function show(markup: string): void {
     focused.focus({ preventScroll: true });
 }
 
-function showStatus(kind: 'on' | 'off', text: string): void {
+function showStatus(kind: 'on' | 'off' | 'paused', text: string): void {
   if (state === null) return;
   if (state.textContent !== text) state.textContent = text;
   state.className = kind;
@@ -81,9 +82,21 @@ function watch(): void {
 
 /** Stops live updates while the page is hidden, so that it puts no load on the cluster. */
 function resume(): void {
-  if (!isLive) return;
+  if (!isLive || isPaused) return;
   if (document.visibilityState === 'visible') watch();
   else source?.close();
+}
+
+/** Pauses or resumes the updates of a page that has a pause button, such as the live tail. */
+function setPaused(paused: boolean): void {
+  const button = document.querySelector('[data-pause]');
+  if (button === null || paused === isPaused) return;
+  isPaused = paused;
+  waiting = undefined;
+  button.textContent = paused ? 'Resume' : 'Pause';
+  showStatus('paused', paused ? 'Paused' : 'Resuming');
+  if (paused) source?.close();
+  else resume();
 }
 
 async function copy(button: HTMLElement, text: string): Promise<void> {
@@ -104,6 +117,12 @@ document.addEventListener('click', ({ target }) => {
   const button = target instanceof Element ? target.closest<HTMLElement>('[data-copy]') : null;
   const text = button?.dataset['copy'];
   if (button !== null && text !== undefined) void copy(button, text);
+});
+document.addEventListener('click', ({ target }) => {
+  if (!(target instanceof Element)) return;
+  if (target.closest('[data-pause]') !== null) setPaused(!isPaused);
+  // Expanding a message pauses the live tail, because new messages would push it off the page.
+  else if (target.closest('details:not([open]) > summary') !== null) setPaused(true);
 });
 document.addEventListener('selectionchange', () => {
   if (waiting !== undefined && !isSelecting()) show(waiting);

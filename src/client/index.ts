@@ -38,7 +38,14 @@ export type {
   Users,
 } from './admin/admin.ts';
 export type { PartialOptions } from './arguments/options.ts';
-export type { FindMessages, FoundMessage, FoundMessages } from './admin/messages.ts';
+export type {
+  DelayedMessages,
+  FindMessages,
+  FoundMessage,
+  FoundMessages,
+  ListDelayed,
+  SearchProgress,
+} from './admin/messages.ts';
 export type { RetryList } from './admin/retry-list.ts';
 export type { Finding } from './admin/findings.ts';
 export type { BrokerConfigs } from './admin/broker-configs.ts';

@@ -238,17 +238,6 @@ export interface NodePicture {
   readonly logLines: readonly LogLine[] | undefined;
 }
 
-/** The fields of the message search form. An empty field matches everything. */
-export interface MessageQuery {
-  readonly topic: string;
-  readonly key: string;
-  readonly tag: string;
-  readonly from: string;
-  readonly to: string;
-  /** The cursor that the previous page of results returned. The search continues after this position. */
-  readonly after: string;
-}
-
 export interface MessageDetails {
   readonly message: FoundMessage;
   /** The message's history of storage and deliveries. Undefined if the trace could not be read. */

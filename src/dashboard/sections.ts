@@ -1,12 +1,12 @@
-import { asFlotillaError, FlotillaError } from '../errors/flotilla-error.ts';
+import { asFlotillaError } from '../errors/flotilla-error.ts';
 import { clients, showConfig } from './inventory-sections.ts';
+import { messages } from './message-section.ts';
 import { clusterPage } from './pages/cluster-page.ts';
 import type { Download } from './pages/download.ts';
 import { groupPage } from './pages/group-page.ts';
 import { groupsFile, groupsPage } from './pages/groups-page.ts';
 import { clusterCharts, diskChart, groupCharts, topicCharts } from './pages/history.ts';
 import type { Page } from './pages/layout.ts';
-import { messagePage, messagesPage } from './pages/messages-page.ts';
 import { nodePage } from './pages/node-page.ts';
 import { redrivePage } from './pages/redrive-page.ts';
 import { resetPage } from './pages/reset-page.ts';
@@ -20,14 +20,10 @@ import { readGroup } from './read/group.ts';
 import { readGroups } from './read/groups.ts';
 import { readHistory } from './read/history.ts';
 import { listQuery } from './read/listing.ts';
-import { findMessages, messageQuery, readMessage } from './read/messages.ts';
 import { readNode } from './read/node.ts';
 import { changeTopic, createTopic, deleteTopic, planNewTopic, planTopic } from './read/topic-changes.ts';
 import { readTopic, readTopics } from './read/topics.ts';
 import { textOf, type Section, type Visit } from './visit.ts';
-
-/** The maximum number of topic names that the message search form suggests. The limit keeps the page small. */
-const suggestionsMax = 1000;
 
 const cluster: Section = {
   async show(visit) {
@@ -112,26 +108,6 @@ const groups: Section = {
     else if (action === 'reset') await applyReset(link, name, form);
     else return undefined;
     return `/groups/${encodeURIComponent(name)}`;
-  },
-};
-
-const messages: Section = {
-  async show({ path, query, link }) {
-    if (path.length > 0) return undefined;
-    const id = textOf(query, 'id');
-    const message =
-      id === ''
-        ? undefined
-        : await readMessage(link, id, query.get('in') ?? undefined).catch(asFlotillaError);
-    if (message !== undefined && !(message instanceof FlotillaError)) return messagePage(message);
-    const wanted = messageQuery(query);
-    const [known, found] = await Promise.all([
-      link.status().catch(() => undefined),
-      wanted.topic === '' ? undefined : findMessages(link, wanted).catch(asFlotillaError),
-    ]);
-    const names = new Set(known?.groups.flatMap((group) => [...group.topics.keys()]));
-    const suggestions = [...names].slice(0, suggestionsMax);
-    return messagesPage(wanted, { topics: suggestions, found, id, fault: message });
   },
 };
 

@@ -23,6 +23,7 @@ export const dataFormats = {
   releases: 6,
   classic: 6,
   singleDeadLetters: 6,
+  scans: 6,
   newest: 6,
 } as const;
 

@@ -1,8 +1,11 @@
-/** The point in a broker group's log at which a message search continues. */
+/** The point in a broker group's log at which a message search continues. Position 0 starts a search, in either order. */
 export interface LogPlace {
   /** The CommitLog position of the record at which the search continues. */
   readonly position: number;
-  /** The number of messages to skip in the record at `position`, because the search has examined them. A pack holds many messages. */
+  /**
+   * The number of messages to skip in the record at `position`, because the search has examined them. A pack holds many messages.
+   * A newest-first search counts from the end of the pack.
+   */
   readonly passed: number;
 }
 
@@ -20,6 +23,28 @@ export interface MessageSearch {
   /** The maximum number of messages in a response, 1 to `searchLimits.messages`. */
   readonly max: number;
 }
+
+export const searchOrders = ['oldest', 'newest'] as const;
+export type SearchOrder = (typeof searchOrders)[number];
+
+/** Search criteria that include the order and the content filters, which leaders with a data format below 6 do not support. */
+export interface MessageScan extends MessageSearch {
+  readonly order: SearchOrder;
+  /** An SQL92 condition on the message's properties and tag, or '' for none. */
+  readonly sql: string;
+  /** Text that the decompressed body must contain, or '' for none. The comparison is case-sensitive. */
+  readonly text: string;
+}
+
+/** Where a scan starts in one broker group's log. */
+export interface ScanStart {
+  /** The place at which the previous page ended. */
+  readonly from: LogPlace;
+  /** The scan ignores the messages before this place, which is counted in oldest-first order. */
+  readonly since: LogPlace;
+}
+
+export const logStart: LogPlace = { position: 0, passed: 0 };
 
 export const searchLimits = {
   /** The maximum number of messages in a response. */
@@ -40,6 +65,10 @@ export const searchLimits = {
   lookupMs: 1000,
   /** The maximum number of messages to examine for one response. */
   lookedAt: 200_000,
+  /** How long a search that scans queues or message bodies runs before it responds with a cursor. */
+  scanMs: 250,
+  /** The maximum length of the text to find in message bodies, in UTF-8 bytes. */
+  textBytes: 1024,
 } as const;
 
 /** A message that matched a search. `record` is its stored record, and `next` is the log position at which to resume the search. */
@@ -48,9 +77,19 @@ export interface FoundRecord {
   readonly next: LogPlace;
 }
 
-/** The messages that a search found in one broker group, in the order in which they were stored. */
+/** The messages that a search found in one broker group, in the order of the search. */
 export interface FoundRecords {
   readonly found: readonly FoundRecord[];
   /** The position from which to continue if the search stopped at one of its limits, or undefined if the search is complete. */
   readonly next: LogPlace | undefined;
+}
+
+/** The messages that a scan found in one broker group, and how far the scan got. */
+export interface ScannedRecords extends FoundRecords {
+  /** The number of messages that the scan examined. */
+  readonly scanned: number;
+  /** The store time at the place `next`, or undefined if the scan is complete. */
+  readonly reachedMs: number | undefined;
+  /** The CommitLog position at which the applied log ended when the scan started. The scan ignores later messages. */
+  readonly end: number;
 }

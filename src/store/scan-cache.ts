@@ -16,10 +16,13 @@ const readAheadBytes = [256 << 10, 512 << 10, 1 << 20, 2 << 20];
  */
 export class ScanCache implements RecordReader {
   readonly #log: RecordReader & EntryReader;
+  readonly #behindBytes: number;
   #entries: readonly BatchInfo[] = [];
 
-  constructor(log: RecordReader & EntryReader) {
+  /** @param behindBytes how far before the requested record a disk read starts; a backward scan needs those records next */
+  constructor(log: RecordReader & EntryReader, behindBytes = 0) {
     this.#log = log;
+    this.#behindBytes = behindBytes;
   }
 
   readRecord(offset: number, bytes: number): Buffer | undefined {
@@ -34,11 +37,11 @@ export class ScanCache implements RecordReader {
 
   /** Reads from one indexed entry to another, so that the log does not read or verify an entry that it then discards. */
   async #readAround(offset: number): Promise<readonly BatchInfo[]> {
-    const first = this.#log.entryNear(offset);
+    const first = this.#log.entryNear(Math.max(0, offset - this.#behindBytes));
     if (first === undefined || first.position > offset) return [];
     for (const ahead of readAheadBytes) {
       const end = this.#log.entryNear(offset + ahead);
-      if (end !== undefined && end.index > first.index)
+      if (end !== undefined && end.position > offset)
         return this.#log.read(first.index, toIndex(end.index - 1), end.position - first.position);
     }
     return [];

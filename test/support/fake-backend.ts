@@ -43,7 +43,7 @@ import type {
   ResetQueue,
 } from '../../src/model/groups.ts';
 import type { DeadLetterQueue, RedriveRequest, RedriveResult } from '../../src/model/dead-letters.ts';
-import type { FoundRecords } from '../../src/model/message-search.ts';
+import type { FoundRecords, ScannedRecords } from '../../src/model/message-search.ts';
 import { nothingLeft } from './remains.ts';
 import type { MessageTrace } from '../../src/model/message-trace.ts';
 import { writeU64 } from '../../src/bytes/u64.ts';
@@ -330,6 +330,12 @@ export class FakeBackend implements ClusterBackend {
   }
   searchMessages(): Promise<Outcome<FoundRecords>> {
     return Promise.resolve(done({ found: this.found, next: undefined }));
+  }
+  scanMessages(): Promise<Outcome<ScannedRecords>> {
+    const { found } = this;
+    return Promise.resolve(
+      done({ found, next: undefined, scanned: found.length, reachedMs: undefined, end: 1 }),
+    );
   }
   readonly traceMessage = (): Promise<Outcome<MessageTrace>> => Promise.resolve(done(this.trace));
   readonly forgetBrokerGroup = (): Promise<Outcome<null>> => Promise.resolve(done(null));

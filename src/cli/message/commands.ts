@@ -66,6 +66,38 @@ function addConsume(program: CliCommand): void {
 
 const exampleId = '01C7B5D90B6E2F0F8AD2E47C5D00000001';
 
+function withCriteria(command: CliCommand): CliCommand {
+  return command
+    .option('-k, --key <key>', 'only messages with this key')
+    .option('-t, --tag <tag>', 'only messages with this tag')
+    .option('--sql <condition>', 'only messages whose properties match, for example "price > 20"')
+    .option('--text <text>', 'only messages whose body contains this text (case-sensitive)');
+}
+
+function addListings(message: CliCommand): void {
+  withCriteria(withOutput(withCluster(message.command('tail <topic>'))))
+    .description('show the newest messages of a topic, then follow it until Ctrl-C (read-only)')
+    .option(
+      '-n, --last <n>',
+      'start with this many stored messages',
+      wholeNumber(0, searchLimits.messages),
+      10,
+    )
+    .examples('flotilla message tail orders', 'flotilla message tail orders -n 0 --text declined --json')
+    .runs(async () => (await import('./tail.ts')).tailMessages);
+  withOutput(withCluster(message.command('delayed <topic>')))
+    .description('list the pending delayed messages of a topic, in delivery order (read-only)')
+    .option(
+      '-n, --max <n>',
+      'show at most this many messages',
+      wholeNumber(1, searchLimits.messages),
+      searchLimits.defaultMessages,
+    )
+    .option('--after <place>', 'continue an earlier listing from the position that it printed')
+    .examples('flotilla message delayed reminders', 'flotilla message delayed reminders -n 1000 -o json')
+    .runs(async () => (await import('./find.ts')).listDelayed);
+}
+
 function addLookups(program: CliCommand): void {
   const message = program.command('message').description('find and trace stored messages');
   withOutput(
@@ -79,11 +111,10 @@ function addLookups(program: CliCommand): void {
       `flotilla message get ${exampleId} --topic orders -o body > order.json`,
     )
     .runs(async () => (await import('./find.ts')).getMessage);
-  withOutput(withCluster(message.command('search <topic>')))
+  withCriteria(withOutput(withCluster(message.command('search <topic>'))))
     .description('list the messages stored in a topic, oldest first (read-only)')
-    .option('-k, --key <key>', 'only messages with this key')
     .option('--id <id>', 'only messages with this message id')
-    .option('-t, --tag <tag>', 'only messages with this tag')
+    .option('--newest', 'list the newest messages first', false)
     .option(
       '--from <time>',
       'only messages stored at or after this time: a timestamp (2026-01-31T08:00Z) or a duration before now (1h)',
@@ -98,6 +129,7 @@ function addLookups(program: CliCommand): void {
     .option('--after <place>', 'continue an earlier search from the position that it printed')
     .examples(
       'flotilla message search orders --key order-17',
+      'flotilla message search orders --newest --text declined --sql "price > 20"',
       'flotilla message search orders --from 1h --tag paid -o json',
       'flotilla message search orders --from 2026-01-31T08:00Z --to 2026-01-31T08:05Z',
     )
@@ -109,6 +141,7 @@ function addLookups(program: CliCommand): void {
     .option('--topic <topic>', 'search only this topic (default: all topics)')
     .examples(`flotilla message trace ${exampleId}`, `flotilla message trace ${exampleId} -o json`)
     .runs(async () => (await import('./trace.ts')).traceMessage);
+  addListings(message);
 }
 
 export function addMessageCommands(program: CliCommand): void {

@@ -1,5 +1,5 @@
 import { connect } from '../../client/connect/connect.ts';
-import type { FoundMessage } from '../../client/admin/messages.ts';
+import type { FoundMessage, FoundMessages } from '../../client/admin/messages.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { clusterConnection } from '../shared/cluster-client.ts';
 import { note, printList, printObject, writeLine, type OutputOptions } from '../shared/format.ts';
@@ -7,26 +7,37 @@ import { MissingGroups } from '../shared/missing.ts';
 import type { ClusterOptions } from '../shared/options.ts';
 import type { Column } from '../shared/table.ts';
 import { parseTime } from '../../config/time.ts';
+import { count, several } from '../../model/figures.ts';
+import { checkFilterFlags } from './filter-flags.ts';
 import { bodyText } from './message-printer.ts';
 
 interface GetOptions extends ClusterOptions, OutputOptions {
   readonly topic?: string | undefined;
 }
 
-interface SearchOptions extends ClusterOptions, OutputOptions {
+export interface CriteriaOptions {
   readonly key?: string | undefined;
-  readonly id?: string | undefined;
   readonly tag?: string | undefined;
-  readonly from?: string | undefined;
-  readonly to?: string | undefined;
+  readonly sql?: string | undefined;
+  readonly text?: string | undefined;
+}
+
+interface PageOptions extends ClusterOptions, OutputOptions {
   readonly max: number;
   readonly after?: string | undefined;
+}
+
+interface SearchOptions extends PageOptions, CriteriaOptions {
+  readonly id?: string | undefined;
+  readonly from?: string | undefined;
+  readonly to?: string | undefined;
+  readonly newest: boolean;
 }
 
 /** The printed form of a message. `body` is text if it is valid UTF-8, and base64 otherwise. */
 type Shown = ReturnType<typeof shown>;
 
-function shown(message: FoundMessage) {
+export function shown(message: FoundMessage) {
   const { topic, id: messageId, place, waitsFor, storedAt, bornAt, tag, keys, properties, body } = message;
   const { messageGroup, priority, brokerGroup } = message;
   return {
@@ -35,6 +46,7 @@ function shown(message: FoundMessage) {
     queueId: place?.queueId,
     queueOffset: place?.offset,
     waitsFor,
+    deliverAt: message.deliverAt?.toISOString(),
     storedAt: storedAt.toISOString(),
     bornAt: bornAt.toISOString(),
     brokerGroup,
@@ -60,14 +72,25 @@ export async function getMessage(id: string, { topic, ...options }: GetOptions):
   return printObject(options, Object.fromEntries(known), message.id);
 }
 
-const columns: readonly Column<Shown>[] = [
-  { header: 'stored at', cell: ({ storedAt }) => storedAt },
-  { header: 'queue', cell: ({ queueId }) => String(queueId ?? '-'), align: 'right' },
-  { header: 'offset', cell: ({ queueOffset }) => String(queueOffset ?? '-'), align: 'right' },
+const storedColumn: Column<Shown> = { header: 'stored at', cell: ({ storedAt }) => storedAt };
+const contentColumns: readonly Column<Shown>[] = [
   { header: 'message id', cell: ({ messageId }) => messageId },
   { header: 'tag', cell: ({ tag }) => tag ?? '' },
   { header: 'keys', cell: ({ keys }) => keys.join(' ') },
   { header: 'body', cell: ({ body, bodyError }) => bodyError ?? oneLine(body) },
+];
+
+export const columns: readonly Column<Shown>[] = [
+  storedColumn,
+  { header: 'queue', cell: ({ queueId }) => String(queueId ?? '-'), align: 'right' },
+  { header: 'offset', cell: ({ queueOffset }) => String(queueOffset ?? '-'), align: 'right' },
+  ...contentColumns,
+];
+
+const delayedColumns: readonly Column<Shown>[] = [
+  { header: 'deliver at', cell: ({ deliverAt }) => deliverAt ?? '' },
+  storedColumn,
+  ...contentColumns,
 ];
 
 const previewChars = 60;
@@ -79,21 +102,41 @@ function oneLine(text: string): string {
 }
 
 export async function searchMessages(topic: string, options: SearchOptions): Promise<void> {
-  const { key, id, tag, max, after } = options;
+  const { key, id, tag, sql, text, max, after } = options;
+  checkFilterFlags(undefined, sql);
   const nowMs = Date.now();
   const [from, to] = [timeOf('--from', options.from, nowMs), timeOf('--to', options.to, nowMs)];
   await using flotilla = await connect(clusterConnection(options));
-  const search = { topic, key, id, tag, from, to, max, after };
+  const order = options.newest ? 'newest' : undefined;
+  const search = { topic, key, id, tag, sql, text, order, from, to, max, after } as const;
   const found = await flotilla.admin.messages(search, { timeoutMs: options.timeout });
-  const { messages, next } = found;
-  printList(options, {
-    rows: messages.map(shown),
-    columns,
-    name: ({ messageId }) => messageId,
-  });
+  const { messages, progress } = found;
+  printList(options, { rows: messages.map(shown), columns, name: ({ messageId }) => messageId });
+  if (progress !== undefined) {
+    const extent =
+      progress.reached === undefined
+        ? ''
+        : `, ${options.newest ? 'back' : 'up'} to ${progress.reached.toISOString()}`;
+    note(`scanned ${several(progress.scanned, 'message')}${extent}`);
+  }
+  reportRest(found);
+}
+
+export async function listDelayed(topic: string, options: PageOptions): Promise<void> {
+  const { max, after, timeout: timeoutMs } = options;
+  await using flotilla = await connect(clusterConnection(options));
+  const found = await flotilla.admin.delayedMessages({ topic, max, after }, { timeoutMs });
+  const rows = found.messages.map(shown);
+  printList(options, { rows, columns: delayedColumns, name: ({ messageId }) => messageId });
+  note(`${found.missing.length > 0 ? 'at least ' : ''}${count(found.total)} pending in "${topic}"`);
+  reportRest(found);
+}
+
+/** Prints how to continue. @throws FlotillaError NO_LEADER if a broker group's messages are missing */
+function reportRest({ next, missing: silent }: FoundMessages): void {
   if (next !== undefined) note(`there may be more results: continue with --after ${next}`);
   const missing = new MissingGroups();
-  missing.note(found.missing);
+  missing.note(silent);
   missing.demandNone();
 }
 

@@ -20,7 +20,7 @@ import type { Start } from '../reader/reader.ts';
 import type { RetryList } from './retry-list.ts';
 import type { DeadLetters, ReadDeadLetters, RedriveOne } from './dead-letters.ts';
 import type { Finding } from './findings.ts';
-import type { FindMessages, FoundMessage, FoundMessages } from './messages.ts';
+import type { DelayedMessages, FindMessages, FoundMessage, FoundMessages, ListDelayed } from './messages.ts';
 import type { ClientFilter } from '../../model/clients.ts';
 import type { BrokerConfigs } from './broker-configs.ts';
 import type { ClientList } from './connected-clients.ts';
@@ -183,8 +183,13 @@ export interface Admin extends Inventory {
    * @throws FlotillaError MESSAGE_NOT_FOUND
    */
   message(id: string, options?: InTopic): Promise<FoundMessage>;
-  /** Searches a topic's stored messages, and returns the matches in the order in which they were stored. */
+  /**
+   * Searches a topic's stored messages, and returns the matches in the order in which they were stored or in reverse. The search
+   * stops after `max` matches or after `timeoutMs`, and then returns a cursor.
+   */
   messages(search: FindMessages, options?: CallOptions): Promise<FoundMessages>;
+  /** Lists a topic's delayed messages that have not been delivered or recalled yet, in delivery order. */
+  delayedMessages(listing: ListDelayed, options?: CallOptions): Promise<DelayedMessages>;
   /**
    * Returns the history of a message, including any dead letters that were created from it. The history is read from the log, so
    * you do not have to enable tracing in advance.

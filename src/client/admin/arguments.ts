@@ -23,7 +23,7 @@ import { actions, effects, matches, resources, type AccessRule, type RuleKey } f
 import { consumeStarts, type GroupSettingsChange, type RetryPolicy } from '../../model/groups.ts';
 import type { HistoryQuery } from '../../model/history.ts';
 import { deadLetterLimits } from '../../model/dead-letters.ts';
-import { searchLimits } from '../../model/message-search.ts';
+import { searchLimits, searchOrders } from '../../model/message-search.ts';
 import { permissions, topicIndexes, topicTypes, type TopicUpdate } from '../../model/topics.ts';
 import type {
   DryRunOptions,
@@ -38,7 +38,7 @@ import type {
 } from './admin.ts';
 import type { ReadDeadLetters, RedriveOne } from './dead-letters.ts';
 import { durationMs } from './retry-list.ts';
-import type { FindMessages } from './messages.ts';
+import type { FindMessages, ListDelayed } from './messages.ts';
 
 /** Validation rules for the arguments of `flotilla.admin`. The cluster, not the client, checks each setting's allowed range. */
 
@@ -137,8 +137,17 @@ export const findMessages = options<FindMessages>('messages', {
   id: optional(text),
   key: optional(text),
   tag: optional(text),
+  sql: optional(text),
+  text: optional(text),
+  order: optional(oneOf(...searchOrders)),
+  since: optional(text),
   from: optional(date),
   to: optional(date),
+  max: optional(whole(1, searchLimits.messages)),
+  after: optional(text),
+});
+export const listDelayed = options<ListDelayed>('delayedMessages', {
+  topic: named('a topic'),
   max: optional(whole(1, searchLimits.messages)),
   after: optional(text),
 });

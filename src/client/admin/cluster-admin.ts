@@ -49,9 +49,12 @@ import { clusterHistory } from './history.ts';
 import {
   findMessages,
   firstWithId,
+  listDelayed,
+  type DelayedMessages,
   type FindMessages,
   type FoundMessage,
   type FoundMessages,
+  type ListDelayed,
   type MessageSource,
 } from './messages.ts';
 import { membersOf } from './members.ts';
@@ -213,6 +216,12 @@ export class ClusterAdmin implements Admin, Disposable {
     return findMessages({ ...search, topic: this.key(search.topic) }, this.#messageSource(options));
   }
 
+  async delayedMessages(listing: ListDelayed, options: CallOptions = {}): Promise<DelayedMessages> {
+    expect('listing', listing, rules.listDelayed);
+    expect('options', options, callOptions);
+    return listDelayed({ ...listing, topic: this.key(listing.topic) }, this.#messageSource(options));
+  }
+
   async messageTrace(id: string, options: InTopic = {}): Promise<MessageTrace> {
     expect('id', id, named('a message'));
     expect('options', options, rules.inTopic);
@@ -231,7 +240,7 @@ export class ClusterAdmin implements Admin, Disposable {
     const { timeoutMs = defaultTimeoutMs } = options;
     return {
       untilMs: performance.now() + timeoutMs,
-      search: (step) => this.#call(options, (client) => client.searchMessages(step)),
+      call: (request) => this.#call(options, request),
     };
   }
 

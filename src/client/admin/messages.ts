@@ -1,10 +1,12 @@
 import { performance } from 'node:perf_hooks';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { searchLimits, type MessageSearch } from '../../model/message-search.ts';
+import { searchLimits, type MessageSearch, type SearchOrder } from '../../model/message-search.ts';
 import { storedMessage } from '../../model/message/stored-message.ts';
 import { delayedKind, messageKind, messageRecord } from '../../model/message/message-record.ts';
+import type { AdminResponse } from '../../proto/admin-codec.ts';
 import type { Message, Position } from '../messages/message.ts';
 import { MessageFields } from '../../model/message/decode-message.ts';
+import type { AdminClient } from './admin-client.ts';
 
 /** Search criteria. A message must match all criteria that are set. */
 export interface FindMessages {
@@ -13,6 +15,14 @@ export interface FindMessages {
   readonly id?: string | undefined;
   readonly key?: string | undefined;
   readonly tag?: string | undefined;
+  /** Matches messages whose properties and tag satisfy this SQL92 condition, such as `price > 20`. */
+  readonly sql?: string | undefined;
+  /** Matches messages whose decompressed body contains this text. The text is case-sensitive and has at most 1,024 bytes. */
+  readonly text?: string | undefined;
+  /** Whether the oldest or the newest message comes first. @default 'oldest' */
+  readonly order?: SearchOrder | undefined;
+  /** Matches only messages that are newer than an earlier search. Pass `progress.latest` from the earlier result. */
+  readonly since?: string | undefined;
   /** Matches messages stored at or after this time. */
   readonly from?: Date | undefined;
   /** Matches messages stored before this time. */
@@ -29,6 +39,30 @@ export interface FoundMessages {
   readonly next: string | undefined;
   /** The names of the broker groups that could not be queried. Messages in these broker groups are missing from the result. */
   readonly missing: readonly string[];
+  /** How far the search got. Present if the search sets `order`, `sql`, `text` or `since`. */
+  readonly progress?: SearchProgress;
+}
+
+export interface SearchProgress {
+  /** The number of messages that the brokers examined during this call. */
+  readonly scanned: number;
+  /** The store time that the search has reached. Undefined if the search is complete. */
+  readonly reached: Date | undefined;
+  /** The cursor after the newest message that this call covered. Pass it as the `since` option to follow the topic. */
+  readonly latest: string;
+}
+
+export interface ListDelayed {
+  readonly topic: string;
+  /** The maximum number of messages to return, 1 to 1,000. @default 100 */
+  readonly max?: number | undefined;
+  /** Continues an earlier listing. Pass the `next` value from the earlier result. */
+  readonly after?: string | undefined;
+}
+
+export interface DelayedMessages extends Omit<FoundMessages, 'progress'> {
+  /** The number of the topic's pending delayed messages on all pages, not counting those in `missing` broker groups. */
+  readonly total: number;
 }
 
 /** A stored message that a search has found. */
@@ -38,40 +72,96 @@ export interface FoundMessage extends Omit<Message, 'value' | keyof Position> {
   readonly place: Position | undefined;
   /** What the message is waiting for: its delivery time, or the end of its transaction. Undefined if it is already in a queue. */
   readonly waitsFor: 'delivery' | 'transaction' | undefined;
+  /** The delivery time of a pending delayed message. */
+  readonly deliverAt?: Date;
   readonly storedAt: Date;
   /** Set to the error text if the compressed body cannot be decompressed. `body` then contains the bytes as they are stored. */
   readonly bodyError?: string;
-}
-
-/** One page of search results, as returned by a server. */
-export interface SearchedMessages {
-  readonly messages: readonly { readonly brokerGroup: string; readonly record: Buffer }[];
-  /** The cursor for the next request, or '' if the search is complete. */
-  readonly next: string;
-  readonly missing: readonly string[];
 }
 
 /** Sends the requests of a message search to the cluster, one page at a time. */
 export interface MessageSource {
   /** The deadline of the search, as a `performance.now()` time. After the deadline, the search returns the results it has so far. */
   readonly untilMs: number;
-  search(step: MessageSearch & { readonly after: string }): Promise<SearchedMessages>;
+  call<T>(request: (client: AdminClient) => Promise<T>): Promise<T>;
 }
 
-/** Fetches pages of search results until `max` messages are found, the search is complete, or the deadline has passed. */
-export async function findMessages(search: FindMessages, source: MessageSource): Promise<FoundMessages> {
-  const { max = searchLimits.defaultMessages, after = '' } = search;
-  const wanted = wantedBy(search);
+type Step = AdminResponse<'SearchMessages'>;
+
+/** Fetches pages until `max` messages are found, the last page has arrived, or the deadline has passed. */
+async function collect(
+  { max = searchLimits.defaultMessages, after = '' }: Pick<FindMessages, 'max' | 'after'>,
+  source: MessageSource,
+  fetch: (client: AdminClient, page: { readonly max: number; readonly after: string }) => Promise<Step>,
+): Promise<FoundMessages> {
   const messages: FoundMessage[] = [];
   const missing = new Set<string>();
   let next = after;
   do {
-    const step = await source.search({ ...wanted, max: max - messages.length, after: next });
+    const page = { max: max - messages.length, after: next };
+    const step = await source.call((client) => fetch(client, page));
     for (const { brokerGroup, record } of step.messages) messages.push(foundMessage(brokerGroup, record));
     for (const group of step.missing) missing.add(group);
     ({ next } = step);
   } while (next !== '' && messages.length < max && performance.now() < source.untilMs);
   return { messages, next: next === '' ? undefined : next, missing: [...missing] };
+}
+
+/** Searches for messages. Uses the older SearchMessages method if it is sufficient, because older brokers support only that. */
+export function findMessages(search: FindMessages, source: MessageSource): Promise<FoundMessages> {
+  const { order, sql, text, since } = search;
+  if ((order ?? sql ?? text ?? since) !== undefined) return scanMessages(search, source);
+  return collect(search, source, (client, page) => client.searchMessages({ ...wantedBy(search), ...page }));
+}
+
+/** Searches a topic with the ScanMessages method, which reports its progress. */
+export async function scanMessages(
+  search: FindMessages,
+  source: MessageSource,
+): Promise<Required<FoundMessages>> {
+  const { sql = '', text = '', since = '' } = search;
+  const newestFirst = search.order === 'newest';
+  const wanted = { ...wantedBy(search), sql, text, newestFirst };
+  let [scanned, reachedMs] = [0, 0];
+  let latest: string | undefined;
+  const found = await collect(search, source, async (client, page) => {
+    // A response updates `latest` only for the broker groups that it covers, so an oldest-first search passes the cursor along.
+    const request = { ...wanted, ...page, since: newestFirst ? since : (latest ?? since) };
+    const step = await client
+      .call('ScanMessages', request)
+      .catch(unsupported('set the order of a search, filter it by SQL or text, or follow a topic'));
+    scanned += step.scanned;
+    ({ reachedMs } = step);
+    if (!newestFirst || latest === undefined) ({ latest } = step);
+    return step;
+  });
+  const reached = reachedMs === 0 ? undefined : new Date(reachedMs);
+  return { ...found, progress: { scanned, reached, latest: latest ?? since } };
+}
+
+/** Lists a topic's pending delayed messages, in delivery order. */
+export async function listDelayed(listing: ListDelayed, source: MessageSource): Promise<DelayedMessages> {
+  let total = 0;
+  const found = await collect(listing, source, async (client, page) => {
+    const step = await client
+      .call('ListDelayedMessages', { topic: listing.topic, ...page })
+      .catch(unsupported('list delayed messages'));
+    ({ total } = step);
+    return step;
+  });
+  return { ...found, total };
+}
+
+/** Returns an error handler that explains which feature an older server lacks. */
+function unsupported(feature: string): (error: unknown) => never {
+  return (cause) => {
+    if (!FlotillaError.is(cause, 'UNSUPPORTED')) throw cause;
+    throw new FlotillaError(
+      'UNSUPPORTED',
+      `upgrade all brokers and NameServers to ${feature} (${cause.message})`,
+      { cause },
+    );
+  };
 }
 
 function wantedBy({
@@ -122,6 +212,8 @@ export function foundMessage(brokerGroup: string, record: Buffer): FoundMessage 
     id,
     place: waitsFor === undefined ? { queueId, offset } : undefined,
     waitsFor,
+    // A pending delayed record has no queue offset, and stores its delivery time in that field.
+    ...(waitsFor === 'delivery' && { deliverAt: new Date(offset) }),
     storedAt: new Date(storeTimestamp),
     bornAt: new Date(bornMs),
     tag,

@@ -3,7 +3,7 @@ const charactersMax = 100_000;
 const previewMax = 80;
 const bytesPerLine = 16;
 
-interface ShownBody {
+export interface ShownBody {
   readonly kind: 'JSON' | 'text' | 'binary';
   readonly text: string;
   /** The start of the body on a single line, for the list of search results. */
@@ -32,7 +32,8 @@ function textOf(body: Buffer): string | undefined {
   }
 }
 
-const tokens = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/g;
+/** Matches the tokens of valid JSON text. */
+export const jsonTokens = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/g;
 
 /** Returns the text as indented JSON, or undefined if the text is too long or is not a JSON object or array. */
 function indented(text: string): string | undefined {
@@ -44,7 +45,7 @@ function indented(text: string): string | undefined {
 function laidOut(json: string): string {
   let depth = 0;
   let [written, before] = ['', ''];
-  for (const [token] of json.matchAll(tokens)) {
+  for (const [token] of json.matchAll(jsonTokens)) {
     const isEnd = '}]'.includes(token);
     const isFirst = '{['.includes(before);
     if (isEnd) depth -= 1;

@@ -1,46 +1,59 @@
-import type { FoundMessage, FoundMessages } from '../../client/admin/messages.ts';
-import type { Consumption, TraceStep } from '../../model/message-trace.ts';
-import { bytes } from '../../model/figures.ts';
-import { FlotillaError } from '../../errors/flotilla-error.ts';
-import type { MessageDetails, MessageQuery } from '../model.ts';
-import { bodyOf } from './body.ts';
+import type { FlotillaError } from '../../errors/flotilla-error.ts';
+import { several, span } from '../../model/figures.ts';
+import type { Tail } from '../read/message-tail.ts';
+import { criteria, messagesMax, scanTimes, type MessageList, type MessageQuery } from '../read/messages.ts';
 import type { Page } from './layout.ts';
 import { markup, type Content, type Markup } from './markup.ts';
+import { messageLinks, messagesHref } from './message-links.ts';
+import { messageTable } from './message-table.ts';
 import { noResponse, problemBox } from './problem-page.ts';
-import { command } from './shell.ts';
-import { table, type Column } from './table.ts';
-import { groupLink, topicLink } from './topics-page.ts';
-import { known, moment } from './words.ts';
+import { command, flags } from './shell.ts';
+import { topicLink } from './topics-page.ts';
+import { missingPart, moment } from './words.ts';
 
-interface SearchResponse {
+interface SearchResponse extends Tail {
   /** The topic names that the search form suggests. */
   readonly topics: readonly string[];
-  /** The results, the error if the search failed, or undefined if no search was requested. */
-  readonly found: FoundMessages | FlotillaError | undefined;
   /** The message id that the visitor entered, or an empty string if the visitor entered none. */
   readonly id: string;
   /** The error that occurred when the dashboard looked up the entered message id. Undefined if no lookup failed. */
   readonly fault: FlotillaError | undefined;
+  readonly mayChange: boolean;
 }
 
 /** Shows the message search forms and their results. */
-export function messagesPage(query: MessageQuery, { topics, found, id, fault }: SearchResponse): Page {
-  const { topic, key } = query;
+export function messagesPage(query: MessageQuery, response: SearchResponse): Page {
+  const { topics, found, problem, id, fault, mayChange } = response;
+  const { topic, isLive } = query;
+  const lookup = markup`<form class="line" action="/messages"><label>Message id <input name="id" value="${id}" required spellcheck="false" size="36"></label><button>Show</button></form>
+${fault && noMessage(id, fault)}`;
+  const heading =
+    topic === ''
+      ? markup`<h1>Messages</h1>`
+      : markup`<h1>Messages in ${topicLink(topic)}</h1>${messageLinks(topic, mayChange, isLive ? 'tail' : 'list')}`;
+  const hasLookup = topic === '' || id !== '';
   return {
-    title: 'Messages',
+    title: topic === '' ? 'Messages' : `Messages in ${topic}`,
     commands: [
-      command`flotilla message get ${id === '' ? 'ID' : id}`,
-      command`flotilla message search ${topic === '' ? 'TOPIC' : topic} --key ${key === '' ? 'KEY' : key}`,
+      ...(hasLookup ? [command`flotilla message get ${id === '' ? 'ID' : id}`] : []),
+      commandOf(found?.isFallback === true ? { ...query, order: 'oldest' } : query),
     ],
-    isLive: fault?.isPassing === true,
+    isLive: fault?.isPassing === true || (isLive && problem?.code !== 'INVALID_ARGUMENT'),
     isMiss: fault?.isPassing === true,
     ...(fault?.isPassing === true && { interruption: interruption(fault) }),
-    main: markup`<h1>Messages</h1>
-<form class="line" action="/messages"><label>Message id <input name="id" value="${id}" required spellcheck="false" size="36"></label><button>Show</button></form>
-${fault && noMessage(id, fault)}
+    main: markup`${heading}
+${hasLookup && lookup}
 ${searchForm(query, topics)}
-${found instanceof FlotillaError ? problemBox(found) : found && results(found, query)}`,
+${problem && problemBox(problem)}
+${found && (isLive ? tail(found, query, response.hasGap === true) : results(found, query))}`,
   };
+}
+
+function commandOf({ topic, key, tag, sql, text, from, to, order, after, isLive }: MessageQuery): string {
+  const filters = flags(Object.entries({ key, tag, sql, text }));
+  if (isLive) return command`flotilla message tail ${topic}` + filters;
+  const search = command`flotilla message search ${topic === '' ? 'TOPIC' : topic}`;
+  return `${search}${order === 'newest' ? ' --newest' : ''}${filters}${flags(Object.entries({ from, to, after }))}`;
 }
 
 function noMessage(id: string, fault: FlotillaError): Markup {
@@ -62,149 +75,66 @@ function interruption(fault: FlotillaError): Markup {
   return markup`${problemBox(fault)}<p class="next">Below is the last known state of the message.</p>`;
 }
 
-function searchForm({ topic, key, tag, from, to }: MessageQuery, topics: readonly string[]): Markup {
-  const field = (name: string, label: string, value: string, hint: string): Markup =>
-    markup`<label>${label} <input name="${name}" value="${value}" placeholder="${hint}" size="14" spellcheck="false"></label>`;
-  return markup`<form class="line" action="/messages"><label>Topic <input name="topic" value="${topic}" list="topics" required spellcheck="false"></label>
+function searchForm(query: MessageQuery, topics: readonly string[]): Markup {
+  const field = (name: (typeof criteria)[number], label: string, hint: string, isWide = false): Markup =>
+    markup`<label${isWide && markup` class="wide"`}>${label} <input name="${name}" value="${query[name]}" placeholder="${hint}" spellcheck="false"></label>`;
+  const range = markup`${field('from', 'From', '1h or 2026-01-31T08:00Z')}${field('to', 'Until', 'now')}
+<label>Order <select name="order"><option value="newest">Newest first</option><option value="oldest"${query.order === 'oldest' && markup` selected`}>Oldest first</option></select></label>`;
+  const buttons = query.isLive
+    ? markup`<button name="live" value="1">Apply filter</button>`
+    : markup`<button>Search</button><button class="outlined" name="live" value="1">Tail</button>`;
+  return markup`<form id="criteria" action="/messages"><label>Topic <input name="topic" value="${query.topic}" list="topics" required spellcheck="false"></label>
 <datalist id="topics">${topics.map((name) => markup`<option value="${name}">`)}</datalist>
-${field('key', 'Key', key, 'any')}${field('tag', 'Tag', tag, 'any')}${field('from', 'From', from, '1h')}${field('to', 'Until', to, 'now')}
-<button>Search</button></form>
-<p class="next">From and Until accept a timestamp such as 2026-01-31T08:00Z or an age such as 1h. A search by key is fast. A search by time or tag alone scans the log.</p>`;
+${field('text', 'Body contains', 'case-sensitive text', true)}${field('sql', 'SQL filter on properties', "region = 'eu' AND price > 20", true)}
+${field('key', 'Key', 'any')}${field('tag', 'Tag', 'any')}${!query.isLive && range}
+<div class="buttons">${buttons}</div></form>`;
 }
 
-const columns: readonly Column<FoundMessage>[] = [
-  {
-    header: 'Stored',
-    value: ({ storedAt }) => storedAt.toISOString(),
-    cell: ({ storedAt }) => moment(storedAt.getTime()),
-  },
-  { header: 'Message id', value: ({ id }) => id, cell: messageLink },
-  { header: 'Queue', value: ({ place }) => place?.queueId ?? 'pending', isPlain: true },
-  { header: 'Offset', value: ({ place }) => place?.offset ?? 'pending', isPlain: true },
-  { header: 'Tag', value: ({ tag }) => tag ?? '' },
-  { header: 'Keys', value: ({ keys }) => keys.join(' ') },
-  { header: 'Body', value: ({ body }) => bodyOf(body).preview, wraps: true },
-];
-
-function messageLink({ id, topic }: FoundMessage): Markup {
-  return markup`<a href="/messages?${new URLSearchParams({ id, in: topic }).toString()}"><code>${id}</code></a>`;
+function hrefOf(query: MessageQuery, after: string): string {
+  const { topic, order } = query;
+  return messagesHref({
+    topic,
+    ...Object.fromEntries(criteria.map((name) => [name, query[name]])),
+    order,
+    after,
+  });
 }
 
-function results({ messages, next, missing }: FoundMessages, query: MessageQuery): Markup {
-  const rest = Object.entries(query).filter(([, value]) => value !== '');
-  return markup`<section>${
-    missing.length > 0 &&
-    markup`<p class="fault">Broker group ${missing.join(', ')} has not responded, so its messages are not shown.</p>`
-  }${
-    messages.length === 0
-      ? markup`<p class="empty">${next === undefined ? 'No messages match.' : 'Nothing found so far.'}</p>`
-      : table(messages, { id: ({ id, place }) => `${id} ${place?.queueId} ${place?.offset}`, columns })
-  }${
+function results(list: MessageList, wanted: MessageQuery): Markup {
+  const { rows, next, missing, isFallback } = list;
+  const query: MessageQuery = isFallback === true ? { ...wanted, order: 'oldest' } : wanted;
+  const isFull = rows.length === messagesMax;
+  const more = query.order === 'newest' ? 'Older messages' : 'Newer messages';
+  const link =
     next !== undefined &&
-    markup`<p class="pages"><a href="?${new URLSearchParams([...rest.filter(([name]) => name !== 'after'), ['after', next]]).toString()}">Continue searching</a></p>`
-  }</section>`;
+    markup`<a href="${hrefOf(query, next)}">${isFull ? more : `Continue the scan for up to ${span(scanTimes.continuedMs)}`}</a>`;
+  return markup`<section>${missingPart(missing, 'its messages are not shown')}${
+    isFallback === true &&
+    markup`<p class="fault">The oldest messages are shown first, because a server runs an older release.</p>`
+  }<p class="pages"><span>${summary(list, query)}</span>${link}</p>${rows.length > 0 && markup`${messageTable(rows, query.text)}<p class="pages">${link}</p>`}</section>`;
 }
 
-export function messagePage({ message, trace }: MessageDetails): Page {
-  const { id, topic, place, waitsFor, storedAt, bornAt, tag, keys, messageGroup, priority, body } = message;
-  const facts: readonly (readonly [string, Content])[] = [
-    ['Topic', topicLink(topic)],
-    [
-      'Queue and offset',
-      place === undefined ? `none yet, waiting for its ${waitsFor}` : `${place.queueId}, ${place.offset}`,
-    ],
-    ['Sent by producer', moment(bornAt.getTime())],
-    ['Stored', moment(storedAt.getTime())],
-    ['Keys', keys.join(' ') || 'none'],
-    ['Tag', tag ?? 'none'],
-    ...(messageGroup === undefined ? [] : [['Message group', messageGroup] as const]),
-    ...(priority === undefined ? [] : [['Priority', priority] as const]),
-  ];
-  const properties = Object.entries(message.properties);
-  return {
-    title: `Message ${id}`,
-    commands: [command`flotilla message get ${id}`, command`flotilla message trace ${id}`],
-    isLive: true,
-    main: markup`<p class="path"><a href="/messages?${new URLSearchParams({ topic }).toString()}">Messages</a></p><h1><code>${id}</code></h1>
-<dl class="facts">${facts.map(([term, fact]) => markup`<div><dt>${term}</dt><dd>${fact}</dd></div>`)}</dl>
-<section><h2>Trace</h2>${known(
-      trace,
-      ({ steps, consumption, gaps }) => markup`<ol class="trace">${steps.map(stepLine)}</ol>
-${consumption.length > 0 && consumptionTable(consumption)}
-${gaps.map((gap) => markup`<p class="unknown">${gap}</p>`)}`,
-    )}</section>
-${properties.length > 0 && markup`<section><h2>Properties</h2>${propertyTable(properties)}</section>`}
-<section><h2>Body <small>${bytes(body.length)}, ${bodyOf(body).kind}</small></h2><pre class="body" tabindex="0">${bodyOf(body).text}</pre></section>`,
-  };
+/** Says how many messages match, and how far the scan got. */
+function summary({ rows, next, progress }: MessageList, { order, after }: MessageQuery): Content {
+  const matches = rows.length === 0 ? 'No matches' : several(rows.length, 'match', 'matches');
+  const reached =
+    progress?.reached &&
+    markup`, ${order === 'newest' ? 'back' : 'up'} to ${moment(progress.reached.getTime())}`;
+  const scan = progress && markup` Scanned ${several(progress.scanned, 'message')}${reached}.`;
+  return markup`${matches}${after !== '' && ' on this page'}.${scan}${next === undefined && ' The search has reached the end.'}`;
 }
 
-const stepTexts: Readonly<Record<TraceStep['step'], string>> = {
-  stored: 'stored',
-  delayed: 'stored, waiting for its delivery time',
-  half: 'stored, waiting for its transaction to end',
-  synced: 'synced to a majority by this time',
-  delivered: 'delivered',
-  acknowledged: 'acknowledged',
-  givenBack: 'given back (nacked)',
-  doubted: 'possibly not received',
-  filtered: 'filtered out',
-  reset: 'skipped or rewound in an offset reset',
-  deadLettered: 'dead-lettered',
-  redriven: 'redriven from the dead-letter topic',
-  recalled: 'recalled by its producer',
-  checked: 'transaction check sent to the producer',
-  rolledBack: 'rolled back',
-  expired: 'expired without a commit or rollback',
-};
-
-function stepLine({
-  step,
-  atMs,
-  group,
-  clientId,
-  attempt,
-  untilMs,
-  broker,
-  term,
-  topic,
-  queueId,
-  queueOffset,
-}: TraceStep): Markup {
-  const isTrouble = ['doubted', 'deadLettered', 'rolledBack', 'expired'].includes(step);
-  return markup`<li class="${isTrouble && 'trouble'}">${known(atMs, moment)}<div><b>${stepTexts[step]}</b>${
-    group !== '' && markup`${step === 'delivered' ? ' to' : ' by'} consumer group ${groupLink(group)}`
-  }${clientId !== '' && markup`, client ${clientId}`}${attempt > 1 && markup`, attempt ${attempt}`}${
-    step === 'stored' && markup` in ${topicLink(topic)}, queue ${queueId}, offset ${queueOffset}`
-  }${untilMs !== undefined && markup`, until ${moment(untilMs)}`}${
-    broker !== '' && markup` <small>${broker}, term ${term}</small>`
-  }</div></li>`;
-}
-
-const stateTexts: Readonly<Record<Consumption['state'], string>> = {
-  notDelivered: 'not delivered yet',
-  inHand: 'in flight',
-  waits: 'waiting for redelivery',
-  done: 'done',
-};
-
-function consumptionTable(consumption: readonly Consumption[]): Markup {
-  return table(consumption, {
-    id: ({ group, topic, queueOffset }) => `${group} ${topic} ${queueOffset}`,
-    columns: [
-      { header: 'Consumer group', value: ({ group }) => group, cell: ({ group }) => groupLink(group) },
-      { header: 'Topic', value: ({ topic }) => topic, cell: ({ topic }) => topicLink(topic) },
-      { header: 'Current state', value: ({ state }) => stateTexts[state] },
-      { header: 'Deliveries', value: ({ attempts, state }) => (state === 'done' ? '' : attempts) },
-    ],
-  });
-}
-
-function propertyTable(properties: readonly (readonly [string, string])[]): Markup {
-  return table(properties, {
-    id: ([name]) => `property-${name}`,
-    columns: [
-      { header: 'Name', value: ([name]) => name },
-      { header: 'Value', value: ([, value]) => value },
-    ],
-  });
+function tail({ rows, missing, progress }: MessageList, query: MessageQuery, hasGap: boolean): Markup {
+  const history =
+    rows.length < messagesMax &&
+    progress?.reached !== undefined &&
+    markup` Messages before ${moment(progress.reached.getTime())} were not scanned.`;
+  return markup`<section id="tail">${missingPart(missing, 'its messages are not shown')}${
+    hasGap &&
+    markup`<p class="fault">Messages arrived faster than the filter could scan them, so matches may be missing. Use a search to scan all of them.</p>`
+  }<p id="tail-controls" class="pages"><button class="outlined" type="button" data-pause>Pause</button><span>${
+    rows.length === 0
+      ? 'Waiting for a matching message.'
+      : `Showing the newest ${several(rows.length, 'match', 'matches')}.`
+  }${history}</span><a href="${hrefOf(query, '')}">Search older messages</a></p>${rows.length > 0 && messageTable(rows, query.text)}</section>`;
 }

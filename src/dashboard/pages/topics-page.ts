@@ -7,6 +7,7 @@ import type { Download } from './download.ts';
 import type { HistorySection } from './history.ts';
 import type { Page } from './layout.ts';
 import { markup, type Content, type Markup } from './markup.ts';
+import { messageLinks } from './message-links.ts';
 import { placementSection } from './placement.ts';
 import { command } from './shell.ts';
 import { changeForm, createForm } from './topic-forms.ts';
@@ -155,6 +156,7 @@ export function topicPage(topic: TopicDetails, mayChange: boolean, history: Hist
     ],
     isLive: true,
     main: markup`<p class="path"><a href="/topics">Topics</a></p><h1>${name}</h1>
+${messageLinks(name, mayChange)}
 ${missingPart(silent, 'the figures for this topic are incomplete')}
 ${factList(facts)}
 <p><a href="/clients?topic=${encodeURIComponent(name)}">Connected producers and consumers</a></p>

@@ -3,6 +3,7 @@ import type { Admin } from '../../client/admin/admin.ts';
 import type { QueryBroker } from '../../client/admin/facts.ts';
 import { connectWith } from '../../client/connect/cluster-client.ts';
 import type { Flotilla } from '../../client/connect/flotilla.ts';
+import type { Producer } from '../../client/producer/producer.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { ClusterView } from '../../model/cluster.ts';
 import type { Dialer } from '../../net/dialer.ts';
@@ -52,6 +53,10 @@ export class ClusterLink implements AsyncDisposable {
   /** The SDK's admin API, for operations that take several requests. */
   get admin(): Admin {
     return this.#flotilla.admin;
+  }
+
+  get producer(): Producer {
+    return this.#flotilla;
   }
 
   /**

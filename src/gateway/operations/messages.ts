@@ -1,5 +1,20 @@
 import { dataFormats } from '../../model/data-formats.ts';
-import type { FoundRecord, FoundRecords, LogPlace, MessageSearch } from '../../model/message-search.ts';
+import type {
+  DelayedListing,
+  DelayedRecord,
+  DelayedRecords,
+  DuePlace,
+} from '../../model/delayed-messages.ts';
+import {
+  searchOrders,
+  type FoundRecord,
+  type FoundRecords,
+  type LogPlace,
+  type MessageScan,
+  type MessageSearch,
+  type ScannedRecords,
+  type ScanStart,
+} from '../../model/message-search.ts';
 import {
   consumptionStates,
   traceStepNames,
@@ -9,7 +24,7 @@ import {
   type TraceStep,
 } from '../../model/message-trace.ts';
 import { pick } from '../../bytes/bytes.ts';
-import { listOf, maybeNumber, text } from './codecs.ts';
+import { listOf, maybe, maybeNumber, text } from './codecs.ts';
 import type { Codec, Operation, Placed } from './operation.ts';
 
 /** A request to search one broker group's log for messages. `from` is the log position at which the previous page of results ended. */
@@ -70,6 +85,88 @@ export const searchMessages: Operation<PlacedSearch, FoundRecords> = {
     }),
   },
   run: ({ history }, { wanted, from }, reply) => history.search(wanted, from, reply),
+};
+
+type PlacedScan = Placed<ScanStart & { readonly wanted: MessageScan }>;
+
+export const scanMessages: Operation<PlacedScan, ScannedRecords> = {
+  name: 'scanMessages',
+  code: 70,
+  since: dataFormats.scans,
+  route: { to: 'broker group', brokerGroup: ({ brokerGroup }) => brokerGroup },
+  changes: false,
+  parks: true,
+  extraBytes: ({ wanted }) => wanted.sql.length + wanted.text.length,
+  request: {
+    write(writer, request) {
+      const { order, sql, text: body } = request.wanted;
+      searchMessages.request.write(writer, request);
+      writer.u8(searchOrders.indexOf(order)).string(sql).string(body);
+      logPlace.write(writer, request.since);
+    },
+    read(reader, brokerGroup) {
+      const { wanted, from } = searchMessages.request.read(reader, brokerGroup);
+      const scan = { order: pick(searchOrders, reader.u8()), sql: reader.string(), text: reader.string() };
+      return { brokerGroup, wanted: { ...wanted, ...scan }, from, since: logPlace.read(reader, brokerGroup) };
+    },
+  },
+  result: {
+    write(writer, result) {
+      writer.varint(result.scanned).varint(result.end);
+      maybeNumber.write(writer, result.reachedMs);
+      searchMessages.result.write(writer, result);
+    },
+    read: (reader, brokerGroup) => ({
+      scanned: reader.varint(),
+      end: reader.varint(),
+      reachedMs: maybeNumber.read(reader, brokerGroup),
+      ...searchMessages.result.read(reader, brokerGroup),
+    }),
+  },
+  run: ({ history }, request, reply) => history.scan(request.wanted, request, reply),
+};
+
+const duePlace: Codec<DuePlace> = {
+  write: (writer, { dueMs, number }) => void writer.varint(dueMs).varint(number),
+  read: (reader) => ({ dueMs: reader.varint(), number: reader.varint() }),
+};
+
+const delayedRecords = listOf<DelayedRecord>(
+  {
+    write: (writer, found) => duePlace.write(writer.bytes(found.record), found),
+    read: (reader, brokerGroup) => ({ record: reader.bytes(), ...duePlace.read(reader, brokerGroup) }),
+  },
+  3,
+);
+
+export const listDelayedMessages: Operation<Placed<DelayedListing>, DelayedRecords> = {
+  name: 'listDelayedMessages',
+  code: 71,
+  since: dataFormats.scans,
+  route: { to: 'broker group', brokerGroup: ({ brokerGroup }) => brokerGroup },
+  changes: false,
+  parks: true,
+  request: {
+    write: (writer, { topic, max, after }) => duePlace.write(writer.string(topic).varint(max), after),
+    read: (reader, brokerGroup) => ({
+      brokerGroup,
+      topic: reader.string(),
+      max: reader.varint(),
+      after: duePlace.read(reader, brokerGroup),
+    }),
+  },
+  result: {
+    write(writer, { total, found, next }) {
+      delayedRecords.write(writer.varint(total), found);
+      maybe(duePlace).write(writer, next ?? null);
+    },
+    read: (reader, brokerGroup) => ({
+      total: reader.varint(),
+      found: delayedRecords.read(reader, brokerGroup),
+      next: maybe(duePlace).read(reader, brokerGroup) ?? undefined,
+    }),
+  },
+  run: ({ history }, listing, reply) => history.listDelayed(listing, reply),
 };
 
 type PlacedTrace = Placed<{ readonly messageId: string; readonly topic: string }>;

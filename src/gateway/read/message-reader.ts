@@ -1,5 +1,5 @@
 import { done, mapDone, refused, type Outcome, type Refusal } from '../../errors/outcome.ts';
-import { searchLimits, type MessageSearch } from '../../model/message-search.ts';
+import { searchLimits, type MessageScan, type MessageSearch } from '../../model/message-search.ts';
 import type { MessageTrace, TracedPlace } from '../../model/message-trace.ts';
 import { messageView } from '../../model/message/message-record.ts';
 import { topicQueuesMax } from '../../model/topics.ts';
@@ -10,13 +10,23 @@ import type { CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
 import { readMessages } from '../operations/read.ts';
 import { limits } from '../validate/limits.ts';
-import { parsePlaces } from './found-messages.ts';
-import { groupsOf, searchGroups, traceInGroups, type SearchPage } from './search.ts';
+import { listDelayedInGroups, type DelayedPage, type DelayedRequest } from './delayed-messages.ts';
+import { parsePlaces, type Places } from './found-messages.ts';
+import {
+  groupsOf,
+  scanGroups,
+  searchGroups,
+  traceInGroups,
+  type ScanPage,
+  type SearchPage,
+} from './search.ts';
 
 /** The maximum number of messages, and their maximum total size, in the response to one read. */
 const messagesMax = 65_536;
 const bytesMax = 4 * 1024 * 1024;
 const localMessagesMax = 1024;
+
+const noTopicName = refused('INVALID_ARGUMENT', 'the request must specify a topic');
 
 interface QueueRange {
   readonly topic: string;
@@ -61,19 +71,38 @@ export class MessageReader {
    * Searches for messages. A search across all topics omits the messages that the caller may not read.
    * @param after the cursor from the previous page
    */
-  async search(search: MessageSearch, after: string, callLimits: CallLimits): Promise<Outcome<SearchPage>> {
-    const { backend } = this.#state;
-    const refusal = search.topic === '' ? undefined : this.#authorize(search.topic);
-    if (refusal !== undefined) return refusal;
-    if (![search.fromMs, search.toMs].every(Number.isSafeInteger))
-      return refused('INVALID_ARGUMENT', 'a time is above 2^53 - 1');
-    const wanted = { ...search, max: search.max === 0 ? searchLimits.defaultMessages : search.max };
-    const groups = await groupsOf(backend, wanted, parsePlaces(after), callLimits);
-    if (groups.kind !== 'done') return groups;
-    return mapDone(await searchGroups(backend, wanted, groups.value, callLimits), (page) => ({
-      ...page,
-      messages: page.messages.filter(({ record }) => this.#mayRead(messageView.topic(record, 0))),
-    }));
+  search(search: MessageSearch, after: string, callLimits: CallLimits): Promise<Outcome<SearchPage>> {
+    return this.#page(search, after, callLimits, (max, places) =>
+      searchGroups(this.#state.backend, { ...search, max }, places, callLimits),
+    );
+  }
+
+  /**
+   * Searches one topic in either order and with content filters.
+   * @param cursors `after` is the `next` of the previous page, and `since` is the `latest` of an earlier scan
+   */
+  async scan(
+    scan: MessageScan,
+    cursors: { readonly after: string; readonly since: string },
+    callLimits: CallLimits,
+  ): Promise<Outcome<ScanPage>> {
+    if (scan.topic === '') return noTopicName;
+    return this.#page(scan, cursors.after, callLimits, (max, places) =>
+      scanGroups(
+        this.#state.backend,
+        { ...scan, max },
+        { places, since: parsePlaces(cursors.since) },
+        callLimits,
+      ),
+    );
+  }
+
+  /** Lists a topic's pending delayed messages, in delivery order. */
+  async listDelayed(request: DelayedRequest, callLimits: CallLimits): Promise<Outcome<DelayedPage>> {
+    if (request.topic === '') return noTopicName;
+    return this.#page({ ...request, fromMs: 0, toMs: 0 }, '', callLimits, (max, places) =>
+      listDelayedInGroups(this.#state.backend, { ...request, max }, places.keys(), callLimits),
+    );
   }
 
   /**
@@ -91,6 +120,26 @@ export class MessageReader {
       steps: steps.filter(mayRead),
       consumption: consumption.filter(mayRead),
       gaps,
+    }));
+  }
+
+  /** Authorizes and validates a request for one page of messages, and calls `fetch` with the broker groups to query. */
+  async #page<Page extends SearchPage>(
+    request: Pick<MessageSearch, 'topic' | 'fromMs' | 'toMs' | 'max'>,
+    after: string,
+    callLimits: CallLimits,
+    fetch: (max: number, places: Places) => Promise<Outcome<Page>>,
+  ): Promise<Outcome<Page>> {
+    const refusal = request.topic === '' ? undefined : this.#authorize(request.topic);
+    if (refusal !== undefined) return refusal;
+    if (![request.fromMs, request.toMs].every(Number.isSafeInteger))
+      return refused('INVALID_ARGUMENT', 'a time is above 2^53 - 1');
+    const groups = await groupsOf(this.#state.backend, request, parsePlaces(after), callLimits);
+    if (groups.kind !== 'done') return groups;
+    const max = request.max === 0 ? searchLimits.defaultMessages : request.max;
+    return mapDone(await fetch(max, groups.value), (page) => ({
+      ...page,
+      messages: page.messages.filter(({ record }) => this.#mayRead(messageView.topic(record, 0))),
     }));
   }
 

@@ -1,21 +1,28 @@
-import { done, refused, type Failure, type Outcome } from '../../errors/outcome.ts';
-import type { LogPlace, MessageSearch } from '../../model/message-search.ts';
+import { done, mapDone, refused, type Failure, type Outcome } from '../../errors/outcome.ts';
+import { logStart, type LogPlace, type MessageScan, type MessageSearch } from '../../model/message-search.ts';
 import type { MessageTrace } from '../../model/message-trace.ts';
 import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
-import { searchMessages, traceMessage } from '../operations/messages.ts';
+import { scanMessages, searchMessages, traceMessage } from '../operations/messages.ts';
 import { groupsWith } from '../view/topics.ts';
-import { firstOf, formatPlaces, type GroupResult, type Places } from './found-messages.ts';
+import { firstOf, formatPlaces, type GroupRecord, type Places } from './found-messages.ts';
 
 export interface SearchPage {
-  readonly messages: { brokerGroup: string; record: Buffer }[];
+  readonly messages: GroupRecord[];
   /** The cursor of the next page, or '' after the last one. */
   readonly next: string;
   /** The broker groups that did not respond. */
   readonly missing: string[];
 }
 
-const beginning = { position: 0, passed: 0 } as const;
+export interface ScanPage extends SearchPage {
+  /** The number of messages that the broker groups examined. */
+  readonly scanned: number;
+  /** The store time up to which the scan is complete, or 0 after the last page. */
+  readonly reachedMs: number;
+  /** The cursor with which a later scan finds only newer messages. */
+  readonly latest: string;
+}
 
 /**
  * Returns the broker groups to search, each with the log position at which to start. `after` is the cursor from the previous
@@ -38,39 +45,104 @@ export async function groupsOf(
   }
   const searched = having.length > 0 ? having : groups;
   if (searched.length === 0) return refused('NO_LEADER', 'no broker group is known');
-  return done(new Map(searched.map(({ name }) => [name, beginning])));
+  return done(new Map(searched.map(({ name }) => [name, logStart])));
 }
 
 /**
  * Returns a copy of `limits` with which a call does not wait out a long outage. The call fails if its broker group has been
  * leaderless for longer than an election takes.
  */
-function withoutMissing(limits: CallLimits): CallLimits {
+export function withoutMissing(limits: CallLimits): CallLimits {
   return { ...limits, onMissing: () => undefined };
 }
 
-/** Searches the given broker groups and merges their results. Fails only if no broker group responds. */
+interface Responses<Res> {
+  readonly results: readonly (Res & { readonly brokerGroup: string })[];
+  /** The broker groups that did not respond. */
+  readonly missing: string[];
+}
+
+/**
+ * Calls the given broker groups concurrently. Fails if none of them responds, or if a leader is too old for the request, because
+ * the caller would otherwise report a healthy broker group as unavailable.
+ */
+export async function callGroups<Res extends object>(
+  brokerGroups: Iterable<string>,
+  call: (brokerGroup: string) => Promise<Outcome<Res>>,
+): Promise<Outcome<Responses<Res>>> {
+  const outcomes = await Promise.all(
+    [...brokerGroups].toSorted().map(async (name) => [name, await call(name)] as const),
+  );
+  const results: (Res & { brokerGroup: string })[] = [];
+  const missing: string[] = [];
+  let failure: Failure | undefined;
+  for (const [brokerGroup, outcome] of outcomes) {
+    if (outcome.kind === 'done') results.push({ ...outcome.value, brokerGroup });
+    else if (outcome.kind === 'refused' && outcome.code === 'UNSUPPORTED')
+      return refused('UNSUPPORTED', `broker group ${brokerGroup}: ${outcome.message}`);
+    else {
+      missing.push(brokerGroup);
+      failure ??= outcome;
+    }
+  }
+  return results.length === 0 && failure !== undefined ? failure : done({ results, missing });
+}
+
+/** Searches the given broker groups, oldest first, and merges their results. Leaders of older releases support this search. */
 export async function searchGroups(
   backend: ClusterBackend,
   wanted: MessageSearch,
   places: Places,
   limits: CallLimits,
 ): Promise<Outcome<SearchPage>> {
-  const results: GroupResult[] = [];
-  const missing: string[] = [];
-  let failure: Failure | undefined;
-  const search = async ([brokerGroup, from]: readonly [string, LogPlace]): Promise<void> => {
+  const responses = await callGroups(places.keys(), async (brokerGroup) => {
+    const from = places.get(brokerGroup) ?? logStart;
     const outcome = await backend.call(searchMessages, { brokerGroup, wanted, from }, withoutMissing(limits));
-    if (outcome.kind === 'done') results.push({ ...outcome.value, brokerGroup, from });
-    else {
-      missing.push(brokerGroup);
-      failure ??= outcome;
-    }
-  };
-  await Promise.all([...places].map(search));
-  if (results.length === 0 && failure !== undefined) return failure;
-  const { messages, places: rest } = firstOf(results, wanted.max);
-  return done({ messages: [...messages], next: formatPlaces(rest), missing: missing.toSorted() });
+    return mapDone(outcome, ({ found, next }) => ({ found, next, from }));
+  });
+  return mapDone(responses, ({ results, missing }) => {
+    const { messages, places: rest } = firstOf(results, { max: wanted.max, order: 'oldest' });
+    return { messages, next: formatPlaces(rest), missing };
+  });
+}
+
+/**
+ * Scans the given broker groups and merges their results.
+ * @param since the places before which the scan ignores messages
+ */
+export async function scanGroups(
+  backend: ClusterBackend,
+  wanted: MessageScan,
+  { places, since }: { readonly places: Places; readonly since: Places },
+  limits: CallLimits,
+): Promise<Outcome<ScanPage>> {
+  const responses = await callGroups(places.keys(), async (brokerGroup) => {
+    const start = { from: places.get(brokerGroup) ?? logStart, since: since.get(brokerGroup) ?? logStart };
+    const outcome = await backend.call(
+      scanMessages,
+      { brokerGroup, wanted, ...start },
+      withoutMissing(limits),
+    );
+    return mapDone(outcome, (result) => ({
+      ...result,
+      from: placeBefore(result.found[0]?.next) ?? start.from,
+    }));
+  });
+  return mapDone(responses, ({ results, missing }) => {
+    const { messages, places: rest, reachedMs = 0 } = firstOf(results, wanted);
+    const ends = results.map(({ brokerGroup, end }) => [brokerGroup, { position: end, passed: 0 }] as const);
+    const latest = new Map([...since, ...ends, ...(wanted.order === 'oldest' ? rest : [])]);
+    // A missing broker group stays in the cursor, so that each later page includes it or reports it as missing.
+    const unread = rest.size === 0 ? [] : [...places].filter(([name]) => missing.includes(name));
+    const next = formatPlaces(new Map([...rest, ...unread]));
+    const scanned = results.reduce((sum, result) => sum + result.scanned, 0);
+    return { messages, next, missing, scanned, reachedMs, latest: formatPlaces(latest) };
+  });
+}
+
+/** Converts the place after a message into the place before it. */
+function placeBefore(place: LogPlace | undefined): LogPlace | undefined {
+  return place && { position: place.position, passed: place.passed - 1 };
 }
 
 /** Traces a message in the given broker groups and merges their results. Fails only if no broker group responds. */

@@ -8,6 +8,9 @@ import type { LogHistory } from './log-history.ts';
 /** How many bytes of the log a search scans before it yields to the event loop. */
 const stepBytes = 2 * 1024 * 1024;
 
+/** How many bytes of the log a backward search looks up in the message index at a time. */
+const windowBytes = 1024 * 1024 * 1024;
+
 const nothing: Listed = { positions: [], to: 0 };
 
 /** Looks up the CommitLog positions of records by hash. The result also reports the position up to which the log is indexed. */
@@ -27,6 +30,12 @@ export interface LogFinderDeps {
  * search.
  */
 type Visitor = (entry: BatchInfo, at: number) => boolean;
+
+/** Selects the records of `topic` that are indexed under one of the hashes. The topic '' matches any topic. */
+interface Lookup {
+  readonly topic: string;
+  readonly hashes: readonly number[];
+}
 
 /** The part of the log to search, as CommitLog positions. */
 interface Span {
@@ -62,23 +71,93 @@ export class LogFinder {
    * which it stopped.
    */
   async visit(
-    { topic, hashes }: { readonly topic: string; readonly hashes: readonly number[] },
+    lookup: Lookup,
     { from, until = Infinity, mustStop }: Span,
     visitor: Visitor,
   ): Promise<number | undefined> {
-    const { index, pause } = this.#deps;
+    const { pause } = this.#deps;
     const pass: Pass = { visitor, from, until, read: 0 };
     for (let place = from; place < until;) {
       if (place > from && mustStop?.() === true) return place;
-      const passedOver = await index.find([passedOverHash(topic)], place);
-      const isListed = passedOver.to > place && passedOver.positions.length === 0;
-      const { positions, to } = isListed ? await index.find(hashes, place) : nothing;
+      const listed = await this.#find(lookup, place);
+      const { positions, to } = listed ?? nothing;
       for (const position of positions) if (position < until) await this.#visitListed(position, pass);
       if (pass.endedAt !== undefined) break;
-      place = isListed ? to : await this.#visitNext(place, pass);
+      place = listed === undefined ? await this.#visitNext(place, pass) : to;
       await pause();
     }
     return pass.endedAt;
+  }
+
+  /**
+   * Visits the same records as `visit`, but in reverse log order. If the search stops early, returns the highest CommitLog
+   * position that it has not finished.
+   */
+  async visitBackward(lookup: Lookup, span: Required<Span>, visitor: Visitor): Promise<number | undefined> {
+    const { from, until, mustStop } = span;
+    const pass: Pass = { visitor, from, until, read: 0 };
+    let place = until;
+    const stops = (): boolean => pass.read >= searchLimits.readBytes || (place < until && mustStop());
+    while (place > from) {
+      if (stops()) return place - 1;
+      const start = Math.max(from, place - windowBytes);
+      const { positions, to } = await this.#findAll(lookup, start, place);
+      for (; place > to; place = Math.max(to, place - stepBytes)) {
+        if (stops()) return place - 1;
+        await this.#visitReversed(Math.max(to, place - stepBytes), place, pass);
+        if (pass.endedAt !== undefined) return pass.endedAt;
+      }
+      for (const position of positions.toReversed()) {
+        if (stops()) return position;
+        await this.#visitListed(position, pass);
+        if (pass.endedAt !== undefined) return pass.endedAt;
+        place = position;
+      }
+      place = start;
+      await this.#deps.pause();
+    }
+    return undefined;
+  }
+
+  /** Looks up the records from the CommitLog position `place` on. Returns undefined if the index does not cover that position. */
+  async #find({ topic, hashes }: Lookup, place: number): Promise<Listed | undefined> {
+    const { index } = this.#deps;
+    const passedOver = await index.find([passedOverHash(topic)], place);
+    return passedOver.to > place && passedOver.positions.length === 0 ? index.find(hashes, place) : undefined;
+  }
+
+  /** Looks up the records in [from, until), up to the first position that the index does not cover. */
+  async #findAll(lookup: Lookup, from: number, until: number): Promise<Listed> {
+    const parts: Listed['positions'][] = [];
+    let to = from;
+    while (to < until) {
+      const listed = await this.#find(lookup, to);
+      if (listed === undefined || listed.to <= to) break;
+      parts.push(listed.positions.filter((position) => position < until));
+      to = Math.min(until, listed.to);
+    }
+    return { positions: parts.flat(), to };
+  }
+
+  /** Scans the unindexed records that start in [from, until), last record first. */
+  async #visitReversed(from: number, until: number, pass: Pass): Promise<void> {
+    const records: (readonly [BatchInfo, number])[] = [];
+    for (let place = from; place < until;) {
+      const entries = await this.#deps.history.entriesAt(place, until - place);
+      if (entries.length === 0) break;
+      for (const entry of entries) {
+        pass.read += entry.bytes;
+        place = entry.offset + entry.bytes;
+        if (entry.kind === 'data') forEachRecord(entry, (_data, at) => void records.push([entry, at]));
+      }
+    }
+    for (const [entry, at] of records.toReversed()) {
+      const position = entry.offset + at;
+      if (position < from || position >= until || pass.visitor(entry, at)) continue;
+      pass.endedAt = position;
+      return;
+    }
+    await this.#deps.pause();
   }
 
   async #visitListed(position: number, pass: Pass): Promise<void> {
@@ -86,6 +165,7 @@ export class LogFinder {
     const [entry] = pass.read < searchLimits.readBytes ? await this.#deps.history.entriesAt(position, 1) : [];
     pass.read += entry?.bytes ?? 0;
     if (entry === undefined || !visitRecord(entry, position, pass.visitor)) pass.endedAt = position;
+    await this.#deps.pause();
   }
 
   /**

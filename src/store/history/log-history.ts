@@ -33,6 +33,13 @@ export class LogHistory {
     return this.#log.entryNear(Number.MAX_SAFE_INTEGER)?.position ?? 0;
   }
 
+  /** Returns the CommitLog position at which the last applied entry ends. */
+  async end(): Promise<number> {
+    const applied = this.#applied();
+    const [entry] = await this.#log.read(applied, applied, 1);
+    return entry === undefined ? this.since(Infinity) : entry.offset + entry.bytes;
+  }
+
   /**
    * Returns about `bytesMax` bytes of log entries, starting with the entry that contains or follows the CommitLog position.
    * Returns an empty array at the end of the log.

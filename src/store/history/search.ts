@@ -2,15 +2,18 @@ import { recordKind, recordPrefix } from '../../commitlog/format/layout.ts';
 import {
   searchLimits,
   type FoundRecord,
-  type FoundRecords,
   type LogPlace,
-  type MessageSearch,
+  type MessageScan,
+  type ScannedRecords,
+  type ScanStart,
 } from '../../model/message-search.ts';
 import { messageRecord, messageView } from '../../model/message/message-record.ts';
+import type { BatchInfo } from '../../raft/driver/raft-log.ts';
 import { QueueReader } from '../queue-reader.ts';
-import type { QueueIndex, RecordReader } from '../sources.ts';
+import { ScanCache } from '../scan-cache.ts';
+import type { EntryReader, QueueIndex, RecordReader } from '../sources.ts';
 import type { ReplicatedState } from '../state.ts';
-import type { TopicState } from '../topics.ts';
+import { ContentFilter } from './content-filter.ts';
 import { keyHash, topicHash, viewOfText } from './hashes.ts';
 import type { LogFinder } from './log-finder.ts';
 import type { LogHistory } from './log-history.ts';
@@ -22,7 +25,7 @@ export interface SearchedStore {
   /** The name of the broker group. */
   readonly groupName: string;
   readonly state: ReplicatedState;
-  readonly log: RecordReader;
+  readonly log: RecordReader & EntryReader;
   readonly queues: QueueIndex;
   readonly history: LogHistory;
   readonly finder: LogFinder;
@@ -31,78 +34,132 @@ export interface SearchedStore {
   readonly nowMs: () => number;
 }
 
-/** How many messages to scan before yielding to the event loop. */
+/** A scan yields to the event loop after this many messages or bytes. */
 const stepMessages = 1000;
+const stepBytes = 1024 * 1024;
+/** How far before a record a newest-first scan starts a disk read. */
+const readBehindBytes = 512 * 1024;
+
+/** The part of the log that one response covers: the CommitLog positions [low, high), starting at the place `start`. */
+interface Range {
+  readonly low: number;
+  readonly high: number;
+  readonly start: LogPlace;
+}
 
 /** Runs one message search. The search collects matching messages until it has enough or reaches its scan limit. */
 export class Search {
   readonly #store: SearchedStore;
-  readonly #wanted: MessageSearch;
+  readonly #wanted: MessageScan;
   readonly #matcher: Matcher;
+  readonly #content: ContentFilter;
   readonly #signal: AbortSignal;
   readonly #found: FoundRecord[] = [];
   #foundBytes = 0;
+  #scanned = 0;
+  #deadlineMs = Infinity;
 
-  constructor(store: SearchedStore, wanted: MessageSearch, signal: AbortSignal) {
+  /** @throws FlotillaError INVALID_ARGUMENT */
+  constructor(store: SearchedStore, wanted: MessageScan, signal: AbortSignal) {
     this.#store = store;
     this.#wanted = wanted;
     this.#signal = signal;
     this.#matcher = new Matcher(wanted);
+    this.#content = new ContentFilter(wanted);
   }
 
-  /** @param from where in the log the search starts; to get the next page of results, pass the previous page's `next` */
-  async run(from: LogPlace): Promise<FoundRecords> {
+  async run(start: ScanStart): Promise<ScannedRecords> {
+    const { history, nowMs } = this.#store;
+    const { messageId, key, sql, text } = this.#wanted;
+    const end = await history.end();
+    const range = await this.#rangeOf(start, end);
+    const isLookup = messageId !== '' || key !== '';
+    this.#deadlineMs =
+      nowMs() + (isLookup && sql === '' && text === '' ? searchLimits.lookupMs : searchLimits.scanMs);
+    const next = await (isLookup ? this.#readLog(range) : this.#readQueues(range));
+    const [reached] = next === undefined ? [] : await history.entriesAt(next.position, 1);
+    return { found: this.#found, next, scanned: this.#scanned, reachedMs: reached?.storeTimestampMs, end };
+  }
+
+  async #rangeOf({ from, since }: ScanStart, end: number): Promise<Range> {
     const { history, state } = this.#store;
-    const { topic: name, messageId, key, fromMs, toMs } = this.#wanted;
-    const since = fromMs === 0 ? 0 : await history.since(fromMs);
-    const first = Math.max(since, state.floor.position);
-    const place = first > from.position ? { position: first, passed: 0 } : from;
-    const until = toMs === 0 ? Infinity : await history.since(toMs);
-    const topic = state.topics.get(name);
-    if (messageId !== '' || key !== '') return this.#readLog(place, until);
-    return topic === undefined ? this.#result(undefined) : this.#readQueues(topic, place, until);
-  }
-
-  async #readQueues(topic: TopicState, from: LogPlace, until: number): Promise<FoundRecords> {
-    const walk = new TopicWalk(this.#store.queues, topic);
-    const reader = new QueueReader(this.#store);
-    let place = from;
-    await walk.begin(from);
-    for (let scanned = 0; (walk.place ?? until) < until; scanned += 1) {
-      if (this.#isFull || scanned === searchLimits.lookedAt) return this.#result(place);
-      const position = walk.place ?? 0;
-      place = { position, passed: position === place.position ? place.passed + 1 : 1 };
-      const record = this.#matcher.mayHave(walk.tagHash) ? await walk.record(reader) : undefined;
-      if (record !== undefined) this.#add(record, place);
-      await walk.pass();
-      if (scanned % stepMessages === 0) await this.#store.pause();
+    const { fromMs, toMs, order } = this.#wanted;
+    const first = fromMs === 0 ? 0 : await history.since(fromMs);
+    const low = Math.max(first, state.floor.position, since.position);
+    const high = Math.min(end, toMs === 0 ? Infinity : await history.since(toMs));
+    if (order === 'newest') {
+      const start = from.position > 0 && from.position < high ? from : { position: high - 1, passed: 0 };
+      // No record starts at position 0, and a cursor with that position would restart the search.
+      return { low: Math.max(low, 1), high: start.position + 1, start };
     }
-    return this.#result(undefined);
+    const start = [from, since].find(({ position }) => position >= low) ?? { position: low, passed: 0 };
+    return { low: start.position, high, start };
   }
 
-  async #readLog(from: LogPlace, until: number): Promise<FoundRecords> {
+  /** Scans the topic's queues. Returns the place at which to continue, or undefined if the search is complete. */
+  async #readQueues({ low, high, start }: Range): Promise<LogPlace | undefined> {
+    const { state, queues, log, pause } = this.#store;
+    const { topic: name, order } = this.#wanted;
+    const topic = state.topics.get(name);
+    if (topic === undefined) return undefined;
+    const walk = new TopicWalk(queues, topic, order);
+    const reader = new QueueReader({
+      log: new ScanCache(log, order === 'newest' ? readBehindBytes : 0),
+      queues,
+    });
+    let place = start;
+    let pauseAtBytes = stepBytes;
+    await walk.begin(start);
+    for (
+      let position = walk.place;
+      position !== undefined && position >= low && position < high;
+      position = walk.place
+    ) {
+      if (this.#mustStop) return place;
+      place = { position, passed: position === place.position ? place.passed + 1 : 1 };
+      const { tagHash } = walk;
+      const mayMatch = this.#matcher.mayHave(tagHash) && this.#content.mayMatch(tagHash);
+      this.#examine(mayMatch ? await walk.record(reader) : undefined, place);
+      await walk.pass();
+      if (this.#scanned % stepMessages !== 0 && this.#content.bytes < pauseAtBytes) continue;
+      pauseAtBytes = this.#content.bytes + stepBytes;
+      await pause();
+    }
+    return undefined;
+  }
+
+  /** Looks up the id or key. Returns the place at which to continue, or undefined if the search is complete. */
+  async #readLog({ low, high, start }: Range): Promise<LogPlace | undefined> {
     const { finder, nowMs } = this.#store;
-    const deadlineMs = nowMs() + searchLimits.lookupMs;
+    const isBackward = this.#wanted.order === 'newest';
     const mustStop = (): boolean => {
       this.#signal.throwIfAborted();
-      return nowMs() >= deadlineMs;
+      return nowMs() >= this.#deadlineMs;
     };
-    let full: LogPlace | undefined;
-    const listed = { topic: this.#wanted.topic, hashes: this.#hashes() };
-    const end = await finder.visit(listed, { from: from.position, until, mustStop }, (entry, at) => {
+    let stop: LogPlace | undefined;
+    const visitor = (entry: BatchInfo, at: number): boolean => {
       const position = entry.offset + at;
-      const passed = position === from.position ? from.passed : 0;
-      for (const { record, index } of this.#matcher.in(entry.data, at)) {
+      const passed = position === start.position ? start.passed : 0;
+      const matches = this.#matcher.in(entry.data, at);
+      const ordered = isBackward
+        ? matches.toReversed().map(({ record }, index) => ({ record, index }))
+        : matches;
+      for (const { record, index } of ordered) {
         if (index < passed || !this.#isCurrent(record, position)) continue;
-        if (this.#isFull) {
-          full = { position, passed: index };
+        if (this.#mustStop) {
+          stop = { position, passed: index };
           return false;
         }
-        this.#add(record, { position, passed: index + 1 });
+        this.#examine(record, { position, passed: index + 1 });
       }
       return true;
-    });
-    return this.#result(full ?? (end === undefined ? undefined : { position: end, passed: 0 }));
+    };
+    const lookup = { topic: this.#wanted.topic, hashes: this.#hashes() };
+    const span = { from: low, until: high, mustStop };
+    const end = await (isBackward
+      ? finder.visitBackward(lookup, span, visitor)
+      : finder.visit(lookup, span, visitor));
+    return stop ?? (end === undefined ? undefined : { position: end, passed: 0 });
   }
 
   /** Returns the hashes under which the wanted messages are indexed. */
@@ -128,17 +185,20 @@ export class Search {
     return slot >= 0 && waiting.positionAt(slot) === position;
   }
 
-  get #isFull(): boolean {
+  /** Whether the response is full or the scan has reached a limit. Every response examines at least one message. */
+  get #mustStop(): boolean {
     this.#signal.throwIfAborted();
-    return this.#found.length >= this.#wanted.max || this.#foundBytes >= searchLimits.responseBytes;
+    if (this.#found.length >= this.#wanted.max || this.#foundBytes >= searchLimits.responseBytes) return true;
+    if (this.#scanned >= searchLimits.lookedAt || this.#content.bytes >= searchLimits.readBytes) return true;
+    return this.#scanned > 0 && this.#store.nowMs() >= this.#deadlineMs;
   }
 
-  #add(record: Buffer, next: LogPlace): void {
-    this.#found.push({ record, next });
+  /** @param record the message, or undefined if its tag cannot match or retention has deleted it */
+  #examine(record: Buffer | undefined, next: LogPlace): void {
+    this.#scanned += 1;
+    if (record === undefined || !this.#content.matches(record)) return;
+    // Copy the record, so that a result does not keep a whole disk read in memory.
+    this.#found.push({ record: Buffer.from(record), next });
     this.#foundBytes += record.length;
-  }
-
-  #result(next: LogPlace | undefined): FoundRecords {
-    return { found: this.#found, next };
   }
 }

@@ -1,4 +1,4 @@
-import type { LogPlace } from '../../model/message-search.ts';
+import type { LogPlace, SearchOrder } from '../../model/message-search.ts';
 import type { QueueReader } from '../queue-reader.ts';
 import { minOffset, type QueueIndex, type QueueUnits } from '../sources.ts';
 import type { TopicState } from '../topics.ts';
@@ -20,25 +20,33 @@ function placeOf({ units, at }: Head): number {
 }
 
 /**
- * Iterates over a topic's messages in the order in which they were stored, by merging its queues by CommitLog position. The
- * iteration itself reads only the ConsumeQueues.
+ * Iterates over a topic's messages in the order in which they were stored or in reverse, by merging its queues by CommitLog
+ * position. The iteration itself reads only the ConsumeQueues.
  */
 export class TopicWalk {
   readonly #queues: QueueIndex;
   readonly #topic: TopicState;
-  /** One cursor for each queue that has more messages, sorted by the CommitLog position of the queue's next message. */
+  /** 1 for an oldest-first iteration, and -1 for a newest-first iteration. */
+  readonly #step: 1 | -1;
+  /** One cursor for each queue that has more messages, in the order in which the iteration visits their next messages. */
   readonly #heads: Head[] = [];
 
-  constructor(queues: QueueIndex, topic: TopicState) {
+  constructor(queues: QueueIndex, topic: TopicState, order: SearchOrder) {
+    this.#step = order === 'newest' ? -1 : 1;
     this.#queues = queues;
     this.#topic = topic;
   }
 
-  /** Seeks to the first message at or after the CommitLog position, then skips `passed` messages of the record at that position. */
+  /**
+   * Seeks to the CommitLog position, or to the next message in the iteration's direction. Then skips `passed` messages of the record
+   * at that position.
+   */
   async begin({ position, passed }: LogPlace): Promise<void> {
     await Promise.all(
       this.#topic.queueIds.map(async (queueId) =>
-        this.#load(queueId, await this.#firstAtOrAbove(queueId, position)),
+        this.#step > 0
+          ? this.#load(queueId, await this.#firstAtOrAbove(queueId, position))
+          : this.#loadBelow(queueId, await this.#firstAtOrAbove(queueId, position + 1)),
       ),
     );
     for (let left = passed; left > 0 && this.place === position; left -= 1) await this.pass();
@@ -66,7 +74,8 @@ export class TopicWalk {
   pass(): Promise<void> | undefined {
     const head = this.#heads.shift();
     if (head === undefined) return undefined;
-    head.at += 1;
+    head.at += this.#step;
+    if (head.at < 0) return this.#loadBelow(head.queueId, head.units.from);
     if (head.at === head.units.count) return this.#load(head.queueId, head.units.from + head.at);
     this.#insert(head);
     return undefined;
@@ -85,13 +94,26 @@ export class TopicWalk {
     }
   }
 
+  /** Loads the ConsumeQueue entries that end just before the offset `end`. */
+  async #loadBelow(queueId: number, end: number): Promise<void> {
+    for (let offset = end - unitsMax; ;) {
+      offset = Math.max(offset, minOffset(this.#topic, this.#queues, queueId));
+      if (offset >= end) return;
+      const units = await this.#queues.read(this.#topic.config.name, queueId, offset, end - offset);
+      if (offset + units.count >= end) return this.#insert({ queueId, units, at: end - offset - 1 });
+      // A read returns fewer entries at the end of a file, and none after retention or the topic's deletion has removed them.
+      if (units.count === 0 && minOffset(this.#topic, this.#queues, queueId) <= offset) return;
+      offset += units.count;
+    }
+  }
+
   #insert(head: Head): void {
-    const place = placeOf(head);
+    const place = placeOf(head) * this.#step;
     let [low, high] = [0, this.#heads.length];
     while (low < high) {
       const middle = (low + high) >> 1;
       const other = this.#heads[middle];
-      if (other !== undefined && placeOf(other) < place) low = middle + 1;
+      if (other !== undefined && placeOf(other) * this.#step < place) low = middle + 1;
       else high = middle;
     }
     this.#heads.splice(low, 0, head);
@@ -100,8 +122,8 @@ export class TopicWalk {
   async #firstAtOrAbove(queueId: number, position: number): Promise<number> {
     let low = minOffset(this.#topic, this.#queues, queueId);
     let high = this.#topic.maxOffset(queueId);
-    while (low < high) {
-      const middle = Math.floor((low + high) / 2);
+    // Probe the newest message first, because a newest-first search and a live tail usually start at the end of the queue.
+    for (let middle = high - 1; low < high; middle = Math.floor((low + high) / 2)) {
       const units = await this.#queues.read(this.#topic.config.name, queueId, middle, 1);
       if (units.count > 0 && units.recordOffset(0) >= position) high = middle;
       else low = middle + 1;

@@ -1,13 +1,19 @@
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import { done, refused, type Outcome } from '../../errors/outcome.ts';
+import type { DelayedListing, DelayedRecords } from '../../model/delayed-messages.ts';
 import {
+  logStart,
   searchLimits,
   type FoundRecords,
   type LogPlace,
+  type MessageScan,
   type MessageSearch,
+  type ScannedRecords,
+  type ScanStart,
 } from '../../model/message-search.ts';
 import type { MessageTrace } from '../../model/message-trace.ts';
 import type { Reply } from '../api.ts';
+import { listDelayed } from '../history/delayed-listing.ts';
 import { LogFinder, type RecordIndex } from '../history/log-finder.ts';
 import { LogHistory } from '../history/log-history.ts';
 import { Search, type SearchedStore } from '../history/search.ts';
@@ -20,7 +26,7 @@ const busy = refused('OVERLOADED', `the leader is already running ${inFlightMax}
 
 const resigned = new FlotillaError('NOT_LEADER', 'this broker no longer leads its group');
 
-/** Serves operators' message searches and traces from the log. */
+/** Serves operators' message searches, traces and listings of delayed messages from the log. */
 export class HistoryProcessor {
   readonly #context: SessionContext;
   readonly #store: SearchedStore;
@@ -44,15 +50,22 @@ export class HistoryProcessor {
    * @param from the place in the log at which to start, such as the place at which the previous page of results ended
    */
   search(wanted: MessageSearch, from: LogPlace, reply: Reply<FoundRecords>): () => void {
+    return this.scan({ ...wanted, order: 'oldest', sql: '', text: '' }, { from, since: logStart }, reply);
+  }
+
+  /** Starts a search in either order and with content filters, and returns a function that cancels it. */
+  scan(wanted: MessageScan, start: ScanStart, reply: Reply<ScannedRecords>): () => void {
     const { topic, messageId, max } = wanted;
     if (topic === '' && messageId === '')
       return this.#refuse(reply, 'a search must specify a topic or a message id');
-    if (max < 1 || max > searchLimits.messages)
-      return this.#refuse(
-        reply,
-        `a search must request 1 to ${searchLimits.messages} messages at a time, not ${max}`,
-      );
-    return this.#run(reply, (signal) => new Search(this.#store, wanted, signal).run(from));
+    if (!isPageSize(max)) return this.#refusePageSize(reply, max);
+    return this.#run(reply, async (signal) => new Search(this.#store, wanted, signal).run(start));
+  }
+
+  /** Starts to list a topic's pending delayed messages, and returns a function that cancels the listing. */
+  listDelayed(listing: DelayedListing, reply: Reply<DelayedRecords>): () => void {
+    if (!isPageSize(listing.max)) return this.#refusePageSize(reply, listing.max);
+    return this.#run(reply, (signal) => listDelayed(this.#store, listing, signal));
   }
 
   /**
@@ -71,6 +84,13 @@ export class HistoryProcessor {
   #refuse(reply: Reply<never>, message: string): () => void {
     reply(refused('INVALID_ARGUMENT', message));
     return () => undefined;
+  }
+
+  #refusePageSize(reply: Reply<never>, max: number): () => void {
+    return this.#refuse(
+      reply,
+      `a search must request 1 to ${searchLimits.messages} messages at a time, not ${max}`,
+    );
   }
 
   /** Runs `work` on the applied state once leadership is confirmed. Returns a function that cancels the search. */
@@ -92,6 +112,10 @@ export class HistoryProcessor {
     this.#context.reads.read(begin, () => done(null));
     return () => abort.abort(new FlotillaError('CLOSED', 'the search was cancelled'));
   }
+}
+
+function isPageSize(max: number): boolean {
+  return max >= 1 && max <= searchLimits.messages;
 }
 
 async function outcomeOf<T>(work: Promise<T>): Promise<Outcome<T>> {

@@ -73,6 +73,15 @@ export const seeds: Readonly<Record<string, Record<string, unknown>>> = {
     toMs: 2,
     max: 3,
   },
+  ScanMessages: {
+    topic: 'orders',
+    newestFirst: true,
+    sql: 'a > 1',
+    text: 'x',
+    after: 'g0:9:1',
+    since: 'g0:1:0',
+  },
+  ListDelayedMessages: { topic: 'orders', max: 3, after: '1:g0:9' },
   TraceMessage: { messageId: '01ABCDEF', topic: 'orders' },
   ImportMessages: {
     topic: 'orders',

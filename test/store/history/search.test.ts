@@ -118,7 +118,7 @@ test('a slow lookup responds with a cursor, and every response makes progress', 
     pages.push(found.map(({ record }) => bodyOf(record)));
     from = next;
   }
-  t.deepEqual(pages, [[], [], [], ['a'], []]);
+  t.deepEqual(pages, [[], [], [], ['a']]);
 });
 
 test('a cancelled lookup stops reading the index, even if it has found nothing', async (t) => {

@@ -49,7 +49,7 @@ export async function sendPack(
 }
 
 /** Runs a request that needs no log entry, however many steps it takes. */
-async function lookedUp<T>(lookup: (reply: Reply<T>) => void): Promise<T> {
+export async function lookedUp<T>(lookup: (reply: Reply<T>) => void): Promise<T> {
   const outcome = await new Promise<Outcome<T>>(lookup);
   assert(outcome.kind === 'done', `not done: ${JSON.stringify(outcome)}`);
   return outcome.value;

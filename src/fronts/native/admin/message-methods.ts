@@ -3,7 +3,9 @@ import { mapDone } from '../../../errors/outcome.ts';
 import type { Gateway } from '../../../gateway/gateway.ts';
 import { unaryMethod } from '../unary-method.ts';
 import type { ImportMessagesRequest__Output } from '../../../proto/gen/flotilla/v1/ImportMessagesRequest.ts';
+import type { ListDelayedMessagesRequest__Output } from '../../../proto/gen/flotilla/v1/ListDelayedMessagesRequest.ts';
 import type { ReadQueueRequest__Output } from '../../../proto/gen/flotilla/v1/ReadQueueRequest.ts';
+import type { ScanMessagesRequest__Output } from '../../../proto/gen/flotilla/v1/ScanMessagesRequest.ts';
 import type { SearchMessagesRequest__Output } from '../../../proto/gen/flotilla/v1/SearchMessagesRequest.ts';
 import type { SearchMessagesResponse } from '../../../proto/gen/flotilla/v1/SearchMessagesResponse.ts';
 import type { TraceMessageRequest__Output } from '../../../proto/gen/flotilla/v1/TraceMessageRequest.ts';
@@ -13,6 +15,16 @@ export function messageMethods(gateway: Gateway): UntypedServiceImplementation {
     SearchMessages: unaryMethod<SearchMessagesRequest__Output, SearchMessagesResponse>(
       gateway,
       ({ reader }, { after, ...search }, limits) => reader.search(search, after, limits),
+    ),
+    ScanMessages: unaryMethod(
+      gateway,
+      ({ reader }, { after, since, newestFirst, ...scan }: ScanMessagesRequest__Output, limits) =>
+        reader.scan({ ...scan, order: newestFirst ? 'newest' : 'oldest' }, { after, since }, limits),
+    ),
+    ListDelayedMessages: unaryMethod(
+      gateway,
+      ({ reader }, request: ListDelayedMessagesRequest__Output, limits) =>
+        reader.listDelayed(request, limits),
     ),
     TraceMessage: unaryMethod(
       gateway,

@@ -40,6 +40,8 @@ import type { ListClientsRequest as _flotilla_v1_ListClientsRequest, ListClients
 import type { ListClientsResponse as _flotilla_v1_ListClientsResponse, ListClientsResponse__Output as _flotilla_v1_ListClientsResponse__Output } from '../../flotilla/v1/ListClientsResponse.ts';
 import type { ListDeadLettersRequest as _flotilla_v1_ListDeadLettersRequest, ListDeadLettersRequest__Output as _flotilla_v1_ListDeadLettersRequest__Output } from '../../flotilla/v1/ListDeadLettersRequest.ts';
 import type { ListDeadLettersResponse as _flotilla_v1_ListDeadLettersResponse, ListDeadLettersResponse__Output as _flotilla_v1_ListDeadLettersResponse__Output } from '../../flotilla/v1/ListDeadLettersResponse.ts';
+import type { ListDelayedMessagesRequest as _flotilla_v1_ListDelayedMessagesRequest, ListDelayedMessagesRequest__Output as _flotilla_v1_ListDelayedMessagesRequest__Output } from '../../flotilla/v1/ListDelayedMessagesRequest.ts';
+import type { ListDelayedMessagesResponse as _flotilla_v1_ListDelayedMessagesResponse, ListDelayedMessagesResponse__Output as _flotilla_v1_ListDelayedMessagesResponse__Output } from '../../flotilla/v1/ListDelayedMessagesResponse.ts';
 import type { ListGroupsRequest as _flotilla_v1_ListGroupsRequest, ListGroupsRequest__Output as _flotilla_v1_ListGroupsRequest__Output } from '../../flotilla/v1/ListGroupsRequest.ts';
 import type { ListGroupsResponse as _flotilla_v1_ListGroupsResponse, ListGroupsResponse__Output as _flotilla_v1_ListGroupsResponse__Output } from '../../flotilla/v1/ListGroupsResponse.ts';
 import type { ListTopicsRequest as _flotilla_v1_ListTopicsRequest, ListTopicsRequest__Output as _flotilla_v1_ListTopicsRequest__Output } from '../../flotilla/v1/ListTopicsRequest.ts';
@@ -64,6 +66,8 @@ import type { RedriveResponse as _flotilla_v1_RedriveResponse, RedriveResponse__
 import type { RemoveMemberRequest as _flotilla_v1_RemoveMemberRequest, RemoveMemberRequest__Output as _flotilla_v1_RemoveMemberRequest__Output } from '../../flotilla/v1/RemoveMemberRequest.ts';
 import type { ResetGroupRequest as _flotilla_v1_ResetGroupRequest, ResetGroupRequest__Output as _flotilla_v1_ResetGroupRequest__Output } from '../../flotilla/v1/ResetGroupRequest.ts';
 import type { ResetGroupResponse as _flotilla_v1_ResetGroupResponse, ResetGroupResponse__Output as _flotilla_v1_ResetGroupResponse__Output } from '../../flotilla/v1/ResetGroupResponse.ts';
+import type { ScanMessagesRequest as _flotilla_v1_ScanMessagesRequest, ScanMessagesRequest__Output as _flotilla_v1_ScanMessagesRequest__Output } from '../../flotilla/v1/ScanMessagesRequest.ts';
+import type { ScanMessagesResponse as _flotilla_v1_ScanMessagesResponse, ScanMessagesResponse__Output as _flotilla_v1_ScanMessagesResponse__Output } from '../../flotilla/v1/ScanMessagesResponse.ts';
 import type { SearchMessagesRequest as _flotilla_v1_SearchMessagesRequest, SearchMessagesRequest__Output as _flotilla_v1_SearchMessagesRequest__Output } from '../../flotilla/v1/SearchMessagesRequest.ts';
 import type { SearchMessagesResponse as _flotilla_v1_SearchMessagesResponse, SearchMessagesResponse__Output as _flotilla_v1_SearchMessagesResponse__Output } from '../../flotilla/v1/SearchMessagesResponse.ts';
 import type { SetBrokerGroupModeRequest as _flotilla_v1_SetBrokerGroupModeRequest, SetBrokerGroupModeRequest__Output as _flotilla_v1_SetBrokerGroupModeRequest__Output } from '../../flotilla/v1/SetBrokerGroupModeRequest.ts';
@@ -381,6 +385,21 @@ export interface AdminClient extends grpc.Client {
   listDeadLetters(argument: _flotilla_v1_ListDeadLettersRequest, callback: grpc.requestCallback<_flotilla_v1_ListDeadLettersResponse__Output>): grpc.ClientUnaryCall;
   
   /**
+   * Lists a topic's pending delayed messages in delivery order. The caller must be allowed to consume the topic.
+   */
+  ListDelayedMessages(argument: _flotilla_v1_ListDelayedMessagesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListDelayedMessagesResponse__Output>): grpc.ClientUnaryCall;
+  ListDelayedMessages(argument: _flotilla_v1_ListDelayedMessagesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ListDelayedMessagesResponse__Output>): grpc.ClientUnaryCall;
+  ListDelayedMessages(argument: _flotilla_v1_ListDelayedMessagesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListDelayedMessagesResponse__Output>): grpc.ClientUnaryCall;
+  ListDelayedMessages(argument: _flotilla_v1_ListDelayedMessagesRequest, callback: grpc.requestCallback<_flotilla_v1_ListDelayedMessagesResponse__Output>): grpc.ClientUnaryCall;
+  /**
+   * Lists a topic's pending delayed messages in delivery order. The caller must be allowed to consume the topic.
+   */
+  listDelayedMessages(argument: _flotilla_v1_ListDelayedMessagesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListDelayedMessagesResponse__Output>): grpc.ClientUnaryCall;
+  listDelayedMessages(argument: _flotilla_v1_ListDelayedMessagesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ListDelayedMessagesResponse__Output>): grpc.ClientUnaryCall;
+  listDelayedMessages(argument: _flotilla_v1_ListDelayedMessagesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListDelayedMessagesResponse__Output>): grpc.ClientUnaryCall;
+  listDelayedMessages(argument: _flotilla_v1_ListDelayedMessagesRequest, callback: grpc.requestCallback<_flotilla_v1_ListDelayedMessagesResponse__Output>): grpc.ClientUnaryCall;
+  
+  /**
    * Lists the consumer groups that have consumed messages or have their own settings.
    */
   ListGroups(argument: _flotilla_v1_ListGroupsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListGroupsResponse__Output>): grpc.ClientUnaryCall;
@@ -562,6 +581,21 @@ export interface AdminClient extends grpc.Client {
   resetGroup(argument: _flotilla_v1_ResetGroupRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ResetGroupResponse__Output>): grpc.ClientUnaryCall;
   resetGroup(argument: _flotilla_v1_ResetGroupRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ResetGroupResponse__Output>): grpc.ClientUnaryCall;
   resetGroup(argument: _flotilla_v1_ResetGroupRequest, callback: grpc.requestCallback<_flotilla_v1_ResetGroupResponse__Output>): grpc.ClientUnaryCall;
+  
+  /**
+   * Searches one topic like SearchMessages, but also newest first, by SQL condition and by text in the body.
+   */
+  ScanMessages(argument: _flotilla_v1_ScanMessagesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ScanMessagesResponse__Output>): grpc.ClientUnaryCall;
+  ScanMessages(argument: _flotilla_v1_ScanMessagesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ScanMessagesResponse__Output>): grpc.ClientUnaryCall;
+  ScanMessages(argument: _flotilla_v1_ScanMessagesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ScanMessagesResponse__Output>): grpc.ClientUnaryCall;
+  ScanMessages(argument: _flotilla_v1_ScanMessagesRequest, callback: grpc.requestCallback<_flotilla_v1_ScanMessagesResponse__Output>): grpc.ClientUnaryCall;
+  /**
+   * Searches one topic like SearchMessages, but also newest first, by SQL condition and by text in the body.
+   */
+  scanMessages(argument: _flotilla_v1_ScanMessagesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ScanMessagesResponse__Output>): grpc.ClientUnaryCall;
+  scanMessages(argument: _flotilla_v1_ScanMessagesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ScanMessagesResponse__Output>): grpc.ClientUnaryCall;
+  scanMessages(argument: _flotilla_v1_ScanMessagesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ScanMessagesResponse__Output>): grpc.ClientUnaryCall;
+  scanMessages(argument: _flotilla_v1_ScanMessagesRequest, callback: grpc.requestCallback<_flotilla_v1_ScanMessagesResponse__Output>): grpc.ClientUnaryCall;
   
   /**
    * Finds stored messages by id, key, tag and time, in storage order. It covers only topics that the caller may consume.
@@ -849,6 +883,11 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   ListDeadLetters: grpc.handleUnaryCall<_flotilla_v1_ListDeadLettersRequest__Output, _flotilla_v1_ListDeadLettersResponse>;
   
   /**
+   * Lists a topic's pending delayed messages in delivery order. The caller must be allowed to consume the topic.
+   */
+  ListDelayedMessages: grpc.handleUnaryCall<_flotilla_v1_ListDelayedMessagesRequest__Output, _flotilla_v1_ListDelayedMessagesResponse>;
+  
+  /**
    * Lists the consumer groups that have consumed messages or have their own settings.
    */
   ListGroups: grpc.handleUnaryCall<_flotilla_v1_ListGroupsRequest__Output, _flotilla_v1_ListGroupsResponse>;
@@ -906,6 +945,11 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
    * Atomically moves a consumer group's progress on some queues of a topic. Connected clients lose their leases.
    */
   ResetGroup: grpc.handleUnaryCall<_flotilla_v1_ResetGroupRequest__Output, _flotilla_v1_ResetGroupResponse>;
+  
+  /**
+   * Searches one topic like SearchMessages, but also newest first, by SQL condition and by text in the body.
+   */
+  ScanMessages: grpc.handleUnaryCall<_flotilla_v1_ScanMessagesRequest__Output, _flotilla_v1_ScanMessagesResponse>;
   
   /**
    * Finds stored messages by id, key, tag and time, in storage order. It covers only topics that the caller may consume.
@@ -992,6 +1036,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   ImportMessages: MethodDefinition<_flotilla_v1_ImportMessagesRequest, _flotilla_v1_ImportMessagesResponse, _flotilla_v1_ImportMessagesRequest__Output, _flotilla_v1_ImportMessagesResponse__Output>
   ListClients: MethodDefinition<_flotilla_v1_ListClientsRequest, _flotilla_v1_ListClientsResponse, _flotilla_v1_ListClientsRequest__Output, _flotilla_v1_ListClientsResponse__Output>
   ListDeadLetters: MethodDefinition<_flotilla_v1_ListDeadLettersRequest, _flotilla_v1_ListDeadLettersResponse, _flotilla_v1_ListDeadLettersRequest__Output, _flotilla_v1_ListDeadLettersResponse__Output>
+  ListDelayedMessages: MethodDefinition<_flotilla_v1_ListDelayedMessagesRequest, _flotilla_v1_ListDelayedMessagesResponse, _flotilla_v1_ListDelayedMessagesRequest__Output, _flotilla_v1_ListDelayedMessagesResponse__Output>
   ListGroups: MethodDefinition<_flotilla_v1_ListGroupsRequest, _flotilla_v1_ListGroupsResponse, _flotilla_v1_ListGroupsRequest__Output, _flotilla_v1_ListGroupsResponse__Output>
   ListTopics: MethodDefinition<_flotilla_v1_ListTopicsRequest, _flotilla_v1_ListTopicsResponse, _flotilla_v1_ListTopicsRequest__Output, _flotilla_v1_ListTopicsResponse__Output>
   ListUsers: MethodDefinition<_flotilla_v1_ListUsersRequest, _flotilla_v1_ListUsersResponse, _flotilla_v1_ListUsersRequest__Output, _flotilla_v1_ListUsersResponse__Output>
@@ -1005,6 +1050,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   RedriveOne: MethodDefinition<_flotilla_v1_RedriveOneRequest, _flotilla_v1_RedriveOneResponse, _flotilla_v1_RedriveOneRequest__Output, _flotilla_v1_RedriveOneResponse__Output>
   RemoveMember: MethodDefinition<_flotilla_v1_RemoveMemberRequest, _flotilla_v1_GroupMembersResponse, _flotilla_v1_RemoveMemberRequest__Output, _flotilla_v1_GroupMembersResponse__Output>
   ResetGroup: MethodDefinition<_flotilla_v1_ResetGroupRequest, _flotilla_v1_ResetGroupResponse, _flotilla_v1_ResetGroupRequest__Output, _flotilla_v1_ResetGroupResponse__Output>
+  ScanMessages: MethodDefinition<_flotilla_v1_ScanMessagesRequest, _flotilla_v1_ScanMessagesResponse, _flotilla_v1_ScanMessagesRequest__Output, _flotilla_v1_ScanMessagesResponse__Output>
   SearchMessages: MethodDefinition<_flotilla_v1_SearchMessagesRequest, _flotilla_v1_SearchMessagesResponse, _flotilla_v1_SearchMessagesRequest__Output, _flotilla_v1_SearchMessagesResponse__Output>
   SetBrokerGroupMode: MethodDefinition<_flotilla_v1_SetBrokerGroupModeRequest, _flotilla_v1_SetBrokerGroupModeResponse, _flotilla_v1_SetBrokerGroupModeRequest__Output, _flotilla_v1_SetBrokerGroupModeResponse__Output>
   SetGroup: MethodDefinition<_flotilla_v1_SetGroupRequest, _flotilla_v1_SetGroupResponse, _flotilla_v1_SetGroupRequest__Output, _flotilla_v1_SetGroupResponse__Output>

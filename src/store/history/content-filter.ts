@@ -1,0 +1,49 @@
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { compileFilter } from '../../model/filter/filter-cache.ts';
+import type { MessageFilter } from '../../model/filter/message-filter.ts';
+import { FilterSyntaxError } from '../../model/filter/syntax-error.ts';
+import { searchLimits, type MessageScan } from '../../model/message-search.ts';
+import { MessageFields } from '../../model/message/decode-message.ts';
+import { messageView } from '../../model/message/message-record.ts';
+
+/** Tests messages against a search's SQL condition and the text that their bodies must contain. */
+export class ContentFilter implements MessageFilter {
+  readonly #sql: MessageFilter | undefined;
+  readonly #text: Buffer;
+  /** The total size of the records that the filter has tested. A compressed body counts with its decompressed size. */
+  bytes = 0;
+
+  /** @throws FlotillaError INVALID_ARGUMENT */
+  constructor({ sql, text }: Pick<MessageScan, 'sql' | 'text'>) {
+    this.#sql = sql === '' ? undefined : compiled(sql);
+    this.#text = Buffer.from(text);
+    if (this.#text.length > searchLimits.textBytes)
+      throw new FlotillaError(
+        'INVALID_ARGUMENT',
+        `the search text has ${this.#text.length} bytes; shorten it to ${searchLimits.textBytes}`,
+      );
+  }
+
+  mayMatch(tagHash: Buffer): boolean {
+    return this.#sql?.mayMatch(tagHash) ?? true;
+  }
+
+  matches(record: Buffer): boolean {
+    this.bytes += record.length;
+    if (this.#sql?.matches(record) === false) return false;
+    if (this.#text.length === 0) return true;
+    const fields = new MessageFields(messageView.message(record, 0));
+    const { body } = fields.readableBody();
+    this.bytes += body.length - fields.rawBody.length;
+    return body.includes(this.#text);
+  }
+}
+
+function compiled(expression: string): MessageFilter | undefined {
+  try {
+    return compileFilter({ kind: 'sql', expression }).matcher;
+  } catch (error) {
+    if (!(error instanceof FilterSyntaxError)) throw error;
+    throw new FlotillaError('INVALID_ARGUMENT', `invalid SQL filter: ${error.message}`);
+  }
+}

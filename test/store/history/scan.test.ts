@@ -1,0 +1,92 @@
+import test from 'ava';
+import {
+  logStart,
+  searchLimits,
+  type LogPlace,
+  type MessageScan,
+  type ScannedRecords,
+} from '../../../src/model/message-search.ts';
+import { bodyOf, plain, type World } from '../support.ts';
+import { anything, lookedUp, openWorld, send, sendPack } from './support.ts';
+
+const newest: MessageScan = { ...anything, order: 'newest', sql: '', text: '' };
+
+function scan(
+  world: World,
+  wanted: Partial<MessageScan>,
+  from = logStart,
+  since = logStart,
+): Promise<ScannedRecords> {
+  return lookedUp((reply) => world.session.history.scan({ ...newest, ...wanted }, { from, since }, reply));
+}
+
+async function allPages(world: World, wanted: Partial<MessageScan>): Promise<readonly string[]> {
+  const bodies: string[] = [];
+  for (let from: LogPlace | undefined = logStart; from !== undefined;) {
+    const { found, next }: ScannedRecords = await scan(world, wanted, from);
+    bodies.push(...found.map(({ record }) => bodyOf(record)));
+    from = next;
+  }
+  return bodies;
+}
+
+/** Stores single messages and packs in turn, and returns their bodies in the order of storage. */
+async function fill(world: World, packSize: number): Promise<readonly string[]> {
+  const bodies: string[] = [];
+  for (let round = 0; round < 3; round += 1) {
+    const packed = Array.from({ length: packSize }, (_, at) => `pack-${round}-${at}`);
+    await send(world, { id: `single-${round}`, keys: ['k'] });
+    await sendPack(
+      world,
+      round * packSize,
+      ...packed.map((body) => ({ body: Buffer.from(body), keys: ['k'] })),
+    );
+    bodies.push(`single-${round}`, ...packed);
+  }
+  return bodies;
+}
+
+test('pages of a newest-first scan hold every message once, across queues and inside packs', async (t) => {
+  await using world = await openWorld(plain);
+  const bodies = await fill(world, 300);
+  for (const key of ['', 'k']) {
+    t.deepEqual(await allPages(world, { key, max: 70 }), bodies.toReversed());
+    t.deepEqual(await allPages(world, { key, max: 70, order: 'oldest' }), bodies);
+    t.deepEqual(await allPages(world, { key, max: 2, text: '-299' }), [
+      'pack-2-299',
+      'pack-1-299',
+      'pack-0-299',
+    ]);
+  }
+});
+
+test('a scan with `since` examines only the messages after an earlier scan', async (t) => {
+  await using world = await openWorld(plain);
+  await fill(world, 2);
+  const since = { position: (await scan(world, {})).end, passed: 0 };
+  await send(world, { id: 'late', keys: ['k'] });
+  for (const order of ['oldest', 'newest'] as const)
+    for (const key of ['', 'k']) {
+      const { found, scanned } = await scan(world, { order, key }, logStart, since);
+      t.deepEqual([found.map(({ record }) => bodyOf(record)), scanned], [['late'], 1]);
+    }
+});
+
+test('a scan stops at its time limit, reports how far it got, and can be continued', async (t) => {
+  await using world = await openWorld(plain);
+  await send(world, { id: 'needle' });
+  await sendPack(world, 0, { body: Buffer.from('hay') }, { body: Buffer.from('hay') });
+  const packMs = world.nowMs;
+  let nowMs = packMs;
+  Object.defineProperty(world, 'nowMs', { get: () => (nowMs += searchLimits.scanMs) });
+  t.like(await scan(world, { text: 'needle' }), { found: { length: 0 }, scanned: 1, reachedMs: packMs });
+  t.deepEqual(await allPages(world, { text: 'needle' }), ['needle']);
+});
+
+test('an invalid SQL filter and an overlong text are refused', async (t) => {
+  await using world = await openWorld(plain);
+  await t.throwsAsync(scan(world, { sql: 'a >' }), { message: /INVALID_ARGUMENT.*at character 4/ });
+  await t.throwsAsync(scan(world, { text: 'x'.repeat(searchLimits.textBytes + 1) }), {
+    message: /INVALID_ARGUMENT/,
+  });
+});
