@@ -239,6 +239,12 @@ export class Broker {
       classic: config.classic,
       statistics: stack.use(brokerStatistics(config, replica, clock)),
       hasTls: tls !== undefined,
+      addresses: {
+        listen: () => config.listen,
+        servers: [...config.namesrv, ...config.members.map((member) => member.clientAddress)],
+        configured: config.internalAddresses,
+      },
+      dialer: security.dialerOf(undefined),
       isReady,
       rpcTimes,
     };

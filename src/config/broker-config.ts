@@ -100,6 +100,7 @@ export function resolveBrokerConfig(sources: Sources): BrokerConfig & ProcessSet
     listen: values.listen,
     peerListen: values.peerListen,
     adminListen: values.adminListen,
+    internalAddresses: values.internalAddresses,
     dashboard: readDashboard(values),
     dashboardUrl: values.dashboardUrl,
     settings: settingsOf(brokerKeys, resolved),

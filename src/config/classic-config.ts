@@ -29,7 +29,7 @@ const groupAddresses = z.string().transform((text, context) => {
   return entries;
 });
 
-/** The keys that determine routes. Brokers and NameServers both serve routes, so the values must be equal on all of them. */
+/** The keys that determine routes. Brokers and NameServers both serve routes, so both have these keys. */
 export const classicRouteKeys = {
   'classic.autoCreateTopics': key(flag, {
     type: 'true|false',
@@ -46,7 +46,7 @@ export const classicRouteKeys = {
   'classic.address': key(groupAddresses.optional(), {
     type: 'list of [GROUP=]host:port',
     about:
-      "One address per broker group, such as a load balancer, that classic routes list instead of the group's brokers. In a host name, {group} stands for the broker group's name. Must be the same on all brokers and NameServers. Default: routes list the brokers.",
+      "One address per broker group, such as a load balancer, that classic routes list instead of the group's brokers. In a host name, {group} stands for the broker group's name. Set it on all brokers. Also set it on all NameServers, unless their clients should connect to the brokers directly. Default: routes list the brokers.",
     show: (entries) => entries?.join(' ') ?? '',
   }),
 };

@@ -92,6 +92,13 @@ const adminListen = key(ADDRESS.optional(), {
   scope: 'broker',
   about: 'Address for /livez, /readyz, /startupz, /metrics and the dashboard (HTTP). Default: disabled.',
 });
+const internalAddresses = key(ADDRESSES, {
+  type: 'list of host:port',
+  about:
+    'Addresses of load balancers whose clients can also reach the brokers directly. Official gRPC clients that are configured with one of them get routes to the brokers, instead of a route to the load balancer. Must be the same on all brokers and NameServers.',
+  fallback: '',
+  show: (list) => list.join(','),
+});
 const maxDelay = key(duration('1s', '36500d', '40d'), {
   type: 'duration',
   about:
@@ -157,7 +164,7 @@ const securityKeys = {
     fallback: 'false',
   }),
   'tls.caFile': file(
-    'CA certificates (PEM) used to verify NameServers. Setting this key enables TLS for connections to NameServers. Default: plaintext.',
+    'CA certificates (PEM) used to verify NameServers and the client ports of brokers. Setting this key enables TLS for connections to them. Default: plaintext.',
   ),
   'peerTls.certFile': file(
     'Certificate chain (PEM) that this process presents on peer connections, as both server and client. Set it on all brokers and NameServers or on none.',
@@ -203,6 +210,7 @@ export const brokerKeys = {
     fallback: '127.0.0.1:10912',
   }),
   adminListen,
+  internalAddresses,
   ...dashboardKeys,
   namesrv: key(ADDRESSES, {
     type: 'list of host:port',
@@ -362,6 +370,7 @@ export const namesrvKeys = {
     fallback: '127.0.0.1:9876',
   }),
   adminListen,
+  internalAddresses,
   ...dashboardKeys,
   ...securityKeys,
   ...classicRouteKeys,

@@ -15,6 +15,7 @@ export function resolveNamesrvConfig(sources: Sources): NamesrvConfig & ProcessS
     clusterName: values.cluster,
     listen: values.listen,
     adminListen: values.adminListen,
+    internalAddresses: values.internalAddresses,
     dashboard: readDashboard(values),
     dashboardUrl: values.dashboardUrl,
     settings: settingsOf(namesrvKeys, resolved),

@@ -177,6 +177,8 @@ export interface BrokerConfig {
   readonly security: SecuritySettings;
   /** @default `defaultClassicSettings` */
   readonly classic?: ClassicSettings;
+  /** The addresses of load balancers whose clients can reach the brokers directly. @default none */
+  readonly internalAddresses?: readonly string[];
   /** Maximum delay of a delayed message. @default 40 days */
   readonly maxDelayMs: number;
   /** The rules that say how long new messages bypass a broker group that was slow to commit. @default the RocketMQ 5 preset */
@@ -219,6 +221,8 @@ export interface NamesrvConfig {
   readonly security: SecuritySettings;
   /** @default `defaultClassicSettings` */
   readonly classic?: ClassicSettings;
+  /** The addresses of load balancers whose clients can reach the brokers directly. @default none */
+  readonly internalAddresses?: readonly string[];
   /** Maximum delay of a delayed message. @default 40 days */
   readonly maxDelayMs: number;
   readonly logLevel: string;

@@ -2,6 +2,7 @@ import type { ClassicSettings } from '../config/classic-config.ts';
 import type { Setting } from '../config/types.ts';
 import type { RpcTimes } from '../metrics/rpc-times.ts';
 import type { TrafficHistory } from '../metrics/traffic-history.ts';
+import type { Dialer } from '../net/dialer.ts';
 import type { FrontService } from './grpc/grpc-front.ts';
 
 export interface StorageStatistics {
@@ -23,6 +24,16 @@ export interface BrokerStatistics {
   storage(): Promise<StorageStatistics>;
 }
 
+/** The addresses that belong to the cluster's own network, apart from those in the cluster view. */
+export interface OwnAddresses {
+  /** Returns the address that this process listens on for clients. The host may be a wildcard. */
+  readonly listen: () => string;
+  /** The client addresses of the brokers and NameServers in this process's configuration. */
+  readonly servers: readonly string[];
+  /** The value of `internalAddresses`. */
+  readonly configured: readonly string[] | undefined;
+}
+
 /** What a front may need to know about the process that it runs in. */
 export interface FrontHost {
   /** The name of this broker, or undefined on a NameServer. */
@@ -34,6 +45,10 @@ export interface FrontHost {
   /** Undefined on a NameServer. */
   readonly statistics?: BrokerStatistics;
   readonly hasTls: boolean;
+  /** If undefined, all clients get the brokers' own addresses in their routes. */
+  readonly addresses?: OwnAddresses;
+  /** The TLS settings for the client ports of brokers. @default plaintext */
+  readonly dialer?: Dialer;
   readonly isReady: () => boolean;
   readonly rpcTimes: RpcTimes;
   /** Further gRPC services that the process serves on its client port, in addition to the standard ones. */

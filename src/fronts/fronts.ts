@@ -1,10 +1,12 @@
 import type { Gateway } from '../gateway/gateway.ts';
+import { plainDialer } from '../net/dialer.ts';
 import type { FrontHost } from './front-host.ts';
 import type { Front } from './front.ts';
 import { GrpcFront } from './grpc/grpc-front.ts';
 import { createHealthService } from './grpc/health.ts';
 import { timedCalls } from './grpc/timed-calls.ts';
 import { createAdminService } from './native/admin/admin.ts';
+import { createRelayService } from './native/admin/relay.ts';
 import { createConsumeService } from './native/consume/consume.ts';
 import { createProduceService } from './native/produce/produce.ts';
 import { createReadService } from './native/read/read.ts';
@@ -27,12 +29,13 @@ export const fronts: readonly OpenFront[] = [
 function openGrpcFront(gateway: Gateway, host: FrontHost): Front {
   const services = [
     ...(host.services ?? []),
-    createMessagingService(gateway, host.hasTls),
+    createMessagingService(gateway, host.hasTls, host.addresses),
     createProduceService(gateway),
     createConsumeService(gateway, host.brokerName),
     createReadService(gateway, host.brokerName),
     createRequestService(gateway),
     createAdminService(gateway),
+    createRelayService(gateway, host.dialer ?? plainDialer),
   ];
   const all = [...services, createHealthService(services, host.isReady)];
   return new GrpcFront(all.map((service) => timedCalls(service, host.rpcTimes)));

@@ -106,9 +106,12 @@ export class NameServer implements AsyncDisposable {
     });
     observeGateway(metrics, { refusals, sendTimes, rpcTimes, router: backend, gateway });
     const tls = security.clientPort;
+    const listening = (): string => joinAddress({ ...splitAddress(listen), port: clientPort?.port ?? 0 });
     const host = {
       classic: config.classic,
       hasTls: tls !== undefined,
+      addresses: { listen: listening, servers: [], configured: config.internalAddresses },
+      dialer: security.dialerOf(undefined),
       isReady: () => !service.closed,
       rpcTimes,
       services: [service],
@@ -121,7 +124,7 @@ export class NameServer implements AsyncDisposable {
         fronts: fronts.map((open) => open(gateway, host)),
       }),
     );
-    const address = joinAddress({ ...splitAddress(listen), port: clientPort.port });
+    const address = listening();
     const reachable = callFault(address) === undefined ? address : `127.0.0.1:${clientPort.port}`;
     serveDashboard(admin?.http, opening, {
       access: config.dashboard ?? 'off',

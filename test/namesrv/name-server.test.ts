@@ -18,7 +18,8 @@ async function queryRoute(address: string, name: string): Promise<QueryRouteResp
   metadata.set('x-mq-client-id', 'test');
   metadata.set('x-mq-language', 'JAVA');
   const client = new Client(address, credentials.createInsecure());
-  const endpoints = { scheme: 'IPv4', addresses: [splitAddress(address)] };
+  // The brokers are remote, so a client that reported only the loopback address would count as external.
+  const endpoints = { scheme: 'IPv4', addresses: [address, identity('b0').clientAddress].map(splitAddress) };
   try {
     return await new Promise((resolve, reject) => {
       const { path, requestSerialize, responseDeserialize } = method;

@@ -25,7 +25,7 @@ const exclusive =
 /** These tests use little CPU time, so one of them runs beside the shared stage. */
 const serial = [
   // These change the host or use default ports, so they must not overlap each other.
-  /^test\/(chaos\/host\/|cli\/(doctor|installed|local\/|service\/)|cluster\/(deploy|process-warnings))/,
+  /^test\/(chaos\/host\/|cli\/(doctor|installed|local\/|service\/)|cluster\/(deploy|external-access|process-warnings))/,
   // These wait a minute or more for a cooldown or a lease.
   /^test\/(cluster\/(decommission|drain-group|upgrade-to-groups)|client\/consumer\/leases\.long)/,
 ];

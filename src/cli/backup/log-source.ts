@@ -3,7 +3,7 @@ import { AdminClient } from '../../client/admin/admin-client.ts';
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import type { LogPart } from '../../model/log-copy.ts';
 import type { BrokerGroupOptions } from '../cluster/broker-group.ts';
-import { clusterDialer, withAdmin } from '../shared/cluster-client.ts';
+import { clusterAddresses, clusterDialer, withAdmin } from '../shared/cluster-client.ts';
 
 const requestTimeoutMs = 5000;
 const pauseMs = 200;
@@ -30,9 +30,10 @@ export class LogSource implements Disposable {
     const leadsLast = (broker: { name: string }): number => Number(broker.name === group?.leader);
     const brokers = (group?.brokers ?? []).toSorted((a, b) => leadsLast(a) - leadsLast(b));
     const dialer = clusterDialer(options);
+    const relays = clusterAddresses(options);
     const clients = brokers.map(
       ({ clientAddress }) =>
-        new AdminClient({ addresses: [clientAddress], dialer, timeoutMs: requestTimeoutMs }),
+        new AdminClient({ addresses: [clientAddress], relays, dialer, timeoutMs: requestTimeoutMs }),
     );
     return new LogSource(name, clients, options.timeout);
   }

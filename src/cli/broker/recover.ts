@@ -3,7 +3,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { BrokerGroupInfo, BrokerInfo } from '../../model/cluster.ts';
 import type { Survivor } from '../../model/members.ts';
 import { groupName, type BrokerGroupOptions } from '../cluster/broker-group.ts';
-import { clusterDialer, withAdmin } from '../shared/cluster-client.ts';
+import { clusterAddresses, clusterDialer, withAdmin } from '../shared/cluster-client.ts';
 import { confirm } from '../shared/confirm.ts';
 import { note, printList, type OutputOptions } from '../shared/format.ts';
 import { count, several } from '../shared/table.ts';
@@ -105,7 +105,12 @@ function clientOf(
   options: RecoverOptions,
   timeoutMs: number,
 ): AdminClient {
-  return new AdminClient({ addresses: [clientAddress], dialer: clusterDialer(options), timeoutMs });
+  return new AdminClient({
+    addresses: [clientAddress],
+    relays: clusterAddresses(options),
+    dialer: clusterDialer(options),
+    timeoutMs,
+  });
 }
 
 function printSurvivors(options: OutputOptions, rows: readonly Row[]): void {

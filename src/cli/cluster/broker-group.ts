@@ -19,9 +19,10 @@ export async function openBrokerGroup(options: BrokerGroupOptions): Promise<Brok
   const { groups } = await withAdmin(options, (admin) => admin.clusterStatus());
   const timeoutMs = options.timeout;
   const dialer = clusterDialer(options);
+  const addresses = clusterAddresses(options);
   const open = (address?: string): AdminClient =>
     new AdminClient({
-      addresses: address === undefined ? clusterAddresses(options) : [address],
+      ...(address === undefined ? { addresses } : { addresses: [address], relays: addresses }),
       dialer,
       timeoutMs,
     });

@@ -28,6 +28,8 @@ const rounds = 3;
 interface ProbeOptions {
   readonly timeoutMs: number;
   readonly dialer: Dialer;
+  /** The servers that relay a request if this machine cannot connect to the broker. */
+  readonly relays?: readonly string[];
 }
 
 /** A broker's clock relative to this machine's clock. */
@@ -43,9 +45,11 @@ interface TimedResponse<T> {
   readonly value: T;
   readonly roundTripMs: number;
   readonly atMs: number;
+  /** The address of the server that relayed the request, or undefined if the request was direct. */
+  readonly relay: string | undefined;
 }
 
-/** Checks that this machine can reach the servers at the given addresses, and every broker that those servers list. */
+/** Checks that this machine can reach the servers at the given addresses, and every broker that those servers list, directly or through a relay. */
 export async function checkNetwork(
   addresses: readonly string[],
   probeOptions: ProbeOptions,
@@ -68,7 +72,11 @@ export async function checkNetwork(
         return response instanceof FlotillaError ? [] : checkProcess(address, response.value);
       }),
   );
-  return [...given, ...nameServers.flat(), ...(await checkBrokers(views, probeOptions))];
+  return [
+    ...given,
+    ...nameServers.flat(),
+    ...(await checkBrokers(views, { ...probeOptions, relays: addresses })),
+  ];
 }
 
 async function checkBrokers(
@@ -158,18 +166,20 @@ async function checkMembers(info: BrokerGroupInfo, probeOptions: ProbeOptions): 
  */
 async function probe<T>(
   address: string,
-  { timeoutMs, dialer }: ProbeOptions,
+  options: ProbeOptions,
   request: (admin: AdminClient) => Promise<T>,
 ): Promise<TimedResponse<T> | FlotillaError> {
-  using admin = new AdminClient({ addresses: [address], timeoutMs, dialer });
+  let relay: string | undefined;
+  using admin = new AdminClient({ ...options, addresses: [address], onRelay: (used) => (relay = used) });
   let best: TimedResponse<T> | undefined;
   try {
     for (let round = 0; round < rounds; round++) {
+      relay = undefined;
       const startMs = performance.now();
       const value = await request(admin);
       const roundTripMs = performance.now() - startMs;
       if (best === undefined || roundTripMs < best.roundTripMs)
-        best = { value, roundTripMs, atMs: Date.now() - roundTripMs / 2 };
+        best = { value, roundTripMs, atMs: Date.now() - roundTripMs / 2, relay };
     }
   } catch (error) {
     if (!(error instanceof FlotillaError)) throw error;
@@ -183,13 +193,15 @@ function reached(
   response: TimedResponse<unknown> | FlotillaError,
 ): Check {
   const check = 'network';
-  if (!(response instanceof FlotillaError))
-    return { check, found: `${name} responds in ${response.roundTripMs.toFixed(1)} ms` };
+  if (!(response instanceof FlotillaError)) {
+    const path = response.relay === undefined ? '' : `, but only through ${response.relay}`;
+    return { check, found: `${name} responds in ${response.roundTripMs.toFixed(1)} ms${path}` };
+  }
   const { code, message, next } = response;
   if (code === 'FORBIDDEN')
     return { check, found: `${name} responds; not permitted: further checks require an administrator` };
   if (code !== 'UNREACHABLE') return { check, found: `${name}: ${message}`, next };
-  const reason = message.slice(message.lastIndexOf(`${address}: `) + address.length + 2);
+  const reason = message.slice(message.indexOf(`${address}: `) + address.length + 2);
   return {
     check,
     found: `${name} does not respond: ${reason}`,

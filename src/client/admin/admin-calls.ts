@@ -5,9 +5,11 @@ import { done, refused, unknown, type Outcome, type Refusal } from '../../errors
 import { openClient } from '../../net/channel.ts';
 import { connectionFault } from '../../net/connected.ts';
 import { plainDialer, type Dialer } from '../../net/dialer.ts';
+import { relayPath, relayTargetHeader } from '../../proto/admin-relay.ts';
 import { errorCodeOf } from '../../proto/error-trailer.ts';
 import type { CallOptions } from '../arguments/options.ts';
 import { offAbort, onAbort, sleep } from '../wire/aborts.ts';
+import { headStartMs, Relays, type Link } from './relays.ts';
 
 export interface AdminClientOptions {
   /** The client addresses of brokers or NameServers, which are tried in turn. */
@@ -18,6 +20,13 @@ export interface AdminClientOptions {
    * @default 0
    */
   readonly fallbacks?: number;
+  /**
+   * The addresses of servers that relay a call if the client cannot connect to the broker itself, typically the addresses that the
+   * user configured. Each entry of `addresses` must then be a broker's client address as the cluster status reports it.
+   */
+  readonly relays?: readonly string[] | undefined;
+  /** Reports the address of the server that has relayed a call. */
+  readonly onRelay?: (address: string) => void;
   /** The timeout for one call, across all addresses. @default 10000 */
   readonly timeoutMs?: number | undefined;
   /** Aborts this client's calls, as described for `CallOptions.signal`. */
@@ -69,6 +78,7 @@ const attemptMinMs = 250;
 
 interface Connections {
   readonly clients: readonly Client[];
+  readonly relays: Relays | undefined;
   /** The index in `clients` of the gRPC client that last completed a call. The next call tries that client first. */
   preferred: number;
 }
@@ -142,6 +152,7 @@ export class AdminCalls implements Disposable {
 
   [Symbol.dispose](): void {
     for (const client of this.#connections.clients) client.close();
+    this.#connections.relays?.[Symbol.dispose]();
   }
 
   async *#turns(progress: Progress): AsyncGenerator<Turn> {
@@ -194,28 +205,54 @@ export class AdminCalls implements Disposable {
     return new FlotillaError('UNREACHABLE', `no response from ${all}; last error: ${message}`);
   }
 
-  async #try<Res>({ at, untilMs, isLast }: Turn, { method, request }: Call<Res>): Promise<Outcome<Res>> {
-    const client = this.#connections.clients[at];
+  async #try<Res>({ at, untilMs, isLast }: Turn, call: Call<Res>): Promise<Outcome<Res>> {
+    const { clients, relays } = this.#connections;
+    const client = clients[at];
     assert(client !== undefined, `no address ${at}`);
     const address = this.#options.addresses[at] ?? '';
-    const fault = await connectionFault(
-      client,
-      isLast ? untilMs : Math.min(untilMs, Date.now() + connectMaxMs),
-    );
+    // A fallback address may be unreachable from this network, so it gets little time. Its connection attempt continues in the
+    // background, and the next round uses the result.
+    const isFallback = at >= clients.length - (this.#options.fallbacks ?? 0);
+    const connectMs = isFallback ? headStartMs : connectMaxMs;
+    const connectByMs = isLast ? untilMs : Math.min(untilMs, Date.now() + connectMs);
+    let relayFault = '';
+    for await (const relay of relays?.insteadOf({ address, client }, connectByMs) ?? []) {
+      const outcome = await this.#send(relay, call, untilMs, address);
+      if (outcome.kind !== 'refused' || outcome.code !== 'UNREACHABLE') {
+        this.#options.onRelay?.(relay.address);
+        return outcome;
+      }
+      relayFault = `; relaying through ${relay.address} also failed: ${outcome.message}`;
+    }
+    const fault = await connectionFault(client, connectByMs);
+    if (fault !== undefined) return refused('UNREACHABLE', `${address}: ${fault}${relayFault}`);
+    return this.#send({ address, client }, call, untilMs);
+  }
+
+  /** @param target the address of the broker to which the server should relay the call, or undefined for a direct call */
+  async #send<Res>(
+    { address, client }: Link,
+    { method, request }: Call<Res>,
+    untilMs: number,
+    target?: string,
+  ): Promise<Outcome<Res>> {
     const { signal } = this.#options;
-    if (fault !== undefined) return refused('UNREACHABLE', `${address}: ${fault}`);
     if (signal?.aborted === true) return refused('UNREACHABLE', 'the call was aborted');
+    const headers = this.#dialer.metadata();
+    if (target !== undefined) headers.set(relayTargetHeader, target);
     return new Promise((resolve) => {
       const sent = client.makeUnaryRequest(
-        method.path,
+        target === undefined ? method.path : relayPath(method.path),
         method.requestSerialize,
         method.responseDeserialize,
         request,
-        this.#dialer.metadata(),
+        headers,
         { deadline: untilMs },
         (error, value) => {
           offAbort(signal, cancel);
-          if (error !== null) resolve(failureOf(error, address));
+          if (target !== undefined && error?.code === status.UNIMPLEMENTED)
+            resolve(refused('UNREACHABLE', 'the server runs an older release that cannot relay this call'));
+          else if (error !== null) resolve(failureOf(error, target ?? address));
           else if (value !== undefined) resolve(done(value));
         },
       );
@@ -225,15 +262,14 @@ export class AdminCalls implements Disposable {
   }
 }
 
-function openAll({ addresses, dialer = plainDialer }: AdminClientOptions): Connections {
+function openAll({ addresses, relays, dialer = plainDialer }: AdminClientOptions): Connections {
   assert(addresses.length > 0, 'an admin client needs an address');
-  const clients = addresses.map((address) =>
+  const open = (address: string): Client =>
     openClient(address, dialer.credentials, {
       'grpc.initial_reconnect_backoff_ms': 50,
       'grpc.max_reconnect_backoff_ms': 500,
-    }),
-  );
-  return { clients, preferred: 0 };
+    });
+  return { clients: addresses.map(open), relays: relays && new Relays(relays, open), preferred: 0 };
 }
 
 function failureOf(error: ServiceError, address: string): Outcome<never> {

@@ -3,7 +3,7 @@ import type { Session } from '../wire/session.ts';
 import type { CallOptions } from '../arguments/options.ts';
 import { LinkedSignal } from '../wire/aborts.ts';
 import { defaultTimeoutMs } from '../wire/retry.ts';
-import type { AdminClient } from './admin-client.ts';
+import type { AdminClient, AdminClientOptions } from './admin-client.ts';
 
 const discoverMs = 1000;
 const discoveredMax = 9;
@@ -56,7 +56,11 @@ export class AdminConnections implements Disposable {
     const { addresses } = this;
     if (this.#shared?.key !== addresses.join()) {
       if (this.#shared?.calls === 0) void this.#shared.client.then((client) => this.release(client));
-      this.#shared = { key: addresses.join(), client: this.open(addresses, this.fallbacks), calls: 0 };
+      this.#shared = {
+        key: addresses.join(),
+        client: this.#open({ addresses, fallbacks: this.fallbacks }),
+        calls: 0,
+      };
     }
     const shared = this.#shared;
     shared.calls += 1;
@@ -89,13 +93,19 @@ export class AdminConnections implements Disposable {
     if (others.length > 0) this.#session.cluster.brokers.addresses = others.slice(0, discoveredMax);
   }
 
-  /** Creates an `AdminClient` for the addresses. The client stays open until it is passed to `release` or this object is disposed. */
-  async open(addresses: readonly string[], fallbacks = 0): Promise<AdminClient> {
+  /**
+   * Creates an `AdminClient` for specific brokers. If it cannot connect to a broker, a server at one of the configured addresses
+   * relays the call. The client stays open until it is passed to `release` or this object is disposed.
+   */
+  open(brokers: readonly string[]): Promise<AdminClient> {
+    return this.#open({ addresses: brokers, relays: this.#session.addresses });
+  }
+
+  async #open(servers: Pick<AdminClientOptions, 'addresses' | 'fallbacks' | 'relays'>): Promise<AdminClient> {
     const { AdminClient: Client } = await import('./admin-client.ts');
     const { signal } = this;
     const client = new Client({
-      addresses,
-      fallbacks,
+      ...servers,
       dialer: this.#session.identity,
       persistent: !this.#session.identity.failsFast,
       signal,

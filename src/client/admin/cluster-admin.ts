@@ -368,7 +368,9 @@ export class ClusterAdmin implements Admin, Disposable {
       name,
       open: (address) =>
         new Client({
-          ...(address === undefined ? { addresses, fallbacks } : { addresses: [address] }),
+          ...(address === undefined
+            ? { addresses, fallbacks }
+            : { addresses: [address], relays: this.#session.addresses }),
           dialer,
           ...limits,
         }),

@@ -82,6 +82,11 @@ export function leadership(facts: BrokerGroupFacts): Finding[] {
     const next = `start its brokers; if their disks are permanently lost, run \`flotilla cluster forget ${group.name}\``;
     return [finding(facts, 'critical', ['none of its brokers is running', next])];
   }
+  if (isOutOfReach(facts)) {
+    const what = `its health is unknown: the cluster reports "${group.leader}" as the leader, but no broker responds to this client`;
+    const next = "resolve the other findings, or run this check inside the cluster's network";
+    return [finding(facts, 'warning', [what, next])];
+  }
   const responding = facts.statuses.map(({ name }) => name).join(', ') || 'none';
   const running = new Set([...statuses.map(({ name }) => name), ...unregisteredMembers(facts)]);
   const silent = brokersOf(facts).filter((name) => !running.has(name));
@@ -95,6 +100,16 @@ export function leadership(facts: BrokerGroupFacts): Finding[] {
       ? 'all brokers are running; resolve the other findings, and read the broker logs'
       : 'start the brokers that do not respond, and read their logs; if a majority of the disks is lost, see `flotilla broker recover --dry-run`';
   return [finding(facts, 'critical', [what, next])];
+}
+
+/** Whether the cluster is in contact with the broker group's leader, although this client can reach none of the group's brokers. */
+function isOutOfReach({ group, statuses, errors }: BrokerGroupFacts): boolean {
+  const isLeaderLive = group.brokers.some(({ name, live }) => live && name === group.leader);
+  return (
+    isLeaderLive &&
+    statuses.length === 0 &&
+    group.brokers.every(({ name }) => errors?.get(name)?.code === 'UNREACHABLE')
+  );
 }
 
 /** Returns the names of all brokers in the broker group, including brokers that are down. */

@@ -12,6 +12,8 @@ import type { UnaryHandler } from '../../net/direct-server.ts';
 import { ackMessage, changeInvisibleDuration } from './receive/ack.ts';
 import { encodeAckResponse } from './receive/ack-response.ts';
 import { decodeAckRequest, decodeReceiveRequest } from './receive/requests.ts';
+import type { OwnAddresses } from '../front-host.ts';
+import { AccessPoints } from './clients/access-points.ts';
 import { heartbeat, notifyClientTermination } from './clients/clients.ts';
 import type { CallContext } from './context.ts';
 import { forwardToDeadLetterQueue } from './receive/dead-letter.ts';
@@ -41,8 +43,14 @@ const undecodableRequest: BodyStatus = {
 /**
  * Serves `apache.rocketmq.v2.MessagingService` for the official RocketMQ 5 clients. Unsupported RPCs fail with gRPC UNIMPLEMENTED.
  * @param hasTls whether clients may use TLS, which affects the addresses in routes
+ * @param addresses the addresses by which internal clients are recognized. If undefined, all clients count as internal
  */
-export function createMessagingService(gateway: Gateway, hasTls = false): FrontService {
+export function createMessagingService(
+  gateway: Gateway,
+  hasTls = false,
+  addresses?: OwnAddresses,
+): FrontService {
+  const routing = { hasTls, accessPoints: addresses && new AccessPoints(addresses) };
   const { onInternalError } = gateway;
   const method = <Req, Res>(handle: Handler<Req, Res>): UnaryHandler<Req, Res | StatusOnly> =>
     unary(
@@ -53,10 +61,10 @@ export function createMessagingService(gateway: Gateway, hasTls = false): FrontS
     encodeSendResponse(status, emptyMessageIds(0), undefined);
   const unaryMethods = {
     QueryRoute: method(
-      alive((request: QueryRouteRequest__Output, call) => queryRoute(request, call, hasTls)),
+      alive((request: QueryRouteRequest__Output, call) => queryRoute(request, call, routing)),
     ),
     QueryAssignment: method(
-      alive((request: QueryAssignmentRequest__Output, call) => queryAssignment(request, call, hasTls)),
+      alive((request: QueryAssignmentRequest__Output, call) => queryAssignment(request, call, routing)),
     ),
     Heartbeat: method(alive(heartbeat)),
     NotifyClientTermination: method(notifyClientTermination),

@@ -93,13 +93,11 @@ test.serial('every consumer of a group learns of all brokers', async (t) => {
     await one.bytes('QueryAssignment', { topic: { name }, group }),
     await two.bytes('QueryAssignment', { topic: { name }, group }),
     await two.bytes('QueryAssignment', { topic: { name }, group: { name: 'auditor' } }),
-    await one.bytes('QueryAssignment', {
-      topic: { name },
-      group,
-      endpoints: { scheme: 'DOMAIN_NAME', addresses: [{ host: 'example.org', port: 1 }] },
-    }),
   ];
   for (const response of responses) t.true(response.equals(responses[0] ?? Buffer.alloc(0)));
+  const endpoints = { scheme: 'DOMAIN_NAME' as const, addresses: [{ host: 'example.org', port: 1 }] };
+  const external = await one.bytes('QueryAssignment', { topic: { name }, group, endpoints });
+  t.true(external.includes('example.org'), 'a consumer behind a load balancer gets that address instead');
 });
 
 test.serial('responses name a topic as the client wrote it, however it gives the namespace', async (t) => {

@@ -24,7 +24,10 @@ const addressCharsMax = 250;
  * the brokers. Each entry has a different address list, because with identical lists one unresponsive broker could block every
  * call.
  */
-export function pseudoBrokers(brokers: readonly BrokerInfo[], client: Client): readonly Broker[] {
+export function pseudoBrokers(
+  brokers: readonly Pick<BrokerInfo, 'name' | 'clientAddress'>[],
+  client: Client,
+): readonly Broker[] {
   const own = brokers.map(({ name, clientAddress }) => ({
     name,
     id: 0,

@@ -7,6 +7,8 @@ import type { QueryRouteResponse } from '../../../proto/gen/apache/rocketmq/v2/Q
 import { operationLimits } from '../../../gateway/call-limits.ts';
 import { groupKey, topicKey } from '../../../gateway/validate/names.ts';
 import { throwIfRefused, unwrap } from '../outcomes.ts';
+import type { Broker } from '../../../proto/gen/apache/rocketmq/v2/Broker.ts';
+import type { AccessPoints } from './access-points.ts';
 import { pseudoBrokers } from './pseudo-brokers.ts';
 import { quirksOfCaller } from './quirks.ts';
 import { okStatus, statusCode, StatusError } from '../status.ts';
@@ -14,6 +16,12 @@ import { Rejected } from '../../../gateway/validate/rejected.ts';
 import { isReadable, advertisedBrokers } from '../../../gateway/view/topics.ts';
 import type { BrokerInfo, ClusterView } from '../../../model/cluster.ts';
 import type { ClientCall } from '../client-call.ts';
+
+interface Routing {
+  /** Whether clients may use TLS. */
+  readonly hasTls: boolean;
+  readonly accessPoints: AccessPoints | undefined;
+}
 
 /**
  * Serves QueryRoute. The route lists every live broker as if it held all queues of the topic. Any broker serves any request, so a
@@ -25,12 +33,13 @@ import type { ClientCall } from '../client-call.ts';
  */
 export async function queryRoute(
   request: QueryRouteRequest__Output,
-  { caller, namespace, context }: ClientCall,
-  hasTls: boolean,
+  call: ClientCall,
+  routing: Routing,
 ): Promise<QueryRouteResponse> {
+  const { caller, namespace, context } = call;
   const key = topicKey(request.topic, namespace);
   const topic = unwrap(await caller.topic(key, operationLimits(context)));
-  const brokers = pseudoBrokers(requireBrokers(caller.view, key), { hasTls, ...quirksOfCaller(context) });
+  const brokers = await routeEntries(key, request, call, routing);
   const messageQueues = Array.from({ length: topic.queues }, (_, id) =>
     brokers.map((broker): MessageQueue => ({
       topic: request.topic,
@@ -49,9 +58,10 @@ export async function queryRoute(
  */
 export async function queryAssignment(
   request: QueryAssignmentRequest__Output,
-  { caller, namespace, context }: ClientCall,
-  hasTls: boolean,
+  call: ClientCall,
+  routing: Routing,
 ): Promise<QueryAssignmentResponse> {
+  const { caller, namespace, context } = call;
   const key = topicKey(request.topic, namespace);
   throwIfRefused(caller.authorize('sub', 'topic', key));
   throwIfRefused(caller.authorize('sub', 'group', groupKey(request.group, namespace)));
@@ -61,13 +71,23 @@ export async function queryAssignment(
       'topicNotReadable',
       "no readable queue: the topic's permission does not allow reading",
     );
-  const assignments = pseudoBrokers(requireBrokers(caller.view, key), {
-    hasTls,
-    ...quirksOfCaller(context),
-  }).map((broker) => ({
+  const assignments = (await routeEntries(key, request, call, routing)).map((broker) => ({
     messageQueue: { topic: request.topic, id: -1, permission: topic.permission, broker },
   }));
   return { status: okStatus, assignments };
+}
+
+/** Returns the entries of a topic's route. A client outside the cluster's network gets its own access point instead of the brokers. */
+async function routeEntries(
+  topic: string,
+  { endpoints }: Pick<QueryRouteRequest__Output, 'endpoints'>,
+  { caller, context }: ClientCall,
+  { hasTls, accessPoints }: Routing,
+): Promise<readonly Broker[]> {
+  const external = (await accessPoints?.external(endpoints?.addresses ?? [], caller.view)) ?? [];
+  const brokers = requireBrokers(caller.view, topic);
+  const entries = external.map((clientAddress, at) => ({ name: `external-${at}`, clientAddress }));
+  return pseudoBrokers(entries.length > 0 ? entries : brokers, { hasTls, ...quirksOfCaller(context) });
 }
 
 /**

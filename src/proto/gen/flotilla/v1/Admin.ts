@@ -96,6 +96,9 @@ import type { UpdateTopicResponse as _flotilla_v1_UpdateTopicResponse, UpdateTop
  * Cluster administration, served on the client port of every broker and NameServer. Topic requests are routed to the topic's
  * broker groups. Failures are gRPC errors with the Flotilla error code in the trailer `flotilla-code`.
  * With the request header `flotilla-fail-fast: 1`, a call does not wait for a broker group to elect a leader.
+ * 
+ * A client that cannot connect to a specific broker calls /flotilla.v1.AdminRelay/METHOD on any server instead, with the same
+ * messages. The header `flotilla-relay-to` holds the broker's client address as ClusterStatus reports it.
  */
 export interface AdminClient extends grpc.Client {
   AddMember(argument: _flotilla_v1_AddMemberRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_GroupMembersResponse__Output>): grpc.ClientUnaryCall;
@@ -787,6 +790,9 @@ export interface AdminClient extends grpc.Client {
  * Cluster administration, served on the client port of every broker and NameServer. Topic requests are routed to the topic's
  * broker groups. Failures are gRPC errors with the Flotilla error code in the trailer `flotilla-code`.
  * With the request header `flotilla-fail-fast: 1`, a call does not wait for a broker group to elect a leader.
+ * 
+ * A client that cannot connect to a specific broker calls /flotilla.v1.AdminRelay/METHOD on any server instead, with the same
+ * messages. The header `flotilla-relay-to` holds the broker's client address as ClusterStatus reports it.
  */
 export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   AddMember: grpc.handleUnaryCall<_flotilla_v1_AddMemberRequest__Output, _flotilla_v1_GroupMembersResponse>;

@@ -1,0 +1,148 @@
+import {
+  Metadata,
+  status,
+  type Client,
+  type handleUnaryCall,
+  type ServerUnaryCall,
+  type ServiceError,
+} from '@grpc/grpc-js';
+import { done, refused, unknown, type Outcome } from '../../../errors/outcome.ts';
+import type { CallLimits } from '../../../gateway/call-limits.ts';
+import type { Gateway } from '../../../gateway/gateway.ts';
+import type { ClusterView } from '../../../model/cluster.ts';
+import { openClient } from '../../../net/channel.ts';
+import { connectionFault } from '../../../net/connected.ts';
+import type { Dialer } from '../../../net/dialer.ts';
+import { relayPath, relayTargetHeader } from '../../../proto/admin-relay.ts';
+import { errorCodeOf } from '../../../proto/error-trailer.ts';
+import { rawMethod } from '../../../proto/frame.ts';
+import { adminMethods } from '../../../proto/gen/admin-schema.ts';
+import type { FrontService } from '../../grpc/grpc-front.ts';
+import { wholeHeader } from '../../grpc/headers.ts';
+import { unaryMethod } from '../unary-method.ts';
+
+/** The maximum number of calls that one server relays at the same time. */
+export const relayedCallsMax = 256;
+const connectMaxMs = 2000;
+/** The headers that carry the user's signature. The relay adds no credentials of its own. */
+const signatureHeaders = ['authorization', 'x-mq-date-time'];
+const unary = { requestStream: false, responseStream: false };
+
+type RelayedCall = ServerUnaryCall<Buffer, unknown>;
+
+/**
+ * Serves `flotilla.v1.AdminRelay`, through which a client outside the cluster's network calls one specific broker. The server
+ * authenticates the user, and the target broker authenticates and authorizes the user again.
+ * @param dialer the TLS settings for the brokers' client ports
+ */
+export function createRelayService(gateway: Gateway, dialer: Dialer): FrontService {
+  const relay = new Relay(dialer);
+  const methods = Object.keys(adminMethods).map((name) => ({ name, path: `/flotilla.v1.Admin/${name}` }));
+  const handler =
+    (path: string): handleUnaryCall<Buffer, Buffer> =>
+    (call, respond) =>
+      unaryMethod<Buffer, Buffer>(gateway, ({ view }, _, limits) => relay.pass(view, path, call, limits))(
+        call,
+        respond,
+      );
+  return {
+    definition: Object.fromEntries(
+      methods.map(({ name, path }) => [name, rawMethod(relayPath(path), unary)]),
+    ),
+    implementation: Object.fromEntries(methods.map(({ name, path }) => [name, handler(path)])),
+    drain: () => relay.closeExcept([]),
+  };
+}
+
+class Relay {
+  readonly #dialer: Dialer;
+  /** The connections to brokers, keyed by client address. */
+  readonly #clients = new Map<string, Client>();
+  #inFlight = 0;
+
+  constructor(dialer: Dialer) {
+    this.#dialer = dialer;
+  }
+
+  /** Passes a call on to the broker that the call names. The name only selects a broker from `view`, and is never dialed itself. */
+  async pass(
+    view: ClusterView,
+    path: string,
+    call: RelayedCall,
+    limits: CallLimits,
+  ): Promise<Outcome<Buffer>> {
+    const members = view.groups.flatMap(({ brokers }) => brokers.map(({ clientAddress }) => clientAddress));
+    this.closeExcept(members);
+    const wanted = wholeHeader(call.metadata, relayTargetHeader);
+    const address = members.find((member) => member === wanted);
+    if (address === undefined)
+      return refused('UNREACHABLE', 'no broker that this server knows has the requested address');
+    if (this.#inFlight >= relayedCallsMax)
+      return refused('OVERLOADED', `this server is already relaying ${relayedCallsMax} calls; retry later`);
+    this.#inFlight += 1;
+    try {
+      return await this.#send(address, path, call, limits);
+    } finally {
+      this.#inFlight -= 1;
+    }
+  }
+
+  /** Closes the connections to all addresses but `kept`. Calls in flight still complete. */
+  closeExcept(kept: readonly string[]): void {
+    for (const [address, client] of this.#clients) if (!kept.includes(address)) this.#close(address, client);
+  }
+
+  async #send(
+    address: string,
+    path: string,
+    call: RelayedCall,
+    { deadlineMs, signal }: CallLimits,
+  ): Promise<Outcome<Buffer>> {
+    const client = this.#clients.get(address) ?? openClient(address, this.#dialer.credentials);
+    this.#clients.set(address, client);
+    const deadline = Date.now() + deadlineMs - performance.now();
+    const fault = await connectionFault(client, Math.min(deadline, Date.now() + connectMaxMs));
+    if (fault !== undefined) {
+      this.#close(address, client);
+      return refused('UNREACHABLE', `cannot connect to ${address}: ${fault}`);
+    }
+    if (signal.aborted) return refused('UNREACHABLE', 'the call was aborted');
+    const { requestSerialize, responseDeserialize } = rawMethod(path, unary);
+    return new Promise((resolve) => {
+      const sent = client.makeUnaryRequest(
+        path,
+        requestSerialize,
+        responseDeserialize,
+        call.request,
+        relayedHeaders(call),
+        { deadline },
+        (error, response = Buffer.alloc(0)) => {
+          const outcome = error === null ? done(response) : failureOf(error, address);
+          // The broker may have moved to another IP address, so the next call resolves its name again.
+          if (outcome.kind === 'unknown') this.#close(address, client);
+          resolve(outcome);
+        },
+      );
+      signal.addEventListener('abort', () => sent.cancel(), { once: true });
+    });
+  }
+
+  #close(address: string, client: Client): void {
+    if (this.#clients.get(address) === client) this.#clients.delete(address);
+    client.close();
+  }
+}
+
+function relayedHeaders({ metadata }: RelayedCall): Metadata {
+  const headers = new Metadata();
+  for (const name of signatureHeaders) for (const value of metadata.get(name)) headers.add(name, value);
+  return headers;
+}
+
+function failureOf(error: ServiceError, address: string): Outcome<never> {
+  const code = errorCodeOf(error);
+  if (code === 'OUTCOME_UNKNOWN') return unknown(error.details);
+  if (code !== undefined) return refused(code, error.details);
+  const message = `${address}: ${error.details}`;
+  return error.code === status.UNIMPLEMENTED ? refused('UNSUPPORTED', message) : unknown(message);
+}
