@@ -35,9 +35,23 @@ interface SearchOptions extends PageOptions, CriteriaOptions {
 }
 
 /** The printed form of a message. `body` is text if it is valid UTF-8, and base64 otherwise. */
-type Shown = ReturnType<typeof shown>;
+interface Shown
+  extends
+    Pick<
+      FoundMessage,
+      'topic' | 'waitsFor' | 'brokerGroup' | 'tag' | 'keys' | 'properties' | 'messageGroup' | 'priority'
+    >,
+    ReturnType<typeof bodyText> {
+  readonly messageId: string;
+  readonly queueId: number | undefined;
+  readonly queueOffset: number | undefined;
+  readonly deliverAt: string | undefined;
+  readonly storedAt: string;
+  readonly bornAt: string;
+  readonly bodyError: string | undefined;
+}
 
-export function shown(message: FoundMessage) {
+export function shown(message: FoundMessage): Shown {
   const { topic, id: messageId, place, waitsFor, storedAt, bornAt, tag, keys, properties, body } = message;
   const { messageGroup, priority, brokerGroup } = message;
   return {

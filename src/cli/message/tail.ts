@@ -51,10 +51,7 @@ async function* follow(
     call,
   );
   yield* first.messages.slice(0, last).toReversed();
-  if (first.messages.length < last && first.progress?.reached !== undefined)
-    note(
-      `messages before ${first.progress.reached.toISOString()} were not scanned; use \`flotilla message search\` for them`,
-    );
+  noteUnscanned(first, last);
   note(`following "${search.topic}"; press Ctrl-C to stop`);
   // The cursor has no position for a broker group that did not respond, so the start time excludes that group's older messages.
   const next = {
@@ -74,6 +71,13 @@ async function* follow(
     }
     if (page instanceof FlotillaError || page.next === undefined) await sleep(pollMs, call.signal);
   }
+}
+
+function noteUnscanned({ messages, progress }: FoundMessages, last: number): void {
+  if (messages.length >= last || progress?.reached === undefined) return;
+  note(
+    `messages before ${progress.reached.toISOString()} were not scanned; use \`flotilla message search\` for them`,
+  );
 }
 
 function transient(error: unknown): FlotillaError {

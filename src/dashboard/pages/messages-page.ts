@@ -23,30 +23,45 @@ interface SearchResponse extends Tail {
 
 /** Shows the message search forms and their results. */
 export function messagesPage(query: MessageQuery, response: SearchResponse): Page {
-  const { topics, found, problem, id, fault, mayChange } = response;
+  const { topics, problem, id, fault, mayChange } = response;
   const { topic, isLive } = query;
-  const lookup = markup`<form class="line" action="/messages"><label>Message id <input name="id" value="${id}" required spellcheck="false" size="36"></label><button>Show</button></form>
-${fault && noMessage(id, fault)}`;
-  const heading =
-    topic === ''
-      ? markup`<h1>Messages</h1>`
-      : markup`<h1>Messages in ${topicLink(topic)}</h1>${messageLinks(topic, mayChange, isLive ? 'tail' : 'list')}`;
   const hasLookup = topic === '' || id !== '';
+  const isMiss = fault?.isPassing === true;
   return {
     title: topic === '' ? 'Messages' : `Messages in ${topic}`,
-    commands: [
-      ...(hasLookup ? [command`flotilla message get ${id === '' ? 'ID' : id}`] : []),
-      commandOf(found?.isFallback === true ? { ...query, order: 'oldest' } : query),
-    ],
-    isLive: fault?.isPassing === true || (isLive && problem?.code !== 'INVALID_ARGUMENT'),
-    isMiss: fault?.isPassing === true,
-    ...(fault?.isPassing === true && { interruption: interruption(fault) }),
-    main: markup`${heading}
-${hasLookup && lookup}
+    commands: commandsOf(query, response, hasLookup),
+    isLive: isMiss || (isLive && problem?.code !== 'INVALID_ARGUMENT'),
+    isMiss,
+    ...(isMiss && { interruption: interruption(fault) }),
+    main: markup`${heading(query, mayChange)}
+${hasLookup && lookupForm(id, fault)}
 ${searchForm(query, topics)}
 ${problem && problemBox(problem)}
-${found && (isLive ? tail(found, query, response.hasGap === true) : results(found, query))}`,
+${listing(query, response)}`,
   };
+}
+
+function heading({ topic, isLive }: MessageQuery, mayChange: boolean): Markup {
+  if (topic === '') return markup`<h1>Messages</h1>`;
+  return markup`<h1>Messages in ${topicLink(topic)}</h1>${messageLinks(topic, mayChange, isLive ? 'tail' : 'list')}`;
+}
+
+function lookupForm(id: string, fault: FlotillaError | undefined): Markup {
+  return markup`<form class="line" action="/messages"><label>Message id <input name="id" value="${id}" required spellcheck="false" size="36"></label><button>Show</button></form>
+${fault && noMessage(id, fault)}`;
+}
+
+function listing(query: MessageQuery, { found, hasGap }: Tail): Content {
+  return found && (query.isLive ? tail(found, query, hasGap === true) : results(found, query));
+}
+
+function commandsOf(
+  query: MessageQuery,
+  { id, found }: SearchResponse,
+  hasLookup: boolean,
+): readonly string[] {
+  const search = commandOf(found?.isFallback === true ? { ...query, order: 'oldest' } : query);
+  return hasLookup ? [command`flotilla message get ${id === '' ? 'ID' : id}`, search] : [search];
 }
 
 function commandOf({ topic, key, tag, sql, text, from, to, order, after, isLive }: MessageQuery): string {
