@@ -8,6 +8,7 @@ import { livePorts, serveDashboard } from '../dashboard/serve.ts';
 import { passwordCredentials } from '../gateway/access/authenticator.ts';
 import { Security } from '../gateway/access/security.ts';
 import { observeSecurity } from '../gateway/access/security-metrics.ts';
+import { auditOutput } from '../gateway/audit/audit-log.ts';
 import { BusyClientTable } from '../gateway/clients/busy-clients.ts';
 import { ClusterDirectory } from '../gateway/view/directory.ts';
 import { formatGap } from '../gateway/view/formats.ts';
@@ -203,6 +204,7 @@ export class Broker {
       backend: router,
       authenticator,
       logger,
+      audit: auditOutput(config.name, logger),
       refusals,
       busyClients,
       mode: () => (replica.mode === 'open' || isRouted(directory.view, config) ? 'open' : replica.mode),
@@ -281,6 +283,7 @@ export class Broker {
       ],
       dialer: (keys) => security.dialerOf(keys),
       identify: security.secrets && ((keys) => authenticator.authenticate(passwordCredentials(keys))),
+      onFailedLogin: (...login) => gateway.refuseLogin(...login),
       hosts: [config.listen, ...config.members.map((member) => member.clientAddress)],
     });
     startup.finish(readiness);

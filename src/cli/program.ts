@@ -1,4 +1,5 @@
 import { addAccessCommands } from './access/commands.ts';
+import { addAuditCommand } from './audit/commands.ts';
 import { addBenchCommands } from './bench/commands.ts';
 import { addBackupCommands } from './backup/commands.ts';
 import { addBrokerCommands } from './broker/commands.ts';
@@ -48,6 +49,7 @@ export function buildProgram(): CliCommand {
   addGroupCommands(program);
   addDeadLetterCommands(program);
   addAccessCommands(program);
+  addAuditCommand(program);
   addBrokerCommands(program);
   addNamesrvCommands(program);
   addBackupCommands(program);

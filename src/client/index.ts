@@ -55,6 +55,8 @@ export type { TopicSize, TopicSizes } from './admin/topic-sizes.ts';
 export type { ClientConnection, ClientFilter, ConnectedClient, ConsumedTopic } from '../model/clients.ts';
 export type { BrokerSettings, Setting, SettingDifference } from '../model/settings.ts';
 export type { AccessRule, RuleKey, UserInfo } from '../model/access.ts';
+export type { AuditOutcome, AuditPage, AuditRecord } from '../model/audit.ts';
+export type { AuditFilter } from './admin/audit.ts';
 export type { BrokerStatus } from '../model/brokers.ts';
 export type { BrokerGroupInfo, BrokerInfo, ClusterView } from '../model/cluster.ts';
 export type { DeadLetter, DeadLetters, ReadDeadLetters, RedriveOne } from './admin/dead-letters.ts';

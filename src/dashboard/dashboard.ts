@@ -5,6 +5,7 @@ import type { ClusterView } from '../model/cluster.ts';
 import type { Dialer } from '../net/dialer.ts';
 import type { KeyPair } from '../net/signature.ts';
 import { failingFast } from '../proto/fail-fast.ts';
+import { viaDashboard } from '../proto/forwarded-for.ts';
 import type { Clock } from '../runtime/clock.ts';
 import { fileResponse, htmlResponse, redirect, send, text, type HttpResponse } from './http/response.ts';
 import { readAsset } from './http/assets.ts';
@@ -13,7 +14,7 @@ import { openIfLate } from './http/early-response.ts';
 import { readForm } from './http/form.ts';
 import { isOwnForm, isOwnHost } from './http/guard.ts';
 import { LiveStreams, type LiveParts } from './http/live.ts';
-import { Login, type Identified, type Identify } from './http/login.ts';
+import { clientAddressOf, Login, type Identified, type LoginDeps } from './http/login.ts';
 import type { Download } from './pages/download.ts';
 import {
   remainderOf,
@@ -35,7 +36,7 @@ import { missesMax } from './read/recent-facts.ts';
 import { sections } from './sections.ts';
 import type { OwnProcess, Visit } from './visit.ts';
 
-export interface DashboardDeps {
+export interface DashboardDeps extends LoginDeps {
   /** The broker or NameServer that serves the dashboard. */
   readonly process: OwnProcess;
   readonly clock: Clock;
@@ -48,8 +49,6 @@ export interface DashboardDeps {
   readonly addresses: () => readonly string[];
   /** Creates a dialer whose connections authenticate with the given user's access key and secret key. */
   readonly dialer: (keys: KeyPair | undefined) => Dialer;
-  /** Verifies a user's access key and secret key. Undefined if authentication is disabled. */
-  readonly identify: Identify | undefined;
   /** Lower-case host names under which users reach this process. */
   readonly hosts: ReadonlySet<string>;
   /** The public URL of the dashboard behind a reverse proxy. */
@@ -78,7 +77,7 @@ export class Dashboard implements AsyncDisposable {
     this.#deps = deps;
     this.#publicUrl = deps.publicUrl === undefined ? undefined : new URL(deps.publicUrl);
     this.#basePath = new BasePath(this.#publicUrl);
-    this.#login = new Login(deps.identify, this.#basePath.path);
+    this.#login = new Login(deps, this.#basePath.path);
     this.#live = new LiveStreams(deps.clock);
     this.#links = new LinkPool(deps.clock);
   }
@@ -181,7 +180,7 @@ export class Dashboard implements AsyncDisposable {
   async #pageOf(place: Place, visitor: Identified): Promise<Page | Download> {
     const heading = headingOf(place.section, place.path);
     try {
-      const page = await sections.get(place.section)?.show(this.#visitOf(place, visitor, 'page'));
+      const page = await sections.get(place.section)?.show(this.#visitOf(place, visitor));
       if (page !== undefined) return page;
       const problem = new FlotillaError('USAGE', `page ${place.url.pathname} does not exist`);
       return problemPage(404, problem, heading);
@@ -190,13 +189,21 @@ export class Dashboard implements AsyncDisposable {
     }
   }
 
-  /** A change waits for an election, so that it survives a failover. A page reports a leaderless broker group at once. */
-  #visitOf({ path, url }: Place, identified: Identified, purpose: 'page' | 'change'): Visit {
+  /**
+   * A change waits for an election, so that it survives a failover. A page reports a leaderless broker group at once.
+   * @param changedFrom if the request is a change, the browser's IP address for the audit log
+   */
+  #visitOf({ path, url }: Place, identified: Identified, changedFrom?: string): Visit {
     const { process, view, events, dialer, addresses, mayChange } = this.#deps;
     const { user, keys } = identified;
     const link = this.#links.linkOf(
-      [purpose, user, addresses()],
-      () => new ClusterLink(purpose === 'page' ? failingFast(dialer(keys)) : dialer(keys), addresses(), view),
+      [changedFrom, user, addresses()],
+      () =>
+        new ClusterLink(
+          changedFrom === undefined ? failingFast(dialer(keys)) : viaDashboard(dialer(keys), changedFrom),
+          addresses(),
+          view,
+        ),
     );
     const visitor = { ...identified, mayChange };
     const sources = { process, view: view(), link, events, memory: this.#memory };
@@ -225,7 +232,9 @@ export class Dashboard implements AsyncDisposable {
         'This dashboard is read-only. To allow changes, set the configuration key `dashboard` to `change`.',
       );
     try {
-      const next = await sections.get(place.section)?.change?.(this.#visitOf(place, visitor, 'change'), form);
+      const next = await sections
+        .get(place.section)
+        ?.change?.(this.#visitOf(place, visitor, clientAddressOf(request)), form);
       if (next === undefined) return text(404, 'no such form');
       if (typeof next === 'string') return redirect(next);
       return 'fileName' in next ? fileResponse(next) : this.#documentResponse(next, place, visitor);

@@ -24,6 +24,7 @@ import { readNode } from './read/node.ts';
 import { changeTopic, createTopic, deleteTopic, planNewTopic, planTopic } from './read/topic-changes.ts';
 import { readTopic, readTopics } from './read/topics.ts';
 import { textOf, type Section, type Visit } from './visit.ts';
+import { audit } from './audit-section.ts';
 
 const cluster: Section = {
   async show(visit) {
@@ -125,5 +126,5 @@ const node: Section = {
 
 /** The handlers of the dashboard's pages, keyed by the first segment of the URL path. */
 export const sections: ReadonlyMap<string, Section> = new Map(
-  Object.entries({ cluster, topics, groups, clients, messages, node }),
+  Object.entries({ cluster, topics, groups, clients, messages, audit, node }),
 );

@@ -10,11 +10,13 @@ import type { GroupSettings } from '../model/groups.ts';
 import type { BrokerHistory, HistoryQuery } from '../model/history.ts';
 import type { TopicConfig } from '../model/topics.ts';
 import { authorize, authorizeAdministrator, type Rights } from './access/rights.ts';
-import { ClusterAdmin } from './admin/cluster-admin.ts';
-import { GroupAdmin } from './admin/group-admin.ts';
 import { Inventory } from './admin/inventory.ts';
-import { TopicAdmin } from './admin/topic-admin.ts';
 import { readHistory } from './admin/history.ts';
+import { ClusterAdmin, type ClusterQueries } from './admin/cluster-admin.ts';
+import { GroupAdmin, type GroupQueries } from './admin/group-admin.ts';
+import { TopicAdmin, type TopicQueries } from './admin/topic-admin.ts';
+import { Changes } from './audit/changes.ts';
+import type { Origin } from './audit/records.ts';
 import type { CallLimits } from './call-limits.ts';
 import type { TrackedClient } from './clients/client-registry.ts';
 import type { ClientTracker } from './clients/clients.ts';
@@ -35,11 +37,13 @@ import { validated } from './validate/rejected.ts';
 export class Caller {
   readonly #state: GatewayState;
   readonly #rights: Rights;
+  readonly #origin: Origin;
   #sender: Sender | undefined;
 
-  constructor(state: GatewayState, rights: Rights) {
+  constructor(state: GatewayState, rights: Rights, origin: Origin) {
     this.#state = state;
     this.#rights = rights;
+    this.#origin = origin;
   }
 
   /**
@@ -94,7 +98,7 @@ export class Caller {
 
   /** Serves the requests of classic RocketMQ clients to one broker group. */
   classic(brokerGroup: string): ClassicCaller {
-    return new ClassicCaller(this.#state, this.#rights, brokerGroup);
+    return new ClassicCaller(this.#state, this.#rights, brokerGroup, this.#origin);
   }
 
   /** Returns a topic's queues in each broker group, for classic clients. The user must have at least one right on the topic. */
@@ -102,19 +106,24 @@ export class Caller {
     return routeOf(this.#state.backend, this.#rights, key, limits);
   }
 
-  get topics(): TopicAdmin {
+  /** Makes administrative changes, and records them in the audit log. */
+  get change(): Changes {
+    return new Changes(this.#state, this.#rights, this.#origin);
+  }
+
+  get topics(): TopicQueries {
     return new TopicAdmin(this.#state.backend, this.#rights);
   }
 
-  get groups(): GroupAdmin {
+  get groups(): GroupQueries {
     return new GroupAdmin(this.#state.backend, this.#rights);
   }
 
   /**
-   * Checks that the user is an administrator, and returns the administrator operations. The front must call this method for each
+   * Checks that the user is an administrator, and returns the administrator's queries. The front must call this method for each
    * request, because the returned object does not check rights again.
    */
-  administer(): Outcome<ClusterAdmin> {
+  administer(): Checked<ClusterQueries> {
     return authorizeAdministrator(this.#rights) ?? done(new ClusterAdmin(this.#state));
   }
 

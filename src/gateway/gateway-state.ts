@@ -9,6 +9,7 @@ import type { SecretBox } from './access/secret-box.ts';
 import type { LocalHistory } from './admin/history.ts';
 import type { LocalReplica, StoredSizes } from './admin/local-replica.ts';
 import type { MemberService } from './admin/members.ts';
+import type { AuditLog } from './audit/audit-log.ts';
 import type { ClusterBackend } from './backend.ts';
 import type { CallLimits } from './call-limits.ts';
 import type { ClientListing, ClientRegistry } from './clients/client-registry.ts';
@@ -46,6 +47,7 @@ export interface LocalProcess {
  */
 export interface GatewayState {
   readonly backend: ClusterBackend;
+  readonly audit: AuditLog;
   readonly clients: Clients;
   readonly registry: ClientRegistry;
   readonly classic: ClassicState;

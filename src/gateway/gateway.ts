@@ -1,9 +1,11 @@
 import { ClassicState } from './classic/classic-state.ts';
-import { done, type Checked } from '../errors/outcome.ts';
+import { done, type Checked, type Refusal } from '../errors/outcome.ts';
 import { Refusals } from '../metrics/refusals.ts';
 import { FilterCache } from '../model/filter/filter-cache.ts';
 import type { MemberMode } from '../model/members.ts';
 import { noAuthentication, type Authenticator, type Credentials } from './access/authenticator.ts';
+import { AuditLog, type AuditOutput } from './audit/audit-log.ts';
+import type { Origin } from './audit/records.ts';
 import type { ClusterBackend } from './backend.ts';
 import { Caller } from './caller.ts';
 import type { BusyClientTable } from './clients/busy-clients.ts';
@@ -19,6 +21,8 @@ export interface GatewayOptions extends ClientLimits {
   /** Verifies the credentials of clients. @default authentication is disabled */
   readonly authenticator?: Authenticator;
   readonly logger?: GatewayLogger;
+  /** @default audit records are stored in the broker groups, but not logged */
+  readonly audit?: AuditOutput;
   /** Counts the requests that are refused because a limit is reached. */
   readonly refusals?: Refusals;
   /** How far in the future a delayed message's delivery time may be. @default 40 days */
@@ -42,21 +46,23 @@ export interface GatewayStats {
 /**
  * The protocol-neutral entry point to the cluster, shared by all fronts of a process. A front can reach the cluster only through
  * the `Caller` that `authenticate` returns. `Caller` validates and authorizes every request, so a front cannot skip a permission
- * check.
+ * check or the audit log.
  */
-export class Gateway implements Authenticator<Caller> {
+export class Gateway {
   readonly requiresCredentials: boolean;
   readonly #authenticator: Authenticator;
   readonly #logger: GatewayLogger | undefined;
   readonly #state: GatewayState;
 
   constructor(options: GatewayOptions) {
-    const { backend, authenticator = noAuthentication } = options;
+    const { backend, authenticator = noAuthentication, wallMs = (): number => Date.now() } = options;
+    const output = options.audit ?? { server: '', log: (): void => undefined };
     this.requiresCredentials = authenticator.requiresCredentials;
     this.#authenticator = authenticator;
     this.#logger = options.logger;
     this.#state = {
       backend,
+      audit: new AuditLog({ backend, output, wallMs, onInternalError: this.onInternalError }),
       clients: new Clients(backend, options, this.onInternalError),
       registry: new ClientRegistry(),
       classic: new ClassicState(backend, this.onInternalError),
@@ -64,14 +70,26 @@ export class Gateway implements Authenticator<Caller> {
       earlyConsumers: new EarlyConsumers(),
       refusals: options.refusals ?? new Refusals(),
       delayMsMax: options.delayMsMax ?? limits.delayMs,
-      wallMs: options.wallMs ?? (() => Date.now()),
+      wallMs,
       local: options.local ?? {},
     };
   }
 
-  authenticate(credentials: Credentials | undefined): Checked<Caller> {
+  /** Verifies a client's credentials. A failed login is recorded in the audit log. */
+  authenticate(credentials: Credentials | undefined, origin: Origin): Checked<Caller> {
     const rights = this.#authenticator.authenticate(credentials);
-    return rights.kind === 'done' ? done(new Caller(this.#state, rights.value)) : rights;
+    if (rights.kind === 'done') return done(new Caller(this.#state, rights.value, origin));
+    return rights.code === 'UNAUTHORIZED'
+      ? this.refuseLogin(credentials?.accessKey ?? '', origin, rights)
+      : rights;
+  }
+
+  /** Records a failed login and returns the refusal. Fronts call this method for credentials that they cannot even parse. */
+  refuseLogin(accessKey: string, origin: Origin, refusal: Refusal): Refusal {
+    // An access key that belongs to no user is not recorded, because it may be a secret that was entered in the wrong field.
+    const user = this.#authenticator.isUser?.(accessKey) === true ? accessKey : '';
+    this.#state.audit.loginFailed({ user, origin }, refusal);
+    return refusal;
   }
 
   /** Logs an error that no handler expected. */
@@ -95,5 +113,6 @@ export class Gateway implements Authenticator<Caller> {
   drain(): void {
     this.#state.clients.close();
     this.#state.classic.close();
+    this.#state.audit.close();
   }
 }

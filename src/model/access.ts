@@ -33,3 +33,5 @@ export function isAction(text: string): text is Action {
 export function isResource(text: string): text is ResourceKind {
   return resources.some((resource) => resource === text);
 }
+
+export const userPattern = /^[a-zA-Z0-9._-]{1,64}$/;

@@ -1,3 +1,4 @@
+import { hostname } from 'node:os';
 import { pino, type Logger } from 'pino';
 import type { NamesrvConfig } from '../config/types.ts';
 import { livePorts, serveDashboard } from '../dashboard/serve.ts';
@@ -5,6 +6,7 @@ import { passwordCredentials } from '../gateway/access/authenticator.ts';
 import { Security } from '../gateway/access/security.ts';
 import { observeSecurity } from '../gateway/access/security-metrics.ts';
 import { UserPoller } from '../gateway/access/user-poller.ts';
+import { auditOutput } from '../gateway/audit/audit-log.ts';
 import { systemPlatform } from '../gateway/forward/grpc-streams.ts';
 import { Router } from '../gateway/forward/router.ts';
 import { observeGateway } from '../gateway/observe.ts';
@@ -80,7 +82,16 @@ export class NameServer implements AsyncDisposable {
     );
     const users = security.secrets && opening.use(new UserPoller(backend));
     const authenticator = security.authenticator(() => users?.users);
-    const service = new NameService({ clusterName, registry, authenticator });
+    const gateway = new Gateway({
+      backend,
+      authenticator,
+      logger,
+      audit: auditOutput(`NameServer ${hostname()}:${splitAddress(listen).port}`, logger),
+      refusals,
+      delayMsMax: config.maxDelayMs,
+      local: { secrets: security.secrets, diagnostics: () => security.diagnostics(authenticator) },
+    });
+    const service = new NameService({ clusterName, registry, gateway });
     opening.defer(() => {
       service.drain();
     });
@@ -96,14 +107,6 @@ export class NameServer implements AsyncDisposable {
             front: security.adminFront,
             isListening: () => clientPort !== undefined,
           });
-    const gateway = new Gateway({
-      backend,
-      authenticator,
-      logger,
-      refusals,
-      delayMsMax: config.maxDelayMs,
-      local: { secrets: security.secrets, diagnostics: () => security.diagnostics(authenticator) },
-    });
     observeGateway(metrics, { refusals, sendTimes, rpcTimes, router: backend, gateway });
     const tls = security.clientPort;
     const listening = (): string => joinAddress({ ...splitAddress(listen), port: clientPort?.port ?? 0 });
@@ -142,6 +145,7 @@ export class NameServer implements AsyncDisposable {
       addresses: () => [...livePorts(registry.view), reachable],
       dialer: (keys) => security.dialerOf(keys),
       identify: security.secrets && ((keys) => authenticator.authenticate(passwordCredentials(keys))),
+      onFailedLogin: (...login) => gateway.refuseLogin(...login),
       hosts: [listen],
     });
     return new NameServer({

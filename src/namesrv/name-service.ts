@@ -6,9 +6,7 @@ import type {
   UntypedServiceImplementation,
 } from '@grpc/grpc-js';
 import { FlotillaError } from '../errors/flotilla-error.ts';
-import { noAuthentication, type Authenticator } from '../gateway/access/authenticator.ts';
-import { headersOf } from '../fronts/grpc/headers.ts';
-import { authorizeAdministrator } from '../gateway/access/rights.ts';
+import type { Gateway } from '../gateway/gateway.ts';
 import { isUndecodable, passUndecodable } from '../proto/decoding.ts';
 import {
   heartbeatMs,
@@ -25,7 +23,7 @@ import type { Registry } from './registry.ts';
 import { failStream, type ServerStream } from './streams.ts';
 import { ViewMessages, writtenOnce } from './view-messages.ts';
 import { WatchStream } from './watch-stream.ts';
-import { authenticateCall } from '../fronts/grpc/authenticate.ts';
+import { authenticateNative } from '../fronts/grpc/authenticate.ts';
 
 /** The maximum number of open streams of each kind: broker registrations, and watches of the cluster view. */
 const maxStreams = 2048;
@@ -39,7 +37,7 @@ interface NameServiceOptions {
    * brokers report.
    * @default authentication is disabled
    */
-  readonly authenticator?: Authenticator;
+  readonly gateway?: Gateway;
   /**
    * The warm-up time after startup. During this time, the NameServer marks its cluster view as incomplete, because some live
    * brokers may not have registered yet. The value must exceed a broker's longest delay between registration attempts. @default
@@ -60,7 +58,7 @@ export class NameService {
   readonly implementation: UntypedServiceImplementation;
   readonly #clusterName: string;
   readonly #registry: Registry;
-  readonly #authenticator: Authenticator;
+  readonly #gateway: Gateway | undefined;
   readonly #registrations = new Set<RegisterStream>();
   readonly #watchers = new Set<WatchStream>();
   readonly #messages = { short: new ViewMessages(true), long: new ViewMessages(false) };
@@ -75,7 +73,7 @@ export class NameService {
   constructor(options: NameServiceOptions) {
     this.#clusterName = options.clusterName;
     this.#registry = options.registry;
-    this.#authenticator = options.authenticator ?? noAuthentication;
+    this.#gateway = options.gateway;
     this.#settledAtMs = performance.now() + (options.settleMs ?? 2500);
     this.#timer = setInterval(() => {
       this.#tick();
@@ -115,11 +113,12 @@ export class NameService {
     for (const registration of this.#registrations) registration.close();
   }
 
-  #admits(call: ServerStream & { readonly metadata: Metadata }): boolean {
-    const rights = authenticateCall(this.#authenticator, headersOf(call.metadata));
-    const refusal = rights.kind === 'done' ? authorizeAdministrator(rights.value) : rights;
-    if (refusal !== undefined) failStream(call, new FlotillaError(refusal.code, refusal.message));
-    return refusal === undefined;
+  #admits(call: ServerStream & { readonly metadata: Metadata; getPeer(): string }): boolean {
+    if (this.#gateway === undefined) return true;
+    const caller = authenticateNative(this.#gateway, call);
+    const admin = caller.kind === 'done' ? caller.value.administer() : caller;
+    if (admin.kind !== 'done') failStream(call, new FlotillaError(admin.code, admin.message));
+    return admin.kind === 'done';
   }
 
   #register(call: ServerDuplexStream<RegisterRequest, RegisterResponse>): void {

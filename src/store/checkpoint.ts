@@ -87,6 +87,7 @@ export class StateFile implements AsyncDisposable {
     for await (const value of this.#values('g/')) state.groups.restore(decodeGroup(value));
     for await (const value of this.#values('b/')) state.brokerGroups.restore(decodeBrokerGroup(value));
     for await (const value of this.#values('l/')) state.locks.restore(value);
+    for await (const value of this.#values('a/')) state.audit.restore(value);
     await this.#loadPending(state);
     await this.#loadIds(state, idsEnd);
     assert(state.ids.end === idsEnd, `stored ids end at ${state.ids.end}, not at ${idsEnd}`);
@@ -136,6 +137,11 @@ export class StateFile implements AsyncDisposable {
     );
     for (const write of recordWrites(state.locks.dirty, state.locks.all, [(key) => `l/${key}`, encodeLock]))
       writes.push(write);
+    for (const write of recordWrites(state.audit.dirty, state.audit.all, [
+      (key) => `a/${key}`,
+      (data) => data,
+    ]))
+      writes.push(write);
     state.dirtyTopics.clear();
     state.dirtyProgress.clear();
     for (const part of ['delays', 'transactions'] as const)
@@ -156,6 +162,7 @@ export class StateFile implements AsyncDisposable {
     for (const { name } of state.groups.records.sorted()) state.dirtyGroups.add(name);
     for (const { name } of state.brokerGroups.records.sorted()) state.dirtyBrokerGroups.add(name);
     for (const key of state.locks.all.keys()) state.locks.dirty.add(key);
+    for (const key of state.audit.all.keys()) state.audit.dirty.add(key);
     for (const { end, dirtyBlocks } of [state.delays, state.transactions])
       for (let slot = 0; slot < end; slot += blockSlots) dirtyBlocks.add(slot / blockSlots);
     this.#storedIds = 0;

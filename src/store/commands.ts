@@ -13,6 +13,8 @@ import type { CheckedEntry } from './api.ts';
 import { Reader, Writer } from '../bytes/bytes.ts';
 import { readGroupChange, writeGroupChange, type GroupChange } from './group-settings.ts';
 import { readTopicCommand, writeTopicCommand, type TopicCommand } from './topic-commands.ts';
+import type { AuditRecord } from '../model/audit.ts';
+import { readAuditRecord, writeAuditRecord } from './audit/audit-codec.ts';
 
 export type { QueueRef };
 
@@ -134,6 +136,7 @@ export type Command =
   | AdvanceFloorCommand
   | SettingsCommand
   | ClassicCommand
+  | { readonly kind: 'audit'; readonly record: AuditRecord }
   | PendingCommand;
 
 /** The encoding version of command records. */
@@ -166,6 +169,7 @@ const kinds = [
   'lock',
   'reopen',
   'beginQueue',
+  'audit',
 ] as const;
 
 /** Encodes a whole command record (docs/file-formats.md, "Commands"). */
@@ -189,6 +193,9 @@ export function encodeCommand(command: Command): Buffer {
       break;
     case 'advanceFloor':
       writer.varint(command.index).varint(command.position);
+      break;
+    case 'audit':
+      writeAuditRecord(writer, command.record);
       break;
     default:
       if (isSettingsCommand(command)) writeSettingsCommand(writer, command);
@@ -229,6 +236,8 @@ export function decodeCommand(data: Buffer, at: number): Command {
       };
     case 'advanceFloor':
       return { kind, index: reader.varint(), position: reader.varint() };
+    case 'audit':
+      return { kind, record: readAuditRecord(reader) };
     default:
       if (isSettingsKind(kind)) return readSettingsCommand(kind, reader);
       if (isClassicKind(kind)) return readClassicCommand(kind, reader);

@@ -13,6 +13,8 @@ const firstVersion = 4;
 const brokerGroupsVersion = 5;
 /** The encoding version of a state image that also includes queue locks, which data format 6 introduced. */
 const locksVersion = 6;
+/** The encoding version of a state image that also includes audit records, which also belong to data format 6. */
+const auditVersion = 7;
 
 /**
  * Serializes the whole replicated state into an image. Replicas that applied the same log produce equal bytes (S11). The image
@@ -25,8 +27,13 @@ export function encodeImage(state: ReplicatedState): readonly Buffer[] {
   const { ids, floor, delays, transactions } = state;
   const brokerGroups = state.brokerGroups.records.sorted();
   const locks = state.locks.encoded();
-  const version =
-    locks.length > 0 ? locksVersion : brokerGroups.length > 0 ? brokerGroupsVersion : firstVersion;
+  const audit = [...state.audit.all.values()];
+  // Use the oldest version that can hold the state, so that older releases can read the image until a newer data format is in use.
+  const version = Math.max(
+    brokerGroups.length > 0 ? brokerGroupsVersion : firstVersion,
+    locks.length > 0 ? locksVersion : firstVersion,
+    audit.length > 0 ? auditVersion : firstVersion,
+  );
   writer.u8(version);
   writer.varint(state.appliedIndex).varint(state.lastTimestampMs).varint(state.generation);
   writer.varint(floor.index).varint(floor.position).varint(ids.first).varint(ids.end);
@@ -46,6 +53,7 @@ export function encodeImage(state: ReplicatedState): readonly Buffer[] {
   for (const group of groups) writer.bytes(encodeGroup(group));
   if (version >= brokerGroupsVersion) writeList(writer, brokerGroups.map(encodeBrokerGroup));
   if (version >= locksVersion) writeList(writer, locks);
+  if (version >= auditVersion) writeList(writer, audit);
   const waiting = delays.encode(0, delays.end);
   writer.varint(waiting.length);
   const open = transactions.encode(0, transactions.end);
@@ -72,7 +80,7 @@ function order(a: string, b: string): number {
 export function decodeImage(image: Buffer, state: ReplicatedState): void {
   const reader = new Reader(image);
   const version = reader.u8();
-  const isKnown = version >= firstVersion && version <= locksVersion;
+  const isKnown = version >= firstVersion && version <= auditVersion;
   assert(isKnown, `state image has the unknown version ${version}`);
   state.appliedIndex = toIndex(reader.varint());
   state.lastTimestampMs = reader.varint();
@@ -92,6 +100,8 @@ export function decodeImage(image: Buffer, state: ReplicatedState): void {
       state.brokerGroups.restore(decodeBrokerGroup(reader.bytes()));
   if (version >= locksVersion)
     for (let locks = reader.varint(); locks > 0; locks--) state.locks.restore(reader.bytes());
+  if (version >= auditVersion)
+    for (let records = reader.varint(); records > 0; records--) state.audit.restore(reader.bytes());
   state.delays.load(0, reader.bytes());
   state.transactions.load(0, reader.bytes());
   state.ids.loadImage(first, end, reader.raw(reader.remaining));

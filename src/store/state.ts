@@ -7,6 +7,7 @@ import { toIndex, type Index } from '../raft/core/types.ts';
 import type { BatchInfo } from '../raft/driver/raft-log.ts';
 import { AccessTable } from './access.ts';
 import type { AccessChange } from './access-codec.ts';
+import { AuditTable } from './audit/audit-table.ts';
 import { BrokerGroupTable } from './settings/broker-groups.ts';
 import { expiredOffset, notInQueue } from './api.ts';
 import {
@@ -50,6 +51,7 @@ export class ReplicatedState {
   readonly groups = new GroupTable();
   readonly brokerGroups = new BrokerGroupTable();
   readonly locks = new QueueLocks();
+  readonly audit = new AuditTable();
   readonly ids: DedupWindow;
   /** The delayed messages that have not been delivered yet. */
   readonly delays = new PendingMessages();
@@ -247,6 +249,9 @@ export class ReplicatedState {
         return;
       case 'advanceFloor':
         this.#advanceFloor(command);
+        return;
+      case 'audit':
+        this.audit.apply(command.record);
         return;
       default:
         if (isSettingsCommand(command)) this.#applySettings(command);

@@ -53,6 +53,7 @@ export async function startDashboard(
     addresses: () => [gateway.address],
     dialer: (keys) => (keys === undefined ? plainDialer : signingDialer(plainDialer, keys)),
     identify: gate && ((keys) => gate.authenticate(passwordCredentials(keys))),
+    onFailedLogin: (...login) => gateway.core.refuseLogin(...login),
     hosts: ['flotilla.test:9876'],
   });
   const origin = `http://${http.address}`;

@@ -40,12 +40,16 @@ async function serve(gateway: Gateway, socket: Socket): Promise<void> {
   const { signal } = closed;
   const connection = `${socket.remoteAddress}:${socket.remotePort}`;
   const call: PollCall = { deadlineMs: Infinity, cancellation: signal, connection, authority: '' };
+  const origin = { protocol: 'line', address: connection };
   let caller: Outcome<Caller> = refused('UNAUTHORIZED', 'send AUTH first');
   for await (const line of createInterface({ input: socket })) {
     const words = line.split(' ');
     const [verb, accessKey = '', secret = ''] = words;
     if (verb === 'AUTH')
-      caller = gateway.authenticate(passwordCredentials({ accessKey, secretKey: Buffer.from(secret) }));
+      caller = gateway.authenticate(
+        passwordCredentials({ accessKey, secretKey: Buffer.from(secret) }),
+        origin,
+      );
     const outcome = caller.kind === 'done' ? await handle(caller.value, words, call) : caller;
     const code = outcome.kind === 'refused' ? outcome.code : 'OUTCOME_UNKNOWN';
     socket.write(outcome.kind === 'done' ? `OK ${outcome.value}\n` : `ERR ${code} ${outcome.message}\n`);

@@ -9,6 +9,7 @@ import { errorCodes } from '../../src/errors/codes.ts';
 import { refusalReasons } from '../../src/metrics/refusals.ts';
 import { z } from 'zod';
 import { readSources, root } from './sources.ts';
+import { auditActions } from '../../src/model/audit.ts';
 
 function markdown(): readonly string[] {
   const pages = readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' });
@@ -130,5 +131,8 @@ test('configuration keys that the documents name exist', (t) => {
     for (const [, key = '', section = ''] of readFileSync(join(root, page), 'utf8').matchAll(
       /`(([a-zA-Z]+)\.(?!proto)[a-zA-Z.]+)(?=[`:=])/g,
     ))
-      t.true(!sections.has(section) || key in brokerKeys, `${page} names ${key}`);
+      t.true(
+        !sections.has(section) || key in brokerKeys || auditActions.some((action) => action === key),
+        `${page} names ${key}`,
+      );
 });

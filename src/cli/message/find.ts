@@ -6,10 +6,10 @@ import { note, printList, printObject, writeLine, type OutputOptions } from '../
 import { MissingGroups } from '../shared/missing.ts';
 import type { ClusterOptions } from '../shared/options.ts';
 import type { Column } from '../shared/table.ts';
-import { parseTime } from '../../config/time.ts';
 import { count, several } from '../../model/figures.ts';
 import { checkFilterFlags } from './filter-flags.ts';
 import { bodyText } from './message-printer.ts';
+import { timeOf } from '../shared/time.ts';
 
 interface GetOptions extends ClusterOptions, OutputOptions {
   readonly topic?: string | undefined;
@@ -152,14 +152,4 @@ function reportRest({ next, missing: silent }: FoundMessages): void {
   const missing = new MissingGroups();
   missing.note(silent);
   missing.demandNone();
-}
-
-/** Parses the value of a time option, if one was given. @throws FlotillaError USAGE */
-function timeOf(option: string, text: string | undefined, nowMs: number): Date | undefined {
-  const time = text === undefined ? undefined : parseTime(text, nowMs);
-  if (text === undefined || time !== undefined) return time;
-  throw new FlotillaError(
-    'USAGE',
-    `${option} "${text}": expected a time such as 2026-01-31T08:00Z, or a duration before now such as 1h`,
-  );
 }

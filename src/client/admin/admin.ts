@@ -1,5 +1,6 @@
 import type { ErrorCode } from '../../errors/codes.ts';
 import type { AccessRule, RuleKey, UserInfo } from '../../model/access.ts';
+import type { AuditPage } from '../../model/audit.ts';
 import type { BrokerStatus } from '../../model/brokers.ts';
 import type { ClusterView } from '../../model/cluster.ts';
 import type { DeadLetterQueue } from '../../model/dead-letters.ts';
@@ -17,6 +18,7 @@ import type { BrokerGroupRemains } from '../../model/remains.ts';
 import type { TopicConfig, TopicStatus, TopicUpdate } from '../../model/topics.ts';
 import type { CallOptions, PartialOptions } from '../arguments/options.ts';
 import type { Start } from '../reader/reader.ts';
+import type { AuditFilter } from './audit.ts';
 import type { RetryList } from './retry-list.ts';
 import type { DeadLetters, ReadDeadLetters, RedriveOne } from './dead-letters.ts';
 import type { Finding } from './findings.ts';
@@ -214,6 +216,8 @@ export interface Admin extends Inventory {
    * @throws FlotillaError TOPIC_NOT_FOUND, GROUP_NOT_FOUND, or UNSUPPORTED if all brokers run a release that records no history
    */
   history(query?: HistoryQuery, options?: CallOptions): Promise<History>;
+  /** Lists administrative changes and failed logins, newest first. Requires an administrator. */
+  auditLog(filter?: AuditFilter, options?: PartialOptions): Promise<AuditPage>;
   readonly brokerGroups: BrokerGroups;
   readonly members: Members;
   readonly users: Users;

@@ -34,6 +34,7 @@ import * as rules from './arguments.ts';
 import { Source } from '../reader/source.ts';
 import { startOffsets } from '../reader/start.ts';
 import { sleep } from '../wire/aborts.ts';
+import { readAuditLog } from './audit.ts';
 import { balancer } from './balance.ts';
 import { BrokerGroupClient } from './broker-group.ts';
 import { askerOf, healthOf } from './cluster-findings.ts';
@@ -294,6 +295,8 @@ export class ClusterAdmin implements Admin, Disposable {
 
   readonly brokerGroups = brokerGroupsOf((options, use) => this.#call(options, use));
   readonly members = membersOf((options, use) => this.#callGroup(options, use));
+  readonly auditLog: Admin['auditLog'] = (filter = {}, options = {}) =>
+    this.#callPartial(options, (client, onMissing) => readAuditLog(client, filter, onMissing));
   readonly users = usersOf((options, use) => this.#call(options, use));
 
   /** A signal that aborts when the SDK client is closed. */

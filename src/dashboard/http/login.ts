@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import type { Outcome } from '../../errors/outcome.ts';
+import { refused, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import { isLoopback, joinAddress } from '../../net/address.ts';
 import { parseKeyPair, type KeyPair } from '../../net/signature.ts';
 import type { Visitor } from '../visit.ts';
@@ -10,6 +10,19 @@ import { isEncrypted, Sessions } from './sessions.ts';
 
 /** Authenticates an access key and secret key, and reports whether they belong to an administrator. */
 export type Identify = (keys: KeyPair) => Outcome<{ readonly administrator: boolean }>;
+
+/** Records a failed login in the audit log. `origin.address` is the browser's or proxy's end of the connection, as host:port. */
+export type OnFailedLogin = (
+  accessKey: string,
+  origin: { readonly protocol: string; readonly address: string; readonly forwardedFor: string },
+  refusal: Refusal,
+) => void;
+
+export interface LoginDeps {
+  /** Verifies a user's access key and secret key. Undefined if authentication is disabled. */
+  readonly identify: Identify | undefined;
+  readonly onFailedLogin: OnFailedLogin;
+}
 
 /**
  * A dashboard visitor who is logged in, with the access key and secret key used for the login. `keys` is undefined if
@@ -22,12 +35,14 @@ export interface Identified extends Omit<Visitor, 'mayChange'> {
 /** Logs cluster users in to the dashboard. If `identify` is undefined, authentication is disabled and every visitor is accepted. */
 export class Login {
   readonly #identify: Identify | undefined;
+  readonly #onFailedLogin: OnFailedLogin;
   readonly #sessions: Sessions;
   readonly #tries = new LoginTries();
 
-  constructor(identify: Identify | undefined, basePath = '') {
+  constructor({ identify, onFailedLogin }: LoginDeps, basePath = '') {
     this.#sessions = new Sessions(undefined, basePath);
     this.#identify = identify;
+    this.#onFailedLogin = onFailedLogin;
   }
 
   get isNeeded(): boolean {
@@ -65,8 +80,9 @@ export class Login {
     const caller = `${clientAddressOf(request)} ${form.get('accessKey')?.trim()}`.slice(0, callerCharsMax);
     const waitMs = this.#tries.waitOf(caller);
     if (waitMs > 0)
-      throw new FlotillaError(
-        'UNAUTHORIZED',
+      throw this.#refuse(
+        request,
+        form,
         `too many failed logins; retry in ${Math.ceil(waitMs / 60_000)} minutes`,
       );
     const keys = keysIn(form);
@@ -78,10 +94,22 @@ export class Login {
     if (authenticated?.kind === 'refused' && authenticated.code !== 'UNAUTHORIZED')
       throw new FlotillaError(authenticated.code, authenticated.message);
     this.#tries.failed(caller);
-    throw new FlotillaError(
-      'UNAUTHORIZED',
-      'the access key is unknown or disabled, or the secret key is wrong',
+    throw this.#refuse(request, form, 'the access key is unknown or disabled, or the secret key is wrong');
+  }
+
+  #refuse(request: IncomingMessage, form: URLSearchParams, reason: string): FlotillaError {
+    const { remoteAddress: host = '', remotePort: port = 0 } = request.socket;
+    const client = clientAddressOf(request);
+    this.#onFailedLogin(
+      form.get('accessKey')?.trim() ?? '',
+      {
+        protocol: 'dashboard',
+        address: joinAddress({ host, port }),
+        forwardedFor: client === host ? '' : client,
+      },
+      refused('UNAUTHORIZED', reason),
     );
+    return new FlotillaError('UNAUTHORIZED', reason);
   }
 
   /** Ends the session and returns a `Set-Cookie` value that clears its cookie. */
@@ -100,7 +128,7 @@ function isLocal({ socket }: IncomingMessage): boolean {
  * Returns the client's IP address. A request from this machine may have passed through a local reverse proxy. For local requests,
  * the function therefore prefers the last address in `X-Forwarded-For`.
  */
-function clientAddressOf(request: IncomingMessage): string {
+export function clientAddressOf(request: IncomingMessage): string {
   const forwarded =
     String(request.headers['x-forwarded-for'] ?? '')
       .split(',')

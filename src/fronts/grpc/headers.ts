@@ -8,7 +8,7 @@ export interface CallHeaders {
   header(name: string): string;
 }
 
-interface Metadata {
+export interface Metadata {
   get(name: string): (string | Buffer)[];
 }
 

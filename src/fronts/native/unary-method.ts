@@ -1,14 +1,13 @@
 import type { handleUnaryCall, sendUnaryData, ServerErrorResponse, ServerUnaryCall } from '@grpc/grpc-js';
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
-import { refused, type Outcome } from '../../errors/outcome.ts';
-import type { ClusterAdmin } from '../../gateway/admin/cluster-admin.ts';
+import { mapDone, refused, type Outcome } from '../../errors/outcome.ts';
+import type { ClusterQueries } from '../../gateway/admin/cluster-admin.ts';
 import type { CallLimits } from '../../gateway/call-limits.ts';
 import type { Caller } from '../../gateway/caller.ts';
 import type { Gateway } from '../../gateway/gateway.ts';
 import { isUndecodable } from '../../proto/decoding.ts';
 import { failFastHeader } from '../../proto/fail-fast.ts';
-import { authenticateCall } from '../grpc/authenticate.ts';
-import { headersOf } from '../grpc/headers.ts';
+import { authenticateNative } from '../grpc/authenticate.ts';
 import { serverError } from './server-error.ts';
 
 type Handler<Who, Req, Res> = (
@@ -35,7 +34,7 @@ export function unaryMethod<Req, Res>(
     call.on('cancelled', () => cancelled.abort());
     const run = async (): Promise<void> => {
       try {
-        const caller = authenticateCall(gateway, headersOf(call.metadata));
+        const caller = authenticateNative(gateway, call);
         const limits = limitsOf(call, cancelled.signal);
         const outcome = caller.kind === 'done' ? await handle(caller.value, call.request, limits) : caller;
         if (outcome.kind === 'done') callback(null, outcome.value);
@@ -49,15 +48,20 @@ export function unaryMethod<Req, Res>(
   };
 }
 
-/** Creates a unary method that only administrators may call. */
+/** Creates a read-only unary method that only administrators may call. */
 export function administratorMethod<Req, Res>(
   gateway: Gateway,
-  handle: Handler<ClusterAdmin, Req, Res>,
+  handle: Handler<ClusterQueries, Req, Res>,
 ): handleUnaryCall<Req, Res> {
   return unaryMethod(gateway, (caller, request: Req, limits) => {
     const admin = caller.administer();
     return admin.kind === 'done' ? handle(admin.value, request, limits) : admin;
   });
+}
+
+/** Converts the outcome of a change into a response without fields. */
+export async function empty(change: Promise<Outcome<unknown>>): Promise<Outcome<object>> {
+  return mapDone(await change, () => ({}));
 }
 
 function limitsOf(call: ServerUnaryCall<unknown, unknown>, signal: AbortSignal): CallLimits {

@@ -110,6 +110,7 @@ export class RemotingFront implements Front {
     const { brokerName, brokerGroup } = this.#host;
     const authenticated = this.#gateway.authenticate(
       this.#gateway.requiresCredentials ? credentialsOf(command) : undefined,
+      session,
     );
     if (authenticated.kind !== 'done') {
       const isSilent = command.code === requestCodes.queryConsumerOffset && isTransient(authenticated);

@@ -23,10 +23,13 @@ export function jsonResponse(value: unknown): Response {
 export class ResponseError extends Error {
   override readonly name = 'ResponseError';
   readonly code: number;
+  /** The outcome that the response reports, if it has a Flotilla error code. */
+  readonly failure: Failure | undefined;
 
-  constructor(code: number, message: string) {
+  constructor(code: number, message: string, failure?: Failure) {
     super(message);
     this.code = code;
+    this.failure = failure;
   }
 }
 
@@ -66,7 +69,7 @@ export function failureResponse(failure: Failure): Required<Pick<Response, 'code
 export function unwrap<T>(outcome: Outcome<T>): T {
   if (outcome.kind === 'done') return outcome.value;
   const { code, remark } = failureResponse(outcome);
-  throw new ResponseError(code, remark);
+  throw new ResponseError(code, remark, outcome);
 }
 
 /** Whether a retry of the request may succeed without any change by the user. */

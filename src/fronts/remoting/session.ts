@@ -1,3 +1,4 @@
+import type { Origin } from '../../gateway/audit/records.ts';
 import type { Cancellation } from '../../gateway/call-limits.ts';
 import { CancelSignal } from '../../gateway/cancel-signal.ts';
 import type { ClientPeer } from '../../gateway/classic/client-reporter.ts';
@@ -17,7 +18,8 @@ interface Membership {
 }
 
 /** What the front knows about the client of one connection. */
-export class Session {
+export class Session implements Origin {
+  readonly protocol = 'classic';
   readonly connection: Connection;
   /** The client's end of the connection, as host:port. */
   readonly address: string;

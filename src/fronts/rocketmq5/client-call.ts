@@ -24,7 +24,7 @@ export interface ClientCall {
  * @throws StatusError or Rejected if authentication fails or the client id is invalid
  */
 export function admit(gateway: Gateway, context: CallContext): ClientCall {
-  const caller = unwrap(authenticateCall(gateway, context));
+  const caller = unwrap(authenticateCall(gateway, context, context));
   const clientId = checkClientId(context.header('x-mq-client-id'));
   return { caller, clientId, namespace: context.header('x-mq-namespace'), context };
 }

@@ -1,9 +1,10 @@
+import type { Origin } from '../../gateway/audit/records.ts';
 import type { PollCall } from '../../gateway/receive/long-poll.ts';
 import type { Serializable } from '../../net/joined-messages.ts';
 import type { CallHeaders } from '../grpc/headers.ts';
 
 /** The headers, deadline and connection of one RPC, independent of the transport that serves it. */
-export interface CallContext extends CallHeaders, PollCall {}
+export interface CallContext extends CallHeaders, PollCall, Origin {}
 
 /** The serialized responses of one streaming RPC. */
 export interface StreamResponse {

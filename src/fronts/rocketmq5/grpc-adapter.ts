@@ -16,6 +16,7 @@ import type { CallContext, StreamResponse } from './context.ts';
 /** The context of a gRPC call. It listens for the call's cancellation only on demand, because most calls need no listener. */
 class GrpcContext implements CallContext, Cancellation {
   readonly #call: CallHead;
+  readonly protocol = 'grpc';
   readonly deadlineMs: number;
   #signal: CancelSignal | undefined;
 
@@ -60,6 +61,10 @@ class GrpcContext implements CallContext, Cancellation {
 
   get connection(): string {
     return this.#call.getPeer();
+  }
+
+  get address(): string {
+    return this.connection;
   }
 }
 

@@ -22,11 +22,13 @@ export interface Credentials {
   readonly signedAtMs?: number;
 }
 
-/** Verifies credentials and returns a `T` that represents the authenticated client. */
-export interface Authenticator<T = Rights> {
+/** Verifies credentials and returns the rights of the authenticated client. */
+export interface Authenticator {
   /** False if authentication is disabled, in which case `authenticate` ignores the credentials and accepts every client. */
   readonly requiresCredentials: boolean;
-  authenticate(credentials: Credentials | undefined): Checked<T>;
+  authenticate(credentials: Credentials | undefined): Checked<Rights>;
+  /** Whether a user has this access key. @default false */
+  isUser?(accessKey: string): boolean;
 }
 
 /** Creates credentials for protocols in which the client sends its secret key as a password. */
@@ -81,6 +83,11 @@ export class UserAuthenticator implements Authenticator {
     const user = known.get(accessKey);
     const isVerified = credentials.verify(this.#secretOf(user));
     return isVerified && user?.enabled === true ? done(new UserRights(accessKey, users)) : wrongCredentials;
+  }
+
+  isUser(accessKey: string): boolean {
+    const { administrator, users } = this.#deps;
+    return accessKey === administrator.accessKey || users()?.has(accessKey) === true;
   }
 
   /** Counts the enabled users whose secret keys this process cannot decrypt. */

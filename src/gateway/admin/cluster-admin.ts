@@ -1,10 +1,12 @@
 import { done, mapDone, refused, type Outcome } from '../../errors/outcome.ts';
 import type { UserInfo } from '../../model/access.ts';
+import type { AuditPage, AuditQuery } from '../../model/audit.ts';
 import type { BrokerStatus } from '../../model/brokers.ts';
 import type { Diagnostics } from '../../model/diagnostics.ts';
 import type { MessageImport } from '../../model/message-import.ts';
 import type { BrokerGroupRemains } from '../../model/remains.ts';
 import type { AccessChange } from '../../store/access-codec.ts';
+import { listAuditRecords } from '../audit/list-records.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
 import { changeAccess, readAccess } from '../operations/access.ts';
@@ -14,6 +16,7 @@ import { importMessages } from './import-messages.ts';
 import { noReplica, type LocalReplica } from './local-replica.ts';
 import type { MemberService } from './members.ts';
 import { changeMode } from './mode-changes.ts';
+import type { Parts } from './parts.ts';
 import { knownGroup } from './wanted-groups.ts';
 
 type SetUser = Extract<AccessChange, { readonly kind: 'setUser' }>;
@@ -30,9 +33,17 @@ const authDisabled = refused(
   'authentication is disabled on this server; set auth.enabled to manage users',
 );
 
+/** The methods that only read. `Caller.change` provides the others, so that every change is audited. */
+export interface ClusterQueries extends Pick<
+  ClusterAdmin,
+  'listUsers' | 'auditRecords' | 'remains' | 'diagnostics' | 'brokerStatus' | 'replicaOf'
+> {
+  membersOf(group: string): Outcome<Pick<MemberService, 'members'>>;
+}
+
 /**
- * The operations that require an administrator. The methods do not check rights, because `Caller.administer` checks them before
- * it creates an instance. No other code creates instances.
+ * The operations that require an administrator. The methods do not check rights, because `Caller.administer` and `Caller.change`
+ * check them before they create an instance. No other code creates instances.
  */
 export class ClusterAdmin {
   readonly #state: GatewayState;
@@ -64,6 +75,13 @@ export class ClusterAdmin {
     return this.#state.local.secrets === undefined
       ? authDisabled
       : this.#state.backend.call(changeAccess, change, limits);
+  }
+
+  auditRecords(
+    query: AuditQuery & { readonly partial: boolean },
+    limits: CallLimits,
+  ): Promise<Outcome<Parts<AuditPage>>> {
+    return listAuditRecords(this.#state.backend, query, limits);
   }
 
   async forgetBrokerGroup(name: string, limits: CallLimits): Promise<Outcome<null>> {

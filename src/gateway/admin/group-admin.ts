@@ -25,6 +25,12 @@ import { groupKey, writtenName } from '../validate/names.ts';
 import { validated } from '../validate/rejected.ts';
 import { askParts, sentTo, type Parts } from './parts.ts';
 
+/** The methods that only read. `Caller.change` provides the others, so that every change is audited. */
+export type GroupQueries = Pick<
+  GroupAdmin,
+  'settings' | 'describe' | 'list' | 'listDeadLetters' | 'readDeadLetters'
+>;
+
 /**
  * Manages consumer groups. Changes require the right `admin` on the consumer group. Results omit the consumer groups on which the
  * caller has neither `sub` nor `admin`.

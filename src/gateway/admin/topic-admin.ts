@@ -21,6 +21,9 @@ interface Spread {
   readonly dryRun: boolean;
 }
 
+/** The methods that only read. `Caller.change` provides the others, so that every change is audited. */
+export type TopicQueries = Pick<TopicAdmin, 'describe' | 'list' | 'totals' | 'visibleView'>;
+
 /** Manages topics. Changes require the right `admin` on the topic. Results omit the topics on which the caller has no right. */
 export class TopicAdmin {
   readonly #backend: ClusterBackend;

@@ -1,4 +1,5 @@
 import type { Rights } from '../access/rights.ts';
+import type { Origin } from '../audit/records.ts';
 import type { GatewayState } from '../gateway-state.ts';
 import { ClassicConsumer } from './consumer.ts';
 import { ClassicLookups } from './lookups.ts';
@@ -17,8 +18,8 @@ export class ClassicCaller {
   readonly members: ClassicMembers;
   readonly lookups: ClassicLookups;
 
-  constructor(state: GatewayState, rights: Rights, brokerGroup: string) {
-    this.producer = new ClassicProducer(state, rights, brokerGroup);
+  constructor(state: GatewayState, rights: Rights, brokerGroup: string, origin: Origin) {
+    this.producer = new ClassicProducer(state, rights, brokerGroup, origin);
     this.consumer = new ClassicConsumer(state, rights, brokerGroup);
     this.retries = new ClassicRetries(state, rights, brokerGroup);
     this.members = new ClassicMembers(state, rights, brokerGroup);

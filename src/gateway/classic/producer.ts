@@ -8,6 +8,7 @@ import { isPerBrokerGroup } from '../../model/resource-key.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 import type { Resolution } from '../../store/api.ts';
 import { authorize, type Rights } from '../access/rights.ts';
+import type { Origin } from '../audit/records.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
 import { readAt, sendToQueue } from '../operations/classic-queues.ts';
@@ -48,11 +49,13 @@ export class ClassicProducer {
   readonly #state: GatewayState;
   readonly #rights: Rights;
   readonly #brokerGroup: string;
+  readonly #origin: Origin;
 
-  constructor(state: GatewayState, rights: Rights, brokerGroup: string) {
+  constructor(state: GatewayState, rights: Rights, brokerGroup: string, origin: Origin) {
     this.#state = state;
     this.#rights = rights;
     this.#brokerGroup = brokerGroup;
+    this.#origin = origin;
   }
 
   /** Stores the messages atomically, on a majority of the replicas. */
@@ -95,10 +98,13 @@ export class ClassicProducer {
         'TOPIC_NOT_FOUND',
         `topic ${name} does not exist, and user ${this.#rights.user} lacks the right "admin" to create it`,
       );
-    const outcome = await this.#state.backend.call(
-      createTopic,
-      { name, type: 'MIXED', queues, permission: 'READ_WRITE' },
+    const { audit, backend } = this.#state;
+    const settings = { type: 'MIXED', queues, permission: 'READ_WRITE' } as const;
+    const outcome = await audit.change(
+      { user: this.#rights.user, origin: this.#origin },
+      { action: 'topic.create', resource: `topic:${name}`, details: { ...settings, automatic: true } },
       limits,
+      () => backend.call(createTopic, { name, ...settings }, limits),
     );
     // The message has not been sent, so the send is refused even if the outcome of the creation is unknown.
     if (outcome.kind === 'unknown') return refused('NO_LEADER', outcome.message);

@@ -1,6 +1,7 @@
 import * as classicClients from './classic-clients.ts';
 import * as classicQueues from './classic-queues.ts';
 import * as access from './access.ts';
+import * as audit from './audit.ts';
 import * as settingsSync from './settings-sync.ts';
 import * as consumerGroups from './consumer-groups.ts';
 import * as deadLetters from './dead-letters.ts';
@@ -27,6 +28,7 @@ const subjects = [
   deadLetters,
   messages,
   access,
+  audit,
   settingsSync,
   read,
   remains,

@@ -48,6 +48,7 @@ export const adminMethods = {
   DeleteUser: ['DeleteUserRequest', 'DeleteUserResponse'],
   SetRule: ['SetRuleRequest', 'SetRuleResponse'],
   DeleteRule: ['DeleteRuleRequest', 'DeleteRuleResponse'],
+  ListAuditRecords: ['ListAuditRecordsRequest', 'ListAuditRecordsResponse'],
 } as const;
 
 export const adminMessages = {
@@ -89,6 +90,43 @@ export const adminMessages = {
     { name: 'rule', number: 2, type: 'AccessRule', label: 'single' },
   ],
   DeleteRuleResponse: [],
+  ListAuditRecordsRequest: [
+    { name: 'user', number: 1, type: 'string', label: 'single' },
+    { name: 'action', number: 2, type: 'string', label: 'single' },
+    { name: 'resource', number: 3, type: 'string', label: 'single' },
+    { name: 'outcome', number: 4, type: 'string', label: 'single' },
+    { name: 'sinceMs', number: 5, type: 'uint64', label: 'single' },
+    { name: 'untilMs', number: 6, type: 'uint64', label: 'single' },
+    { name: 'before', number: 7, type: 'string', label: 'single' },
+    { name: 'limit', number: 8, type: 'uint32', label: 'single' },
+    { name: 'partial', number: 9, type: 'bool', label: 'single' },
+  ],
+  ListAuditRecordsResponse: [
+    { name: 'records', number: 1, type: 'AuditRecord', label: 'repeated' },
+    { name: 'next', number: 2, type: 'string', label: 'single' },
+    { name: 'outdated', number: 3, type: 'string', label: 'repeated' },
+    { name: 'missing', number: 4, type: 'string', label: 'repeated' },
+  ],
+  AuditRecord: [
+    { name: 'id', number: 1, type: 'string', label: 'single' },
+    { name: 'atMs', number: 2, type: 'uint64', label: 'single' },
+    { name: 'user', number: 3, type: 'string', label: 'single' },
+    { name: 'protocol', number: 4, type: 'string', label: 'single' },
+    { name: 'address', number: 5, type: 'string', label: 'single' },
+    { name: 'forwardedFor', number: 6, type: 'string', label: 'single' },
+    { name: 'server', number: 7, type: 'string', label: 'single' },
+    { name: 'action', number: 8, type: 'string', label: 'single' },
+    { name: 'resource', number: 9, type: 'string', label: 'single' },
+    { name: 'details', number: 10, type: 'AuditDetail', label: 'repeated' },
+    { name: 'outcome', number: 11, type: 'string', label: 'single' },
+    { name: 'code', number: 12, type: 'string', label: 'single' },
+    { name: 'reason', number: 13, type: 'string', label: 'single' },
+    { name: 'suppressed', number: 14, type: 'uint64', label: 'single' },
+  ],
+  AuditDetail: [
+    { name: 'name', number: 1, type: 'string', label: 'single' },
+    { name: 'value', number: 2, type: 'string', label: 'single' },
+  ],
   TopicSettings: [
     { name: 'name', number: 1, type: 'string', label: 'single' },
     { name: 'type', number: 2, type: 'string', label: 'single' },

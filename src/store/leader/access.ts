@@ -1,4 +1,5 @@
 import { done, refused, type Outcome } from '../../errors/outcome.ts';
+import { userPattern } from '../../model/access.ts';
 import { sortedUsers } from '../access.ts';
 import type { AccessChange } from '../access-codec.ts';
 import { adoptionOf, decodeUserRecord, keyOf, newestMs } from '../settings/user-record.ts';
@@ -8,7 +9,6 @@ import { commandWork } from './command-work.ts';
 import type { SessionContext } from './context.ts';
 import { noVersions, notLeader, overloaded } from './refusals.ts';
 
-const userPattern = /^[a-zA-Z0-9._-]{1,64}$/;
 const changeBytes = 1024;
 
 type NewChange = Exclude<AccessChange, { kind: 'adoptUser' }>;

@@ -7,6 +7,7 @@ import type { BatchDraft } from '../../raft/driver/raft-log.ts';
 import type { Reply } from '../api.ts';
 import { leaseLimits } from '../lease-limits.ts';
 import { AccessProcessor } from './access.ts';
+import { AuditProcessor } from './audit.ts';
 import { SettingsSync } from './settings-sync.ts';
 import { AckProcessor } from './leases/acks.ts';
 import { proposeFloor } from './floor-work.ts';
@@ -106,6 +107,7 @@ export class LeaderSession implements BrokerGroupLeader {
   readonly placements: PlacementProcessor;
   readonly barriers: BarrierProcessor;
   readonly access: AccessProcessor;
+  readonly audit: AuditProcessor;
   readonly settingsSync: SettingsSync;
   readonly brokerGroups: BrokerGroupProcessor;
   readonly deadLetters: DeadLetterProcessor;
@@ -183,6 +185,7 @@ export class LeaderSession implements BrokerGroupLeader {
     this.placements = new PlacementProcessor(this.#context, { sends: this.sends, topics: this.topics });
     this.barriers = new BarrierProcessor(this.#context, this.receives);
     this.access = new AccessProcessor(this.#context);
+    this.audit = new AuditProcessor(this.#context);
     this.brokerGroups = new BrokerGroupProcessor(this.#context);
     const processors = { sends: this.sends, acks: this.acks, topics: this.topics, receives: this.receives };
     this.deadLetters = new DeadLetterProcessor(this.#context, processors);

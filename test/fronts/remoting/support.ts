@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { pino } from 'pino';
+import { pino, type Logger } from 'pino';
 import { Broker } from '../../../src/broker/broker.ts';
 import { ClassicClient, type ClassicClientOptions } from '../../../src/classic-client/client.ts';
 import type { ClassicRequest } from '../../../src/classic-client/request.ts';
@@ -40,6 +40,7 @@ interface BrokerOptions {
   readonly sets?: readonly string[];
   /** The client port. @default a free port */
   readonly port?: number;
+  readonly logger?: Logger;
 }
 
 /**
@@ -61,7 +62,7 @@ export async function startBroker(options: BrokerOptions = {}, t?: ExecutionCont
 }
 
 async function start(
-  { isSecure = false, sets = [], port: wanted }: BrokerOptions,
+  { isSecure = false, sets = [], port: wanted, logger = pino({ level: 'error' }) }: BrokerOptions,
   cleanups: (() => unknown)[],
 ): Promise<TestBroker> {
   const dir = mkdtempSync(join(tmpdir(), 'flotilla-classic-'));
@@ -83,7 +84,7 @@ async function start(
     ],
   });
   await held.release([port, peerPort]);
-  const broker = await Broker.start(config, pino({ level: 'error' }));
+  const broker = await Broker.start(config, logger);
   cleanups.push(() => broker.close());
   const credentials = isSecure ? { accessKey: 'root', secretKey } : undefined;
   const flotilla = await connect({ addresses: address, ...(credentials && { credentials }) });

@@ -170,7 +170,7 @@ test('while clients leave too many bytes unread, no stream gets more', async (t)
   const lazy = TestStream.open(gateway.client);
   await lazy.messages(1);
   lazy.pause();
-  const caller = gateway.core.authenticate(undefined);
+  const caller = gateway.core.authenticate(undefined, { protocol: 'native', address: '127.0.0.1:1' });
   const isFull = (): boolean =>
     caller.kind === 'done' && caller.value.clients.unread.isFull('another connection');
   await eventually(() => isFull());

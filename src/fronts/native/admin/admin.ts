@@ -2,6 +2,7 @@ import type { Gateway } from '../../../gateway/gateway.ts';
 import { passUndecodable } from '../../../proto/decoding.ts';
 import { loadService } from '../../../proto/loader.ts';
 import type { FrontService } from '../../grpc/grpc-front.ts';
+import { auditMethods } from './audit-methods.ts';
 import { clusterMethods } from './cluster-methods.ts';
 import { groupMethods } from './group-methods.ts';
 import { inventoryMethods } from './inventory-methods.ts';
@@ -22,6 +23,7 @@ export function createAdminService(gateway: Gateway): FrontService {
       ...inventoryMethods(gateway),
       ...memberMethods(gateway),
       ...userMethods(gateway),
+      ...auditMethods(gateway),
     },
   };
 }

@@ -1,7 +1,7 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import { done, mapDone, refused, type Outcome } from '../../../errors/outcome.ts';
 import type { Gateway } from '../../../gateway/gateway.ts';
-import { administratorMethod, unaryMethod } from '../unary-method.ts';
+import { administratorMethod, empty, unaryMethod } from '../unary-method.ts';
 import { topicMessage } from '../../../proto/admin-wire.ts';
 import type { BrokerGroupRemainsResponse } from '../../../proto/gen/flotilla/v1/BrokerGroupRemainsResponse.ts';
 import type { ClusterStatusResponse } from '../../../proto/gen/flotilla/v1/ClusterStatusResponse.ts';
@@ -9,20 +9,26 @@ import type { DescribeLogRequest__Output } from '../../../proto/gen/flotilla/v1/
 import type { HistoryRequest__Output } from '../../../proto/gen/flotilla/v1/HistoryRequest.ts';
 import { historyMessage } from '../../../proto/history-wire.ts';
 import type { ReadLogRequest__Output } from '../../../proto/gen/flotilla/v1/ReadLogRequest.ts';
-import type { ClusterAdmin } from '../../../gateway/admin/cluster-admin.ts';
+import type { ClusterQueries } from '../../../gateway/admin/cluster-admin.ts';
 import { formatOf } from '../../../gateway/view/formats.ts';
 import { modeOf, type ClusterView } from '../../../model/cluster.ts';
 
 export function clusterMethods(gateway: Gateway): UntypedServiceImplementation {
   return {
     ClusterStatus: unaryMethod(gateway, ({ topics }) => done(clusterStatus(topics.visibleView()))),
-    ForgetBrokerGroup: administratorMethod(gateway, async (admin, { name }: { name: string }, limits) =>
-      mapDone(await admin.forgetBrokerGroup(name, limits), () => ({})),
+    ForgetBrokerGroup: unaryMethod(gateway, ({ change }, { name }: { name: string }, limits) =>
+      change.cluster({ action: 'cluster.forget', kind: 'broker-group', name }, limits, (admin) =>
+        empty(admin.forgetBrokerGroup(name, limits)),
+      ),
     ),
-    SetBrokerGroupMode: administratorMethod(
+    SetBrokerGroupMode: unaryMethod(
       gateway,
-      async (admin, request: { name: string; mode: string }, limits) =>
-        mapDone(await admin.setBrokerGroupMode(request, limits), () => ({})),
+      ({ change }, { name, mode }: { name: string; mode: string }, limits) =>
+        change.cluster(
+          { action: 'cluster.set-group-mode', kind: 'broker-group', name, details: { mode } },
+          limits,
+          (admin) => empty(admin.setBrokerGroupMode({ name, mode }, limits)),
+        ),
     ),
     BrokerGroupRemains: administratorMethod<{ name: string }, BrokerGroupRemainsResponse>(
       gateway,
@@ -52,7 +58,7 @@ export function clusterMethods(gateway: Gateway): UntypedServiceImplementation {
 }
 
 async function readLog(
-  admin: ClusterAdmin,
+  admin: ClusterQueries,
   { group, of, index, position, offset, bytes }: ReadLogRequest__Output,
 ): Promise<Outcome<object>> {
   const replica = admin.replicaOf(group);
@@ -77,7 +83,7 @@ function clusterStatus(view: ClusterView): ClusterStatusResponse {
   return { clusterName: view.clusterName, groups };
 }
 
-function brokerStatus(admin: ClusterAdmin): Outcome<object> {
+function brokerStatus(admin: ClusterQueries): Outcome<object> {
   return mapDone(admin.brokerStatus(), (broker) => ({
     ...broker,
     diagnostics: admin.diagnostics(),

@@ -1,7 +1,8 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import { mapDone } from '../../../errors/outcome.ts';
+import { redriveChange, redriveOneChange, resetChange } from '../../../gateway/audit/group-changes.ts';
 import type { Gateway } from '../../../gateway/gateway.ts';
-import { unaryMethod } from '../unary-method.ts';
+import { empty, unaryMethod } from '../unary-method.ts';
 import { settingsFrom, settingsMessage } from '../../../proto/admin-wire.ts';
 import type { DescribeGroupRequest__Output } from '../../../proto/gen/flotilla/v1/DescribeGroupRequest.ts';
 import type { DescribeGroupResponse } from '../../../proto/gen/flotilla/v1/DescribeGroupResponse.ts';
@@ -38,17 +39,23 @@ export function groupMethods(gateway: Gateway): UntypedServiceImplementation {
     ListGroups: unaryMethod(gateway, async ({ groups }, { partial }: { partial: boolean }, limits) =>
       mapDone(await groups.list(partial, limits), ({ value, missing }) => ({ groups: value, missing })),
     ),
-    SetGroup: unaryMethod(
-      gateway,
-      async (caller, { group, settings }: SetGroupRequest__Output, limits) =>
-        caller.authorize('admin', 'group', group) ??
-        mapDone(await caller.groups.set(group, settingsFrom(settings), limits), () => ({})),
+    SetGroup: unaryMethod(gateway, ({ change }, { group, settings }: SetGroupRequest__Output, limits) => {
+      const { maxAttempts, retryDelaysMs, exponentialRetry, consumeFrom } = settings ?? {};
+      const details = { maxAttempts, retryDelaysMs, exponentialRetry, consumeFrom };
+      return change.group({ action: 'group.set', name: group, details }, limits, (groups) =>
+        empty(groups.set(group, settingsFrom(settings), limits)),
+      );
+    }),
+    DeleteGroup: unaryMethod(gateway, ({ change }, { group }: { group: string }, limits) =>
+      change.group({ action: 'group.delete', name: group }, limits, (groups) =>
+        empty(groups.delete(group, limits)),
+      ),
     ),
-    DeleteGroup: unaryMethod(gateway, async ({ groups }, { group }: { group: string }, limits) =>
-      mapDone(await groups.delete(group, limits), () => ({})),
-    ),
-    ResetGroup: unaryMethod(gateway, async ({ groups }, request: ResetGroupRequest__Output, limits) =>
-      mapDone(await groups.reset(request, limits), (queues) => ({ queues })),
+    ResetGroup: unaryMethod(gateway, async ({ change }, request: ResetGroupRequest__Output, limits) =>
+      mapDone(
+        await change.group(resetChange(request), limits, (groups) => groups.reset(request, limits)),
+        (queues) => ({ queues }),
+      ),
     ),
     ListDeadLetters: unaryMethod(gateway, async ({ groups }, { partial }: { partial: boolean }, limits) =>
       mapDone(await groups.listDeadLetters(partial, limits), ({ value, missing }) => ({
@@ -59,11 +66,11 @@ export function groupMethods(gateway: Gateway): UntypedServiceImplementation {
     ReadDeadLetters: unaryMethod(gateway, ({ groups }, request: ReadDeadLettersRequest__Output, limits) =>
       groups.readDeadLetters(request, limits),
     ),
-    RedriveOne: unaryMethod(gateway, async ({ groups }, request: RedriveOneRequest__Output, limits) =>
-      mapDone(await groups.redriveOne(request, limits), () => ({})),
+    RedriveOne: unaryMethod(gateway, ({ change }, request: RedriveOneRequest__Output, limits) =>
+      change.group(redriveOneChange(request), limits, (groups) => empty(groups.redriveOne(request, limits))),
     ),
-    Redrive: unaryMethod<RedriveRequest__Output, RedriveResponse>(gateway, ({ groups }, request, limits) =>
-      groups.redrive(request, limits),
+    Redrive: unaryMethod<RedriveRequest__Output, RedriveResponse>(gateway, ({ change }, request, limits) =>
+      change.group(redriveChange(request), limits, (groups) => groups.redrive(request, limits)),
     ),
   };
 }

@@ -13,10 +13,11 @@ import type { RemoveMemberRequest__Output } from '../../../proto/gen/flotilla/v1
 import type { SetMemberModeRequest__Output } from '../../../proto/gen/flotilla/v1/SetMemberModeRequest.ts';
 import type { TransferLeaderRequest__Output } from '../../../proto/gen/flotilla/v1/TransferLeaderRequest.ts';
 import type { TransferLeaderResponse } from '../../../proto/gen/flotilla/v1/TransferLeaderResponse.ts';
+import type { ClusterChange } from '../../../gateway/audit/changes.ts';
 import type { CallLimits } from '../../../gateway/call-limits.ts';
 import type { MemberService } from '../../../gateway/admin/members.ts';
 import { memberModes, type GroupMembers } from '../../../model/members.ts';
-import { administratorMethod } from '../unary-method.ts';
+import { administratorMethod, unaryMethod } from '../unary-method.ts';
 import type { Gateway } from '../../../gateway/gateway.ts';
 import type { handleUnaryCall } from '@grpc/grpc-js';
 
@@ -24,65 +25,115 @@ interface GroupRequest {
   readonly group: string;
 }
 
-type MembersResponse = GroupMembersResponse | TransferLeaderResponse | RecoverGroupResponse;
-
-type Handle<Req> = (
-  service: MemberService,
-  request: Req,
-  limits: CallLimits,
-) => Promise<Outcome<MembersResponse>>;
+/** How a request changes the members of a broker group, and how the audit log describes it. */
+interface MemberChange<Res> extends Pick<ClusterChange<Res>, 'action' | 'details' | 'result' | 'isExempt'> {
+  /** The broker that the change concerns. @default the whole broker group */
+  readonly broker?: string;
+  readonly run: (members: MemberService, limits: CallLimits) => Promise<Outcome<Res>>;
+}
 
 export function memberMethods(gateway: Gateway): UntypedServiceImplementation {
   return {
-    GroupMembers: serve(gateway, async (members) => membersResponse(members.members())),
-    AddMember: serve(gateway, async (members, { name, address }: AddMemberRequest__Output, limits) => {
+    GroupMembers: administratorMethod(gateway, (admin, { group }: GroupRequest) => {
+      const members = admin.membersOf(group);
+      return members.kind === 'done' ? membersResponse(members.value.members()) : members;
+    }),
+    AddMember: serve(gateway, addMember),
+    PromoteMember: serve(gateway, ({ name }: PromoteMemberRequest__Output) => ({
+      action: 'cluster.promote-member',
+      broker: name,
+      run: async (members, limits) => membersResponse(await members.promote(name, limits)),
+    })),
+    RemoveMember: serve(gateway, ({ name, force }: RemoveMemberRequest__Output) => ({
+      action: 'cluster.remove-member',
+      broker: name,
+      details: { force },
+      run: async (members, limits) => membersResponse(await members.remove(name, { force }, limits)),
+    })),
+    SetMemberMode: serve(gateway, setMemberMode),
+    FinalizeUpgrade: serve(gateway, ({ format }: FinalizeUpgradeRequest__Output) => ({
+      action: 'cluster.finalize-upgrade',
+      details: { format },
+      run: async (members, limits) => membersResponse(await members.finalizeUpgrade(format, limits)),
+    })),
+    RecoverGroup: serve(gateway, recoverGroup),
+    TransferLeader: serve(gateway, transferLeader),
+  };
+}
+
+function addMember({ name, address }: AddMemberRequest__Output): MemberChange<GroupMembersResponse> {
+  return {
+    action: 'cluster.add-member',
+    broker: name,
+    details: { address },
+    async run(members, limits) {
       if (!isName(name)) return refused('INVALID_ARGUMENT', `"${name}" is not a broker name`);
       const fault = addressFault(address) ?? callFault(address);
       if (fault !== undefined) return refused('INVALID_ARGUMENT', `"${address}": ${fault}`);
       return membersResponse(await members.add({ name, address: usualSpelling(address) }, limits));
-    }),
-    PromoteMember: serve(gateway, async (members, { name }: PromoteMemberRequest__Output, limits) =>
-      membersResponse(await members.promote(name, limits)),
-    ),
-    RemoveMember: serve(gateway, async (members, { name, force }: RemoveMemberRequest__Output, limits) =>
-      membersResponse(await members.remove(name, { force }, limits)),
-    ),
-    SetMemberMode: serve(gateway, async (members, request: SetMemberModeRequest__Output, limits) => {
+    },
+  };
+}
+
+function setMemberMode(request: SetMemberModeRequest__Output): MemberChange<GroupMembersResponse> {
+  return {
+    action: 'cluster.set-member-mode',
+    broker: request.name,
+    details: { mode: request.mode },
+    async run(members, limits) {
       const mode = memberModes.find((known) => known === request.mode);
       if (mode === undefined)
         return refused('INVALID_ARGUMENT', `"${request.mode}" is not a valid member mode`);
       return membersResponse(await members.setMode(request.name, mode, limits));
-    }),
-    FinalizeUpgrade: serve(gateway, async (members, { format }: FinalizeUpgradeRequest__Output, limits) =>
-      membersResponse(await members.finalizeUpgrade(format, limits)),
-    ),
-    RecoverGroup: serve(
-      gateway,
-      async (members, { dryRun, ...options }: RecoverGroupRequest__Output, limits) =>
-        mapDone(
-          dryRun ? await members.survivor(options) : await members.recover(limits, options),
-          (survivor) => ({
-            ...survivor,
-            newestMs: survivor.newestMs ?? 0,
-            voters: [...survivor.voters],
-            obstacle: survivor.obstacle ?? '',
-          }),
-        ),
-    ),
-    TransferLeader: serve(gateway, async (members, { target }: TransferLeaderRequest__Output, limits) => {
-      const outcome = await members.transferLeader(target === '' ? undefined : target, limits);
-      return outcome.kind === 'done' ? done({ leader: outcome.value }) : outcome;
-    }),
+    },
   };
 }
 
-function serve<Req extends GroupRequest>(
+function recoverGroup({
+  dryRun,
+  ...options
+}: RecoverGroupRequest__Output): MemberChange<RecoverGroupResponse> {
+  return {
+    action: 'cluster.recover',
+    details: { ignoreOpenPorts: options.ignoreOpenPorts },
+    result: ({ broker, lastIndex }) => ({ survivor: broker, lastIndex }),
+    isExempt: dryRun,
+    run: async (members, limits) =>
+      mapDone(
+        dryRun ? await members.survivor(options) : await members.recover(limits, options),
+        (survivor) => ({
+          ...survivor,
+          newestMs: survivor.newestMs ?? 0,
+          voters: [...survivor.voters],
+          obstacle: survivor.obstacle ?? '',
+        }),
+      ),
+  };
+}
+
+function transferLeader({ target }: TransferLeaderRequest__Output): MemberChange<TransferLeaderResponse> {
+  return {
+    action: 'cluster.transfer-leader',
+    details: { to: target },
+    result: ({ leader }) => ({ to: leader }),
+    run: async (members, limits) =>
+      mapDone(await members.transferLeader(target === '' ? undefined : target, limits), (leader) => ({
+        leader,
+      })),
+  };
+}
+
+function serve<Req extends GroupRequest, Res>(
   gateway: Gateway,
-  handle: Handle<Req>,
-): handleUnaryCall<Req, MembersResponse> {
-  return administratorMethod(gateway, (admin, request: Req, limits) => {
-    const members = admin.membersOf(request.group);
-    return members.kind === 'done' ? handle(members.value, request, limits) : members;
+  changeOf: (request: Req) => MemberChange<Res>,
+): handleUnaryCall<Req, Res> {
+  return unaryMethod(gateway, ({ change }, request: Req, limits) => {
+    const { broker, run, ...described } = changeOf(request);
+    const kind = broker === undefined ? 'broker-group' : 'broker';
+    return change.cluster({ ...described, kind, name: broker ?? request.group }, limits, async (admin) => {
+      const members = admin.membersOf(request.group);
+      return members.kind === 'done' ? run(members.value, limits) : members;
+    });
   });
 }
 

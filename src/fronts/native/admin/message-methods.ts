@@ -31,10 +31,20 @@ export function messageMethods(gateway: Gateway): UntypedServiceImplementation {
       ({ reader }, { messageId, topic }: TraceMessageRequest__Output, limits) =>
         reader.trace(messageId, topic, limits),
     ),
-    ImportMessages: unaryMethod(gateway, async (caller, request: ImportMessagesRequest__Output, limits) => {
-      const admin = caller.administer();
-      if (admin.kind !== 'done') return admin;
-      return mapDone(await admin.value.importMessages(request, limits), (endOffset) => ({ endOffset }));
+    // Imported messages are data, like sent messages. Only the mode `begin` is audited, because it moves a queue's first offset.
+    ImportMessages: unaryMethod(gateway, ({ change }, request: ImportMessagesRequest__Output, limits) => {
+      const { topic: name, queueId: queue, offset, mode } = request;
+      return change.cluster(
+        {
+          action: 'migrate.begin-queue',
+          kind: 'topic',
+          name,
+          details: { queue, offset },
+          isExempt: mode !== 'begin',
+        },
+        limits,
+        async (admin) => mapDone(await admin.importMessages(request, limits), (endOffset) => ({ endOffset })),
+      );
     }),
     ReadQueue: unaryMethod(gateway, async ({ reader }, request: ReadQueueRequest__Output) =>
       mapDone(await reader.readLocal(request), (records) => ({ records })),

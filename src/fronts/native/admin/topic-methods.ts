@@ -1,37 +1,59 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import { mapDone, type Outcome } from '../../../errors/outcome.ts';
+import type { Details } from '../../../gateway/audit/records.ts';
 import type { Gateway } from '../../../gateway/gateway.ts';
-import { unaryMethod } from '../unary-method.ts';
+import { empty, unaryMethod } from '../unary-method.ts';
 import { topicFrom, topicMessage, topicUpdateFrom } from '../../../proto/admin-wire.ts';
 import type { CreateTopicRequest__Output } from '../../../proto/gen/flotilla/v1/CreateTopicRequest.ts';
 import type { DescribeTopicRequest__Output } from '../../../proto/gen/flotilla/v1/DescribeTopicRequest.ts';
 import type { DescribeTopicResponse } from '../../../proto/gen/flotilla/v1/DescribeTopicResponse.ts';
 import type { ListTopicsRequest__Output } from '../../../proto/gen/flotilla/v1/ListTopicsRequest.ts';
 import type { SpreadTopicRequest__Output } from '../../../proto/gen/flotilla/v1/SpreadTopicRequest.ts';
-import type { UpdateTopicRequest__Output } from '../../../proto/gen/flotilla/v1/UpdateTopicRequest.ts';
+import type {
+  UpdateTopicRequest,
+  UpdateTopicRequest__Output,
+} from '../../../proto/gen/flotilla/v1/UpdateTopicRequest.ts';
 import type { TopicConfig } from '../../../model/topics.ts';
 
 export function topicMethods(gateway: Gateway): UntypedServiceImplementation {
   return {
-    // CreateTopic and UpdateTopic check rights before they decode the topic settings, so that FORBIDDEN takes precedence over a
-    // decoding error.
+    // The settings are decoded inside the change, so that FORBIDDEN takes precedence over a decoding error.
     CreateTopic: unaryMethod(
       gateway,
-      async (caller, request: CreateTopicRequest__Output, limits) =>
-        caller.authorize('admin', 'topic', request.topic?.name ?? '') ??
-        topicResponse(await caller.topics.create(topicFrom(request.topic), request.brokerGroups, limits)),
+      async ({ change }, { topic, brokerGroups }: CreateTopicRequest__Output, limits) =>
+        topicResponse(
+          await change.topic(
+            {
+              action: 'topic.create',
+              name: topic?.name ?? '',
+              details: { ...settingsOf(topic), brokerGroups },
+            },
+            limits,
+            (topics) => topics.create(topicFrom(topic), brokerGroups, limits),
+          ),
+        ),
     ),
-    UpdateTopic: unaryMethod(
-      gateway,
-      async (caller, request: UpdateTopicRequest__Output, limits) =>
-        caller.authorize('admin', 'topic', request.name) ??
-        topicResponse(await caller.topics.update(topicUpdateFrom(request), limits)),
+    UpdateTopic: unaryMethod(gateway, async ({ change }, request: UpdateTopicRequest__Output, limits) =>
+      topicResponse(
+        await change.topic(
+          { action: 'topic.update', name: request.name, details: settingsOf(request) },
+          limits,
+          (topics) => topics.update(topicUpdateFrom(request), limits),
+        ),
+      ),
     ),
-    SpreadTopic: unaryMethod(gateway, async ({ topics }, request: SpreadTopicRequest__Output, limits) =>
-      topicResponse(await topics.spread(request, limits)),
-    ),
-    DeleteTopic: unaryMethod(gateway, async ({ topics }, { name }: { name: string }, limits) =>
-      mapDone(await topics.delete(name, limits), () => ({})),
+    SpreadTopic: unaryMethod(gateway, async ({ change }, request: SpreadTopicRequest__Output, limits) => {
+      const { name, brokerGroups, dryRun } = request;
+      return topicResponse(
+        await change.topic(
+          { action: 'topic.spread', name, details: { brokerGroups }, isExempt: dryRun },
+          limits,
+          (topics) => topics.spread(request, limits),
+        ),
+      );
+    }),
+    DeleteTopic: unaryMethod(gateway, ({ change }, { name }: { name: string }, limits) =>
+      change.topic({ action: 'topic.delete', name }, limits, (topics) => empty(topics.delete(name, limits))),
     ),
     DescribeTopic: unaryMethod<DescribeTopicRequest__Output, DescribeTopicResponse>(
       gateway,
@@ -57,6 +79,12 @@ export function topicMethods(gateway: Gateway): UntypedServiceImplementation {
       mapDone(await caller.topics.totals(brokerGroup, limits), (topics) => ({ topics })),
     ),
   };
+}
+
+/** Returns the topic settings that a request contains, for the audit log. */
+function settingsOf(request: Omit<UpdateTopicRequest, 'name'> | null): Details {
+  const { type, queues, permission, unconsumed, maxSendRate, maxSendBytes, index } = request ?? {};
+  return { type, queues, permission, unconsumed, maxSendRate, maxSendBytes, index };
 }
 
 function topicResponse(outcome: Outcome<TopicConfig>): Outcome<object> {

@@ -1,7 +1,11 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js';
-import { mapDone, type Outcome } from '../../../errors/outcome.ts';
+import { mapDone } from '../../../errors/outcome.ts';
+import type { ClusterChange } from '../../../gateway/audit/changes.ts';
+import type { Details } from '../../../gateway/audit/records.ts';
 import type { Gateway } from '../../../gateway/gateway.ts';
-import { administratorMethod } from '../unary-method.ts';
+import { userPattern } from '../../../model/access.ts';
+import type { AuditAction } from '../../../model/audit.ts';
+import { administratorMethod, empty, unaryMethod } from '../unary-method.ts';
 import { ruleFrom, ruleMessage } from '../../../proto/admin-wire.ts';
 import type { DeleteRuleRequest__Output } from '../../../proto/gen/flotilla/v1/DeleteRuleRequest.ts';
 import type { SetRuleRequest__Output } from '../../../proto/gen/flotilla/v1/SetRuleRequest.ts';
@@ -14,21 +18,38 @@ export function userMethods(gateway: Gateway): UntypedServiceImplementation {
         users: users.map((user) => ({ ...user, rules: user.rules.map(ruleMessage) })),
       })),
     ),
-    SetUser: administratorMethod(gateway, (admin, request: SetUserRequest__Output, limits) =>
-      empty(admin.setUser(request, limits)),
+    SetUser: unaryMethod(gateway, ({ change }, request: SetUserRequest__Output, limits) => {
+      const { name, administrator, enabled, secretKey } = request;
+      const details = { administrator, enabled, newSecret: secretKey !== '' };
+      return change.cluster(userChange('user.set', name, details), limits, (admin) =>
+        empty(admin.setUser(request, limits)),
+      );
+    }),
+    DeleteUser: unaryMethod(gateway, ({ change }, { name }: { name: string }, limits) =>
+      change.cluster(userChange('user.delete', name), limits, (admin) =>
+        empty(admin.changeAccess({ kind: 'deleteUser', user: name }, limits)),
+      ),
     ),
-    DeleteUser: administratorMethod(gateway, (admin, { name }: { name: string }, limits) =>
-      empty(admin.changeAccess({ kind: 'deleteUser', user: name }, limits)),
+    SetRule: unaryMethod(gateway, ({ change }, { user, rule }: SetRuleRequest__Output, limits) =>
+      change.cluster(userChange('acl.set', user, ruleDetails(rule)), limits, (admin) =>
+        empty(admin.changeAccess({ kind: 'setRule', user, rule: ruleFrom(rule) }, limits)),
+      ),
     ),
-    SetRule: administratorMethod(gateway, (admin, { user, rule }: SetRuleRequest__Output, limits) =>
-      empty(admin.changeAccess({ kind: 'setRule', user, rule: ruleFrom(rule) }, limits)),
-    ),
-    DeleteRule: administratorMethod(gateway, (admin, { user, rule }: DeleteRuleRequest__Output, limits) =>
-      empty(admin.changeAccess({ kind: 'deleteRule', user, rule: ruleFrom(rule) }, limits)),
+    DeleteRule: unaryMethod(gateway, ({ change }, { user, rule }: DeleteRuleRequest__Output, limits) =>
+      change.cluster(userChange('acl.delete', user, ruleDetails(rule)), limits, (admin) =>
+        empty(admin.changeAccess({ kind: 'deleteRule', user, rule: ruleFrom(rule) }, limits)),
+      ),
     ),
   };
 }
 
-async function empty(change: Promise<Outcome<unknown>>): Promise<Outcome<object>> {
-  return mapDone(await change, () => ({}));
+/** An invalid user name is not recorded, because it may be the content of a key file, `ACCESS_KEY:SECRET_KEY`. */
+function userChange(action: AuditAction, name: string, details: Details = {}): ClusterChange<object> {
+  return { action, kind: 'user', name: userPattern.test(name) ? name : '(invalid name)', details };
+}
+
+function ruleDetails(rule: SetRuleRequest__Output['rule']): Details {
+  if (rule === null) return {};
+  const { effect, resource, name, match, actions } = rule;
+  return { effect, on: `${resource}:${name}${match === 'prefix' ? '*' : ''}`, actions };
 }

@@ -1,9 +1,8 @@
 import type { ServerDuplexStream } from '@grpc/grpc-js';
 import type { Gateway } from '../../../gateway/gateway.ts';
 import { consumeMethod } from '../../../proto/consume/method.ts';
-import { authenticateCall } from '../../grpc/authenticate.ts';
+import { authenticateNative } from '../../grpc/authenticate.ts';
 import type { FrontService } from '../../grpc/grpc-front.ts';
-import { headersOf } from '../../grpc/headers.ts';
 import { serverError } from '../server-error.ts';
 import { ConsumeSession } from './consume-session.ts';
 
@@ -24,7 +23,7 @@ export function createConsumeService(gateway: Gateway, selfName?: string): Front
     for (const session of sessions) session.tick();
   }, tickMs).unref();
   const stream = (call: ServerDuplexStream<Buffer, Buffer>): void => {
-    const caller = authenticateCall(gateway, headersOf(call.metadata));
+    const caller = authenticateNative(gateway, call);
     if (caller.kind !== 'done') {
       call.emit('error', serverError(caller));
       return;

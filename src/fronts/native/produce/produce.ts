@@ -1,9 +1,8 @@
 import type { ServerDuplexStream } from '@grpc/grpc-js';
 import type { Gateway } from '../../../gateway/gateway.ts';
 import { produceMethod } from '../../../proto/produce-wire.ts';
-import { authenticateCall } from '../../grpc/authenticate.ts';
+import { authenticateNative } from '../../grpc/authenticate.ts';
 import type { FrontService } from '../../grpc/grpc-front.ts';
-import { headersOf } from '../../grpc/headers.ts';
 import { serverError } from '../server-error.ts';
 import { ProduceSession, type ProduceLimits, type ProduceStats } from './produce-session.ts';
 
@@ -18,7 +17,7 @@ export function createProduceService(gateway: Gateway, limits = defaultLimits): 
   const stats: ProduceStats = { streams: 0, frames: 0, malformed: 0 };
   const { onInternalError } = gateway;
   const stream = (call: ServerDuplexStream<Buffer, Buffer>): void => {
-    const caller = authenticateCall(gateway, headersOf(call.metadata));
+    const caller = authenticateNative(gateway, call);
     if (caller.kind === 'done')
       new ProduceSession(call, { caller: caller.value, limits, stats, onInternalError }).start();
     else call.emit('error', serverError(caller));

@@ -1,16 +1,20 @@
 /** Creates, updates and deletes topics. Tools repeat each request at every broker group, so every change is idempotent. */
 import { z } from 'zod';
+import type { Outcome } from '../../../errors/outcome.ts';
+import type { Parts } from '../../../gateway/admin/parts.ts';
+import type { TopicAdmin } from '../../../gateway/admin/topic-admin.ts';
+import type { CallLimits } from '../../../gateway/call-limits.ts';
 import type { Caller } from '../../../gateway/caller.ts';
 import { classicTopicKey } from '../../../gateway/classic/names.ts';
 import { classicGroups } from '../../../gateway/classic/routes.ts';
 import { isOpen } from '../../../model/cluster.ts';
 import { isPerBrokerGroup } from '../../../model/resource-key.ts';
-import { topicTypes, type Permission, type TopicType } from '../../../model/topics.ts';
+import { topicTypes, type Permission, type TopicStatus, type TopicType } from '../../../model/topics.ts';
 import { permissions } from '../../../proto/remoting/codes.ts';
 import { optionalInt, requiredInt, requiredText } from '../../../proto/remoting/fields.ts';
 import { callLimits, parseBody, type BrokerCall, type Call } from '../call.ts';
 import { failureResponse, success, unwrap, type Response } from '../response.ts';
-import { unsupported, unwrapUnless } from './requests.ts';
+import { outcomeOf, unsupported, unwrapUnless } from './requests.ts';
 
 const readWrite = permissions.read | permissions.write;
 
@@ -51,12 +55,37 @@ export async function updateTopics({ command, caller }: BrokerCall): Promise<Res
   return success;
 }
 
-/** Creates a topic in all open broker groups at once, or updates it in the broker groups that it has. */
 async function apply(caller: Caller, config: z.infer<typeof topicConfig>): Promise<void> {
+  const { topicName, readQueueNums, perm, attributes } = config;
+  const name = classicTopicKey(topicName);
+  const limits = callLimits();
+  const found = await caller.topics.describe(name, false, limits);
+  const action =
+    found.kind === 'refused' && found.code === 'TOPIC_NOT_FOUND' ? 'topic.create' : 'topic.update';
+  const pairs = Object.entries(attributes).map((pair) => pair.join('='));
+  const details = { queues: readQueueNums, permission: permissionOf(perm), attributes: pairs };
+  unwrap(
+    await caller.change.topic({ action, name, details }, limits, (topics) =>
+      outcomeOf(createOrUpdate({ caller, topics, found, limits }, config)),
+    ),
+  );
+}
+
+interface TopicChange {
+  readonly caller: Caller;
+  readonly topics: TopicAdmin;
+  /** The topic before the change. */
+  readonly found: Outcome<Parts<TopicStatus>>;
+  readonly limits: CallLimits;
+}
+
+/** Creates a topic in all open broker groups at once, or updates it in the broker groups that it has. */
+async function createOrUpdate(
+  { caller, topics, found, limits }: TopicChange,
+  config: z.infer<typeof topicConfig>,
+): Promise<void> {
   const { topicName, readQueueNums: queues, writeQueueNums, perm, attributes } = config;
   const name = classicTopicKey(topicName);
-  const refusal = caller.authorize('admin', 'topic', name);
-  if (refusal !== undefined) return unwrap(refusal);
   // Guides tell users to give a dead-letter topic perm 6 before they read it. It is always readable here, so nothing changes.
   if (isPerBrokerGroup(name) && (perm & readWrite) === readWrite) return undefined;
   if (isPerBrokerGroup(name))
@@ -67,20 +96,15 @@ async function apply(caller: Caller, config: z.infer<typeof topicConfig>): Promi
     );
   const wanted = wantedType(attributes);
   const settings = { name, queues, permission: permissionOf(perm) };
-  const limits = callLimits();
-  let known = unwrapUnless(await caller.topics.describe(name, false, limits), 'TOPIC_NOT_FOUND');
+  let known = unwrapUnless(found, 'TOPIC_NOT_FOUND');
   if (known === undefined) {
     const brokerGroups = unwrap(await classicGroups(caller, limits)).filter(isOpen).length > 1 ? ['all'] : [];
-    const created = await caller.topics.create(
-      { ...settings, type: classicType(wanted) },
-      brokerGroups,
-      limits,
-    );
+    const created = await topics.create({ ...settings, type: classicType(wanted) }, brokerGroups, limits);
     if (unwrapUnless(created, 'TOPIC_EXISTS') !== undefined) return undefined;
-    known = unwrap(await caller.topics.describe(name, false, limits));
+    known = unwrap(await topics.describe(name, false, limits));
   }
   const type = wanted === undefined || wanted === known.value.config.type ? undefined : classicType(wanted);
-  return void unwrap(await caller.topics.update({ ...settings, type }, limits));
+  return void unwrap(await topics.update({ ...settings, type }, limits));
 }
 
 function permissionOf(perm: number): Permission {
@@ -117,7 +141,11 @@ function classicType(wanted: TopicType | undefined): TopicType {
  */
 export async function deleteTopic({ command, caller, brokerGroup }: BrokerCall): Promise<Response> {
   const name = classicTopicKey(requiredText(command.fields, 'topic'));
-  unwrapUnless(await caller.topics.delete(name, callLimits(), brokerGroup), 'TOPIC_NOT_FOUND');
+  const limits = callLimits();
+  const outcome = await caller.change.topic({ action: 'topic.delete', name }, limits, (topics) =>
+    topics.delete(name, limits, brokerGroup),
+  );
+  unwrapUnless(outcome, 'TOPIC_NOT_FOUND');
   return success;
 }
 

@@ -16,6 +16,7 @@ import { callLimits, holdMs, type BrokerCall } from '../call.ts';
 import { asFrame } from '../peer.ts';
 import { jsonResponse, unwrap, type Response } from '../response.ts';
 import { messageAt } from './messages.ts';
+import { outcomeOf } from './requests.ts';
 
 const startNames = {
   last: 'CONSUME_FROM_LAST_OFFSET',
@@ -124,12 +125,24 @@ export function getRunningInfo(call: BrokerCall): Promise<Response> {
 
 /** Serves CONSUME_MESSAGE_DIRECTLY, which makes one consumer process a stored message. It also needs `sub` on the message's topic. */
 export async function consumeDirectly(call: BrokerCall): Promise<Response> {
-  const msgId = requiredText(call.command.fields, 'msgId');
-  const message = await messageAt(call, decodeOffsetMessageId(msgId).physicalOffset);
-  return passOn(
-    call,
-    { msgId, brokerName: call.brokerGroup, topic: message.topic },
-    encodeMessages([message]),
+  const { fields } = call.command;
+  const msgId = requiredText(fields, 'msgId');
+  const name = classicGroupKey(requiredText(fields, 'consumerGroup'));
+  const details = { msgId, clientId: requiredText(fields, 'clientId') };
+  const deliver = async (): Promise<Response> => {
+    const message = await messageAt(call, decodeOffsetMessageId(msgId).physicalOffset);
+    return passOn(
+      call,
+      { msgId, brokerName: call.brokerGroup, topic: message.topic },
+      encodeMessages([message]),
+    );
+  };
+  return unwrap(
+    await call.caller.change.group<Response>(
+      { action: 'group.consume-directly', name, details, result: ({ code, remark }) => ({ code, remark }) },
+      callLimits(),
+      () => outcomeOf(deliver()),
+    ),
   );
 }
 

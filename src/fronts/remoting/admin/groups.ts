@@ -1,5 +1,7 @@
 /** Reads and changes the settings of consumer groups. A change applies to all broker groups, and tools repeat it at each one. */
 import { z } from 'zod';
+import type { GroupAdmin } from '../../../gateway/admin/group-admin.ts';
+import type { CallLimits } from '../../../gateway/call-limits.ts';
 import type { Caller } from '../../../gateway/caller.ts';
 import { classicGroupKey } from '../../../gateway/classic/names.ts';
 import {
@@ -12,7 +14,7 @@ import {
 import { requiredText } from '../../../proto/remoting/fields.ts';
 import { callLimits, parseBody, type BrokerCall } from '../call.ts';
 import { jsonResponse, success, unwrap, type Response } from '../response.ts';
-import { dataVersion, mapBounded, unsupported } from './requests.ts';
+import { dataVersion, mapBounded, outcomeOf, unsupported } from './requests.ts';
 
 /** The settings whose value Flotilla cannot change. The values are the defaults of RocketMQ and its tools. */
 const fixedSettings = {
@@ -54,12 +56,27 @@ export async function updateGroups({ command, caller }: BrokerCall): Promise<Res
   return success;
 }
 
+async function apply({ change }: Caller, config: z.infer<typeof groupConfig>): Promise<void> {
+  const { groupName, retryMaxTimes, groupRetryPolicy } = config;
+  const details = { retryMaxTimes, retry: groupRetryPolicy && retryOf(groupRetryPolicy) };
+  const limits = callLimits();
+  unwrap(
+    await change.group({ action: 'group.set', name: classicGroupKey(groupName), details }, limits, (groups) =>
+      outcomeOf(setRetries(groups, config, limits)),
+    ),
+  );
+}
+
 /**
  * Sets the retry limit and the retry policy, and keeps the other settings. Four settings may have any value, because the defaults
  * of the tools differ: `consumeBroadcastEnable`, `consumeFromMinEnable`, `consumeMessageOrderly` and
  * `whichBrokerWhenConsumeSlowly`. In Flotilla, the client, the topic's type or the leader decides what they describe.
  */
-async function apply(caller: Caller, config: z.infer<typeof groupConfig>): Promise<void> {
+async function setRetries(
+  groups: GroupAdmin,
+  config: z.infer<typeof groupConfig>,
+  limits: CallLimits,
+): Promise<void> {
   const { groupName, retryMaxTimes, groupRetryPolicy, attributes } = config;
   const group = classicGroupKey(groupName);
   for (const [name, value] of Object.entries(fixedSettings))
@@ -70,12 +87,11 @@ async function apply(caller: Caller, config: z.infer<typeof groupConfig>): Promi
   const attribute = Object.keys(attributes ?? {}).find((name) => !name.startsWith('-'));
   if (attribute !== undefined)
     throw unsupported(`Flotilla does not support the consumer group attribute ${attribute}; remove it`);
-  const limits = callLimits();
-  const settings = changedSettings(unwrap(await caller.groups.settings(group, limits)), {
+  const settings = changedSettings(unwrap(await groups.settings(group, limits)), {
     maxAttempts: retryMaxTimes === undefined ? undefined : retryMaxTimes + 1,
     retry: groupRetryPolicy ? retryOf(groupRetryPolicy) : undefined,
   });
-  unwrap(await caller.groups.set(group, settings, limits));
+  unwrap(await groups.set(group, settings, limits));
 }
 
 /** Returns undefined for the empty policy that tools send if the user has not specified one. */
@@ -97,8 +113,12 @@ function retryOf({
 
 /** Serves DELETE_SUBSCRIPTIONGROUP. It always deletes the offsets too, because they would keep retention from deleting messages. */
 export async function deleteGroup({ command, caller }: BrokerCall): Promise<Response> {
+  const name = classicGroupKey(requiredText(command.fields, 'groupName'));
+  const limits = callLimits();
   unwrap(
-    await caller.groups.delete(classicGroupKey(requiredText(command.fields, 'groupName')), callLimits()),
+    await caller.change.group({ action: 'group.delete', name }, limits, (groups) =>
+      groups.delete(name, limits),
+    ),
   );
   return success;
 }

@@ -15,6 +15,7 @@ import { callLimits, type BrokerCall } from '../call.ts';
 import { Deliveries } from '../delivery.ts';
 import { ResponseError, unwrap, type Response } from '../response.ts';
 import { isAliasOnly } from '../routes.ts';
+import { refused } from '../../../errors/outcome.ts';
 
 /** Serves QUERY_MESSAGE. Tools concatenate the results from all names in a route, so an alias finds nothing. */
 export async function queryMessages(call: BrokerCall): Promise<Response> {
@@ -66,10 +67,9 @@ export async function messageAt(
   offset: number,
 ): Promise<ClassicMessage> {
   const found = unwrap(await classic.lookups.messageAt(offset, callLimits()));
-  if (found === undefined)
-    throw new ResponseError(
-      responseCodes.systemError,
-      `broker group ${brokerGroup} has no message at physical offset ${offset}`,
-    );
+  if (found === undefined) {
+    const reason = `broker group ${brokerGroup} has no message at physical offset ${offset}`;
+    throw new ResponseError(responseCodes.systemError, reason, refused('MESSAGE_NOT_FOUND', reason));
+  }
   return new Deliveries(caller.view, front.addresses, brokerGroup).message(found);
 }

@@ -1,7 +1,11 @@
 /** Reports and resets the offsets of consumer groups, including those that only gRPC clients use. */
+import { done } from '../../../errors/outcome.ts';
+import type { GroupAdmin } from '../../../gateway/admin/group-admin.ts';
+import { offsetDetails } from '../../../gateway/audit/group-changes.ts';
 import { detachedLimits } from '../../../gateway/call-limits.ts';
 import { classicGroupKey, classicTopicKey, classicTopicName } from '../../../gateway/classic/names.ts';
 import type { QueueFacts } from '../../../model/classic/queues.ts';
+import type { ResetQueue } from '../../../model/groups.ts';
 import type { Fields } from '../../../proto/remoting/command.ts';
 import { QueueMap, type MessageQueue } from '../../../proto/remoting/fastjson.ts';
 import {
@@ -13,9 +17,9 @@ import {
   requiredText,
 } from '../../../proto/remoting/fields.ts';
 import { callLimits, type BrokerCall } from '../call.ts';
-import { failureResponse, jsonResponse, unwrap, type Response } from '../response.ts';
+import { jsonResponse, unwrap, type Response } from '../response.ts';
 import { isAliasOnly } from '../routes.ts';
-import { mapBounded, messageQueue, unsupported, unwrapUnless } from './requests.ts';
+import { mapBounded, messageQueue, outcomeOf, unsupported, unwrapUnless } from './requests.ts';
 
 /** The timeout of a reset, which waits for running receive requests and for consumers to drop their prefetched messages. */
 const resetMs = 10_000;
@@ -120,34 +124,53 @@ export async function getTopicsOfGroup({ command, caller, classic }: BrokerCall)
  * offsets from their next pulls.
  */
 export async function resetOffsets(call: BrokerCall): Promise<Response> {
-  const {
-    command: { fields },
-    caller,
-    classic,
-  } = call;
-  const topic = classicTopicKey(requiredText(fields, 'topic'));
-  const group = classicGroupKey(requiredText(fields, 'group'));
-  const { queue, atMs, offsetOf } = targetOf(fields);
-  const refusal = caller.authorize('admin', 'group', group);
-  if (refusal !== undefined) return failureResponse(refusal);
+  const { command, caller, brokerGroup } = call;
+  const topic = classicTopicKey(requiredText(command.fields, 'topic'));
+  const group = classicGroupKey(requiredText(command.fields, 'group'));
+  const target = targetOf(command.fields);
   // Tools send a reset of all queues to every name in the route, but a reset of one queue only to the address that the user gave.
-  if (queue === undefined && isAliasOnly(call)) return jsonResponse({ offsetTable: {} });
-  await checkResettable(call, group);
-  const queues = unwrap(await classic.lookups.queues({ topic, group, queue, atMs }, callLimits()));
-  const positions = queues.map((facts) => ({ queueId: facts.queueId, queueOffset: offsetOf(facts) }));
-  const reset = unwrap(
-    await caller.groups.reset(
-      { group, topic, positions, dryRun: false },
-      detachedLimits(resetMs),
-      call.brokerGroup,
+  const isExempt = target.queue === undefined && isAliasOnly(call);
+  const details = { topic, brokerGroup, queue: target.queue, atMs: target.atMs };
+  const limits = detachedLimits(resetMs);
+  const { queues, moved } = unwrap(
+    await caller.change.group<QueueResets>(
+      {
+        action: 'group.reset',
+        name: group,
+        details,
+        result: (reset) => offsetDetails(reset.moved),
+        isExempt,
+      },
+      limits,
+      async (groups) =>
+        isExempt
+          ? done({ queues: [], moved: [] })
+          : outcomeOf(resetQueues(call, groups, { ...target, topic, group })),
     ),
   );
-  const offsets = new Map(reset.map(({ queueId, after }) => [queueId, after]));
+  const offsets = new Map(moved.map(({ queueId, after }) => [queueId, after]));
   return jsonResponse({
     offsetTable: new QueueMap(
       queues.map((facts) => [messageQueue(call, { topic, queue: facts.queue }), offsets.get(facts.queueId)]),
     ),
   });
+}
+
+interface QueueResets {
+  readonly queues: readonly QueueFacts[];
+  readonly moved: readonly ResetQueue[];
+}
+
+async function resetQueues(
+  call: BrokerCall,
+  groups: GroupAdmin,
+  { topic, group, queue, atMs, offsetOf }: ResetTarget & { readonly topic: string; readonly group: string },
+): Promise<QueueResets> {
+  await checkResettable(call, group);
+  const queues = unwrap(await call.classic.lookups.queues({ topic, group, queue, atMs }, callLimits()));
+  const positions = queues.map((facts) => ({ queueId: facts.queueId, queueOffset: offsetOf(facts) }));
+  const reset = { group, topic, positions, dryRun: false };
+  return { queues, moved: unwrap(await groups.reset(reset, detachedLimits(resetMs), call.brokerGroup)) };
 }
 
 interface ResetTarget {

@@ -1,6 +1,6 @@
 /** What the handlers of administration requests have in common. */
 import type { ErrorCode } from '../../../errors/codes.ts';
-import type { Outcome } from '../../../errors/outcome.ts';
+import { done, refused, type Outcome } from '../../../errors/outcome.ts';
 import { classicTopicName } from '../../../gateway/classic/names.ts';
 import type { QueueName } from '../../../model/classic/queues.ts';
 import { responseCodes } from '../../../proto/remoting/codes.ts';
@@ -21,7 +21,21 @@ export function unwrapUnless<T>(outcome: Outcome<T>, ...codes: readonly ErrorCod
 
 /** Returns the error for a setting or an action that RocketMQ has but Flotilla does not. */
 export function unsupported(reason: string): ResponseError {
-  return new ResponseError(responseCodes.systemError, `UNSUPPORTED: ${reason}`);
+  return new ResponseError(
+    responseCodes.systemError,
+    `UNSUPPORTED: ${reason}`,
+    refused('UNSUPPORTED', reason),
+  );
+}
+
+/** Converts the error response with which `steps` may end back into an outcome, so that the audit log can record it. */
+export async function outcomeOf<T>(steps: Promise<T>): Promise<Outcome<T>> {
+  try {
+    return done(await steps);
+  } catch (error) {
+    if (error instanceof ResponseError && error.failure !== undefined) return error.failure;
+    throw error;
+  }
 }
 
 export function messageQueue({ brokerGroup }: BrokerCall, { topic, queue }: QueueName): MessageQueue {

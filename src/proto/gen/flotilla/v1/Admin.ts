@@ -36,6 +36,8 @@ import type { HistoryRequest as _flotilla_v1_HistoryRequest, HistoryRequest__Out
 import type { HistoryResponse as _flotilla_v1_HistoryResponse, HistoryResponse__Output as _flotilla_v1_HistoryResponse__Output } from '../../flotilla/v1/HistoryResponse.ts';
 import type { ImportMessagesRequest as _flotilla_v1_ImportMessagesRequest, ImportMessagesRequest__Output as _flotilla_v1_ImportMessagesRequest__Output } from '../../flotilla/v1/ImportMessagesRequest.ts';
 import type { ImportMessagesResponse as _flotilla_v1_ImportMessagesResponse, ImportMessagesResponse__Output as _flotilla_v1_ImportMessagesResponse__Output } from '../../flotilla/v1/ImportMessagesResponse.ts';
+import type { ListAuditRecordsRequest as _flotilla_v1_ListAuditRecordsRequest, ListAuditRecordsRequest__Output as _flotilla_v1_ListAuditRecordsRequest__Output } from '../../flotilla/v1/ListAuditRecordsRequest.ts';
+import type { ListAuditRecordsResponse as _flotilla_v1_ListAuditRecordsResponse, ListAuditRecordsResponse__Output as _flotilla_v1_ListAuditRecordsResponse__Output } from '../../flotilla/v1/ListAuditRecordsResponse.ts';
 import type { ListClientsRequest as _flotilla_v1_ListClientsRequest, ListClientsRequest__Output as _flotilla_v1_ListClientsRequest__Output } from '../../flotilla/v1/ListClientsRequest.ts';
 import type { ListClientsResponse as _flotilla_v1_ListClientsResponse, ListClientsResponse__Output as _flotilla_v1_ListClientsResponse__Output } from '../../flotilla/v1/ListClientsResponse.ts';
 import type { ListDeadLettersRequest as _flotilla_v1_ListDeadLettersRequest, ListDeadLettersRequest__Output as _flotilla_v1_ListDeadLettersRequest__Output } from '../../flotilla/v1/ListDeadLettersRequest.ts';
@@ -356,6 +358,21 @@ export interface AdminClient extends grpc.Client {
   importMessages(argument: _flotilla_v1_ImportMessagesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ImportMessagesResponse__Output>): grpc.ClientUnaryCall;
   importMessages(argument: _flotilla_v1_ImportMessagesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ImportMessagesResponse__Output>): grpc.ClientUnaryCall;
   importMessages(argument: _flotilla_v1_ImportMessagesRequest, callback: grpc.requestCallback<_flotilla_v1_ImportMessagesResponse__Output>): grpc.ClientUnaryCall;
+  
+  /**
+   * Lists administrative changes and failed logins, newest first. Requires an administrator. See docs/audit-log.md.
+   */
+  ListAuditRecords(argument: _flotilla_v1_ListAuditRecordsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListAuditRecordsResponse__Output>): grpc.ClientUnaryCall;
+  ListAuditRecords(argument: _flotilla_v1_ListAuditRecordsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ListAuditRecordsResponse__Output>): grpc.ClientUnaryCall;
+  ListAuditRecords(argument: _flotilla_v1_ListAuditRecordsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListAuditRecordsResponse__Output>): grpc.ClientUnaryCall;
+  ListAuditRecords(argument: _flotilla_v1_ListAuditRecordsRequest, callback: grpc.requestCallback<_flotilla_v1_ListAuditRecordsResponse__Output>): grpc.ClientUnaryCall;
+  /**
+   * Lists administrative changes and failed logins, newest first. Requires an administrator. See docs/audit-log.md.
+   */
+  listAuditRecords(argument: _flotilla_v1_ListAuditRecordsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListAuditRecordsResponse__Output>): grpc.ClientUnaryCall;
+  listAuditRecords(argument: _flotilla_v1_ListAuditRecordsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ListAuditRecordsResponse__Output>): grpc.ClientUnaryCall;
+  listAuditRecords(argument: _flotilla_v1_ListAuditRecordsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ListAuditRecordsResponse__Output>): grpc.ClientUnaryCall;
+  listAuditRecords(argument: _flotilla_v1_ListAuditRecordsRequest, callback: grpc.requestCallback<_flotilla_v1_ListAuditRecordsResponse__Output>): grpc.ClientUnaryCall;
   
   /**
    * Lists the producers and consumers that are connected to the responding broker or NameServer.
@@ -879,6 +896,11 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   ImportMessages: grpc.handleUnaryCall<_flotilla_v1_ImportMessagesRequest__Output, _flotilla_v1_ImportMessagesResponse>;
   
   /**
+   * Lists administrative changes and failed logins, newest first. Requires an administrator. See docs/audit-log.md.
+   */
+  ListAuditRecords: grpc.handleUnaryCall<_flotilla_v1_ListAuditRecordsRequest__Output, _flotilla_v1_ListAuditRecordsResponse>;
+  
+  /**
    * Lists the producers and consumers that are connected to the responding broker or NameServer.
    */
   ListClients: grpc.handleUnaryCall<_flotilla_v1_ListClientsRequest__Output, _flotilla_v1_ListClientsResponse>;
@@ -1040,6 +1062,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   GroupMembers: MethodDefinition<_flotilla_v1_GroupMembersRequest, _flotilla_v1_GroupMembersResponse, _flotilla_v1_GroupMembersRequest__Output, _flotilla_v1_GroupMembersResponse__Output>
   History: MethodDefinition<_flotilla_v1_HistoryRequest, _flotilla_v1_HistoryResponse, _flotilla_v1_HistoryRequest__Output, _flotilla_v1_HistoryResponse__Output>
   ImportMessages: MethodDefinition<_flotilla_v1_ImportMessagesRequest, _flotilla_v1_ImportMessagesResponse, _flotilla_v1_ImportMessagesRequest__Output, _flotilla_v1_ImportMessagesResponse__Output>
+  ListAuditRecords: MethodDefinition<_flotilla_v1_ListAuditRecordsRequest, _flotilla_v1_ListAuditRecordsResponse, _flotilla_v1_ListAuditRecordsRequest__Output, _flotilla_v1_ListAuditRecordsResponse__Output>
   ListClients: MethodDefinition<_flotilla_v1_ListClientsRequest, _flotilla_v1_ListClientsResponse, _flotilla_v1_ListClientsRequest__Output, _flotilla_v1_ListClientsResponse__Output>
   ListDeadLetters: MethodDefinition<_flotilla_v1_ListDeadLettersRequest, _flotilla_v1_ListDeadLettersResponse, _flotilla_v1_ListDeadLettersRequest__Output, _flotilla_v1_ListDeadLettersResponse__Output>
   ListDelayedMessages: MethodDefinition<_flotilla_v1_ListDelayedMessagesRequest, _flotilla_v1_ListDelayedMessagesResponse, _flotilla_v1_ListDelayedMessagesRequest__Output, _flotilla_v1_ListDelayedMessagesResponse__Output>

@@ -1,0 +1,80 @@
+import type { Outcome, Refusal } from '../../errors/outcome.ts';
+import type { AuditAction } from '../../model/audit.ts';
+import { authorize, authorizeAdministrator, type Rights } from '../access/rights.ts';
+import { ClusterAdmin } from '../admin/cluster-admin.ts';
+import { GroupAdmin } from '../admin/group-admin.ts';
+import { TopicAdmin } from '../admin/topic-admin.ts';
+import type { CallLimits } from '../call-limits.ts';
+import type { GatewayState } from '../gateway-state.ts';
+import type { Details, Origin } from './records.ts';
+
+/** Describes an administrative change for the audit log. */
+export interface Change<T> {
+  readonly action: AuditAction;
+  /** The name of the topic, consumer group or other resource that is changed. */
+  readonly name: string;
+  readonly details?: Details;
+  /** Returns the details that are known only after the change has succeeded. */
+  readonly result?: (value: T) => Details;
+  /** Set for a request that changes no settings after all, such as a dry run. It is authorized, but not recorded. */
+  readonly isExempt?: boolean;
+}
+
+export interface ClusterChange<T> extends Change<T> {
+  readonly kind: 'user' | 'broker' | 'broker-group' | 'topic';
+}
+
+type Run<Admin, T> = (admin: Admin) => Promise<Outcome<T>>;
+
+/**
+ * The only way for a front to make an administrative change. Each method authorizes the change, passes the operations that can
+ * make it to `run`, and records the outcome in the audit log.
+ */
+export class Changes {
+  readonly #state: GatewayState;
+  readonly #rights: Rights;
+  readonly #origin: Origin;
+
+  constructor(state: GatewayState, rights: Rights, origin: Origin) {
+    this.#state = state;
+    this.#rights = rights;
+    this.#origin = origin;
+  }
+
+  /** Requires the right `admin` on the topic. */
+  topic<T>(change: Change<T>, limits: CallLimits, run: Run<TopicAdmin, T>): Promise<Outcome<T>> {
+    const refusal = authorize(this.#rights, 'admin', 'topic', change.name);
+    return this.#record({ ...change, kind: 'topic' }, refusal, limits, () =>
+      run(new TopicAdmin(this.#state.backend, this.#rights)),
+    );
+  }
+
+  /** Requires the right `admin` on the consumer group. */
+  group<T>(change: Change<T>, limits: CallLimits, run: Run<GroupAdmin, T>): Promise<Outcome<T>> {
+    const refusal = authorize(this.#rights, 'admin', 'group', change.name);
+    return this.#record({ ...change, kind: 'group' }, refusal, limits, () =>
+      run(new GroupAdmin(this.#state.backend, this.#rights)),
+    );
+  }
+
+  /** Requires an administrator. */
+  cluster<T>(change: ClusterChange<T>, limits: CallLimits, run: Run<ClusterAdmin, T>): Promise<Outcome<T>> {
+    const refusal = authorizeAdministrator(this.#rights);
+    return this.#record(change, refusal, limits, () => run(new ClusterAdmin(this.#state)));
+  }
+
+  async #record<T>(
+    { kind, name, isExempt = false, ...change }: Change<T> & { readonly kind: string },
+    refusal: Refusal | undefined,
+    limits: CallLimits,
+    run: () => Promise<Outcome<T>>,
+  ): Promise<Outcome<T>> {
+    if (isExempt) return refusal ?? run();
+    const { audit } = this.#state;
+    const actor = { user: this.#rights.user, origin: this.#origin };
+    const recorded = { ...change, resource: `${kind}:${name}` };
+    if (refusal === undefined) return audit.change(actor, recorded, limits, run);
+    audit.denied(actor, recorded, refusal);
+    return refusal;
+  }
+}

@@ -1,0 +1,68 @@
+import type { AuditRecord } from '../../model/audit.ts';
+
+export const throttleWindowMs = 60_000;
+/** How many distinct failures get records of their own in one window. */
+export const distinctFailuresMax = 20;
+
+interface Failure {
+  readonly first: AuditRecord;
+  repeats: number;
+}
+
+/**
+ * Bounds the records that clients without permission can cause. In each window, the first occurrence of a failure is written at
+ * once, and its repeats are summarized when the window ends. Once the window has `distinctFailuresMax` distinct failures, all
+ * others share one summary.
+ */
+export class Throttle {
+  readonly #write: (record: AuditRecord) => void;
+  readonly #stamp: () => Pick<AuditRecord, 'id' | 'atMs'>;
+  readonly #failures = new Map<string, Failure>();
+  #others: Failure | undefined;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(write: (record: AuditRecord) => void, stamp: () => Pick<AuditRecord, 'id' | 'atMs'>) {
+    this.#write = write;
+    this.#stamp = stamp;
+  }
+
+  add(record: AuditRecord): void {
+    this.#timer ??= setTimeout(() => this.endWindow(), throttleWindowMs).unref();
+    const { user, protocol, address, action, resource, reason } = record;
+    const key = [user, protocol, address, action, resource, reason].join('\n');
+    const known = this.#failures.get(key);
+    if (known !== undefined) known.repeats += 1;
+    else if (this.#failures.size >= distinctFailuresMax)
+      (this.#others ??= { first: anonymized(record), repeats: 0 }).repeats += 1;
+    else {
+      this.#failures.set(key, { first: record, repeats: 0 });
+      this.#write(record);
+    }
+  }
+
+  /** Writes the summaries of the current window. */
+  endWindow(): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    for (const failure of [...this.#failures.values(), this.#others])
+      if (failure !== undefined && failure.repeats > 0)
+        this.#write({ ...failure.first, ...this.#stamp(), suppressed: failure.repeats });
+    this.#failures.clear();
+    this.#others = undefined;
+  }
+}
+
+/** Removes the fields that differ among the failures of a shared summary. */
+function anonymized(record: AuditRecord): AuditRecord {
+  return {
+    ...record,
+    user: '',
+    protocol: '',
+    address: '',
+    forwardedFor: '',
+    action: record.action === 'login' ? 'login' : 'audit.gap',
+    resource: '',
+    details: {},
+    reason: `more than ${distinctFailuresMax} distinct requests were refused within a minute; the others were only counted`,
+  };
+}

@@ -1,0 +1,35 @@
+import { pick, type Reader, type Writer } from '../../bytes/bytes.ts';
+import { auditOutcomes, type AuditRecord } from '../../model/audit.ts';
+
+/** Encodes an audit record (docs/file-formats.md, "Commands"). */
+export function writeAuditRecord(writer: Writer, record: AuditRecord): void {
+  writer.string(record.id).varint(record.atMs);
+  writer.string(record.user).string(record.protocol).string(record.address).string(record.forwardedFor);
+  writer.string(record.server).string(record.action).string(record.resource);
+  const details = Object.entries(record.details);
+  writer.varint(details.length);
+  for (const [name, value] of details) writer.string(name).string(value);
+  writer.u8(auditOutcomes.indexOf(record.outcome)).string(record.code).string(record.reason);
+  writer.varint(record.suppressed);
+}
+
+export function readAuditRecord(reader: Reader): AuditRecord {
+  return {
+    id: reader.string(),
+    atMs: reader.varint(),
+    user: reader.string(),
+    protocol: reader.string(),
+    address: reader.string(),
+    forwardedFor: reader.string(),
+    server: reader.string(),
+    action: reader.string(),
+    resource: reader.string(),
+    details: Object.fromEntries(
+      Array.from({ length: reader.count(2) }, () => [reader.string(), reader.string()]),
+    ),
+    outcome: pick(auditOutcomes, reader.u8()),
+    code: reader.string(),
+    reason: reader.string(),
+    suppressed: reader.varint(),
+  };
+}

@@ -1,0 +1,157 @@
+/** Fails when a request is added without a decision on whether it belongs in the audit log. */
+import { readFileSync } from 'node:fs';
+import test from 'ava';
+import { AdminClient } from '../../../src/client/admin/admin-client.ts';
+import { brokerHandlers, nameServerHandlers } from '../../../src/fronts/remoting/handlers.ts';
+import { createMessagingService } from '../../../src/fronts/rocketmq5/messaging-service.ts';
+import { Gateway } from '../../../src/gateway/gateway.ts';
+import { auditActions, type AuditAction } from '../../../src/model/audit.ts';
+import type { AdminMethodName } from '../../../src/proto/admin-codec.ts';
+import { adminMethods } from '../../../src/proto/gen/admin-schema.ts';
+import { requestCodes } from '../../../src/proto/remoting/codes.ts';
+import { json, status } from '../../fronts/remoting/admin-support.ts';
+import { startBroker } from '../../fronts/remoting/support.ts';
+import { FakeBackend } from '../../support/fake-backend.ts';
+
+const words = (text: string): readonly string[] => text.trim().split(/\s+/);
+const advice = 'make the change through caller.change and list it with its action, or list it as not audited';
+
+const adminChanges = new Map<AdminMethodName, AuditAction>([
+  ['CreateTopic', 'topic.create'],
+  ['UpdateTopic', 'topic.update'],
+  ['SpreadTopic', 'topic.spread'],
+  ['DeleteTopic', 'topic.delete'],
+  ['SetGroup', 'group.set'],
+  ['DeleteGroup', 'group.delete'],
+  ['ResetGroup', 'group.reset'],
+  ['Redrive', 'group.redrive'],
+  ['RedriveOne', 'group.redrive'],
+  ['ImportMessages', 'migrate.begin-queue'],
+  ['ForgetBrokerGroup', 'cluster.forget'],
+  ['SetBrokerGroupMode', 'cluster.set-group-mode'],
+  ['AddMember', 'cluster.add-member'],
+  ['PromoteMember', 'cluster.promote-member'],
+  ['RemoveMember', 'cluster.remove-member'],
+  ['SetMemberMode', 'cluster.set-member-mode'],
+  ['TransferLeader', 'cluster.transfer-leader'],
+  ['FinalizeUpgrade', 'cluster.finalize-upgrade'],
+  ['RecoverGroup', 'cluster.recover'],
+  ['SetUser', 'user.set'],
+  ['DeleteUser', 'user.delete'],
+  ['SetRule', 'acl.set'],
+  ['DeleteRule', 'acl.delete'],
+]);
+const adminReads = words(`
+  DescribeTopic ListTopics TopicTotals TopicSizes DescribeGroup ListGroups ListDeadLetters
+  SearchMessages TraceMessage ReadQueue DescribeLog ReadLog
+  ClusterStatus BrokerGroupRemains BrokerStatus BrokerConfig ListClients NameServerStatus GroupMembers
+  ListUsers ListAuditRecords History ReadDeadLetters ScanMessages ListDelayedMessages
+`);
+
+const classicChanges = new Map<keyof typeof requestCodes, AuditAction>([
+  ['updateAndCreateTopic', 'topic.create'],
+  ['updateAndCreateTopicList', 'topic.update'],
+  ['updateAndCreateSubscriptionGroup', 'group.set'],
+  ['updateAndCreateSubscriptionGroupList', 'group.set'],
+  ['invokeBrokerToResetOffset', 'group.reset'],
+  ['consumeMessageDirectly', 'group.consume-directly'],
+  ['deleteSubscriptionGroup', 'group.delete'],
+  ['deleteTopicInBroker', 'topic.delete'],
+]);
+/** Reads, the work of producers and consumers, and requests that Flotilla accepts without changing anything. */
+const classicOthers = words(`
+  getRouteInfoByTopic getBrokerClusterInfo getAllTopicListFromNameServer getTopicsByCluster getSystemTopicListFromNameServer
+  deleteTopicInNameServer putKvConfig getKvConfig deleteKvConfig
+  sendMessage sendMessageV2 sendBatchMessage sendReplyMessage sendReplyMessageV2 endTransaction recallMessage
+  heartbeat unregisterClient checkClientConfig getConsumerListByGroup pullMessage litePullMessage queryConsumerOffset
+  updateConsumerOffset getMaxOffset getMinOffset searchOffsetByTimestamp getEarliestMsgStoreTime consumerSendMsgBack
+  lockBatchMq unlockBatchMq queryAssignment
+  getAllTopicConfig getTopicConfig getTopicStatsInfo getSystemTopicListFromBroker getAllSubscriptionGroupConfig
+  getSubscriptionGroupConfig getConsumeStats getBrokerConsumeStats queryTopicConsumeByWho queryTopicsByConsumer
+  getConsumerConnectionList getProducerConnectionList getAllProducerInfo getConsumerRunningInfo queryMessage viewMessageById
+  getBrokerConfig getBrokerRuntimeInfo viewBrokerStatsData
+`);
+
+const { address, flotilla, peer } = await startBroker();
+
+async function newestAction(after: string): Promise<string | undefined> {
+  const [newest] = (await flotilla.admin.auditLog({ limit: 1 })).records;
+  return newest !== undefined && newest.id > after ? newest.action : undefined;
+}
+
+async function newestId(): Promise<string> {
+  return (await flotilla.admin.auditLog({ limit: 1 })).records[0]?.id ?? '';
+}
+
+test('every Admin method is classified', (t) => {
+  t.deepEqual(
+    Object.keys(adminMethods).toSorted(),
+    [...adminChanges.keys(), ...adminReads].toSorted(),
+    advice,
+  );
+});
+
+test('every classic request is classified', (t) => {
+  const served = Object.entries(requestCodes)
+    .filter(([, code]) => brokerHandlers.has(code) || nameServerHandlers.has(code))
+    .map(([name]) => name);
+  t.deepEqual(served.toSorted(), [...classicChanges.keys(), ...classicOthers].toSorted(), advice);
+});
+
+test('the RocketMQ 5 API has no administrative method', (t) => {
+  const { implementation } = createMessagingService(new Gateway({ backend: new FakeBackend([]) }));
+  const known = words(`
+    QueryRoute QueryAssignment Heartbeat Telemetry NotifyClientTermination SendMessage RecallMessage EndTransaction
+    ReceiveMessage AckMessage ChangeInvisibleDuration ForwardMessageToDeadLetterQueue
+    PullMessage GetOffset QueryOffset UpdateOffset SyncLiteSubscription
+  `);
+  t.deepEqual(
+    Object.keys(implementation).filter((name) => !known.includes(name)),
+    [],
+    advice,
+  );
+});
+
+test('every action is documented', (t) => {
+  const manual = readFileSync('docs/audit-log.md', 'utf8');
+  t.deepEqual(
+    auditActions.filter((action) => !manual.includes(`\`${action}\``)),
+    [],
+  );
+});
+
+test.serial('each Admin change is recorded with its action, and a dry run is not', async (t) => {
+  using admin = new AdminClient({ addresses: [address], timeoutMs: 60_000 });
+  const recorded = async (method: AdminMethodName, request: object): Promise<string | undefined> => {
+    const before = await newestId();
+    await admin.call(method, request).catch(() => undefined);
+    return newestAction(before);
+  };
+  for (const [method, action] of adminChanges)
+    t.is(await recorded(method, { mode: 'begin', brokerGroup: 'g0' }), action, method);
+  for (const method of ['SpreadTopic', 'ResetGroup', 'Redrive', 'RedriveOne', 'RecoverGroup'] as const)
+    t.is(await recorded(method, { dryRun: true, brokerGroup: 'g0' }), undefined, method);
+});
+
+test.serial('each classic change is recorded with its action', async (t) => {
+  const { call } = peer();
+  const queues = { readQueueNums: 1, writeQueueNums: 1 };
+  const names = {
+    topic: 'orders',
+    group: 'billing',
+    groupName: 'billing',
+    consumerGroup: 'billing',
+    clientId: 'c',
+  };
+  const fields = { ...names, ...queues, timestamp: 0, msgId: '7F00000100002A9F0000000000000001' };
+  const body = {
+    groupName: 'billing',
+    groupConfigList: [{ groupName: 'billing' }],
+    topicConfigList: [{ topicName: 'orders', ...queues }],
+  };
+  for (const [name, action] of classicChanges) {
+    const before = await newestId();
+    await call(status(json(requestCodes[name], fields, body)));
+    t.is(await newestAction(before), action, name);
+  }
+});
