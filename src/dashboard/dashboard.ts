@@ -197,7 +197,7 @@ export class Dashboard implements AsyncDisposable {
     const { process, view, events, dialer, addresses, mayChange } = this.#deps;
     const { user, keys } = identified;
     const link = this.#links.linkOf(
-      [changedFrom, user, addresses()],
+      [changedFrom, user, keys?.secretKey, addresses()],
       () =>
         new ClusterLink(
           changedFrom === undefined ? failingFast(dialer(keys)) : viaDashboard(dialer(keys), changedFrom),

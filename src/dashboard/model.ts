@@ -160,6 +160,8 @@ export interface ConsumerGroupPicture extends Pick<GroupTraffic, 'group' | 'outR
   readonly lagMs: number | undefined;
   /** Growth of the lag in messages per second. Negative if the lag is shrinking. */
   readonly lagGrowth: number | undefined;
+  /** The number of pending dead letters. They do not count as lag. */
+  readonly deadLetters: number | undefined;
 }
 
 export interface ConsumerGroupList {
@@ -206,8 +208,6 @@ export interface ConsumerGroupDetails {
    * dashboard has cached their earlier state.
    */
   readonly earlier: EarlierGroup | undefined;
-  /** The number of the consumer group's dead letters that have not been redriven. Undefined if any leader did not respond. */
-  readonly deadLetters: number | undefined;
 }
 
 /** The current value of one metric series of the process that serves the dashboard. */

@@ -1,41 +1,37 @@
-import { asFlotillaError } from '../errors/flotilla-error.ts';
+import { groups } from './group-section.ts';
 import { clients, showConfig } from './inventory-sections.ts';
 import { messages } from './message-section.ts';
 import { clusterPage } from './pages/cluster-page.ts';
+import { deadLetterWarning } from './pages/dead-letters-page.ts';
 import type { Download } from './pages/download.ts';
-import { groupPage } from './pages/group-page.ts';
-import { groupsFile, groupsPage } from './pages/groups-page.ts';
-import { clusterCharts, diskChart, groupCharts, topicCharts } from './pages/history.ts';
+import { clusterCharts, diskChart, topicCharts } from './pages/history.ts';
 import type { Page } from './pages/layout.ts';
 import { nodePage } from './pages/node-page.ts';
-import { redrivePage } from './pages/redrive-page.ts';
-import { resetPage } from './pages/reset-page.ts';
 import { changePage, createPage, deletePage } from './pages/topic-forms.ts';
 import { topicPage, topicsFile, topicsPage } from './pages/topics-page.ts';
-import { redrive } from './read/redrive.ts';
-import { applyReset, planReset } from './read/reset.ts';
 import { takeCpuProfile } from './read/cpu-profile.ts';
 import { readCluster } from './read/cluster.ts';
-import { readGroup } from './read/group.ts';
-import { readGroups } from './read/groups.ts';
+import { countDeadLetters } from './read/dead-letter-counts.ts';
 import { readHistory } from './read/history.ts';
 import { listQuery } from './read/listing.ts';
 import { readNode } from './read/node.ts';
 import { changeTopic, createTopic, deleteTopic, planNewTopic, planTopic } from './read/topic-changes.ts';
 import { readTopic, readTopics } from './read/topics.ts';
-import { textOf, type Section, type Visit } from './visit.ts';
 import { audit } from './audit-section.ts';
+import { users } from './user-section.ts';
+import type { Section, Visit } from './visit.ts';
 
 const cluster: Section = {
   async show(visit) {
     const { path, visitor, ...sources } = visit;
     if (path[0] === 'config') return showConfig(visit);
     if (path.length > 0) return undefined;
-    const [picture, history] = await Promise.all([
+    const [picture, history, deadLetters] = await Promise.all([
       readCluster({ ...sources, ...visitor }),
       readHistory(sources),
+      countDeadLetters(visit.link),
     ]);
-    return clusterPage(picture, clusterCharts(history));
+    return clusterPage(picture, clusterCharts(history), deadLetterWarning(deadLetters));
   },
 };
 
@@ -79,39 +75,6 @@ const topics: Section = {
   },
 };
 
-async function showGroup(visit: Visit, name: string): Promise<Page> {
-  const [group, history] = await Promise.all([readGroup(visit, name), readHistory(visit, { group: name })]);
-  return groupPage(group, visit.visitor.mayChange, groupCharts(history, name));
-}
-
-const groups: Section = {
-  async show(visit) {
-    const { path, query, link, visitor } = visit;
-    const [name, action, ...rest] = path;
-    if (rest.length > 0) return undefined;
-    if (name === undefined) {
-      const shown = query.get('as') === 'csv' ? groupsFile : groupsPage;
-      return shown(await readGroups(visit), listQuery(query, '-lag'));
-    }
-    const { mayChange } = visitor;
-    if (action === undefined) return showGroup(visit, name);
-    if (!mayChange) return undefined;
-    if (action === 'redrive')
-      return redrivePage(name, await redrive(link, name, true).catch(asFlotillaError));
-    if (action !== 'reset') return undefined;
-    const order = { group: name, topic: textOf(query, 'topic'), to: textOf(query, 'to') };
-    return resetPage(order, await planReset(link, order).catch(asFlotillaError));
-  },
-
-  async change({ path: [name, action, ...rest], link }, form) {
-    if (name === undefined || rest.length > 0) return undefined;
-    if (action === 'redrive') await redrive(link, name, false);
-    else if (action === 'reset') await applyReset(link, name, form);
-    else return undefined;
-    return `/groups/${encodeURIComponent(name)}`;
-  },
-};
-
 const node: Section = {
   async show({ path, process, visitor, ...sources }) {
     if (path.length > 0) return undefined;
@@ -126,5 +89,5 @@ const node: Section = {
 
 /** The handlers of the dashboard's pages, keyed by the first segment of the URL path. */
 export const sections: ReadonlyMap<string, Section> = new Map(
-  Object.entries({ cluster, topics, groups, clients, messages, audit, node }),
+  Object.entries({ cluster, topics, groups, clients, messages, users, audit, node }),
 );

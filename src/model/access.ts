@@ -26,6 +26,23 @@ export interface UserInfo {
   readonly rules: readonly AccessRule[];
 }
 
+/** Formats the names that a rule covers. A trailing `*` marks a prefix. */
+export function namePattern({ match, name }: Pick<RuleKey, 'match' | 'name'>): string {
+  return match === 'prefix' ? `${name}*` : name;
+}
+
+/** Parses the result of `namePattern`. */
+export function parsePattern(pattern: string): Pick<RuleKey, 'match' | 'name'> {
+  return pattern.endsWith('*')
+    ? { match: 'prefix', name: pattern.slice(0, -1) }
+    : { match: 'exact', name: pattern };
+}
+
+/** Formats a rule's resource as `flotilla acl` accepts it, such as `topic:orders*`. */
+export function patternOf(rule: RuleKey): string {
+  return `${rule.resource}:${namePattern(rule)}`;
+}
+
 export function isAction(text: string): text is Action {
   return actions.some((action) => action === text);
 }

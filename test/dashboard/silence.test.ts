@@ -49,7 +49,7 @@ test('a live page stays unchanged until three responses in a row are missing', a
   let misses = 0;
   for await (const chunk of body ?? []) {
     text += Buffer.from(chunk).toString();
-    if (text.includes('has not responded')) break;
+    if (text.includes('The leader of g0 has not responded')) break;
     if (!text.includes('event: page') || misses > 0) continue;
     backend.describeGroup = () => {
       misses += 1;
@@ -102,7 +102,7 @@ test('consumer groups stay listed while their leader is silent, with unknown num
   let text = '';
   do text = await read();
   while (!text.includes('has not responded'));
-  t.regex(text, / billing unknown unknown unknown unknown unknown ≥ 1 consumer group$/);
+  t.regex(text, / billing unknown unknown unknown unknown unknown unknown ≥ 1 consumer group$/);
 });
 
 test('stale data from a silent broker group is shown below the current data of the others', async (t) => {

@@ -9,12 +9,10 @@ import {
   type Effect,
   isAction,
   isResource,
+  parsePattern,
+  patternOf,
   type RuleKey,
 } from '../../model/access.ts';
-
-function patternOf({ resource, match, name }: RuleKey): string {
-  return `${resource}:${name}${match === 'prefix' ? '*' : ''}`;
-}
 
 export async function listRules(
   user: string | undefined,
@@ -45,8 +43,7 @@ function parseResource(text: string): Omit<RuleKey, 'effect'> {
       'USAGE',
       `${text}: expected topic:NAME or group:NAME, with * at the end for a prefix`,
     );
-  const prefix = pattern.endsWith('*');
-  return { resource, match: prefix ? 'prefix' : 'exact', name: prefix ? pattern.slice(0, -1) : pattern };
+  return { resource, ...parsePattern(pattern) };
 }
 
 function parseActions(texts: readonly string[]): readonly Action[] {

@@ -6,7 +6,7 @@ import type { ClusterOptions } from '../shared/options.ts';
 import { formatOf, note, print, printList, printObject, type OutputOptions } from '../shared/format.ts';
 import { MissingGroups } from '../shared/missing.ts';
 import { count, several, span } from '../shared/table.ts';
-import { formatRetryPolicy, parseRetryPolicy } from './retry-policy.ts';
+import { formatRetryPolicy, parseRetryPolicy } from '../../config/retry-policy.ts';
 import {
   changedSettings,
   classicNotice,

@@ -3,7 +3,18 @@ import { asset } from '../../proto/loader.ts';
 import type { HttpResponse } from './response.ts';
 
 /** The stylesheets in `web/styles`, in cascade order. */
-const styles = ['base', 'frame', 'content', 'forms', 'tables', 'changes', 'messages', 'charts'];
+const styles = [
+  'base',
+  'frame',
+  'content',
+  'forms',
+  'tables',
+  'changes',
+  'messages',
+  'groups',
+  'users',
+  'charts',
+];
 
 /** Maps the name of each static asset to its media type and the files in the npm package that it concatenates. */
 const files: Readonly<Record<string, readonly [type: string, ...paths: string[]]>> = {

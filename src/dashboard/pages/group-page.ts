@@ -1,8 +1,10 @@
 import { formatDuration } from '../../config/units.ts';
 import { count, span } from '../../model/figures.ts';
 import { classicNotice, type GroupSettings, type Subscription } from '../../model/groups.ts';
-import { isPerBrokerGroup } from '../../model/resource-key.ts';
+import { groupOfDeadLetters, isPerBrokerGroup } from '../../model/resource-key.ts';
 import type { ConsumerGroupDetails, EarlierGroup, GroupQueuePicture } from '../model.ts';
+import type { DiagnosedGroup } from '../read/group.ts';
+import { diagnosisOf } from './diagnosis.ts';
 import type { HistorySection } from './history.ts';
 import type { Page } from './layout.ts';
 import { markup, type Content, type Markup } from './markup.ts';
@@ -32,7 +34,7 @@ const lagTime: Column<GroupQueuePicture> = {
 const idOf = ({ topic, queueId }: Queue): string => `${topic}/${queueId}`;
 
 /** Shows a consumer group's current state, followed by the last known state of any unavailable queues. */
-export function groupPage(details: ConsumerGroupDetails, mayChange: boolean, history: HistorySection): Page {
+export function groupPage(details: DiagnosedGroup, mayChange: boolean, history: HistorySection): Page {
   const { group, status, queues, earlier } = details;
   const topics = topicsOf(queues);
   const topic = topics[0] ?? 'TOPIC';
@@ -72,23 +74,27 @@ ${factList(terms.map((term) => [term, known(undefined, String)]))}`;
 }
 
 function statusOf(
-  details: ConsumerGroupDetails,
+  details: DiagnosedGroup,
   { settings, subscriptions }: NonNullable<ConsumerGroupDetails['status']>,
   mayChange: boolean,
   charts: Markup,
 ): Markup {
-  const { group, silent, queues, deadLetters } = details;
+  const { group, silent, diagnosis } = details;
+  // The progress on the group's own dead-letter topic only records what was redriven, so it is not lag.
+  const queues = details.queues.filter(({ topic }) => groupOfDeadLetters(topic) !== group);
+  const change =
+    mayChange && markup`<p><a href="/groups/${encodeURIComponent(group)}/change">Change the settings</a></p>`;
   const notice = classicNotice(subscriptions);
   return markup`${missingPart(silent, 'consumption in that part of the cluster is not shown')}
-${figureOf(details)}
-${deadLetterNotice(group, deadLetters, mayChange)}
-${settingsOf(settings)}
+${figureOf({ silent, queues })}
+${diagnosis && diagnosisOf(diagnosis, { group, mayChange, isWhole: silent.length === 0 })}
 ${charts}
+<section id="settings"><h2>Settings</h2>${settingsOf(settings)}${change}</section>
 <section><h2>Connected clients</h2>${notice !== undefined && markup`<p>${notice}</p>`}${clientsOf(subscriptions, silent)}</section>
 <section><h2>Progress</h2>${progressOf(queues, silent)}</section>`;
 }
 
-function figureOf({ silent, queues }: ConsumerGroupDetails): Markup {
+function figureOf({ silent, queues }: Pick<ConsumerGroupDetails, 'silent' | 'queues'>): Markup {
   const isLeast = silent.length > 0;
   const total = queues.reduce((sum, queue) => sum + queue.lag, 0);
   const leased = queues.reduce((sum, queue) => sum + queue.leased, 0);
@@ -132,13 +138,6 @@ ${queues.length > 0 && table(queues, { id: (queue) => `earlier ${idOf(queue)}`, 
 function resetSection(group: string, topics: readonly string[]): Markup {
   const choice = markup`<select name="topic">${topics.map((topic) => markup`<option>${topic}</option>`)}</select>`;
   return markup`<section id="reset"><h2>Reset offsets</h2>${resetForm(group, choice)}</section>`;
-}
-
-/** Renders the number of dead letters with a link to redrive them, or nothing if there are none. */
-function deadLetterNotice(group: string, deadLetters: number | undefined, mayChange: boolean): Content {
-  if (deadLetters === 0) return undefined;
-  const link = markup`<a href="/groups/${encodeURIComponent(group)}/redrive">Redrive</a>`;
-  return markup`<p class="fault">Dead letters: ${known(deadLetters, count)} ${mayChange && deadLetters !== undefined && link}</p>`;
 }
 
 function settingsOf({ maxAttempts, retry, consumeFrom }: GroupSettings): Markup {

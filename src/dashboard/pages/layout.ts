@@ -36,6 +36,7 @@ const sections = [
   ['groups', 'Consumer groups'],
   ['clients', 'Clients'],
   ['messages', 'Messages'],
+  ['users', 'Users'],
   ['audit', 'Audit log'],
   ['node', 'This process'],
 ] as const;

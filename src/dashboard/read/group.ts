@@ -1,13 +1,21 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { BrokerGroupInfo } from '../../model/cluster.ts';
 import type { GroupStatus } from '../../model/groups.ts';
+import { groupOfDeadLetters } from '../../model/resource-key.ts';
 import type { ConsumerGroupDetails, EarlierGroup, GroupQueuePicture } from '../model.ts';
 import type { Visit } from '../visit.ts';
 import type { ClusterLink } from './cluster-link.ts';
+import { countDeadLetters } from './dead-letter-counts.ts';
+import { diagnose, type Diagnosis } from './diagnosis.ts';
 import type { GroupMemory } from './memory.ts';
 import { storedAt } from './topics.ts';
 
 const queuesRead = 32;
+
+export interface DiagnosedGroup extends ConsumerGroupDetails {
+  /** Undefined if no leader responded. */
+  readonly diagnosis: Diagnosis | undefined;
+}
 
 type GroupSources = Pick<Visit, 'link' | 'view' | 'memory' | 'visitor'>;
 
@@ -18,8 +26,8 @@ type GroupSources = Pick<Visit, 'link' | 'view' | 'memory' | 'visitor'>;
 export async function readGroup(
   { link, view: { groups }, memory, visitor: { user = '' } }: GroupSources,
   group: string,
-): Promise<ConsumerGroupDetails> {
-  const deadLetterCount = countDeadLetters(link, group);
+): Promise<DiagnosedGroup> {
+  const counts = countDeadLetters(link);
   const silent: string[] = [];
   const status = await link.cluster
     .describeGroup(group, (names) => void silent.push(...names))
@@ -34,28 +42,23 @@ export async function readGroup(
     const late = groups.length === 1 ? groups : groups.filter(({ leader }) => leader === undefined);
     const names = late.map(({ name }) => name);
     const earlier = earlierOf(memory, user, group);
-    return { group, status, silent: names, queues: [], earlier, deadLetters: undefined };
+    return { group, status, silent: names, queues: [], earlier, diagnosis: undefined };
   }
   const isWhole = silent.length === 0;
-  if (isWhole) memory.statuses.note(`${user} ${group}`, status, performance.now());
+  const consumed = status.queues.filter(({ topic }) => groupOfDeadLetters(topic) !== group);
+  if (isWhole) memory.statuses.note(`${user} ${group}`, { ...status, queues: consumed }, performance.now());
+  const [queues, diagnosis] = await Promise.all([
+    withTimes(link, groups, status.queues),
+    counts.then((known) => diagnose({ link, groups, counts: known }, status)),
+  ]);
   return {
     group,
     status,
     silent,
-    queues: await withTimes(link, groups, status.queues),
+    queues,
     earlier: isWhole ? undefined : missingIn(status.queues, earlierOf(memory, user, group)),
-    deadLetters: await deadLetterCount,
+    diagnosis,
   };
-}
-
-/** Counts the consumer group's dead letters. Returns undefined if a leader does not respond. */
-async function countDeadLetters(link: ClusterLink, group: string): Promise<number | undefined> {
-  const missing: string[] = [];
-  const queues = await link.cluster
-    .listDeadLetters((names) => void missing.push(...names))
-    .catch(() => undefined);
-  if (missing.length > 0) return undefined;
-  return queues?.filter((queue) => queue.group === group).reduce((sum, { left }) => sum + left, 0);
 }
 
 function earlierOf(memory: GroupMemory, user: string, group: string): EarlierGroup | undefined {

@@ -1,8 +1,11 @@
+import { groupOfDeadLetters } from '../../model/resource-key.ts';
 import type { ConsumerGroupList, ConsumerGroupPicture } from '../model.ts';
 import type { Visit } from '../visit.ts';
+import { countDeadLetters, deadLettersOf } from './dead-letter-counts.ts';
 import { requireBrokers } from './topics.ts';
 import { sumOf } from './traffic.ts';
 
+type Figures = Omit<ConsumerGroupPicture, 'deadLetters'>;
 type GroupListSources = Pick<Visit, 'link' | 'view' | 'memory' | 'visitor'>;
 
 /**
@@ -13,28 +16,40 @@ export async function readGroups(sources: GroupListSources): Promise<ConsumerGro
   const { link, view, memory, visitor } = sources;
   const { user = '' } = visitor;
   requireBrokers(view.groups);
-  const times = link.cluster.listGroups(() => undefined).catch(() => []);
-  const { topics, silent } = await link.traffic.ofAll(view.groups.map(({ name }) => name));
-  const lagTimes = new Map((await times).map(({ group, lagMs }) => [group, lagMs] as const));
-  const sums = new Map<string, ConsumerGroupPicture>();
-  for (const { inRate, groups } of topics.values())
+  const [summaries, counts, { topics, silent }] = await Promise.all([
+    link.cluster.listGroups(() => undefined).catch(() => []),
+    countDeadLetters(link),
+    link.traffic.ofAll(view.groups.map(({ name }) => name)),
+  ]);
+  const lagTimes = new Map(summaries.map(({ group, lagMs }) => [group, lagMs] as const));
+  const sums = new Map<string, Figures>();
+  for (const [topic, { inRate, groups }] of topics)
     for (const { group, lag, outRate } of groups) {
+      // The progress on the group's own dead-letter topic only records what was redriven.
+      if (groupOfDeadLetters(topic) === group) continue;
       const lagGrowth = inRate === undefined || outRate === undefined ? undefined : inRate - outRate;
       const part = { group, lag, lagMs: lagTimes.get(group), outRate, lagGrowth, topics: 1 };
       const sum = sums.get(group);
       sums.set(group, sum === undefined ? part : added(sum, part));
     }
-  const reported = [...sums.values()];
   if (silent.length === 0) {
-    const lags = new Map(reported.map(({ group, lag = 0 }) => [group, lag]));
+    const lags = new Map(Array.from(sums, ([group, { lag = 0 }]) => [group, lag]));
     memory.lags.note(user, lags, performance.now());
-    return { groups: reported, silent };
+    for (const { group, topics: consumed } of summaries)
+      if (consumed === 0 && !sums.has(group)) sums.set(group, withoutTopics(group));
   }
-  const before = [...(memory.lags.of(user)?.value.keys() ?? [])].filter((group) => !sums.has(group));
-  return { groups: [...reported, ...before.map(withUnknownFigures)], silent };
+  const before = silent.length === 0 ? [] : [...(memory.lags.of(user)?.value.keys() ?? [])];
+  for (const group of [...before, ...counts.byGroup.keys()])
+    if (!sums.has(group)) sums.set(group, withUnknownFigures(group));
+  const known = { ...counts, isComplete: counts.isComplete && silent.length === 0 };
+  const groups = Array.from(sums, ([group, figures]) => ({
+    ...figures,
+    deadLetters: deadLettersOf(known, group),
+  }));
+  return { groups, silent };
 }
 
-function added(a: ConsumerGroupPicture, b: ConsumerGroupPicture): ConsumerGroupPicture {
+function added(a: Figures, b: Figures): Figures {
   return {
     group: a.group,
     topics: sumOf([a.topics, b.topics]),
@@ -45,7 +60,12 @@ function added(a: ConsumerGroupPicture, b: ConsumerGroupPicture): ConsumerGroupP
   };
 }
 
-function withUnknownFigures(group: string): ConsumerGroupPicture {
+/** Returns the figures of a consumer group that has settings but has not consumed yet. */
+function withoutTopics(group: string): Figures {
+  return { group, lag: 0, lagMs: 0, lagGrowth: 0, outRate: 0, topics: 0 };
+}
+
+function withUnknownFigures(group: string): Figures {
   const unknown = undefined;
   return { group, lag: unknown, lagMs: unknown, lagGrowth: unknown, outRate: unknown, topics: unknown };
 }

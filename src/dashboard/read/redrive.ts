@@ -1,4 +1,10 @@
 import type { Redriven } from '../../client/admin/admin.ts';
+import {
+  readDeadLetter,
+  redriveOne,
+  type DeadLetter,
+  type RedriveOne,
+} from '../../client/admin/dead-letters.ts';
 import type { ClusterLink } from './cluster-link.ts';
 
 const timeoutMs = 5000;
@@ -8,10 +14,28 @@ const timeoutMs = 5000;
  */
 const budgetMs = 15_000;
 
+export interface TimedRedrive extends Redriven {
+  /** Whether the time limit ended the redrive, so that the counts may not cover all dead letters. */
+  readonly isCutShort: boolean;
+}
+
 /**
  * Redrives a consumer group's dead letters to their original topics.
  * @param dryRun whether to count the dead letters without redriving them
  */
-export function redrive(link: ClusterLink, group: string, dryRun: boolean): Promise<Redriven> {
-  return link.admin.redrive({ group, dryRun }, { timeoutMs, signal: AbortSignal.timeout(budgetMs) });
+export async function redrive(link: ClusterLink, group: string, dryRun: boolean): Promise<TimedRedrive> {
+  const signal = AbortSignal.timeout(budgetMs);
+  return {
+    ...(await link.admin.redrive({ group, dryRun }, { timeoutMs, signal })),
+    isCutShort: signal.aborted,
+  };
+}
+
+/** Returns one dead letter, after checking that the visitor can redrive it. */
+export async function planRedriveOne(
+  link: ClusterLink,
+  { group, position }: RedriveOne,
+): Promise<DeadLetter> {
+  await redriveOne(link.cluster, { group, position, dryRun: true }, { timeoutMs });
+  return readDeadLetter(link.cluster, group, position);
 }

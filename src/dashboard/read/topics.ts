@@ -1,5 +1,6 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { BrokerGroupInfo } from '../../model/cluster.ts';
+import type { StoredMessage } from '../../model/message/stored-message.ts';
 import { groupOfQueue } from '../../model/placement.ts';
 import type { QueuePicture, RoutedTopic, TopicDetails, TopicList, TopicPicture } from '../model.ts';
 import type { ClusterLink } from './cluster-link.ts';
@@ -124,9 +125,19 @@ function holderOf(
 export async function storedAt(
   link: ClusterLink,
   groups: readonly BrokerGroupInfo[],
-  { topic, queueId, offset }: QueuePlace & { readonly offset: number },
+  place: QueuePlace & { readonly offset: number },
   onForbidden?: () => void,
 ): Promise<number | undefined> {
+  return (await messageAt(link, groups, place, onForbidden))?.storeTimestamp;
+}
+
+/** Reads the message at a queue offset. Returns undefined if it is unavailable, or if the visitor may not read it. */
+export async function messageAt(
+  link: ClusterLink,
+  groups: readonly BrokerGroupInfo[],
+  { topic, queueId, offset }: QueuePlace & { readonly offset: number },
+  onForbidden?: () => void,
+): Promise<StoredMessage | undefined> {
   const { brokers = [], leader } = holderOf(groups, { topic, queueId }) ?? {};
   const live = brokers.filter((broker) => broker.live);
   const best = live.find(({ name }) => name === leader) ?? live[0];
@@ -137,5 +148,5 @@ export async function storedAt(
       return undefined;
     }),
   );
-  return found?.[0]?.storeTimestamp;
+  return found?.[0];
 }

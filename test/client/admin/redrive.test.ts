@@ -1,5 +1,5 @@
 import test from 'ava';
-import { formatRetryPolicy, parseRetryPolicy } from '../../../src/cli/group/retry-policy.ts';
+import { formatRetryPolicy, parseRetryPolicy } from '../../../src/config/retry-policy.ts';
 import {
   redriveAll,
   type RedriveCounts,

@@ -1,6 +1,15 @@
-import { formatDuration, parseDuration } from '../../config/units.ts';
-import { FlotillaError } from '../../errors/flotilla-error.ts';
-import type { RetryPolicy } from '../../model/groups.ts';
+import { formatDuration, parseDuration } from './units.ts';
+import { FlotillaError } from '../errors/flotilla-error.ts';
+
+/** The shape of the model's `RetryPolicy`, which this layer may not import. */
+type RetryPolicy =
+  | { readonly kind: 'list'; readonly delaysMs: readonly number[] }
+  | {
+      readonly kind: 'exponential';
+      readonly initialMs: number;
+      readonly maxMs: number;
+      readonly multiplier: number;
+    };
 
 const exponential = /^([^.,*]+)\.\.([^.,*]+)\*(\d+(?:\.\d+)?)$/;
 

@@ -1,0 +1,91 @@
+import { randomBytes } from 'node:crypto';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import {
+  actions,
+  effects,
+  parsePattern,
+  resources,
+  type AccessRule,
+  type UserInfo,
+} from '../../model/access.ts';
+import { textOf, type Visit } from '../visit.ts';
+import type { ClusterLink } from './cluster-link.ts';
+
+const secretBytes = 32;
+
+type Sources = Pick<Visit, 'link' | 'visitor'>;
+
+/** @throws FlotillaError USER_NOT_FOUND */
+export async function readUser(link: ClusterLink, name: string): Promise<UserInfo> {
+  const user = (await link.cluster.listUsers()).find((known) => known.name === name);
+  if (user === undefined) throw new FlotillaError('USER_NOT_FOUND', `user ${name} does not exist`);
+  return user;
+}
+
+/** Creates a user, and returns the generated secret key. */
+export async function createUser({ link, visitor }: Sources, form: URLSearchParams): Promise<string> {
+  const name = textOf(form, 'name');
+  // Without this check, submitting the form twice would replace the secret key that was just shown.
+  if (name === visitor.user || (await link.cluster.listUsers()).some((known) => known.name === name))
+    throw new FlotillaError('CHANGE_REFUSED', `user ${name} already exists`);
+  return setSecret(link, { name, administrator: form.has('administrator'), enabled: true });
+}
+
+/** Replaces a user's secret key, and returns the new one. */
+export async function replaceSecret(link: ClusterLink, name: string): Promise<string> {
+  const { administrator, enabled } = await readUser(link, name);
+  return setSecret(link, { name, administrator, enabled });
+}
+
+async function setSecret(link: ClusterLink, user: Omit<UserInfo, 'rules'>): Promise<string> {
+  const secretKey = randomBytes(secretBytes).toString('base64url');
+  await link.cluster.setUser({ ...user, secretKey }).catch((error: unknown) => {
+    if (!FlotillaError.is(error, 'OUTCOME_UNKNOWN')) throw error;
+    const text = `a response was lost, so user ${user.name} may have a secret key that was never shown; if the user exists, replace its secret key`;
+    throw new FlotillaError('OUTCOME_UNKNOWN', text, { cause: error });
+  });
+  return secretKey;
+}
+
+/** Applies one of the forms on a user's page. Returns false if the form does not exist. */
+export async function changeUser(
+  { link, visitor }: Sources,
+  name: string,
+  form: URLSearchParams,
+): Promise<boolean> {
+  const { cluster } = link;
+  const action = form.get('action');
+  const [administrator, enabled] = [form.has('administrator'), form.has('enabled')];
+  if (name === visitor.user && (action === 'delete' || (action === 'update' && !(administrator && enabled))))
+    throw new FlotillaError(
+      'CHANGE_REFUSED',
+      'this change would end your own access; log in as another administrator to make it',
+    );
+  if (action === 'delete' && textOf(form, 'name') !== name)
+    throw new FlotillaError('USAGE', `type ${name} to confirm the deletion`);
+  if (action === 'update') await cluster.setUser({ name, administrator, enabled });
+  else if (action === 'delete') await cluster.deleteUser(name);
+  else if (action === 'deleteRule') await cluster.deleteRule(name, ruleIn(form));
+  else if (action === 'setRule') await cluster.setRule(name, withActions(ruleIn(form)));
+  else return false;
+  return true;
+}
+
+function ruleIn(form: URLSearchParams): AccessRule {
+  const effect = effects.find((known) => known === form.get('effect'));
+  const resource = resources.find((known) => known === form.get('resource'));
+  const pattern = textOf(form, 'pattern');
+  if (effect === undefined || resource === undefined || pattern === '')
+    throw new FlotillaError('USAGE', 'a rule needs an effect, a resource and a name; use * for all names');
+  return {
+    effect,
+    resource,
+    ...parsePattern(pattern),
+    actions: actions.filter((action) => form.has(action)),
+  };
+}
+
+function withActions(rule: AccessRule): AccessRule {
+  if (rule.actions.length > 0) return rule;
+  throw new FlotillaError('USAGE', 'select at least one action, or delete the rule');
+}
