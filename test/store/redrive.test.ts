@@ -286,6 +286,10 @@ test('each dead letter is redriven once across any leader changes', async (t) =>
       const ids = Array.from({ length: 8 }, (_, at) => ({ id: `m${at}` }));
       await send(world, ...ids);
       await fail(world);
+      const refuseDraft = (): void => {
+        const draft = world.session.gather(1 << 20);
+        if (draft !== undefined) world.session.refused(draft, 'NOT_LEADER', 'no');
+      };
       for (const step of plan) {
         if ('max' in step) world.session.redrives.redrive({ ...whole, max: step.max }, () => undefined);
         else if ('offset' in step)
@@ -293,10 +297,8 @@ test('each dead letter is redriven once across any leader changes', async (t) =>
         else if (step.kind === 'propose') world.propose();
         else if (step.kind === 'apply') world.applyTo(world.log.last);
         else if (step.kind === 'wait') world.nowMs += 6000;
-        else if (step.kind === 'refuse') {
-          const draft = world.session.gather(1 << 20);
-          if (draft !== undefined) world.session.refused(draft, 'NOT_LEADER', 'no');
-        } else if (step.kind === 'consume')
+        else if (step.kind === 'refuse') refuseDraft();
+        else if (step.kind === 'consume')
           world.session.receives.receive(receiveRequest({ topic: letters, batchSize: 1 }), () => undefined);
         else if (step.kind === 'elect') {
           world.session.resign();

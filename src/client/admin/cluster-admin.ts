@@ -170,13 +170,9 @@ export class ClusterAdmin implements Admin, Disposable {
   async redriveOne(request: RedriveOne, options?: CallOptions): Promise<void> {
     expect('request', request, rules.redriveOneRequest);
     const { group, to } = request;
-    const keyed = { ...request, group: this.key(group), to: to && this.key(to) };
-    await this.#call(options, (client) =>
-      redriveOne(client, keyed, {
-        timeoutMs: options?.timeoutMs ?? defaultTimeoutMs,
-        signal: options?.signal,
-      }),
-    );
+    const keyed = { ...request, group: this.key(group), to: to === undefined ? to : this.key(to) };
+    const limits = { timeoutMs: options?.timeoutMs ?? defaultTimeoutMs, signal: options?.signal };
+    await this.#call(options, (client) => redriveOne(client, keyed, limits));
   }
 
   async redrive(params: Redrive, options: CallOptions = {}): Promise<Redriven> {

@@ -77,14 +77,19 @@ export class CommandSteps {
       this.#attempts.set(group, attempt);
       return isSame ? { step: 'givenBack', ...lease } : { step: 'delivered', ...lease, attempt };
     }
-    if (!isBetween(queueOffset, fromNext, next)) return undefined;
-    const fresh = freshness(command, queueOffset);
+    return isBetween(queueOffset, fromNext, next) ? this.#leasedFirst(command) : undefined;
+  }
+
+  /** Returns the step for a message that the consumer group reaches for the first time. */
+  #leasedFirst(command: Lease): CommandStep | undefined {
+    const { group, clientId, deadlineMs: untilMs } = command;
+    const fresh = freshness(command, this.#message.queueOffset);
     if (fresh === 'waits') return undefined;
     if (fresh === 'passed') return { step: clientId === '' ? 'reset' : 'filtered', group };
     // A redrive passed over this dead letter and left it pending.
     if (clientId === '') return undefined;
     this.#attempts.set(group, 1);
-    return { step: 'delivered', ...lease, attempt: 1 };
+    return { step: 'delivered', group, clientId, untilMs, attempt: 1 };
   }
 }
 

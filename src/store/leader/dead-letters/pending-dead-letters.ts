@@ -53,13 +53,7 @@ export class PendingDeadLetters {
     const { reads, state } = this.#context;
     const begin = (found: Outcome<TopicState>): void => {
       if (found.kind !== 'done') return reply(found);
-      void this.#page(found.value, request).then(
-        (page) => reply(done(page)),
-        (error: unknown) => {
-          const { code, message } = asFlotillaError(error);
-          reply(refused(code, message));
-        },
-      );
+      void this.#pageOutcome(found.value, request).then(reply);
     };
     reads.read(begin, () => {
       const { topic: name, queueId } = request;
@@ -75,6 +69,15 @@ export class PendingDeadLetters {
   async record(topic: TopicState, queueId: number, offset: number): Promise<Buffer | undefined> {
     const units = await this.#context.queues.read(topic.config.name, queueId, offset, 1);
     return units.count === 0 ? undefined : this.#reader.record(topic, queueId, units, 0);
+  }
+
+  async #pageOutcome(topic: TopicState, request: DeadLetterPageRequest): Promise<Outcome<DeadLetterPage>> {
+    try {
+      return done(await this.#page(topic, request));
+    } catch (error) {
+      const { code, message } = asFlotillaError(error);
+      return refused(code, message);
+    }
   }
 
   async #page(topic: TopicState, request: DeadLetterPageRequest): Promise<DeadLetterPage> {

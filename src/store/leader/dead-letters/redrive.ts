@@ -229,12 +229,14 @@ export class RedriveProcessor {
     const { queues, limits } = this.#context;
     if (offset >= topic.maxOffset(queueId))
       return refused('INVALID_ARGUMENT', `the dead-letter queue ends before offset ${offset}`);
-    const progress = topic.progress(group, queueId);
-    const fromNext = progress?.next ?? topic.baseOffset(queueId);
+    const { next: fromNext, leases } = topic.progress(group, queueId) ?? {
+      next: topic.baseOffset(queueId),
+      leases: new Map<number, undefined>(),
+    };
     const kept = minOffset(topic, queues, queueId);
-    const lease = progress?.leases.get(offset);
+    const lease = leases.get(offset);
     const passedFrom = Math.max(kept, fromNext);
-    const older = offset - passedFrom + (progress?.leases.size ?? 0);
+    const older = offset - passedFrom + leases.size;
     if (offset > passedFrom && older > limits.maxLeasesPerQueue) {
       const text = `${older} older dead letters are pending, and a single redrive can pass at most ${limits.maxLeasesPerQueue}; redrive older ones first`;
       return refused('LIMIT_EXCEEDED', text);

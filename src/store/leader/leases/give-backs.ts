@@ -67,7 +67,7 @@ export class GiveBackProcessor {
     const { state, clock, format } = this.#context;
     const { topic, progress, handle, count } = run;
     const { group, isUntouched = false, isByPolicy = false, error = '' } = request;
-    if (error !== '') this.#stalls.recordError(progress, error);
+    this.#stalls.recordError(progress, error);
     const { offset, generation } = handle;
     const lease = progress.leases.get(offset);
     const attempts = lease !== undefined && isLive(lease, handle, clock()) ? lease.attempt : 1;

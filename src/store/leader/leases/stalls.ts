@@ -23,8 +23,9 @@ export class Stalls {
     this.#context = context;
   }
 
+  /** Remembers a queue's latest handler error. An empty text means that the consumer reported none. */
   recordError(progress: QueueProgress, error: string): void {
-    this.#errors.set(progress, error);
+    if (error !== '') this.#errors.set(progress, error);
   }
 
   /** Describes each queue of the topic that has a stalled message. Dead letters need not be consumed, so they never stall. */
