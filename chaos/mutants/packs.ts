@@ -7,8 +7,8 @@ export const packMutants: readonly Mutant[] = [
     name: 'dedup key of a pack is not remembered',
     rule: 'C20',
     file: 'src/store/state.ts',
-    old: 'packRecord.count));\n    this.ids.push(data, at + messageRecord.idHash, queueId, offset);\n',
-    new: 'packRecord.count));\n',
+    old: '+= count;\n    this.ids.push(data, at + messageRecord.idHash, queueId, offset);\n',
+    new: '+= count;\n',
   },
   {
     bug: '-',
@@ -31,8 +31,8 @@ export const packMutants: readonly Mutant[] = [
     name: 'queue ends before the last message of a pack',
     rule: 'C7',
     file: 'src/store/state.ts',
-    old: 'offset + data.readUInt32LE(at + packRecord.count));',
-    new: 'offset + data.readUInt32LE(at + packRecord.count) - 1);',
+    old: 'topic.advance(queueId, offset + count);',
+    new: 'topic.advance(queueId, offset + count - 1);',
   },
   {
     bug: '-',

@@ -3,7 +3,7 @@ import type { ConsumerGroupList, ConsumerGroupPicture } from '../model.ts';
 import type { Visit } from '../visit.ts';
 import { countDeadLetters, deadLettersOf } from './dead-letter-counts.ts';
 import { requireBrokers } from './topics.ts';
-import { sumOf } from './traffic.ts';
+import { sumOf, type TrafficByTopic } from './traffic.ts';
 
 type Figures = Omit<ConsumerGroupPicture, 'deadLetters'>;
 type GroupListSources = Pick<Visit, 'link' | 'view' | 'memory' | 'visitor'>;
@@ -22,16 +22,7 @@ export async function readGroups(sources: GroupListSources): Promise<ConsumerGro
     link.traffic.ofAll(view.groups.map(({ name }) => name)),
   ]);
   const lagTimes = new Map(summaries.map(({ group, lagMs }) => [group, lagMs] as const));
-  const sums = new Map<string, Figures>();
-  for (const [topic, { inRate, groups }] of topics)
-    for (const { group, lag, outRate } of groups) {
-      // The progress on the group's own dead-letter topic only records what was redriven.
-      if (groupOfDeadLetters(topic) === group) continue;
-      const lagGrowth = inRate === undefined || outRate === undefined ? undefined : inRate - outRate;
-      const part = { group, lag, lagMs: lagTimes.get(group), outRate, lagGrowth, topics: 1 };
-      const sum = sums.get(group);
-      sums.set(group, sum === undefined ? part : added(sum, part));
-    }
+  const sums = sumByGroup(topics, lagTimes);
   if (silent.length === 0) {
     const lags = new Map(Array.from(sums, ([group, { lag = 0 }]) => [group, lag]));
     memory.lags.note(user, lags, performance.now());
@@ -47,6 +38,23 @@ export async function readGroups(sources: GroupListSources): Promise<ConsumerGro
     deadLetters: deadLettersOf(known, group),
   }));
   return { groups, silent };
+}
+
+function sumByGroup(
+  topics: TrafficByTopic,
+  lagTimes: ReadonlyMap<string, number | undefined>,
+): Map<string, Figures> {
+  const sums = new Map<string, Figures>();
+  for (const [topic, { inRate, groups }] of topics)
+    for (const { group, lag, outRate } of groups) {
+      // The progress on the group's own dead-letter topic only records what was redriven.
+      if (groupOfDeadLetters(topic) === group) continue;
+      const lagGrowth = inRate === undefined || outRate === undefined ? undefined : inRate - outRate;
+      const part = { group, lag, lagMs: lagTimes.get(group), outRate, lagGrowth, topics: 1 };
+      const sum = sums.get(group);
+      sums.set(group, sum === undefined ? part : added(sum, part));
+    }
+  return sums;
 }
 
 function added(a: Figures, b: Figures): Figures {
