@@ -1,3 +1,4 @@
+import type { Metadata } from '@grpc/grpc-js';
 import test from 'ava';
 import { AdminClient } from '../../../src/client/admin/admin-client.ts';
 import { createRelayService, relayedCallsMax } from '../../../src/fronts/native/admin/relay.ts';
@@ -8,6 +9,7 @@ import { GrpcServer } from '../../../src/net/grpc-server.ts';
 import { adminMethod } from '../../../src/proto/admin-codec.ts';
 import { relayPath, relayTargetHeader } from '../../../src/proto/admin-relay.ts';
 import { errorCodeOf } from '../../../src/proto/error-trailer.ts';
+import { forwardedForHeader } from '../../../src/proto/forwarded-for.ts';
 import { startGateway } from '../../gateway/harness.ts';
 import { FakeBackend } from '../../support/fake-backend.ts';
 import { freePort } from '../../support/free-port.ts';
@@ -26,10 +28,14 @@ test('a client that can connect to the broker does not use a relay', async (t) =
   await t.notThrowsAsync(admin.clusterStatus());
 });
 
-test('relayed calls are bounded, and a lost response is reported as an unknown outcome', async (t) => {
+test('relayed calls name their client and are bounded, and a lost response is reported as an unknown outcome', async (t) => {
   const method = adminMethod<object>('BrokerStatus');
   let held = 0;
-  const hold = (): void => void (held += 1);
+  const clients = new Set<unknown>();
+  const hold = ({ metadata }: { readonly metadata: Metadata }): void => {
+    held += 1;
+    clients.add(metadata.get(forwardedForHeader)[0]);
+  };
   const service = { definition: { BrokerStatus: method }, implementation: { BrokerStatus: hold } };
   await using broker = await GrpcServer.listen('127.0.0.1:0', [service]);
   const target = `127.0.0.1:${broker.port}`;
@@ -51,6 +57,7 @@ test('relayed calls are bounded, and a lost response is reported as an unknown o
     });
   const calls = Array.from({ length: relayedCallsMax }, call);
   await within(60_000, () => held === relayedCallsMax, 'all calls at the broker');
+  t.deepEqual(clients, new Set(['127.0.0.1']));
   t.is(await call(), 'OVERLOADED');
   await broker.close(0);
   t.deepEqual(new Set(await Promise.all(calls)), new Set(['OUTCOME_UNKNOWN']));

@@ -10,11 +10,13 @@ import { done, refused, unknown, type Outcome } from '../../../errors/outcome.ts
 import type { CallLimits } from '../../../gateway/call-limits.ts';
 import type { Gateway } from '../../../gateway/gateway.ts';
 import type { ClusterView } from '../../../model/cluster.ts';
+import { splitAddress } from '../../../net/address.ts';
 import { openClient } from '../../../net/channel.ts';
 import { connectionFault } from '../../../net/connected.ts';
 import type { Dialer } from '../../../net/dialer.ts';
 import { relayPath, relayTargetHeader } from '../../../proto/admin-relay.ts';
 import { errorCodeOf } from '../../../proto/error-trailer.ts';
+import { forwardedForHeader } from '../../../proto/forwarded-for.ts';
 import { rawMethod } from '../../../proto/frame.ts';
 import { adminMethods } from '../../../proto/gen/admin-schema.ts';
 import type { FrontService } from '../../grpc/grpc-front.ts';
@@ -133,9 +135,11 @@ class Relay {
   }
 }
 
-function relayedHeaders({ metadata }: RelayedCall): Metadata {
+/** Returns the user's signature, and the client's IP address for the audit log. */
+function relayedHeaders(call: RelayedCall): Metadata {
   const headers = new Metadata();
-  for (const name of signatureHeaders) for (const value of metadata.get(name)) headers.add(name, value);
+  for (const name of signatureHeaders) for (const value of call.metadata.get(name)) headers.add(name, value);
+  headers.set(forwardedForHeader, splitAddress(call.getPeer()).host);
   return headers;
 }
 
