@@ -48,7 +48,7 @@ test.serial('each of 40 queues shows the time of its oldest message', async (t) 
   };
   await within(30_000, fill, 'a message in each queue');
   for (const text of await pagesWith('/topics/clicks', /Oldest message(?!.*unknown)/))
-    t.is(text.match(/ UTC/g)?.length, 40);
+    t.is(text.slice(text.indexOf('Oldest message')).match(/ UTC/g)?.length, 40);
 });
 
 test.serial('every process shows what a drain moves', async (t) => {

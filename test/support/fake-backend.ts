@@ -328,6 +328,11 @@ export class FakeBackend implements ClusterBackend {
     this.redrives.push(request);
     return Promise.resolve(done({ moved: 1, skipped: 0, next: request.until, problem: '' }));
   }
+  readonly readDeadLetters = (): Promise<unknown> => Promise.resolve(done({ records: [], hasMore: false }));
+  readonly redriveOne = (): Promise<unknown> =>
+    Promise.resolve(refused('MESSAGE_NOT_FOUND', 'no dead letter'));
+  readonly listDelayedMessages = (): Promise<unknown> =>
+    Promise.resolve(done({ found: [], next: undefined, total: 0 }));
   searchMessages(): Promise<Outcome<FoundRecords>> {
     return Promise.resolve(done({ found: this.found, next: undefined }));
   }

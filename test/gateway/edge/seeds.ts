@@ -82,6 +82,8 @@ export const seeds: Readonly<Record<string, Record<string, unknown>>> = {
     since: 'g0:1:0',
   },
   ListDelayedMessages: { topic: 'orders', max: 3, after: '1:g0:9' },
+  ReadDeadLetters: { topic: '%DLQ%billing', brokerGroup: 'g0', until: 9, max: 3 },
+  RedriveOne: { topic: '%DLQ%billing', brokerGroup: 'g0', offset: 1, to: 'orders' },
   TraceMessage: { messageId: '01ABCDEF', topic: 'orders' },
   ImportMessages: {
     topic: 'orders',
