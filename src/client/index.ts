@@ -48,18 +48,24 @@ export type {
 } from './admin/messages.ts';
 export type { RetryList } from './admin/retry-list.ts';
 export type { Finding } from './admin/findings.ts';
-export type { BrokerConfigs } from './admin/broker-configs.ts';
-export type { ClientList } from './admin/connected-clients.ts';
-export type { MissingPart } from './admin/survey.ts';
-export type { TopicSize, TopicSizes } from './admin/topic-sizes.ts';
+export type {
+  AuditFilter,
+  BrokerConfigs,
+  ClientList,
+  DeadLetter,
+  DeadLetters,
+  MissingPart,
+  ReadDeadLetters,
+  RedriveOne,
+  TopicSize,
+  TopicSizes,
+} from './admin/inspection.ts';
 export type { ClientConnection, ClientFilter, ConnectedClient, ConsumedTopic } from '../model/clients.ts';
 export type { BrokerSettings, Setting, SettingDifference } from '../model/settings.ts';
 export type { AccessRule, RuleKey, UserInfo } from '../model/access.ts';
 export type { AuditOutcome, AuditPage, AuditRecord } from '../model/audit.ts';
-export type { AuditFilter } from './admin/audit.ts';
 export type { BrokerStatus } from '../model/brokers.ts';
 export type { BrokerGroupInfo, BrokerInfo, ClusterView } from '../model/cluster.ts';
-export type { DeadLetter, DeadLetters, ReadDeadLetters, RedriveOne } from './admin/dead-letters.ts';
 export type { DeadLetterQueue } from '../model/dead-letters.ts';
 export type {
   GroupSettings,

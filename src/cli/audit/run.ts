@@ -1,4 +1,5 @@
-import { readAuditLog, type AuditFilter } from '../../client/admin/audit.ts';
+import { readAuditLog } from '../../client/admin/audit.ts';
+import type { AuditFilter } from '../../client/admin/inspection.ts';
 import { auditPageMax, type AuditRecord } from '../../model/audit.ts';
 import { detailsOf, outdatedNotice, sourceOf } from '../../model/audit-text.ts';
 import { withAdmin } from '../shared/cluster-client.ts';

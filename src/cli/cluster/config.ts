@@ -1,8 +1,5 @@
-import {
-  readBrokerConfigs,
-  settingsOfBroker,
-  type BrokerConfigs,
-} from '../../client/admin/broker-configs.ts';
+import { readBrokerConfigs, settingsOfBroker } from '../../client/admin/broker-configs.ts';
+import type { BrokerConfigs } from '../../client/admin/inspection.ts';
 import { missingText } from '../../client/admin/survey.ts';
 import { disagreeing } from '../../model/settings.ts';
 import { withAdmin } from '../shared/cluster-client.ts';

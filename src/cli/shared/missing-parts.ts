@@ -1,4 +1,5 @@
-import { missingText, type MissingPart } from '../../client/admin/survey.ts';
+import { missingText } from '../../client/admin/survey.ts';
+import type { MissingPart } from '../../client/admin/inspection.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 
 /**

@@ -1,4 +1,5 @@
-import { readTopicSizes, type TopicSize } from '../../client/admin/topic-sizes.ts';
+import { readTopicSizes } from '../../client/admin/topic-sizes.ts';
+import type { TopicSize } from '../../client/admin/inspection.ts';
 import { askerOf } from '../cluster/ask-broker.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { printList, type OutputOptions } from '../shared/format.ts';

@@ -18,15 +18,19 @@ import type { BrokerGroupRemains } from '../../model/remains.ts';
 import type { TopicConfig, TopicStatus, TopicUpdate } from '../../model/topics.ts';
 import type { CallOptions, PartialOptions } from '../arguments/options.ts';
 import type { Start } from '../reader/reader.ts';
-import type { AuditFilter } from './audit.ts';
+import type {
+  AuditFilter,
+  BrokerConfigs,
+  ClientList,
+  DeadLetters,
+  ReadDeadLetters,
+  RedriveOne,
+  TopicSizes,
+} from './inspection.ts';
 import type { RetryList } from './retry-list.ts';
-import type { DeadLetters, ReadDeadLetters, RedriveOne } from './dead-letters.ts';
 import type { Finding } from './findings.ts';
 import type { DelayedMessages, FindMessages, FoundMessage, FoundMessages, ListDelayed } from './messages.ts';
 import type { ClientFilter } from '../../model/clients.ts';
-import type { BrokerConfigs } from './broker-configs.ts';
-import type { ClientList } from './connected-clients.ts';
-import type { TopicSizes } from './topic-sizes.ts';
 
 /**
  * Settings for a new topic. Only `name` is required.

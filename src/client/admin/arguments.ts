@@ -36,7 +36,7 @@ import type {
   SpreadTopic,
   UserChange,
 } from './admin.ts';
-import type { ReadDeadLetters, RedriveOne } from './dead-letters.ts';
+import type { ReadDeadLetters, RedriveOne } from './inspection.ts';
 import { durationMs } from './retry-list.ts';
 import type { FindMessages, ListDelayed } from './messages.ts';
 

@@ -1,32 +1,9 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import {
-  auditActionFilters,
-  auditOutcomes,
-  auditPageMax,
-  type AuditOutcome,
-  type AuditPage,
-} from '../../model/audit.ts';
+import { auditActionFilters, auditOutcomes, auditPageMax, type AuditPage } from '../../model/audit.ts';
 import { date, expect, oneOf, optional, options, text, whole } from '../arguments/expect.ts';
 import type { PartialOptions } from '../arguments/options.ts';
 import type { AdminClient } from './admin-client.ts';
-
-/** Selects audit records. A record must match every filter that is set. */
-export interface AuditFilter {
-  readonly user?: string | undefined;
-  /** An action such as `topic.delete`, or a family of actions such as `topic`. */
-  readonly action?: string | undefined;
-  /** A resource such as `topic:orders`, or a name such as `orders`. A trailing `*` matches any suffix. */
-  readonly resource?: string | undefined;
-  readonly outcome?: AuditOutcome | undefined;
-  /** The earliest time, inclusive. */
-  readonly since?: Date | undefined;
-  /** The latest time, exclusive. */
-  readonly until?: Date | undefined;
-  /** The `next` of the previous page. */
-  readonly before?: string | undefined;
-  /** The maximum number of records, at most 1000. @default 100 */
-  readonly limit?: number | undefined;
-}
+import type { AuditFilter } from './inspection.ts';
 
 const filterRule = options<AuditFilter>('auditLog', {
   user: optional(text),

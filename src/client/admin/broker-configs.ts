@@ -1,22 +1,10 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { didYouMean } from '../../errors/nearest.ts';
 import type { BrokerGroupInfo } from '../../model/cluster.ts';
-import {
-  differencesOf,
-  settingScopes,
-  type BrokerSettings,
-  type SettingDifference,
-} from '../../model/settings.ts';
+import { differencesOf, settingScopes, type BrokerSettings } from '../../model/settings.ts';
 import type { QueryBroker } from './facts.ts';
-import { missingText, requireGroups, Survey, type MissingPart } from './survey.ts';
-
-export interface BrokerConfigs {
-  readonly brokers: readonly BrokerSettings[];
-  /** The keys on which the brokers in `brokers` disagree. */
-  readonly differences: readonly SettingDifference[];
-  /** The brokers that did not report their configuration. */
-  readonly missing: readonly MissingPart[];
-}
+import { missingText, requireGroups, Survey } from './survey.ts';
+import type { BrokerConfigs } from './inspection.ts';
 
 /** Queries every broker for its configuration. @throws FlotillaError FORBIDDEN unless the caller is an administrator */
 export async function readBrokerConfigs(

@@ -38,26 +38,12 @@ import { readAuditLog } from './audit.ts';
 import { balancer } from './balance.ts';
 import { BrokerGroupClient } from './broker-group.ts';
 import { askerOf, healthOf } from './cluster-findings.ts';
-import {
-  readDeadLetters,
-  redriveOne,
-  type DeadLetters,
-  type ReadDeadLetters,
-  type RedriveOne,
-} from './dead-letters.ts';
+import { readDeadLetters, redriveOne } from './dead-letters.ts';
+import type { DeadLetters, ReadDeadLetters, RedriveOne } from './inspection.ts';
 import type { Finding } from './findings.ts';
 import { clusterHistory } from './history.ts';
-import {
-  findMessages,
-  firstWithId,
-  listDelayed,
-  type DelayedMessages,
-  type FindMessages,
-  type FoundMessage,
-  type FoundMessages,
-  type ListDelayed,
-  type MessageSource,
-} from './messages.ts';
+import { findMessages, firstWithId, listDelayed, type MessageSource } from './message-search.ts';
+import type { DelayedMessages, FindMessages, FoundMessage, FoundMessages, ListDelayed } from './messages.ts';
 import { membersOf } from './members.ts';
 import { redriveAll, type RedriveCounts } from './redrive.ts';
 import { inventoryOf } from './inventory.ts';

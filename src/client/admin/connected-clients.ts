@@ -8,14 +8,8 @@ import {
 import type { BrokerGroupInfo, BrokerInfo } from '../../model/cluster.ts';
 import { groupBy } from '../../model/group-by.ts';
 import type { QueryBroker } from './facts.ts';
-import { requireGroups, Survey, type MissingPart } from './survey.ts';
-
-export interface ClientList {
-  /** The clients, sorted by id. */
-  readonly clients: readonly ConnectedClient[];
-  /** The servers whose clients are missing, entirely or in part. */
-  readonly missing: readonly MissingPart[];
-}
+import { requireGroups, Survey } from './survey.ts';
+import type { ClientList, MissingPart } from './inspection.ts';
 
 type ServerRecord = ClientRecord & Pick<ClientConnection, 'server'>;
 

@@ -11,51 +11,8 @@ import { storedMessage } from '../../model/message/stored-message.ts';
 import { deadLetterKey } from '../../model/resource-key.ts';
 import { sleep } from '../wire/aborts.ts';
 import type { AdminClient } from './admin-client.ts';
-import { foundMessage, type FoundMessage } from './messages.ts';
-
-export interface ReadDeadLetters {
-  readonly group: string;
-  /** Whether to start at the newest or the oldest dead letter. @default 'newest' */
-  readonly order?: 'newest' | 'oldest' | undefined;
-  /** The maximum number of dead letters to return, 1 to 1,000. @default 100 */
-  readonly max?: number | undefined;
-  /** Continues an earlier call that had the same `order`. Pass the `next` value from its result. */
-  readonly after?: string | undefined;
-}
-
-/** A message that a consumer group could not process. `topic` is the dead-letter topic, and `storedAt` is the time of the failure. */
-export interface DeadLetter extends FoundMessage {
-  /** Identifies the dead letter for `redriveOne`. The id does not, because a redriven message can fail again. */
-  readonly position: string;
-  /** The topic that the message was sent to. Undefined if the dead letter does not record it. */
-  readonly originalTopic: string | undefined;
-  /** The number of deliveries. Undefined if the dead letter does not record it. */
-  readonly attempts: number | undefined;
-  /** `attempts exhausted` or `given up by consumer`. Undefined if the dead letter does not record it. */
-  readonly reason: string | undefined;
-  /** The last error of the consumer's handler. Only Flotilla's SDK reports errors. */
-  readonly error: string | undefined;
-}
-
-export interface DeadLetters {
-  readonly letters: readonly DeadLetter[];
-  /** The number of pending dead letters on all pages together. */
-  readonly total: number;
-  /** The cursor of the next page: pass it as the `after` option of the next call. Undefined on the last page. */
-  readonly next: string | undefined;
-  /** The names of the broker groups that have no leader. Their dead letters are neither listed nor counted. */
-  readonly missing: readonly string[];
-}
-
-export interface RedriveOne {
-  readonly group: string;
-  /** The `position` of the dead letter, as `readDeadLetters` returns it. */
-  readonly position: string;
-  /** The destination topic. @default the dead letter's original topic */
-  readonly to?: string | undefined;
-  /** Checks that the dead letter can be redriven, without moving it. @default false */
-  readonly dryRun?: boolean | undefined;
-}
+import { foundMessage } from './message-search.ts';
+import type { DeadLetter, DeadLetters, ReadDeadLetters, RedriveOne } from './inspection.ts';
 
 type Client = Pick<AdminClient, 'call' | 'listDeadLetters'>;
 

@@ -1,18 +1,8 @@
-import type { ErrorCode } from '../../errors/codes.ts';
 import { asFlotillaError, FlotillaError } from '../../errors/flotilla-error.ts';
 import { absentMembers, type BrokerGroupInfo } from '../../model/cluster.ts';
 import type { AdminClient } from './admin-client.ts';
 import type { QueryBroker } from './facts.ts';
-
-/** A server or broker group whose part of a result is missing. */
-export interface MissingPart {
-  /** The name of the broker or broker group, or the address of the NameServer. */
-  readonly name: string;
-  /** Usually UNREACHABLE, or UNSUPPORTED if the server's release is too old. */
-  readonly code: ErrorCode;
-  /** The reason, phrased to follow the name, such as `did not respond`. */
-  readonly reason: string;
-}
+import type { MissingPart } from './inspection.ts';
 
 interface Server {
   readonly name: string;

@@ -4,25 +4,8 @@ import { groupBy } from '../../model/group-by.ts';
 import type { AdminResponse } from '../../proto/admin-codec.ts';
 import type { AdminClient } from './admin-client.ts';
 import type { QueryBroker } from './facts.ts';
-import { missingText, requireGroups, Survey, type MissingPart } from './survey.ts';
-
-/** The retained messages of a topic, summed over its broker groups. */
-export interface TopicSize {
-  readonly name: string;
-  /** The number of messages, or undefined if no broker group reported it. */
-  readonly messages: number | undefined;
-  /** The bytes that the messages occupy on one replica, or undefined if no broker group reported them. */
-  readonly bytes: number | undefined;
-  /** The topic's broker groups that the sums do not include. */
-  readonly missing: readonly string[];
-}
-
-export interface TopicSizes {
-  /** The topics, sorted by name. */
-  readonly topics: readonly TopicSize[];
-  /** The broker groups whose sizes are missing, entirely or in part. */
-  readonly missing: readonly MissingPart[];
-}
+import { missingText, requireGroups, Survey } from './survey.ts';
+import type { MissingPart, TopicSize, TopicSizes } from './inspection.ts';
 
 interface SizeQuery {
   /** The only topic to measure. @default all topics */

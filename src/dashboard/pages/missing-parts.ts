@@ -1,4 +1,5 @@
-import { missingText, type MissingPart } from '../../client/admin/survey.ts';
+import { missingText } from '../../client/admin/survey.ts';
+import type { MissingPart } from '../../client/admin/inspection.ts';
 import { markup, type Content } from './markup.ts';
 
 /** Renders a warning that names the servers whose data is missing, or nothing if all servers responded. */

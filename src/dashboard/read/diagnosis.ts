@@ -1,4 +1,5 @@
-import { readDeadLetters, type DeadLetter } from '../../client/admin/dead-letters.ts';
+import { readDeadLetters } from '../../client/admin/dead-letters.ts';
+import type { DeadLetter } from '../../client/admin/inspection.ts';
 import { lagCauses, type LagCause, type TopicRates } from '../../client/admin/lag-causes.ts';
 import type { BrokerGroupInfo } from '../../model/cluster.ts';
 import type { GroupStatus } from '../../model/groups.ts';

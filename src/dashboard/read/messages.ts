@@ -1,12 +1,6 @@
 import { performance } from 'node:perf_hooks';
-import {
-  findMessages,
-  listDelayed,
-  type DelayedMessages,
-  type FindMessages,
-  type FoundMessages,
-  type MessageSource,
-} from '../../client/admin/messages.ts';
+import { findMessages, listDelayed, type MessageSource } from '../../client/admin/message-search.ts';
+import type { DelayedMessages, FindMessages, FoundMessages } from '../../client/admin/messages.ts';
 import { parseTime } from '../../config/time.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { SearchOrder } from '../../model/message-search.ts';

@@ -1,10 +1,6 @@
 import type { Redriven } from '../../client/admin/admin.ts';
-import {
-  readDeadLetter,
-  redriveOne,
-  type DeadLetter,
-  type RedriveOne,
-} from '../../client/admin/dead-letters.ts';
+import { readDeadLetter, redriveOne } from '../../client/admin/dead-letters.ts';
+import type { DeadLetter, RedriveOne } from '../../client/admin/inspection.ts';
 import type { ClusterLink } from './cluster-link.ts';
 
 const timeoutMs = 5000;

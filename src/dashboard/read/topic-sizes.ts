@@ -1,4 +1,5 @@
-import { readTopicSizes, type TopicSize } from '../../client/admin/topic-sizes.ts';
+import { readTopicSizes } from '../../client/admin/topic-sizes.ts';
+import type { TopicSize } from '../../client/admin/inspection.ts';
 import type { QueryBroker } from '../../client/admin/facts.ts';
 import type { BrokerGroupInfo } from '../../model/cluster.ts';
 import { delay, systemClock } from '../../runtime/clock.ts';
