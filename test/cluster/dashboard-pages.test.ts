@@ -1,6 +1,6 @@
 /*
  * Follows the links of the dashboard of a cluster in trouble, and checks one page of each kind. To review the pages, set
- * FLOTILLA_SCREENSHOTS to a folder, in which the test then saves a picture of each page and variant.
+ * FLOTILLA_TEST_SCREENSHOTS to a folder, in which the test then saves a picture of each page and variant.
  */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -15,7 +15,7 @@ import { within } from '../support/wait.ts';
 const browserPath = findBrowser();
 const browserTest = browserPath === undefined ? test.skip : test;
 const without = browserPath === undefined ? ' (skipped: no chromium in PATH; set CHROMIUM)' : '';
-const screenshots = process.env['FLOTILLA_SCREENSHOTS'];
+const screenshots = process.env['FLOTILLA_TEST_SCREENSHOTS'];
 const axeSource = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
 /** The part of axe-core's result that the test reads. The package's own types need the DOM library. */
