@@ -21,13 +21,17 @@ export const plainDialer: Dialer = {
 
 /** Returns a dialer that signs every call with the key pair. */
 export function signingDialer(dialer: Dialer, keys: KeyPair): Dialer {
+  return withHeaders(dialer, () => signedHeaders(keys, new Date()));
+}
+
+/** Returns a dialer that adds headers to every call. */
+export function withHeaders(dialer: Dialer, headers: () => Readonly<Record<string, string>>): Dialer {
   return {
     credentials: dialer.credentials,
     connections: dialer.connections,
     metadata() {
       const metadata = dialer.metadata();
-      const headers = signedHeaders(keys, new Date());
-      for (const [name, value] of Object.entries(headers)) metadata.set(name, value);
+      for (const [name, value] of Object.entries(headers())) metadata.set(name, value);
       return metadata;
     },
   };

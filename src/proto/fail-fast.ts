@@ -1,4 +1,4 @@
-import type { Dialer } from '../net/dialer.ts';
+import { withHeaders, type Dialer } from '../net/dialer.ts';
 
 /**
  * The request header with which a caller of the Admin service declines to wait for an election. With the value `1`, the server
@@ -8,14 +8,5 @@ export const failFastHeader = 'flotilla-fail-fast';
 
 /** Returns a dialer whose Admin calls do not wait for an election. */
 export function failingFast(dialer: Dialer): Dialer {
-  return {
-    credentials: dialer.credentials,
-    connections: dialer.connections,
-    failsFast: true,
-    metadata() {
-      const metadata = dialer.metadata();
-      metadata.set(failFastHeader, '1');
-      return metadata;
-    },
-  };
+  return { ...withHeaders(dialer, () => ({ [failFastHeader]: '1' })), failsFast: true };
 }

@@ -1,4 +1,4 @@
-import type { Dialer } from '../net/dialer.ts';
+import { withHeaders, type Dialer } from '../net/dialer.ts';
 
 /**
  * The request header with the IP address for which the sender acts. The audit log records it next to the address of the
@@ -10,14 +10,5 @@ export const viaHeader = 'flotilla-via';
 
 /** Returns a dialer whose calls tell the audit log that a dashboard makes them for the browser at this IP address. */
 export function viaDashboard(dialer: Dialer, browserAddress: string): Dialer {
-  return {
-    credentials: dialer.credentials,
-    connections: dialer.connections,
-    metadata() {
-      const metadata = dialer.metadata();
-      metadata.set(viaHeader, 'dashboard');
-      metadata.set(forwardedForHeader, browserAddress);
-      return metadata;
-    },
-  };
+  return withHeaders(dialer, () => ({ [viaHeader]: 'dashboard', [forwardedForHeader]: browserAddress }));
 }

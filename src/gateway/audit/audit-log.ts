@@ -33,7 +33,7 @@ interface AuditLogDeps {
 
 /** How long a change waits for each of its two records to be stored. After that, they are stored in the background. */
 const storeWaitMs = 1000;
-const nobody: Actor = { user: '', origin: { protocol: '', address: '' } };
+const noActor: Actor = { user: '', origin: { protocol: '', address: '' } };
 
 /** Records the administrative changes and the failed logins of one process, in the process log and in the broker groups. */
 export class AuditLog {
@@ -107,7 +107,7 @@ export class AuditLog {
     const lost = unknown(
       "no broker group could store these records; they are only in this server's process log",
     );
-    const started = this.#records.start(nobody, { action: 'audit.gap', resource: '' });
+    const started = this.#records.start(noActor, { action: 'audit.gap', resource: '' });
     const record = { ...withOutcome(started, lost), suppressed };
     this.#output.log(record);
     return record;
