@@ -1,4 +1,5 @@
 import { clusterHistory } from '../../client/admin/history.ts';
+import { absentMembers, type ClusterView } from '../../model/cluster.ts';
 import { figure } from '../../model/figures.ts';
 import { historyRows, totalOf, type History, type HistoryMeasure } from '../../model/history.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
@@ -33,7 +34,7 @@ export async function printHistory(options: HistoryOptions): Promise<void> {
   const format = formatOf(options);
   const view = await withAdmin(options, (admin) => admin.clusterStatus());
   const history = await clusterHistory(view, askerOf(options), { topic, group, sinceMs });
-  for (const { reason } of history.missing) note(`${reason}, so its own latency is not included`);
+  noteMissing(history, view);
   if (format === 'json' || format === 'yaml') return printObject(options, { ...history }, '');
   const isTable = format === 'table';
   const shown = headers.flatMap(([measure, header]) => {
@@ -59,6 +60,21 @@ export async function printHistory(options: HistoryOptions): Promise<void> {
   ];
   printList(options, { rows, columns, name: ({ atMs }) => timeOf(atMs) });
   if (isTable) printEvents(history);
+}
+
+/** Says what each broker without a history leaves out. Any broker of a broker group can report the group's rates and lag. */
+function noteMissing({ missing }: History, { groups }: ClusterView): void {
+  const names = new Set(missing.map(({ broker }) => broker));
+  for (const { broker, reason } of missing) {
+    const group = groups.find((one) =>
+      [...one.brokers.map(({ name }) => name), ...absentMembers(one)].includes(broker),
+    );
+    note(
+      group?.brokers.every(({ name }) => names.has(name)) === true
+        ? `${reason}, and no other broker reported the rates and lag of ${group.name}`
+        : `${reason}, so its own latency is not included`,
+    );
+  }
 }
 
 function printEvents({ events }: History): void {

@@ -1,6 +1,6 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { didYouMean } from '../../errors/nearest.ts';
-import type { BrokerInfo, ClusterView } from '../../model/cluster.ts';
+import { absentMembers, type BrokerInfo, type ClusterView } from '../../model/cluster.ts';
 import {
   historyMs,
   historyQueryFault,
@@ -77,7 +77,12 @@ export async function clusterHistory(
     sinceMs: query.sinceMs ?? historyMs,
     unrelated,
   });
-  return { ...merged, missing: failures.map(({ broker, result }) => ({ broker, reason: result.message })) };
+  const absent = view.groups.filter(({ name }) => !unrelated.has(name)).flatMap(absentMembers);
+  const missing = [
+    ...failures.map(({ broker, result }) => ({ broker, reason: result.message })),
+    ...absent.map((broker) => ({ broker, reason: `${broker} is not registered with a NameServer` })),
+  ];
+  return { ...merged, missing };
 }
 
 function noHistory(errors: readonly FlotillaError[]): FlotillaError {
