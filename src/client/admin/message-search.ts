@@ -50,12 +50,13 @@ export async function scanMessages(
 ): Promise<Required<FoundMessages>> {
   const { sql = '', text = '', since = '' } = search;
   const newestFirst = search.order === 'newest';
-  const wanted = { ...wantedBy(search), sql, text, newestFirst };
+  const wanted = wantedBy(search);
   let [scanned, reachedMs] = [0, 0];
   let latest: string | undefined;
   const found = await collect(search, source, async (client, page) => {
     // A response updates `latest` only for the broker groups that it covers, so an oldest-first search passes the cursor along.
-    const request = { ...wanted, ...page, since: newestFirst ? since : (latest ?? since) };
+    const start = newestFirst ? since : (latest ?? since);
+    const request = { search: { ...wanted, ...page }, newestFirst, sql, text, since: start };
     const step = await client
       .call('ScanMessages', request)
       .catch(unsupported('set the order of a search, filter it by SQL or text, or follow a topic'));

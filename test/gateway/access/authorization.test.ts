@@ -331,10 +331,11 @@ test('a search and a trace show only messages of topics that the caller may read
     ['orders', 'orders'],
   );
   await t.throwsAsync(search('secrets'), { code: 'FORBIDDEN' });
-  for (const method of ['ScanMessages', 'ListDelayedMessages'] as const) {
-    await t.throwsAsync(admin.call(method, { topic: 'secrets' }), { code: 'FORBIDDEN' });
-    await t.throwsAsync(admin.call(method, { topic: '' }), { code: 'INVALID_ARGUMENT' });
+  for (const [name, code] of Object.entries({ secrets: 'FORBIDDEN', '': 'INVALID_ARGUMENT' })) {
+    await t.throwsAsync(admin.call('ScanMessages', { search: { topic: name } }), { code });
+    await t.throwsAsync(admin.call('ListDelayedMessages', { topic: name }), { code });
   }
+  await t.throwsAsync(admin.call('ScanMessages', {}), { code: 'INVALID_ARGUMENT' });
   await t.throwsAsync(admin.traceMessage('m', 'secrets'), { code: 'FORBIDDEN' });
   using unknownUser = adminOf(gateway, keys('mallory'));
   await t.throwsAsync(unknownUser.searchMessages(wanted), { code: 'UNAUTHORIZED' });

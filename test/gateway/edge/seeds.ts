@@ -74,11 +74,10 @@ export const seeds: Readonly<Record<string, Record<string, unknown>>> = {
     max: 3,
   },
   ScanMessages: {
-    topic: 'orders',
+    search: { topic: 'orders', after: 'g0:9:1' },
     newestFirst: true,
     sql: 'a > 1',
     text: 'x',
-    after: 'g0:9:1',
     since: 'g0:1:0',
   },
   ListDelayedMessages: { topic: 'orders', max: 3, after: '1:g0:9' },

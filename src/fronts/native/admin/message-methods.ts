@@ -1,5 +1,5 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js';
-import { mapDone } from '../../../errors/outcome.ts';
+import { mapDone, refused } from '../../../errors/outcome.ts';
 import type { Gateway } from '../../../gateway/gateway.ts';
 import { unaryMethod } from '../unary-method.ts';
 import type { ImportMessagesRequest__Output } from '../../../proto/gen/flotilla/v1/ImportMessagesRequest.ts';
@@ -16,11 +16,13 @@ export function messageMethods(gateway: Gateway): UntypedServiceImplementation {
       gateway,
       ({ reader }, { after, ...search }, limits) => reader.search(search, after, limits),
     ),
-    ScanMessages: unaryMethod(
-      gateway,
-      ({ reader }, { after, since, newestFirst, ...scan }: ScanMessagesRequest__Output, limits) =>
-        reader.scan({ ...scan, order: newestFirst ? 'newest' : 'oldest' }, { after, since }, limits),
-    ),
+    ScanMessages: unaryMethod(gateway, ({ reader }, request: ScanMessagesRequest__Output, limits) => {
+      const { search, newestFirst, sql, text, since } = request;
+      if (search === null) return refused('INVALID_ARGUMENT', 'the request must specify a search');
+      const { after, ...criteria } = search;
+      const order = newestFirst ? 'newest' : 'oldest';
+      return reader.scan({ ...criteria, sql, text, order }, { after, since }, limits);
+    }),
     ListDelayedMessages: unaryMethod(
       gateway,
       ({ reader }, request: ListDelayedMessagesRequest__Output, limits) =>

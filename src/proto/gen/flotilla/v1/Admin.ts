@@ -603,14 +603,16 @@ export interface AdminClient extends grpc.Client {
   resetGroup(argument: _flotilla_v1_ResetGroupRequest, callback: grpc.requestCallback<_flotilla_v1_ResetGroupResponse__Output>): grpc.ClientUnaryCall;
   
   /**
-   * Searches one topic like SearchMessages, but also newest first, by SQL condition and by text in the body.
+   * Searches one topic like SearchMessages, but also newest first, by SQL condition and by text in the body. It is a separate
+   * method so that an older server refuses it, instead of ignoring the additional fields.
    */
   ScanMessages(argument: _flotilla_v1_ScanMessagesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ScanMessagesResponse__Output>): grpc.ClientUnaryCall;
   ScanMessages(argument: _flotilla_v1_ScanMessagesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ScanMessagesResponse__Output>): grpc.ClientUnaryCall;
   ScanMessages(argument: _flotilla_v1_ScanMessagesRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ScanMessagesResponse__Output>): grpc.ClientUnaryCall;
   ScanMessages(argument: _flotilla_v1_ScanMessagesRequest, callback: grpc.requestCallback<_flotilla_v1_ScanMessagesResponse__Output>): grpc.ClientUnaryCall;
   /**
-   * Searches one topic like SearchMessages, but also newest first, by SQL condition and by text in the body.
+   * Searches one topic like SearchMessages, but also newest first, by SQL condition and by text in the body. It is a separate
+   * method so that an older server refuses it, instead of ignoring the additional fields.
    */
   scanMessages(argument: _flotilla_v1_ScanMessagesRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ScanMessagesResponse__Output>): grpc.ClientUnaryCall;
   scanMessages(argument: _flotilla_v1_ScanMessagesRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ScanMessagesResponse__Output>): grpc.ClientUnaryCall;
@@ -975,7 +977,8 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   ResetGroup: grpc.handleUnaryCall<_flotilla_v1_ResetGroupRequest__Output, _flotilla_v1_ResetGroupResponse>;
   
   /**
-   * Searches one topic like SearchMessages, but also newest first, by SQL condition and by text in the body.
+   * Searches one topic like SearchMessages, but also newest first, by SQL condition and by text in the body. It is a separate
+   * method so that an older server refuses it, instead of ignoring the additional fields.
    */
   ScanMessages: grpc.handleUnaryCall<_flotilla_v1_ScanMessagesRequest__Output, _flotilla_v1_ScanMessagesResponse>;
   

@@ -10,7 +10,7 @@ export interface GroupSummary {
   'configured'?: (boolean);
   'topics'?: (number);
   /**
-   * Sums over all of its queues.
+   * Sums over all of its queues, except those of its own dead-letter topic.
    */
   'lag'?: (number | string | Long);
   'leased'?: (number | string | Long);
@@ -30,7 +30,7 @@ export interface GroupSummary__Output {
   'configured': (boolean);
   'topics': (number);
   /**
-   * Sums over all of its queues.
+   * Sums over all of its queues, except those of its own dead-letter topic.
    */
   'lag': (number);
   'leased': (number);

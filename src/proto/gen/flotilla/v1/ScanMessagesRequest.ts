@@ -1,19 +1,12 @@
 // Original file: proto/flotilla/v1/admin.proto
 
-import type { Long } from '@grpc/proto-loader';
+import type { SearchMessagesRequest as _flotilla_v1_SearchMessagesRequest, SearchMessagesRequest__Output as _flotilla_v1_SearchMessagesRequest__Output } from '../../flotilla/v1/SearchMessagesRequest.ts';
 
 export interface ScanMessagesRequest {
   /**
-   * Fields 1 to 8 have the same meaning as in SearchMessagesRequest, except that the topic is required.
+   * The basic criteria and the page. The topic is required.
    */
-  'topic'?: (string);
-  'messageId'?: (string);
-  'key'?: (string);
-  'tag'?: (string);
-  'fromMs'?: (number | string | Long);
-  'toMs'?: (number | string | Long);
-  'max'?: (number);
-  'after'?: (string);
+  'search'?: (_flotilla_v1_SearchMessagesRequest | null);
   'newestFirst'?: (boolean);
   /**
    * An SQL92 condition on the properties and the tag, as in a consumer's filter.
@@ -31,16 +24,9 @@ export interface ScanMessagesRequest {
 
 export interface ScanMessagesRequest__Output {
   /**
-   * Fields 1 to 8 have the same meaning as in SearchMessagesRequest, except that the topic is required.
+   * The basic criteria and the page. The topic is required.
    */
-  'topic': (string);
-  'messageId': (string);
-  'key': (string);
-  'tag': (string);
-  'fromMs': (number);
-  'toMs': (number);
-  'max': (number);
-  'after': (string);
+  'search': (_flotilla_v1_SearchMessagesRequest__Output | null);
   'newestFirst': (boolean);
   /**
    * An SQL92 condition on the properties and the tag, as in a consumer's filter.
