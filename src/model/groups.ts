@@ -34,7 +34,7 @@ export interface GroupSummary {
   readonly topics: number;
   /**
    * The number of messages that the consumer group has not acknowledged, summed over all queues that it consumes. The count
-   * includes the messages that are currently leased to consumers (`leased`).
+   * includes the messages that are currently leased to consumers (`leased`), but not the group's own dead letters.
    */
   readonly lag: number;
   readonly leased: number;
@@ -63,7 +63,10 @@ export interface GroupStatus {
     /** The consumer group has acknowledged every message below this offset, except for messages that retention has deleted. */
     readonly committedOffset: number;
     readonly maxOffset: number;
-    /** The number of unacknowledged messages in the queue, including those that are currently leased to consumers (`leased`). */
+    /**
+     * The number of unacknowledged messages in the queue, including those that are currently leased to consumers (`leased`). On
+     * the group's own dead-letter topic, it is the number of pending dead letters, which are not part of the group's lag.
+     */
     readonly lag: number;
     readonly leased: number;
   }[];

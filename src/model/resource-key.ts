@@ -67,6 +67,14 @@ export function groupOfDeadLetters(topic: string): string | undefined {
   return groupAfter(deadLetterPrefix, topic);
 }
 
+/**
+ * Whether a consumer group's unacknowledged messages on a topic count as lag. They do not on the group's own dead-letter topic,
+ * where its progress only records which dead letters were redriven.
+ */
+export function countsAsLag(topic: string, group: string): boolean {
+  return groupOfDeadLetters(topic) !== group;
+}
+
 const retryPrefix = '%RETRY%';
 
 /** Returns the topic in which messages wait that a classic consumer failed to process: `%RETRY%<group>`, in the group's namespace. */

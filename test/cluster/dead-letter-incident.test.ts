@@ -83,6 +83,15 @@ test('an operator finds out why a group is behind, unblocks it and redrives each
   });
   t.like(await cli('dlq', 'redrive', 'billing', '--position', 'g1:0:0'), { code: 0 });
   t.regex(await read('/groups'), /billing \d 2 /, 'dead letters are not lag');
+  await shows('/groups', /billing 0 2 /);
+  const json = async (...args: string[]): Promise<unknown> =>
+    JSON.parse((await cli(...args, '--json')).stdout);
+  const deadLetterQueue = { topic: '%DLQ%billing', lag: 1 };
+  t.like(await json('group', 'describe', 'billing'), { lag: 0, deadLetters: 2, queues: [deadLetterQueue] });
+  t.like(await json('group', 'ls'), [{ group: 'billing', lag: 0, topics: 2 }]);
+  const { stdout: table } = await cli('group', 'describe', 'billing');
+  t.regex(table, /^billing {2}lag 0, .*\ndead letters 2\n/);
+  t.notRegex(table, /%DLQ%/);
   t.is((await post('/groups/billing/redrive')).status, 303);
   await shows('/groups/billing', /Keeping up, with no dead letters/);
   await within(60_000, () => processed.length >= 6, 'the redriven messages are processed');

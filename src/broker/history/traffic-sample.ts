@@ -1,5 +1,5 @@
 import { combined, trafficMeasures, type TrafficMeasure } from '../../model/history.ts';
-import { groupOfDeadLetters, groupOfRetries } from '../../model/resource-key.ts';
+import { countsAsLag, groupOfDeadLetters, groupOfRetries } from '../../model/resource-key.ts';
 import { unacknowledged } from '../../store/backlog.ts';
 import type { QueueIndex } from '../../store/sources.ts';
 import type { TopicState } from '../../store/topics.ts';
@@ -52,13 +52,11 @@ export class TrafficSample {
     const sent = topic.recentlyStored / this.#seconds;
     topic.recentlyStored = 0;
     if (topic.deleted) return;
-    const deadLetterGroup = groupOfDeadLetters(name);
-    const owner = deadLetterGroup ?? groupOfRetries(name);
+    const owner = groupOfDeadLetters(name) ?? groupOfRetries(name);
     if (sent > 0) this.#addStored(name, sent, owner);
     for (const group of topic.groups.keys()) {
       const values = this.#takeProgress(topic, group);
-      // A consumer group's progress on its own dead-letter topic records what was redriven, so it is neither consumption nor lag.
-      if (group === deadLetterGroup) continue;
+      if (!countsAsLag(name, group)) continue;
       if (sent > 0 && owner === undefined) valuesIn(this.groups, group).sent += sent;
       if (values.consumed + values.redelivered + values.lag > 0) this.add({ topic, group }, values);
       if (values.lag > 0) this.backlogs.set(backlogKey(name, group), { topic, group, lag: values.lag });

@@ -1,3 +1,4 @@
+import type { AdminClient } from '../../client/admin/admin-client.ts';
 import { lagCauses } from '../../client/admin/lag-causes.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
@@ -15,6 +16,7 @@ import {
   type GroupSettings,
   type GroupSummary,
 } from '../../model/groups.ts';
+import { countsAsLag } from '../../model/resource-key.ts';
 
 interface SetGroupOptions extends ClusterOptions, OutputOptions {
   /**
@@ -67,19 +69,34 @@ function shown({ maxAttempts, retry, consumeFrom }: GroupSettings): Readonly<Rec
   return { maxAttempts, retry: formatRetryPolicy(retry), consumeFrom };
 }
 
+/** Counts a consumer group's pending dead letters. Returns undefined if the count is unavailable or would be incomplete. */
+async function countDeadLetters(admin: AdminClient, group: string): Promise<number | undefined> {
+  const missing = new MissingGroups();
+  const queues = await admin.listDeadLetters(missing.note).catch(() => undefined);
+  if (missing.names.length > 0) return undefined;
+  return queues?.filter((queue) => queue.group === group).reduce((sum, { left }) => sum + left, 0);
+}
+
 export async function describeGroup(group: string, options: ClusterOptions & OutputOptions): Promise<void> {
   const missing = new MissingGroups();
-  const {
-    settings,
-    subscriptions,
-    queues,
-    stalls = [],
-  } = await withAdmin(options, (admin) => admin.describeGroup(group, missing.note));
-  const lag = queues.reduce((sum, queue) => sum + queue.lag, 0);
-  const leased = queues.reduce((sum, queue) => sum + queue.leased, 0);
+  const [{ settings, subscriptions, queues, stalls = [] }, deadLetters] = await withAdmin(options, (admin) =>
+    Promise.all([admin.describeGroup(group, missing.note), countDeadLetters(admin, group)]),
+  );
+  const consumed = queues.filter(({ topic }) => countsAsLag(topic, group));
+  const lag = consumed.reduce((sum, queue) => sum + queue.lag, 0);
+  const leased = consumed.reduce((sum, queue) => sum + queue.leased, 0);
   const format = formatOf(options);
   if (format !== 'table' && format !== 'csv') {
-    const status = { group, settings: shown(settings), lag, leased, queues, subscriptions, stalls };
+    const status = {
+      group,
+      settings: shown(settings),
+      lag,
+      leased,
+      queues,
+      subscriptions,
+      stalls,
+      deadLetters,
+    };
     printObject(options, { ...status, ...missing.shown }, group);
     return missing.demandNone();
   }
@@ -87,6 +104,8 @@ export async function describeGroup(group: string, options: ClusterOptions & Out
     const { maxAttempts, retry, consumeFrom } = settings;
     const [left, inHand] = [lag, leased].map((sum) => missing.atLeast(count(sum)));
     print(`${group}  lag ${left}, received but not acknowledged ${inHand}`);
+    if (deadLetters !== 0)
+      print(`dead letters ${deadLetters === undefined ? 'unknown' : count(deadLetters)}`);
     print(
       `max attempts ${maxAttempts}, starts at the ${consumeFrom} message of a new topic, retries after ${formatRetryPolicy(retry)}`,
     );
@@ -94,14 +113,15 @@ export async function describeGroup(group: string, options: ClusterOptions & Out
     if (notice !== undefined) print(notice);
     for (const { topic, filter, clientId } of subscriptions)
       print(`client ${clientId} subscribes to ${topic}, filter ${filter}`);
-    for (const { what, next, stall } of lagCauses({ queues, subscriptions, stalls })) {
+    for (const { what, next, stall } of lagCauses({ group, queues, subscriptions, stalls })) {
       const error =
         stall === undefined || stall.error === '' ? '' : ` Latest error: ${JSON.stringify(stall.error)}.`;
       note(`${what}${error} Next: ${next}.`);
     }
   }
   printList(options, {
-    rows: queues,
+    // Scripts read the number of pending dead letters from the dead-letter topic's row, so only the table omits it.
+    rows: format === 'table' ? consumed : queues,
     columns: [
       { header: 'topic', cell: ({ topic }) => topic },
       { header: 'queue', cell: ({ queueId }) => String(queueId), align: 'right' },

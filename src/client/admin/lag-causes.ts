@@ -1,6 +1,6 @@
 import { count, several, span } from '../../model/figures.ts';
 import type { GroupStatus, QueueStall } from '../../model/groups.ts';
-import { groupOfDeadLetters, groupOfRetries } from '../../model/resource-key.ts';
+import { countsAsLag, groupOfRetries } from '../../model/resource-key.ts';
 
 /** One reason why a consumer group is behind on a topic. */
 export interface LagCause {
@@ -34,7 +34,7 @@ const toleratedSeconds = 5;
  * @param ratesOf returns a topic's current rates. Without them, slow consumers cannot be detected.
  */
 export function lagCauses(
-  { queues, subscriptions, stalls = [] }: Pick<GroupStatus, 'queues' | 'subscriptions' | 'stalls'>,
+  { group, queues, subscriptions, stalls = [] }: Omit<GroupStatus, 'settings'>,
   ratesOf: (topic: string) => TopicRates | undefined = () => undefined,
 ): readonly LagCause[] {
   const backlogs = new Map<string, Backlog>();
@@ -42,9 +42,7 @@ export function lagCauses(
     const known = backlogs.get(topic) ?? { lag: 0, leased: 0 };
     backlogs.set(topic, { topic, lag: known.lag + lag, leased: known.leased + leased });
   }
-  const behind = [...backlogs.values()].filter(
-    ({ topic, lag }) => lag > 0 && groupOfDeadLetters(topic) === undefined,
-  );
+  const behind = [...backlogs.values()].filter(({ topic, lag }) => lag > 0 && countsAsLag(topic, group));
   return behind
     .toSorted((a, b) => b.lag - a.lag)
     .flatMap(({ topic, lag, leased }) => {

@@ -1,7 +1,7 @@
 import { formatDuration } from '../../config/units.ts';
 import { count, span } from '../../model/figures.ts';
 import { classicNotice, type GroupSettings, type Subscription } from '../../model/groups.ts';
-import { groupOfDeadLetters, isPerBrokerGroup } from '../../model/resource-key.ts';
+import { countsAsLag, isPerBrokerGroup } from '../../model/resource-key.ts';
 import type { ConsumerGroupDetails, EarlierGroup, GroupQueuePicture } from '../model.ts';
 import type { DiagnosedGroup } from '../read/group.ts';
 import { diagnosisOf } from './diagnosis.ts';
@@ -80,8 +80,7 @@ function statusOf(
   charts: Markup,
 ): Markup {
   const { group, silent, diagnosis } = details;
-  // The progress on the group's own dead-letter topic only records what was redriven, so it is not lag.
-  const queues = details.queues.filter(({ topic }) => groupOfDeadLetters(topic) !== group);
+  const queues = details.queues.filter(({ topic }) => countsAsLag(topic, group));
   const change =
     mayChange && markup`<p><a href="/groups/${encodeURIComponent(group)}/change">Change the settings</a></p>`;
   const notice = classicNotice(subscriptions);

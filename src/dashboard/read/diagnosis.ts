@@ -4,7 +4,7 @@ import { lagCauses, type LagCause, type TopicRates } from '../../client/admin/la
 import type { BrokerGroupInfo } from '../../model/cluster.ts';
 import type { GroupStatus } from '../../model/groups.ts';
 import { MessageFields } from '../../model/message/decode-message.ts';
-import { groupOfDeadLetters } from '../../model/resource-key.ts';
+import { countsAsLag } from '../../model/resource-key.ts';
 import type { ClusterLink } from './cluster-link.ts';
 import { deadLettersOf, type DeadLetterCounts } from './dead-letter-counts.ts';
 import { messageAt } from './topics.ts';
@@ -39,7 +39,7 @@ interface Sources {
 
 export async function diagnose({ link, groups, counts }: Sources, status: GroupStatus): Promise<Diagnosis> {
   const { group, queues } = status;
-  const behind = queues.filter(({ topic, lag }) => lag > 0 && groupOfDeadLetters(topic) === undefined);
+  const behind = queues.filter(({ topic, lag }) => lag > 0 && countsAsLag(topic, group));
   const [traffic, letters] = await Promise.all([
     behind.length === 0 ? undefined : link.traffic.ofAll(groups.map(({ name }) => name)),
     counts.byGroup.has(group)

@@ -1,7 +1,7 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { BrokerGroupInfo } from '../../model/cluster.ts';
 import type { GroupStatus } from '../../model/groups.ts';
-import { groupOfDeadLetters } from '../../model/resource-key.ts';
+import { countsAsLag } from '../../model/resource-key.ts';
 import type { ConsumerGroupDetails, EarlierGroup, GroupQueuePicture } from '../model.ts';
 import type { Visit } from '../visit.ts';
 import type { ClusterLink } from './cluster-link.ts';
@@ -45,7 +45,7 @@ export async function readGroup(
     return { group, status, silent: names, queues: [], earlier, diagnosis: undefined };
   }
   const isWhole = silent.length === 0;
-  const consumed = status.queues.filter(({ topic }) => groupOfDeadLetters(topic) !== group);
+  const consumed = status.queues.filter(({ topic }) => countsAsLag(topic, group));
   if (isWhole) memory.statuses.note(`${user} ${group}`, { ...status, queues: consumed }, performance.now());
   const [queues, diagnosis] = await Promise.all([
     withTimes(link, groups, status.queues),

@@ -1,4 +1,3 @@
-import { groupOfDeadLetters } from '../../model/resource-key.ts';
 import type { ConsumerGroupList, ConsumerGroupPicture } from '../model.ts';
 import type { Visit } from '../visit.ts';
 import { countDeadLetters, deadLettersOf } from './dead-letter-counts.ts';
@@ -45,10 +44,8 @@ function sumByGroup(
   lagTimes: ReadonlyMap<string, number | undefined>,
 ): Map<string, Figures> {
   const sums = new Map<string, Figures>();
-  for (const [topic, { inRate, groups }] of topics)
+  for (const { inRate, groups } of topics.values())
     for (const { group, lag, outRate } of groups) {
-      // The progress on the group's own dead-letter topic only records what was redriven.
-      if (groupOfDeadLetters(topic) === group) continue;
       const lagGrowth = inRate === undefined || outRate === undefined ? undefined : inRate - outRate;
       const part = { group, lag, lagMs: lagTimes.get(group), outRate, lagGrowth, topics: 1 };
       const sum = sums.get(group);

@@ -1,4 +1,5 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { countsAsLag } from '../../model/resource-key.ts';
 import type { TopicTotal } from '../../model/topics.ts';
 import type { GroupTraffic, TopicTraffic } from '../model.ts';
 import { missesMax } from './recent-facts.ts';
@@ -109,7 +110,8 @@ function trafficOf(total: TopicTotal, recent: readonly Snapshot[], atMs: number)
   const rate = (messages: number): number | undefined =>
     old === undefined || seconds === 0 ? undefined : Math.max(0, messages / seconds);
   const sent = total.sent - (old?.sent ?? 0);
-  const groups = total.groups.map(({ group, lag }): GroupTraffic => {
+  const consumers = total.groups.filter(({ group }) => countsAsLag(total.name, group));
+  const groups = consumers.map(({ group, lag }): GroupTraffic => {
     const oldLag = old?.groups.find((known) => known.group === group)?.lag;
     return { group, lag, outRate: oldLag === undefined ? undefined : rate(sent - (lag - oldLag)) };
   });

@@ -1,4 +1,4 @@
-import { retryKey } from '../../model/resource-key.ts';
+import { countsAsLag, retryKey } from '../../model/resource-key.ts';
 import { done, refused, type Outcome } from '../../errors/outcome.ts';
 import type { Reply } from '../api.ts';
 import { encodeCommand } from '../commands.ts';
@@ -194,7 +194,7 @@ export class ConsumerGroupProcessor {
 
   #summary(group: string): GroupPart {
     const { topics, groups } = this.#context.state;
-    const consumed = topics.topicsOf(group);
+    const consumed = topics.topicsOf(group).filter(({ config }) => countsAsLag(config.name, group));
     let lag = 0;
     let leased = 0;
     for (const topic of consumed)

@@ -2,7 +2,11 @@ import test from 'ava';
 import { lagCauses } from '../../../src/client/admin/lag-causes.ts';
 
 const queue = { topic: 'orders', queueId: 0, committedOffset: 0, maxOffset: 900, lag: 900, leased: 10 };
-const status = { queues: [queue], subscriptions: [{ topic: 'orders', filter: 'tag *', clientId: 'c1' }] };
+const status = {
+  group: 'billing',
+  queues: [queue],
+  subscriptions: [{ topic: 'orders', filter: 'tag *', clientId: 'c1' }],
+};
 const stall = {
   topic: 'orders',
   queueId: 0,
@@ -37,7 +41,10 @@ test('failing, blocked and overdue messages are not blamed on slow consumers', (
   t.deepEqual(kindsOf({ ...status, stalls: [{ ...stall, overdue: 900 }] }, stuck), ['overdue']);
 });
 
-test('dead letters need no consumer', (t) => {
+test("a group's own dead letters are not lag, unlike those of another group that it consumes", (t) => {
   const queues = ['%DLQ%billing', 'orders'].map((topic) => ({ ...queue, topic, leased: 0 }));
-  t.like(lagCauses({ queues, subscriptions: [] }), { length: 1, 0: { kind: 'noConsumer', topic: 'orders' } });
+  const topicsOf = (group: string) =>
+    lagCauses({ group, queues, subscriptions: [] }).map(({ topic }) => topic);
+  t.deepEqual(topicsOf('billing'), ['orders']);
+  t.deepEqual(topicsOf('repair'), ['%DLQ%billing', 'orders']);
 });
