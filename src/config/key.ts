@@ -15,11 +15,9 @@ export interface Key<T> {
   /** A human-readable name for the value's type, such as `duration` or `host:port`. */
   readonly type: string;
   readonly about: string;
-  /** Whether the value must never leave the process, for example through the dashboard or `flotilla cluster config`. */
-  readonly isSecret: boolean;
   /** The brokers between which `flotilla cluster config` compares the value. */
   readonly scope: SettingScope;
-  /** Formats a value in the syntax of the configuration file. */
+  /** Formats a value in the syntax of the configuration file. All listings use the result, so it must not reveal a secret. */
   show(value: T): string;
 }
 
@@ -28,8 +26,6 @@ interface KeyText<T> {
   readonly about: string;
   readonly fallback?: string;
   readonly required?: boolean;
-  /** @default false */
-  readonly isSecret?: boolean;
   /** @default 'cluster' */
   readonly scope?: SettingScope;
   readonly show?: (value: T) => string;
@@ -42,7 +38,6 @@ export function key<T>(schema: z.ZodType<T>, text: KeyText<T>): Key<T> {
     required: text.required ?? false,
     type: text.type,
     about: text.about,
-    isSecret: text.isSecret ?? false,
     scope: text.scope ?? 'cluster',
     show: text.show ?? String,
   };

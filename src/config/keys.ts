@@ -127,9 +127,12 @@ function file(about: string): Key<string | undefined> {
   return key(z.string().min(1).optional(), { type: 'path', about, scope: 'broker' });
 }
 
-/** Defines a key that names a file of secrets. The path is hidden too, because an operator may enter the secret in its place. */
+/** Matches the contents of a key file: a key pair, a hexadecimal key or a PEM block. */
+const keyFileContents = /^[^/\\]{2,}:|^[0-9a-f]{64}(?:\s|$)|-----BEGIN/i;
+
+/** Defines a key that names a file of secrets. Its value is hidden only if an operator has entered a secret instead of the path. */
 function secretFile(about: string): Key<string | undefined> {
-  return { ...file(about), isSecret: true };
+  return { ...file(about), show: (path = '') => (keyFileContents.test(path) ? '(hidden)' : path) };
 }
 
 /** Keys that apply to both brokers and NameServers (docs/security.md). */

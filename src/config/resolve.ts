@@ -81,14 +81,11 @@ export function resolve<T extends KeyTable>(table: T, sources: Sources): Resolve
   return { values: values as Values<T>, origins };
 }
 
-/**
- * Returns every configuration key in the table, with its formatted value and the source that set the value. Secrets are hidden
- * here, so that no page or request that shows the configuration can reveal them.
- */
+/** Returns every configuration key in the table, with its formatted value and the source that set the value. */
 export function settingsOf(table: KeyTable, { values, origins }: Resolved<KeyTable>): readonly Setting[] {
   return Object.entries(table).map(([name, key]) => ({
     key: name,
-    value: name in values ? (key.isSecret ? '(hidden)' : key.show(values[name])) : undefined,
+    value: name in values ? key.show(values[name]) : undefined,
     origin: origins.get(name) ?? (key.required ? 'missing' : 'not set'),
     scope: key.scope,
   }));

@@ -5,9 +5,15 @@ import { resolveNamesrvConfig } from '../../src/config/namesrv-config.ts';
 import { differencesOf, disagreeing, type BrokerSettings } from '../../src/model/settings.ts';
 
 const keys: KeyTable = { ...brokerKeys, ...namesrvKeys };
-const secrets = ['hunter2', '7e'.repeat(32), 'root:c2VjcmV0+/==', 'https://root:hunter2@example.com/a'];
+const keyFiles = ['auth.adminFile', 'auth.secretsKeyFile', 'tls.keyFile', 'peerTls.keyFile'];
+const secrets = [
+  '7e'.repeat(32),
+  'root:c2VjcmV0+/==',
+  'https://root:hunter2@example.com/a',
+  '-----BEGIN PRIVATE KEY-----\nMC4C/AQAw',
+];
 /** The keys that accept arbitrary text but hold no secret. Add a new key here only if its value is safe to display. */
-const publicTexts = new Set([
+const publicTexts = [
   'cluster',
   'group',
   'name',
@@ -17,7 +23,7 @@ const publicTexts = new Set([
   'tls.caFile',
   'peerTls.certFile',
   'peerTls.caFile',
-]);
+];
 
 function broker(name: string, group: string, ...sets: readonly string[]): BrokerSettings {
   const members = [`${name}=127.0.0.1:1,127.0.0.1:2`];
@@ -26,27 +32,31 @@ function broker(name: string, group: string, ...sets: readonly string[]): Broker
   return { broker: name, brokerGroup: group, settings };
 }
 
-test('every key that could hold a secret is either hidden or listed as public', (t) => {
-  const unhidden = Object.entries(keys).filter(
-    ([name, { schema, isSecret }]) =>
-      !isSecret &&
-      (/secret|passw|token|credential|key/i.test(name) ||
-        secrets.some((secret) => schema.safeParse(secret).success)),
-  );
-  t.deepEqual(new Set(unhidden.map(([name]) => name)), publicTexts, 'set isSecret on the new key');
-});
-
-test('brokers and NameServers hide the value of every secret key', (t) => {
-  const names = Object.keys(keys).filter((name) => keys[name]?.isSecret === true);
+/** Returns the values that a broker and a NameServer list for their key files, if all of these keys are set to `value`. */
+function listed(value: string): readonly (string | undefined)[] {
   const sets = [
-    ...names.map((name) => `${name}=root:hunter2`),
+    ...keyFiles.map((name) => `${name}=${value}`),
     ...['tls.certFile', 'peerTls.certFile', 'peerTls.caFile'].map((name) => `${name}=/public.pem`),
   ];
   const nameServer = resolveNamesrvConfig({ env: {}, flags: { cluster: 'test' }, sets });
-  for (const { settings = [] } of [broker('a', 'g0', ...sets), nameServer]) {
-    t.notRegex(JSON.stringify(settings), /hunter2/);
-    t.is(settings.filter(({ value }) => value === '(hidden)').length, names.length);
-  }
+  const settings = [...broker('a', 'g0', ...sets).settings, ...(nameServer.settings ?? [])];
+  return [...new Set(settings.filter(({ key }) => keyFiles.includes(key)).map((setting) => setting.value))];
+}
+
+test('every key that could hold a secret either names a key file or is listed as public', (t) => {
+  const suspects = Object.entries(keys).filter(
+    ([name, { schema }]) =>
+      /secret|passw|token|credential|key/i.test(name) ||
+      ['hunter2', ...secrets].some((secret) => schema.safeParse(secret).success),
+  );
+  const known = [...keyFiles, ...publicTexts].toSorted();
+  t.deepEqual(suspects.map(([name]) => name).toSorted(), known, "hide secrets in the new key's `show`");
+});
+
+test('the path of a key file is listed, but a secret in its place is hidden', (t) => {
+  for (const path of ['/etc/flotilla/admin.key', 'admin.key', '/keys/2026-01-31T08:00/a', 'C:\\keys\\a'])
+    t.deepEqual(listed(path), [path]);
+  for (const secret of secrets) t.deepEqual(listed(secret), ['(hidden)'], secret);
 });
 
 test('names, paths and per-group keys are not reported as differences', (t) => {

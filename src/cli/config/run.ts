@@ -1,5 +1,4 @@
 import { resolveBrokerConfig } from '../../config/broker-config.ts';
-import type { Key } from '../../config/key.ts';
 import { brokerKeys, namesrvKeys, type KeyTable } from '../../config/keys.ts';
 import { envName } from '../../config/layers.ts';
 import { resolveNamesrvConfig } from '../../config/namesrv-config.ts';
@@ -40,18 +39,16 @@ export function tableOf(kind: string): KeyTable {
  */
 export function printConfig(kind: string, options: ConfigOptions & OutputOptions): void {
   const table = tableOf(kind);
-  const changed = (change: Partial<Key<unknown>>): KeyTable =>
-    Object.fromEntries(Object.entries(table).map(([name, key]) => [name, { ...key, ...change }]));
-  const resolved = resolve(changed({ required: false }), sourcesOf(options));
-  // Nothing is hidden, because the values come from the user's own file, environment and flags.
-  const rows = settingsOf(changed({ isSecret: false }), resolved).map(
-    ({ key, value = null, origin }): ConfigRow => ({
-      key,
-      value,
-      origin,
-      env: envName(key),
-    }),
+  const optional = Object.fromEntries(
+    Object.entries(table).map(([name, key]) => [name, { ...key, required: false }]),
   );
+  const resolved = resolve(optional, sourcesOf(options));
+  const rows = settingsOf(table, resolved).map(({ key, value = null, origin }): ConfigRow => ({
+    key,
+    value,
+    origin,
+    env: envName(key),
+  }));
   printList(options, {
     rows,
     columns: [

@@ -89,8 +89,7 @@ test('users see only the clients, sizes and configuration that their rights allo
   await t.throwsAsync(sender.admin.topicSizes('private'), { code: 'FORBIDDEN' });
   await t.throwsAsync(owner.admin.brokerConfigs(), { code: 'FORBIDDEN' });
   const configs = JSON.stringify(await admin.brokerConfigs());
-  t.regex(configs, /"auth.adminFile","value":"\(hidden\)"/);
-  t.notRegex(configs, /admin\.key/);
+  t.regex(configs, /"auth.adminFile","value":"[^"]*admin\.key"/);
 });
 
 test('a size counts each pack once, and starts at zero when the topic is recreated', async (t) => {
