@@ -1,3 +1,4 @@
+import { hostname } from 'node:os';
 import { Client, credentials, Metadata, type MethodDefinition } from '@grpc/grpc-js';
 import test from 'ava';
 
@@ -15,11 +16,10 @@ async function queryRoute(address: string, name: string): Promise<QueryRouteResp
   const method: MethodDefinition<object, QueryRouteResponse__Output> | undefined = messaging['QueryRoute'];
   if (method === undefined) throw new Error('no QueryRoute');
   const metadata = new Metadata();
-  metadata.set('x-mq-client-id', 'test');
+  metadata.set('x-mq-client-id', `${hostname()}@${process.pid}@0@test`);
   metadata.set('x-mq-language', 'JAVA');
   const client = new Client(address, credentials.createInsecure());
-  // The brokers are remote, so a client that reported only the loopback address would count as external.
-  const endpoints = { scheme: 'IPv4', addresses: [address, identity('b0').clientAddress].map(splitAddress) };
+  const endpoints = { scheme: 'IPv4', addresses: [splitAddress(address)] };
   try {
     return await new Promise((resolve, reject) => {
       const { path, requestSerialize, responseDeserialize } = method;

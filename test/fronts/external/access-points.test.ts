@@ -1,4 +1,5 @@
 import { EventEmitter, once } from 'node:events';
+import { hostname } from 'node:os';
 import test from 'ava';
 import type { OwnAddresses } from '../../../src/fronts/front-host.ts';
 import { AccessPoints } from '../../../src/fronts/rocketmq5/clients/access-points.ts';
@@ -8,6 +9,8 @@ import { splitAddress } from '../../../src/net/address.ts';
 
 const hosts: Readonly<Record<string, string>> = {
   localhost: '127.0.0.1',
+  'localhost.localdomain': '127.0.0.1',
+  'namesrv-host': '192.0.2.7',
   'own-name': '127.0.1.1',
   'broker.example': '192.0.2.1',
   'alias.example': '192.0.2.1',
@@ -22,10 +25,15 @@ function viewOf(clientAddress: string): ClusterView {
 }
 
 /** Returns a function that classifies a client's addresses, for a NameServer that knows one broker. */
-function classifier(broker: string, own: Partial<OwnAddresses> = {}, lookup = fakeDns) {
+function classifier(
+  broker: string,
+  own: Partial<OwnAddresses> = {},
+  { lookup = fakeDns, machine = 'laptop' } = {},
+) {
   const addresses = { listen: () => '0.0.0.0:9876', servers: [], configured: [], ...own };
   const accessPoints = new AccessPoints(addresses, new HostLookups(lookup));
-  return (...reported: string[]) => accessPoints.external(reported.map(splitAddress), viewOf(broker));
+  return (...reported: string[]) =>
+    accessPoints.external(reported.map(splitAddress), `${machine}@4711@0@x`, viewOf(broker));
 }
 
 test("a client that uses a server's own address, under any name, is internal", async (t) => {
@@ -55,6 +63,19 @@ test('a loopback address is internal if it leads to a cluster on this machine', 
   t.deepEqual(await external('localhost:19876'), ['localhost:19876']);
 });
 
+test('a loopback address is internal if the client runs on the machine of a server with that port', async (t) => {
+  const from = (machine: string, own: Partial<OwnAddresses> = {}) =>
+    classifier('broker.example:10911', own, { machine });
+  const local = from(hostname(), { listen: () => '127.0.0.1:9876' });
+  t.deepEqual(await local('localhost:9876'), []);
+  t.deepEqual(await local('localhost:19876'), ['localhost:19876']);
+  // A push consumer reports the NameServer's address to a broker, when it asks for its assignment.
+  const atBroker = { listen: () => '0.0.0.0:10911', servers: ['192.0.2.7:9876'] };
+  t.deepEqual(await from('namesrv-host', atBroker)('127.0.0.1:9876'), []);
+  for (const machine of ['lb.example', 'localhost', 'localhost.localdomain', 'a b', ''])
+    t.deepEqual(await from(machine)('127.0.0.1:9876'), ['127.0.0.1:9876'], machine);
+});
+
 test("Kubernetes Service names in the brokers' namespace are internal", async (t) => {
   const external = classifier('broker-0.brokers.shop.svc:10911');
   for (const host of ['namesrv', 'namesrv.shop', 'namesrv.shop.svc', 'namesrv.shop.svc.cluster.local'])
@@ -77,7 +98,7 @@ test('a client that reports no usable address gets the direct routes', async (t)
 });
 
 test('a resolver that hangs delays a route only briefly, and the client counts as external', async (t) => {
-  const external = classifier('broker.example:10911', {}, () => new Promise(() => undefined));
+  const external = classifier('broker.example:10911', {}, { lookup: () => new Promise(() => undefined) });
   t.deepEqual(await external('alias.example:10911'), ['alias.example:10911']);
 });
 

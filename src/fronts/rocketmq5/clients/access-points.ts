@@ -1,4 +1,4 @@
-import { networkInterfaces } from 'node:os';
+import { hostname, networkInterfaces } from 'node:os';
 import type { ClusterView } from '../../../model/cluster.ts';
 import {
   addressFault,
@@ -35,7 +35,11 @@ export class AccessPoints {
    * Returns the addresses that an external client's routes must list. Returns an empty list if the client is internal, or has not
    * reported a usable address. The server never connects to these addresses.
    */
-  async external(reported: readonly HostPort[], view: ClusterView): Promise<readonly string[]> {
+  async external(
+    reported: readonly HostPort[],
+    clientId: string,
+    view: ClusterView,
+  ): Promise<readonly string[]> {
     const addresses = reported
       .slice(0, addressesMax)
       .map(joinAddress)
@@ -43,22 +47,29 @@ export class AccessPoints {
     const brokers = view.groups.flatMap((group) => group.brokers.map(({ clientAddress }) => clientAddress));
     const isInternal = await orFalseAfter(
       resolveMaxMs,
-      this.#hasInternal(addresses.map(normalized), brokers),
+      this.#hasInternal(addresses.map(normalized), machineOf(clientId), brokers),
     );
     return isInternal ? [] : [...new Set(addresses)];
   }
 
-  async #hasInternal(addresses: readonly string[], brokers: readonly string[]): Promise<boolean> {
+  async #hasInternal(
+    addresses: readonly string[],
+    machine: string | undefined,
+    brokers: readonly string[],
+  ): Promise<boolean> {
     const { configured = [], servers, listen } = this.#own;
     if (addresses.some((address) => configured.map(normalized).includes(address))) return true;
     if (addresses.some((address) => isServiceName(splitAddress(address).host, brokers))) return true;
-    // A tunnel often uses the server's own port number, so a loopback address proves nothing unless the brokers are local too.
-    const remote = brokers.every(isLoopback)
-      ? addresses
-      : addresses.filter((address) => !isLoopback(address));
+    // A tunnel often uses the server's own port number, so a loopback address proves nothing unless the brokers or the client
+    // run on this machine. Otherwise it stands for the client's machine, which may be the machine of another server.
+    const isLocal = brokers.every(isLoopback) || machine === hostname().toLowerCase();
+    const dialed = addresses.flatMap((address) => {
+      if (isLocal || !isLoopback(address)) return address;
+      return machine === undefined ? [] : joinAddress({ ...splitAddress(address), host: machine });
+    });
     const known = [...listenAddresses(listen()), ...configured, ...servers, ...brokers].map(normalized);
-    if (remote.some((address) => known.includes(address))) return true;
-    for (const address of remote) if (await this.#resolvesToOneOf(splitAddress(address), known)) return true;
+    if (dialed.some((address) => known.includes(address))) return true;
+    for (const address of dialed) if (await this.#resolvesToOneOf(splitAddress(address), known)) return true;
     return false;
   }
 
@@ -70,6 +81,11 @@ export class AccessPoints {
       if ((await this.#lookups.of(server.host)).some((ip) => ips.includes(sameLoopback(ip)))) return true;
     return false;
   }
+}
+
+/** Returns the host name with which official clients begin their ids (`HOST@PID@…`), unless it does not identify a machine. */
+function machineOf(clientId: string): string | undefined {
+  return /^(?!localhost\b)([a-z0-9._-]+)@\d+@/.exec(clientId.toLowerCase())?.[1];
 }
 
 function normalized(address: string): string {

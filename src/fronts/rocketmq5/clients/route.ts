@@ -81,10 +81,10 @@ export async function queryAssignment(
 async function routeEntries(
   topic: string,
   { endpoints }: Pick<QueryRouteRequest__Output, 'endpoints'>,
-  { caller, context }: ClientCall,
+  { caller, clientId, context }: ClientCall,
   { hasTls, accessPoints }: Routing,
 ): Promise<readonly Broker[]> {
-  const external = (await accessPoints?.external(endpoints?.addresses ?? [], caller.view)) ?? [];
+  const external = (await accessPoints?.external(endpoints?.addresses ?? [], clientId, caller.view)) ?? [];
   const brokers = requireBrokers(caller.view, topic);
   const entries = external.map((clientAddress, at) => ({ name: `external-${at}`, clientAddress }));
   return pseudoBrokers(entries.length > 0 ? entries : brokers, { hasTls, ...quirksOfCaller(context) });
