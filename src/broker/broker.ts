@@ -22,6 +22,7 @@ import { observeGateway, type QueueDepths } from '../gateway/observe.ts';
 import { ClientPort } from '../fronts/client-port.ts';
 import { channelOptions } from '../net/channel.ts';
 import { dataFormats } from '../model/data-formats.ts';
+import type { MemberMode } from '../model/members.ts';
 import { GrpcServer } from '../net/grpc-server.ts';
 import { ResourceStack } from '../lifecycle/resource-stack.ts';
 import { AdminHttp } from '../metrics/admin-http.ts';
@@ -200,6 +201,8 @@ export class Broker {
     const users = (): ReadonlyMap<string, User> | undefined => usersOf(config.group, { replica, directory });
     const authenticator = security.authenticator(users);
     const busyClients = new BusyClientTable();
+    const mode = (): MemberMode =>
+      replica.mode === 'open' || isRouted(directory.view, config) ? 'open' : replica.mode;
     const gateway = new Gateway({
       backend: router,
       authenticator,
@@ -207,7 +210,7 @@ export class Broker {
       audit: auditOutput(config.name, logger),
       refusals,
       busyClients,
-      mode: () => (replica.mode === 'open' || isRouted(directory.view, config) ? 'open' : replica.mode),
+      mode,
       delayMsMax: config.maxDelayMs,
       wallMs: () => clock.wallMs(),
       local: {
@@ -286,7 +289,7 @@ export class Broker {
       onFailedLogin: (...login) => gateway.refuseLogin(...login),
       hosts: [config.listen, ...config.members.map((member) => member.clientAddress)],
     });
-    startup.finish(readiness);
+    startup.finish(readiness, () => mode() !== 'open');
     if (replica.membership === 'none') logger.info(notMember.none);
     return new Broker(failed, { replica, clientPort, readiness, stack: stack.move() });
   }

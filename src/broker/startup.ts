@@ -8,21 +8,27 @@ export type OnPhase = (doing: string, percent?: number) => void;
 export class Startup {
   #phase: string | undefined = 'locking its data directory';
   #readiness: Pick<Readiness, 'failure' | 'warnings'> | undefined;
+  #isDrained = (): boolean => false;
 
   readonly onPhase: OnPhase = (doing, percent) => {
     this.#phase = percent === undefined ? doing : `${doing}: ${percent} %`;
   };
 
-  /** Marks startup as complete. From now on, the health checks use `readiness` to decide whether the broker is ready. */
-  finish(readiness: Pick<Readiness, 'failure' | 'warnings'>): void {
+  /**
+   * Marks startup as complete. From now on, the health checks use `readiness` to decide whether the broker is ready.
+   * @param isDrained whether the broker is drained and another broker of its broker group can serve its clients
+   */
+  finish(readiness: Pick<Readiness, 'failure' | 'warnings'>, isDrained: () => boolean): void {
     this.#phase = undefined;
     this.#readiness = readiness;
+    this.#isDrained = isDrained;
   }
 
   readonly checks: HealthChecks = {
     live: [],
     startup: [{ name: 'recovery', failure: () => this.#phase }],
     ready: [{ name: 'replica', failure: () => this.#notReady() }],
+    routed: [{ name: 'routed', failure: () => (this.#isDrained() ? 'the broker is drained' : undefined) }],
     warnings: () => this.#readiness?.warnings() ?? [],
   };
 

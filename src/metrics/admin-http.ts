@@ -99,8 +99,10 @@ function resourceAt(
   switch (pathname) {
     case '/livez':
       return () => probe(checks.live, searchParams);
-    case '/readyz':
-      return () => probe(checks.ready, searchParams, checks.warnings?.());
+    case '/readyz': {
+      const routed = searchParams.has('routed') ? (checks.routed ?? []) : [];
+      return () => probe([...checks.ready, ...routed], searchParams, checks.warnings?.());
+    }
     case '/startupz':
       return () => probe(checks.startup, searchParams);
     case '/metrics':

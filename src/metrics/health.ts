@@ -12,6 +12,8 @@ export interface HealthChecks {
   readonly live: readonly Check[];
   /** Readiness checks, which pass when the process can participate in the cluster and serve requests. */
   readonly ready: readonly Check[];
+  /** Further readiness checks for load balancers (`/readyz?routed`), which pass while clients should connect to this process. */
+  readonly routed?: readonly Check[];
   /** Startup checks, which pass when the process has recovered its data. Until then, the failure reason reports the progress. */
   readonly startup: readonly Check[];
   /**

@@ -81,8 +81,13 @@ test.serial(
     t.like(await run('drain', name, '--dry-run'), [{ action: 'drain', member: name }]);
     t.is(await cluster.leader(), name, 'a dry run changes nothing');
 
+    const admin = cluster.brokers.find((broker) => broker.name === name)?.adminAddress;
+    const probe = async (path: string): Promise<number> => (await fetch(`http://${admin}${path}`)).status;
+    t.is(await probe('/readyz?routed'), 200);
     t.deepEqual(await run('drain', name, '--wait', '50s'), []);
     t.not(await cluster.leader(), name);
+    await within(60_000, async () => (await probe('/readyz?routed')) === 503, 'load balancers avoid it');
+    await within(60_000, async () => (await probe('/readyz')) === 200, 'it stays ready');
     await traffic.more(100);
     await cluster.kill(name, 'SIGTERM');
     await traffic.more(100);
