@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 export const root = fileURLToPath(new URL('../../..', import.meta.url));
 const chart = join(root, 'deploy/helm/flotilla');
 /** The search path for helm. It ends with a directory for a local installation. */
-const toolPath = [process.env['PATH'], join(root, '.build/deploy/kubernetes/bin')].join(delimiter);
+const toolPath = [process.env['PATH'], join(root, '.build/deploy/helm/bin')].join(delimiter);
 const env = { ...process.env, PATH: toolPath };
 
 export const hasHelm = spawnSync('helm', ['version'], { env }).status === 0;

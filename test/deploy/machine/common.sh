@@ -4,6 +4,7 @@ set -euo pipefail
 # Downloads and root file systems are cached here between runs.
 cache=$PWD/.build/deploy
 mkdir -p "$cache"
+helm_package=kubernetes-helm=4
 
 fail() {
   echo "error: $*" >&2
@@ -30,7 +31,7 @@ conda_environment() {
   need micromamba
   echo "installing $* from conda-forge"
   rm -rf "$prefix"
-  micromamba create --yes --quiet --prefix "$prefix" --channel conda-forge "$@"
+  micromamba create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge "$@"
   touch "$prefix/.complete"
 }
 

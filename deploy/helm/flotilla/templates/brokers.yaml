@@ -60,6 +60,7 @@ metadata:
   labels: {{- include "flotilla.labels" $ | nindent 4 }}
   annotations:
     flotilla/cluster: {{ include "flotilla.cluster" $ | quote }}
+    flotilla/storage: {{ toJson $group.storage | quote }}
 spec:
   replicas: {{ ternary 0 $group.size $.Values.restore.enabled }}
   serviceName: {{ $.Release.Name }}-brokers

@@ -56,11 +56,29 @@
     {{- if and $.Values.restore.enabled $running }}
       {{- fail (printf "restore.enabled would stop the running broker group %s; restore into a new release instead" $name) }}
     {{- end }}
+    {{- /* The annotation has the values as written, whereas the API server rewrites a size such as 1024Gi. */}}
+    {{- $storage := dig "annotations" "flotilla/storage" (toJson $group.storage) .metadata }}
+    {{- if ne $storage (toJson $group.storage) }}
+      {{- fail (printf "Kubernetes cannot change the storage of the StatefulSet %s, which is %s; see docs/operations/kubernetes.md#enlarge-the-volumes" .metadata.name $storage) }}
+    {{- end }}
     {{- if and (ne $size $running) (not $group.join) }}
       {{- fail (printf "changing broker group %s from %d to %d brokers requires brokerGroups.%s.join=true; otherwise new brokers could bootstrap a second, empty group" $name $running $size $name) }}
     {{- end }}
     {{- if le (mul 2 $size) (int (dig "status" "readyReplicas" 0 .)) }}
       {{- fail (printf "broker group %s would lose its majority; first remove the other brokers with `flotilla cluster remove`, and wait until their pods are not ready" $name) }}
     {{- end }}
+  {{- end }}
+  {{- with and (not $.Values.restore.enabled) (lookup "batch/v1" "Job" $.Release.Namespace (printf "%s-%s-restore" $.Release.Name $name)) }}
+    {{- if not (dig "status" "succeeded" 0 .) }}
+      {{- fail (printf "the Job %s has not completed, so the brokers would start from an incomplete volume; wait for it, or read its log if it failed" .metadata.name) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
+{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+  {{- $labels := dig "selector" "matchLabels" (dict) .spec }}
+  {{- $name := get $labels "flotilla/broker-group" }}
+  {{- if and $name (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) (not (hasKey $groups $name)) }}
+    {{- fail (printf "the values omit the broker group %s, so the upgrade would stop it; add it to brokerGroups, or confirm by deleting the StatefulSet %s first" $name .metadata.name) }}
   {{- end }}
 {{- end }}
