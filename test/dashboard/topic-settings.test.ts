@@ -47,3 +47,12 @@ test('the form offers MIXED only for a topic that can be converted, and previews
   t.deepEqual(plan.match(/(?<=type="hidden" )[^>]*/g), ['name="type" value="MIXED"']);
   t.regex(await textOf('/topics/accounts/change?type=MIXED'), /FIFO topic cannot be changed to MIXED/);
 });
+
+test('the confirmation of a deletion counts the delayed messages, which are in no queue yet', async (t) => {
+  await using gateway = await startGateway();
+  const config = gateway.backend.addTopic('reminders');
+  gateway.backend.describeTopic = () => Promise.resolve(done({ config, pending: 7, expired: 0, queues: [] }));
+  await using pages = await startDashboard(gateway);
+  const text = await (await pages.get('/topics/reminders/delete')).text();
+  t.regex(wordsOf(text), /It also deletes 7 delayed or uncommitted messages/);
+});

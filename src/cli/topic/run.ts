@@ -247,7 +247,9 @@ export async function deleteTopic(
 ): Promise<void> {
   const status = await withAdmin(options, (admin) => admin.describeTopic(name));
   const messages = several(messagesOf(status), 'message');
-  const extent = `topic "${name}" with ${messages} in ${several(status.queues.length, 'queue')}`;
+  const pending =
+    status.pending > 0 ? `, and ${several(status.pending, 'delayed or uncommitted message')}` : '';
+  const extent = `topic "${name}" with ${messages} in ${several(status.queues.length, 'queue')}${pending}`;
   if (options.dryRun) {
     note(`would delete ${extent}`);
     return;

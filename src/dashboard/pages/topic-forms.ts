@@ -141,7 +141,7 @@ function back(name: string): Markup {
 }
 
 /** Shows what a deletion would remove, and asks for the topic name as confirmation. */
-export function deletePage({ config, silent, traffic }: TopicDetails): Page {
+export function deletePage({ config, silent, traffic, pending = 0 }: TopicDetails): Page {
   const { name } = config;
   const least = silent.length > 0 ? 'at least ' : '';
   const effect = known(traffic, ({ stored, groups }) => {
@@ -149,12 +149,14 @@ export function deletePage({ config, silent, traffic }: TopicDetails): Page {
     const readers = several(groups.length, 'consumer group');
     return `${least}${several(stored, 'stored message')}, and the offsets of ${readers}. Not yet consumed: ${least}${several(lag, 'message')}`;
   });
+  const waiting =
+    pending > 0 ? ` It also deletes ${least}${several(pending, 'delayed or uncommitted message')}.` : '';
   return {
     title: `Delete ${name}`,
     commands: [command`flotilla topic delete ${name} --dry-run`],
     isLive: false,
     main: markup`${back(name)}<h1>Delete ${name}</h1>${missingPart(silent, 'the figures for this topic are incomplete')}
-<p class="effect">This permanently deletes: ${effect}.</p>
+<p class="effect">This permanently deletes: ${effect}.${waiting}</p>
 <form method="post" class="line"><label>Type the topic name to confirm <input name="name" required autocomplete="off" spellcheck="false"></label>
 <button class="danger">Delete permanently</button> <a href="/topics/${encodeURIComponent(name)}">Cancel</a></form>`,
   };
