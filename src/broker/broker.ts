@@ -90,6 +90,8 @@ interface BrokerParts {
   readonly fronts?: readonly OpenFront[];
   /** Returns the most recent log lines of this process, which the dashboard displays. @default none */
   readonly logLines?: () => readonly string[];
+  /** Receives the audit records. @default the broker's logger */
+  readonly auditLogger?: Logger;
 }
 
 /** A complete broker process. It runs one replica of one broker group, and a gateway that serves clients for the whole cluster. */
@@ -207,7 +209,7 @@ export class Broker {
       backend: router,
       authenticator,
       logger,
-      audit: auditOutput(config.name, logger),
+      audit: auditOutput(config.name, parts.auditLogger ?? logger),
       refusals,
       busyClients,
       mode,

@@ -115,7 +115,7 @@ const stopTimeout = key(duration('1s', '1h', '15s'), {
 });
 const logLevel = key(LEVEL, {
   type: 'fatal|error|warn|info|debug|trace|silent',
-  about: 'Minimum level of the log lines written to stdout.',
+  about: 'Minimum level of the log lines written to stdout. Audit records are written at every level.',
   fallback: 'info',
 });
 

@@ -24,6 +24,13 @@ import { Registry } from './registry.ts';
 import { Gateway } from '../gateway/gateway.ts';
 import { fronts } from '../fronts/fronts.ts';
 
+interface LogParts {
+  /** Returns the most recent log lines of this process, which the dashboard displays. @default none */
+  readonly logLines?: () => readonly string[];
+  /** Receives the audit records. @default the NameServer's logger */
+  readonly auditLogger?: Logger;
+}
+
 interface Parts {
   readonly registry: Registry;
   readonly address: string;
@@ -53,13 +60,12 @@ export class NameServer implements AsyncDisposable {
 
   /**
    * Starts a NameServer and opens its ports.
-   * @param logLines the newest lines that the process has logged, for the dashboard
    * @throws FlotillaError PORT_IN_USE
    */
   static async start(
     config: NamesrvConfig,
     logger: Logger = pino({ level: config.logLevel, base: { namesrv: config.listen } }),
-    logLines?: () => readonly string[],
+    { logLines, auditLogger = logger }: LogParts = {},
   ): Promise<NameServer> {
     await using opening = new ResourceStack();
     const { clusterName, listen, adminListen } = config;
@@ -86,7 +92,7 @@ export class NameServer implements AsyncDisposable {
       backend,
       authenticator,
       logger,
-      audit: auditOutput(`NameServer ${hostname()}:${splitAddress(listen).port}`, logger),
+      audit: auditOutput(`NameServer ${hostname()}:${splitAddress(listen).port}`, auditLogger),
       refusals,
       delayMsMax: config.maxDelayMs,
       local: { secrets: security.secrets, diagnostics: () => security.diagnostics(authenticator) },

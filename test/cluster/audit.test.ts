@@ -1,10 +1,11 @@
+import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { connect } from '../../src/client/index.ts';
 import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { flotilla } from '../cli/flotilla.ts';
 
-test('audit records survive a failover and a restart of all brokers', async (t) => {
-  await using cluster = await LocalCluster.start({ brokers: 3 });
+test('audit records are logged at any log level, and survive a failover and a restart of all brokers', async (t) => {
+  await using cluster = await LocalCluster.start({ brokers: 3, logLevel: 'silent' });
   const addresses = cluster.namesrvAddresses;
   const audit = (...args: string[]): ReturnType<typeof flotilla> =>
     flotilla(['audit', '--namesrv', addresses.join(','), '--timeout', '60s', ...args]);
@@ -19,6 +20,14 @@ test('audit records survive a failover and a restart of all brokers', async (t) 
     { action: 'group.reset', resource: 'group:billing', details: { topic: 'orders', to: '0:0,1:0' } },
     { action: 'topic.create', details: { queues: '2' } },
   ]);
+
+  await using direct = await connect({ addresses: cluster.brokers[0]?.clientAddress ?? '' });
+  await t.throwsAsync(direct.admin.deleteTopic('unknown', options), { code: 'TOPIC_NOT_FOUND' });
+  const logOf = ([first]: readonly { logFile: string }[]): string =>
+    readFileSync(first?.logFile ?? '', 'utf8');
+  t.regex(logOf(cluster.namesrvs), /"resource":"topic:orders".*audit: topic.delete done/);
+  t.regex(logOf(cluster.brokers), /"resource":"topic:unknown".*audit: topic.delete refused/);
+  t.notRegex(logOf(cluster.brokers), /broker started/);
 
   const leader = await cluster.leader();
   await cluster.kill(leader);

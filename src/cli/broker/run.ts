@@ -1,6 +1,6 @@
 import { Broker } from '../../broker/broker.ts';
 import { resolveBrokerConfig } from '../../config/broker-config.ts';
-import { createLogger } from '../service/logger.ts';
+import { auditLoggerOf, createLogger } from '../service/logger.ts';
 import { LogTail } from '../service/log-tail.ts';
 import { serve } from '../service/serve.ts';
 import { serviceSources } from '../service/sources.ts';
@@ -26,7 +26,10 @@ export async function startBroker(options: Record<string, unknown>): Promise<voi
     untilStdinEnds,
     stopTimeoutMs: config.stopTimeoutMs,
     start: async () => {
-      const broker = await Broker.start(config, logger, { logLines: () => tail.lines });
+      const broker = await Broker.start(config, logger, {
+        logLines: () => tail.lines,
+        auditLogger: auditLoggerOf(logger),
+      });
       const { listen, peerListen, adminListen, dataDir } = config;
       logger.info({ listen, peerListen, adminListen, dataDir, pid: process.pid }, 'broker started');
       return broker;

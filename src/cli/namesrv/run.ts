@@ -1,6 +1,6 @@
 import { resolveNamesrvConfig } from '../../config/namesrv-config.ts';
 import { NameServer } from '../../namesrv/name-server.ts';
-import { createLogger } from '../service/logger.ts';
+import { auditLoggerOf, createLogger } from '../service/logger.ts';
 import { LogTail } from '../service/log-tail.ts';
 import { serve } from '../service/serve.ts';
 import { serviceSources } from '../service/sources.ts';
@@ -17,7 +17,10 @@ export async function startNamesrv(options: Record<string, unknown>): Promise<vo
     untilStdinEnds,
     stopTimeoutMs: config.stopTimeoutMs,
     start: async () => {
-      const server = await NameServer.start(config, logger, () => tail.lines);
+      const server = await NameServer.start(config, logger, {
+        logLines: () => tail.lines,
+        auditLogger: auditLoggerOf(logger),
+      });
       const { address: listen, adminAddress: admin } = server;
       logger.info({ listen, admin, pid: process.pid }, 'namesrv started');
       return server;

@@ -32,3 +32,8 @@ export function createLogger(
   const destination = { write, flushSync: () => output.flushSync() };
   return pino({ level, base }, destination);
 }
+
+/** Returns the logger for audit records. It ignores `log.level`, because the process log may hold the only copy of a record. */
+export function auditLoggerOf(logger: Logger): Logger {
+  return logger.child({}, { level: 'info' });
+}
