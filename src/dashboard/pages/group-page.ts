@@ -105,7 +105,7 @@ function clientsOf(subscriptions: readonly Subscription[], silent: readonly stri
     return silent.length > 0
       ? known(undefined, String)
       : markup`<p class="empty">No consumer is connected.</p>`;
-  return table(subscriptions, {
+  const filters = table(subscriptions, {
     id: ({ topic, clientId }) => `${topic} ${clientId}`,
     columns: [
       { header: 'Topic', value: ({ topic }) => topic, cell: ({ topic }) => topicLink(topic) },
@@ -113,6 +113,7 @@ function clientsOf(subscriptions: readonly Subscription[], silent: readonly stri
       { header: 'Client', value: ({ clientId }) => clientId, wraps: true },
     ],
   });
+  return markup`${filters}<p class="next">One client is shown for each filter. A client that stopped without closing is shown for up to a minute.</p>`;
 }
 
 function progressOf(queues: readonly GroupQueuePicture[], silent: readonly string[]): Content {

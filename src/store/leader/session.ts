@@ -376,7 +376,7 @@ export class LeaderSession implements BrokerGroupLeader {
     proposeFloor(this.#context, this.classic.retries, floor, reply);
   }
   clientAlive(clientId: string): void {
-    this.#context.clients.recordActivity(clientId, this.#context.clock());
+    this.#context.clients.reportedAlive(clientId, this.#context.clock());
   }
   clientGone(clientId: string): void {
     this.#context.clients.gone(clientId, this.#context.clock());

@@ -2,6 +2,8 @@ import { leaseLimits } from '../../lease-limits.ts';
 import type { Lease } from '../../progress.ts';
 
 const { clientAliveMs, autoRenewMaxMs, afterGoodbyeMs, clients: maxClients } = leaseLimits;
+/** How late a report that a client is alive may arrive, because gateways send these reports in batches. */
+const lateReportMs = 5000;
 
 interface Client {
   /**
@@ -33,6 +35,12 @@ export class ClientRegistry {
   recordActivity(clientId: string, nowMs: number): void {
     const client = this.#client(clientId);
     if (client !== undefined) client.untilMs = nowMs + clientAliveMs;
+  }
+
+  /** Records a gateway's report that the client is alive, unless the client's sign-off at another gateway has overtaken the report. */
+  reportedAlive(clientId: string, nowMs: number): void {
+    const { untilMs, goodbyeMs } = this.#clients.get(clientId) ?? unknownClient;
+    if (untilMs > 0 || nowMs >= goodbyeMs + lateReportMs) this.recordActivity(clientId, nowMs);
   }
 
   gone(clientId: string, nowMs: number): void {

@@ -12,33 +12,36 @@ export interface SubscriptionConflict {
 
 export type SubscriptionSide = Omit<Subscription, 'topic'>;
 
-/** The maximum number of filters remembered for one consumer group and topic. */
+/** The maximum number of filters reported for one consumer group and topic. */
 const filtersMax = 8;
+/** The maximum number of clients remembered for one consumer group and topic. */
+const clientsMax = 1000;
 
 /**
  * Tracks the filters that one consumer group's clients use on one topic. All clients should use the same filter, because a
  * message that one filter skips counts as consumed for the whole consumer group. This state is not replicated.
  */
 export class Subscriptions {
-  /** Maps each filter expression, in canonical form, to the id of the client that used it last. */
-  readonly #clients = new Map<string, string>();
+  /** Maps each client's id to its filter expression in canonical form, with the most recently active client last. */
+  readonly #filters = new Map<string, string>();
 
   /** Records a client's filter, which replaces that client's earlier filter. Returns true if the new filter starts a conflict. */
   recordActivity({ filter, clientId }: SubscriptionSide, isAlive: (clientId: string) => boolean): boolean {
-    const isNew = !this.#clients.has(filter);
-    this.#clients.set(filter, clientId);
-    if (this.#clients.size === 1) return false;
-    for (const [other, owner] of this.#clients) {
-      const isOver = owner === clientId || !isAlive(owner) || this.#clients.size > filtersMax;
-      if (other !== filter && isOver) this.#clients.delete(other);
-    }
-    return isNew && this.#clients.size > 1;
+    const filters = this.#filters;
+    const isKnown = filters.get(clientId) === filter;
+    filters.delete(clientId);
+    if (!isKnown)
+      for (const other of filters.keys())
+        if (filters.size >= clientsMax || !isAlive(other)) filters.delete(other);
+    const isConflict = !isKnown && filters.size > 0 && ![...filters.values()].includes(filter);
+    filters.set(clientId, filter);
+    return isConflict;
   }
 
-  /** Returns each filter that a connected client uses, with that client's id. More than one result means that the filters conflict. */
+  /** Returns each filter that a connected client uses, with the client that used it last. More than one result means that the filters conflict. */
   sides(isAlive: (clientId: string) => boolean): SubscriptionSide[] {
-    return [...this.#clients]
-      .filter(([, clientId]) => isAlive(clientId))
-      .map(([filter, clientId]) => ({ filter, clientId }));
+    const clients = new Map<string, string>();
+    for (const [clientId, filter] of this.#filters) if (isAlive(clientId)) clients.set(filter, clientId);
+    return [...clients].slice(-filtersMax).map(([filter, clientId]) => ({ filter, clientId }));
   }
 }
