@@ -7,8 +7,8 @@ import { changeUser, createUser, readUser, replaceSecret } from './read/user-cha
 import { textOf, type Section, type Visit } from './visit.ts';
 
 async function showUsers({ query, link, visitor }: Visit, rejected?: RejectedForm): Promise<Page> {
-  const list = await link.cluster.listUsers();
-  return usersPage(list, { query: listQuery(query, 'name'), mayChange: visitor.mayChange, rejected });
+  const accounts = await link.cluster.accounts();
+  return usersPage(accounts, { query: listQuery(query, 'name'), mayChange: visitor.mayChange, rejected });
 }
 
 async function showUser(
@@ -24,7 +24,7 @@ async function showUser(
 
 /** A generated secret key appears only in the response to the form that generated it, so it is never stored or part of a URL. */
 async function submit(visit: Visit, form: URLSearchParams): Promise<string | Page | undefined> {
-  if (!visit.query.has('user')) return secretPage(textOf(form, 'name'), await createUser(visit, form));
+  if (!visit.query.has('user')) return secretPage(textOf(form, 'name'), await createUser(visit.link, form));
   const name = textOf(visit.query, 'user');
   const action = form.get('action');
   if (action === 'newSecret') return secretPage(name, await replaceSecret(visit.link, name));

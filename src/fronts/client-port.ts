@@ -5,6 +5,7 @@ import type { PortTls } from '../net/sniffing-port.ts';
 import { TcpPort } from '../net/tcp-port.ts';
 import { openFiles } from '../runtime/open-files.ts';
 import { headBytes, type Front } from './front.ts';
+import { clientAddress } from './grpc/client-identity.ts';
 
 export interface ClientPortOptions {
   /** The address to listen on, as host:port. Port 0 selects a free port. */
@@ -18,7 +19,7 @@ export interface ClientPortOptions {
    * The gateway behind the fronts. On shutdown, `ClientPort` ends the gateway's long polls and streams before it closes the
    * fronts.
    */
-  readonly gateway?: Pick<Gateway, 'drain'> | undefined;
+  readonly gateway?: Pick<Gateway, 'drain' | 'disconnected'> | undefined;
   /** The TLS settings of the port. @default plaintext only */
   readonly tls?: PortTls | undefined;
   /** Whether to listen on the port minus 2 as well, to which old classic Java clients connect. @default false */
@@ -85,13 +86,16 @@ export class ClientPort implements AsyncDisposable {
   async #shutDown(graceMs: number): Promise<void> {
     for (const listener of this.#listeners) listener.close();
     for (const socket of this.#undecided) socket.destroy();
-    this.#options.gateway?.drain();
+    // A NameServer loses its cluster view when its fronts close, and could then store no more audit records.
+    await this.#options.gateway?.drain();
     await Promise.all(this.#options.fronts.map((front) => front.close(graceMs)));
   }
 
   #dispatch(socket: Socket): void {
     // A TLS handshake can complete after the port has closed.
     if (this.#closed !== undefined) return void socket.destroy();
+    const address = clientAddress(`${socket.remoteAddress}:${socket.remotePort}`);
+    socket.once('close', () => this.#options.gateway?.disconnected(address));
     const [only, other] = this.#options.fronts;
     if (only !== undefined && other === undefined) return only.accept(socket);
     const drop = (): void => void socket.destroy();

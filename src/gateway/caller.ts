@@ -64,7 +64,8 @@ export class Caller {
   }
 
   /**
-   * Lists a client that sends separate requests instead of keeping a stream open. The record expires when the client is idle.
+   * Lists a client that sends separate requests instead of keeping a stream open. The record expires when the client is idle or
+   * its connection closes.
    * @param identify is called with `request` only if the client is not listed yet
    */
   trackRequest<T>(clientId: string, request: T, identify: (request: T) => ClientIdentity): TrackedClient {

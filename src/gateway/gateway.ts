@@ -50,6 +50,8 @@ export interface GatewayStats {
  */
 export class Gateway {
   readonly requiresCredentials: boolean;
+  /** The access key in `auth.adminFile`, or undefined if authentication is disabled. */
+  readonly fileAdministrator: string | undefined;
   readonly #authenticator: Authenticator;
   readonly #logger: GatewayLogger | undefined;
   readonly #state: GatewayState;
@@ -58,6 +60,7 @@ export class Gateway {
     const { backend, authenticator = noAuthentication, wallMs = (): number => Date.now() } = options;
     const output = options.audit ?? { server: '', log: (): void => undefined };
     this.requiresCredentials = authenticator.requiresCredentials;
+    this.fileAdministrator = authenticator.fileAdministrator;
     this.#authenticator = authenticator;
     this.#logger = options.logger;
     this.#state = {
@@ -92,6 +95,11 @@ export class Gateway {
     return refusal;
   }
 
+  /** Removes the clients of a closed connection from `flotilla cluster clients`. `address` is their `ClientIdentity.address`. */
+  disconnected(address: string): void {
+    this.#state.registry.disconnected(address);
+  }
+
   /** Logs an error that no handler expected. */
   readonly onInternalError = (error: unknown): void =>
     this.#logger?.error({ err: error }, 'request failed unexpectedly');
@@ -108,11 +116,11 @@ export class Gateway {
 
   /**
    * Ends the long polls and Telemetry streams, so that they do not delay the shutdown of this process. The gateway still serves
-   * other requests.
+   * other requests. Resolves when the pending audit records are stored, or after a short timeout.
    */
-  drain(): void {
+  drain(): Promise<void> {
     this.#state.clients.close();
     this.#state.classic.close();
-    this.#state.audit.close();
+    return this.#state.audit.close();
   }
 }

@@ -52,3 +52,14 @@ export function isResource(text: string): text is ResourceKind {
 }
 
 export const userPattern = /^[a-zA-Z0-9._-]{1,64}$/;
+
+export interface Accounts {
+  readonly users: readonly UserInfo[];
+  /** The access key in the server's `auth.adminFile`, or '' if the server's release does not report it. */
+  readonly fileAdministrator: string;
+}
+
+/** Explains why a stored user has no effect if it has the same name as the administrator from `auth.adminFile`. */
+export function shadowedNotice(name: string): string {
+  return `"${name}" is the administrator from auth.adminFile; a stored user with this name cannot log in, and changing it does not affect that administrator`;
+}

@@ -16,8 +16,10 @@ export interface ConnectedClient {
   readonly produces: readonly string[];
   /** The topics that the client has subscribed to or read since it connected. */
   readonly consumes: readonly ConsumedTopic[];
-  /** Whether the client uses more topics than the servers record. */
-  readonly hasMoreTopics: boolean;
+  /** Whether `produces` is incomplete, because the client uses more topics than the servers record. */
+  readonly producesMore: boolean;
+  /** Whether `consumes` is incomplete, because the client uses more topics than the servers record. */
+  readonly consumesMore: boolean;
 }
 
 export interface ClientConnection {

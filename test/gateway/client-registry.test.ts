@@ -52,10 +52,27 @@ test('topics are limited per record and in total, and closing a record frees its
     return client;
   };
   const first = fill('x'.repeat(10_000));
-  t.like(registry.list().records[0], { id: 'x'.repeat(registryLimits.textChars), hasMoreTopics: true });
+  t.like(registry.list().records[0], {
+    id: 'x'.repeat(registryLimits.textChars),
+    producesMore: true,
+    consumesMore: false,
+  });
   for (let i = 0; i < registryLimits.topics / registryLimits.topicsPerRecord; i++) fill(`c${i}`);
   t.deepEqual(registry.list().records.at(-1)?.produces, []);
   first.close();
   fill('next');
   t.is(registry.list().records.at(-1)?.produces.length, registryLimits.topicsPerRecord);
+});
+
+test('a closed connection removes only the expiring records that it created', (t) => {
+  const registry = new ClientRegistry();
+  registry.open(allRights, identify('stream'));
+  for (const id of ['gone', 'moved']) registry.touch(allRights, id, id, identify);
+  registry.forget(allRights, 'moved');
+  registry.touch(allRights, 'moved', 'moved', (id) => ({ ...identify(id), address: '127.0.0.1:2' }));
+  registry.disconnected('127.0.0.1:1');
+  t.deepEqual(
+    registry.list().records.map(({ id }) => id),
+    ['stream', 'moved'],
+  );
 });

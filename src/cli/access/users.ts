@@ -8,7 +8,7 @@ import type { ClusterOptions } from '../shared/options.ts';
 import { note, print, printList, type OutputOptions } from '../shared/format.ts';
 import { writeNow } from '../shared/stdout.ts';
 import { several } from '../shared/table.ts';
-import type { UserInfo } from '../../model/access.ts';
+import { shadowedNotice, type UserInfo } from '../../model/access.ts';
 
 interface SetUserOptions extends ClusterOptions {
   /**
@@ -25,7 +25,8 @@ interface SetUserOptions extends ClusterOptions {
 const SECRET_BYTES = 32;
 
 async function userOf(name: string, options: ClusterOptions): Promise<UserInfo | undefined> {
-  const users = await withAdmin(options, (admin) => admin.listUsers());
+  const { users, fileAdministrator } = await withAdmin(options, (admin) => admin.accounts());
+  if (name !== '' && name === fileAdministrator) note(`warning: ${shadowedNotice(name)}`);
   return users.find((user) => user.name === name);
 }
 
@@ -36,7 +37,9 @@ export async function requireUser(name: string, options: ClusterOptions): Promis
 }
 
 export async function listUsers(options: ClusterOptions & OutputOptions): Promise<void> {
-  const users = await withAdmin(options, (admin) => admin.listUsers());
+  const { users, fileAdministrator } = await withAdmin(options, (admin) => admin.accounts());
+  if (users.some(({ name }) => name === fileAdministrator))
+    note(`warning: ${shadowedNotice(fileAdministrator)}`);
   printList(options, {
     rows: users,
     columns: [

@@ -19,7 +19,7 @@ export async function clusterClients(options: ClusterOptions & OutputOptions & F
   const list = (names: readonly string[], hasMore = false): string => {
     const hidden = Math.max(0, names.length - most);
     const more = hasMore ? ' and more' : hidden > 0 ? ` and ${hidden} more` : '';
-    return names.length === 0 ? '-' : `${names.slice(0, most).join(', ')}${more}`;
+    return names.length === 0 ? (hasMore ? 'unknown' : '-') : `${names.slice(0, most).join(', ')}${more}`;
   };
   const ofConnections = (field: 'server' | 'address') => (client: ConnectedClient) =>
     list([...new Set(client.connections.map((connection) => connection[field]))]);
@@ -38,8 +38,8 @@ export async function clusterClients(options: ClusterOptions & OutputOptions & F
       { header: 'user', cell: ({ user }) => user || '-' },
       { header: 'address', cell: ofConnections('address') },
       { header: 'servers', cell: ofConnections('server') },
-      { header: 'produces', cell: (client) => list(client.produces, client.hasMoreTopics) },
-      { header: 'consumes', cell: (client) => list(client.consumes.map(consumedText), client.hasMoreTopics) },
+      { header: 'produces', cell: (client) => list(client.produces, client.producesMore) },
+      { header: 'consumes', cell: (client) => list(client.consumes.map(consumedText), client.consumesMore) },
     ],
     name: ({ id }) => id,
   });

@@ -7,7 +7,7 @@ import {
 } from '../../proto/admin-codec.ts';
 import type { CallOptions, PartialOptions } from '../arguments/options.ts';
 import { AdminCalls, type AdminClientOptions, type RetryContext } from './admin-calls.ts';
-import { type AccessRule, type RuleKey, type UserInfo } from '../../model/access.ts';
+import { type Accounts, type AccessRule, type RuleKey, type UserInfo } from '../../model/access.ts';
 import {
   changedSettings,
   defaultGroupSettings,
@@ -276,8 +276,12 @@ export class AdminClient implements Disposable {
   }
 
   async listUsers(): Promise<readonly UserInfo[]> {
-    const response = await this.call('ListUsers', {});
-    return response.users.map((user) => ({ ...user, rules: user.rules.map(ruleFrom) }));
+    return (await this.accounts()).users;
+  }
+
+  async accounts(): Promise<Accounts> {
+    const { users, fileAdministrator } = await this.call('ListUsers', {});
+    return { users: users.map((user) => ({ ...user, rules: user.rules.map(ruleFrom) })), fileAdministrator };
   }
 
   /** Creates or updates a user. If `secretKey` is omitted, an existing user keeps the current secret key. */

@@ -30,7 +30,11 @@ export async function listClients(
     );
     if (response === undefined) return [];
     if (response.isTruncated)
-      truncated.push({ name, code: 'LIMIT_EXCEEDED', reason: 'has more clients than it can list' });
+      truncated.push({
+        name,
+        code: 'LIMIT_EXCEEDED',
+        reason: 'has more clients, or a client with more topics, than it records',
+      });
     // The first broker that names a NameServer also fetches that NameServer's clients.
     const discovered = response.nameServers.filter((address) => !nameServers.has(address));
     for (const address of discovered) nameServers.add(address);
@@ -62,7 +66,8 @@ function merged(records: readonly ServerRecord[]): readonly ConnectedClient[] {
         connections: distinct(connections, ({ server, address }) => `${server} ${address}`),
         produces: [...new Set(same.flatMap((record) => record.produces))].toSorted(),
         consumes: distinct(consumes, consumedText).toSorted((a, b) => (a.topic < b.topic ? -1 : 1)),
-        hasMoreTopics: same.some((record) => record.hasMoreTopics),
+        producesMore: same.some((record) => record.producesMore),
+        consumesMore: same.some((record) => record.consumesMore),
       };
     });
 }

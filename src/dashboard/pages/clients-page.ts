@@ -29,7 +29,7 @@ const keys: SortKeys<ConnectedClient> = {
 };
 
 function lines<T>(items: readonly T[], show: (item: T) => Content, hasMore = false): Content {
-  if (items.length === 0) return markup`<span class="unknown">none</span>`;
+  if (items.length === 0) return markup`<span class="unknown">${hasMore ? 'unknown' : 'none'}</span>`;
   const hidden = items.length - shownMax;
   const more = hasMore ? 'and more' : hidden > 0 && `and ${count(hidden)} more`;
   return markup`<ul class="lines">${items.slice(0, shownMax).map((item) => markup`<li>${show(item)}</li>`)}${more !== false && markup`<li><small>${more}</small></li>`}</ul>`;
@@ -45,17 +45,17 @@ function columnsOf(clients: readonly ConnectedClient[]): readonly Column<Connect
     {
       header: 'Produces',
       value: ({ produces }) => produces.join(', '),
-      cell: ({ produces, hasMoreTopics }) => lines(produces, topicLink, hasMoreTopics),
+      cell: ({ produces, producesMore }) => lines(produces, topicLink, producesMore),
     },
     {
       header: 'Consumes',
       value: ({ consumes }) => consumes.map(consumedText).join(', '),
-      cell: ({ consumes, hasMoreTopics }) =>
+      cell: ({ consumes, consumesMore }) =>
         lines(
           consumes,
           ({ topic, group }) =>
             markup`${topicLink(topic)}${group !== '' && markup` <small>as ${groupLink(group)}</small>`}`,
-          hasMoreTopics,
+          consumesMore,
         ),
     },
     {

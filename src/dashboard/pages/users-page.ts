@@ -1,4 +1,4 @@
-import type { UserInfo } from '../../model/access.ts';
+import { shadowedNotice, type Accounts, type UserInfo } from '../../model/access.ts';
 import { paged, sorted, type ListQuery, type SortKeys } from '../read/listing.ts';
 import type { Download } from './download.ts';
 import type { Page } from './layout.ts';
@@ -29,13 +29,17 @@ interface Options {
   readonly rejected: RejectedForm | undefined;
 }
 
-export function usersPage(users: readonly UserInfo[], { query, mayChange, rejected }: Options): Page {
+export function usersPage(
+  { users, fileAdministrator }: Accounts,
+  { query, mayChange, rejected }: Options,
+): Page {
   const rows = paged(sorted(users, query, { keys, name: nameOf }), query.page);
   return {
     title: 'Users',
     commands,
     isLive: false,
     main: markup`<h1>Users</h1>${rejection(rejected)}
+${users.some(({ name }) => name === fileAdministrator) && markup`<p class="fault">${shadowedNotice(fileAdministrator)}.</p>`}
 <section>${listTable(rows, { columns, id: nameOf, query, noun: 'user', isPartial: false })}
 <p class="next">The administrator from <code>auth.adminFile</code> is part of the configuration, and is not listed.</p></section>
 ${mayChange && createForm(rejected?.form)}`,

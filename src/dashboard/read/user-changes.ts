@@ -23,10 +23,16 @@ export async function readUser(link: ClusterLink, name: string): Promise<UserInf
 }
 
 /** Creates a user, and returns the generated secret key. */
-export async function createUser({ link, visitor }: Sources, form: URLSearchParams): Promise<string> {
+export async function createUser(link: ClusterLink, form: URLSearchParams): Promise<string> {
   const name = textOf(form, 'name');
+  const { users, fileAdministrator } = await link.cluster.accounts();
+  if (name !== '' && name === fileAdministrator)
+    throw new FlotillaError(
+      'CHANGE_REFUSED',
+      `${name} is the administrator from auth.adminFile; choose another name`,
+    );
   // Without this check, submitting the form twice would replace the secret key that was just shown.
-  if (name === visitor.user || (await link.cluster.listUsers()).some((known) => known.name === name))
+  if (users.some((known) => known.name === name))
     throw new FlotillaError('CHANGE_REFUSED', `user ${name} already exists`);
   return setSecret(link, { name, administrator: form.has('administrator'), enabled: true });
 }
@@ -56,7 +62,8 @@ export async function changeUser(
   const { cluster } = link;
   const action = form.get('action');
   const [administrator, enabled] = [form.has('administrator'), form.has('enabled')];
-  if (name === visitor.user && (action === 'delete' || (action === 'update' && !(administrator && enabled))))
+  const endsAccess = action === 'delete' || (action === 'update' && !(administrator && enabled));
+  if (name === visitor.user && endsAccess && name !== (await cluster.accounts()).fileAdministrator)
     throw new FlotillaError(
       'CHANGE_REFUSED',
       'this change would end your own access; log in as another administrator to make it',

@@ -8,11 +8,16 @@ export interface ClientOfCall extends Pick<CallHeaders, 'header'> {
   readonly connection: string;
 }
 
+/** Returns the host:port of a connection without the prefix that an IPv6 socket adds to an IPv4 address. */
+export function clientAddress(connection: string): string {
+  return connection.replace(/^::ffff:(?=\d+\.)/i, '');
+}
+
 /** Identifies a client of the RocketMQ 5 API. Flotilla's SDK also uses parts of that API, for example for transactions. */
 export function grpcIdentity(call: ClientOfCall): ClientIdentity {
   // Every release of the SDK sends this header, and no other client does.
   const isSdk = call.header(checkIdsHeader) !== '';
-  const address = call.connection.replace(/^::ffff:(?=\d+\.)/i, '');
+  const address = clientAddress(call.connection);
   return {
     id: call.header('x-mq-client-id') || address,
     protocol: isSdk ? 'flotilla' : 'grpc',

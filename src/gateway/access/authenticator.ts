@@ -26,6 +26,8 @@ export interface Credentials {
 export interface Authenticator {
   /** False if authentication is disabled, in which case `authenticate` ignores the credentials and accepts every client. */
   readonly requiresCredentials: boolean;
+  /** The access key in `auth.adminFile`. It takes precedence over a stored user with the same name. @default none */
+  readonly fileAdministrator?: string;
   authenticate(credentials: Credentials | undefined): Checked<Rights>;
   /** Whether a user has this access key. @default false */
   isUser?(accessKey: string): boolean;
@@ -53,6 +55,7 @@ interface UserAuthenticatorDeps {
 /** Authenticates the configured administrator and the users that the cluster stores. */
 export class UserAuthenticator implements Authenticator {
   readonly requiresCredentials = true;
+  readonly fileAdministrator: string;
   readonly #deps: UserAuthenticatorDeps;
   /**
    * Caches each user's decrypted secret key, or the random `#decoy` if decryption failed. Entries never go stale, because
@@ -67,6 +70,7 @@ export class UserAuthenticator implements Authenticator {
 
   constructor(deps: UserAuthenticatorDeps) {
     this.#deps = deps;
+    this.fileAdministrator = deps.administrator.accessKey;
   }
 
   authenticate(credentials: Credentials | undefined): Checked<Rights> {

@@ -13,8 +13,13 @@ import type { CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
 import type { ClientListing } from '../clients/client-registry.ts';
 
-/** An empty field matches every client. `nameServer` is the address of a NameServer, or '' for this process. */
-type ClientQuery = Readonly<Record<'topic' | 'group' | 'nameServer', string>>;
+/** An empty field matches every client. */
+type Filter = Readonly<Record<'topic' | 'group', string>>;
+
+interface ClientQuery extends Filter {
+  /** The address of a NameServer, or '' for this process. */
+  readonly nameServer: string;
+}
 
 const notBroker = refused('INVALID_ARGUMENT', 'this process is a NameServer; send this request to a broker');
 
@@ -41,13 +46,18 @@ export class Inventory {
       nameServer === ''
         ? done(registry.list())
         : await (local.nameServers?.list(nameServer, limits) ?? notBroker);
-    return mapDone(listing, ({ records, isTruncated }) => ({
-      records: records
-        .flatMap((record) => visiblePart(record, this.#rights) ?? [])
-        .filter((record) => matches(record, filter)),
-      isTruncated,
-      nameServers: local.nameServers?.addresses ?? [],
-    }));
+    return mapDone(listing, ({ records, isTruncated }) => {
+      const visible = records.flatMap((record) => visiblePart(record, this.#rights) ?? []);
+      const found = visible.filter((record) => matches(record, filter));
+      const ids = new Set(found.map(({ id }) => id));
+      const candidates = administers(this.#rights, filter) ? records : visible;
+      return {
+        records: found,
+        isTruncated:
+          isTruncated || candidates.some((record) => mayMatch(record, filter) && !ids.has(record.id)),
+        nameServers: local.nameServers?.addresses ?? [],
+      };
+    });
   }
 
   /**
@@ -76,24 +86,31 @@ export class Inventory {
 /** Returns the record without the names that the viewer may not see, or undefined if the viewer may not see the client. */
 function visiblePart(record: ClientRecord, viewer: Rights): ClientRecord | undefined {
   if (viewer.administrator) return record;
-  const administers = (topic: string): boolean => viewer.may('admin', 'topic', topic);
   const produces = record.produces.filter((topic) => maySeeTopic(viewer, topic));
   const consumes = record.consumes.filter(
     ({ topic, group }) => maySeeTopic(viewer, topic) && (group === '' || maySeeGroup(viewer, group)),
   );
   const isVisible =
     record.user === viewer.user ||
-    produces.some(administers) ||
-    consumes.some(
-      ({ topic, group }) => administers(topic) || (group !== '' && viewer.may('admin', 'group', group)),
-    );
+    produces.some((topic) => administers(viewer, { topic, group: '' })) ||
+    consumes.some((consumed) => administers(viewer, consumed));
   return isVisible ? { ...record, produces, consumes } : undefined;
 }
 
-function matches(
-  { produces, consumes }: ClientRecord,
-  { topic, group }: Omit<ClientQuery, 'nameServer'>,
-): boolean {
+/** Whether the viewer may see all clients of the topic or of the consumer group. */
+function administers(viewer: Rights, { topic, group }: Filter): boolean {
+  return (
+    (topic !== '' && viewer.may('admin', 'topic', topic)) ||
+    (group !== '' && viewer.may('admin', 'group', group))
+  );
+}
+
+/** Whether one of the topics that did not fit into the record could match the filter. */
+function mayMatch({ producesMore, consumesMore }: ClientRecord, { group }: Filter): boolean {
+  return consumesMore || (producesMore && group === '');
+}
+
+function matches({ produces, consumes }: ClientRecord, { topic, group }: Filter): boolean {
   if (group === '' && (topic === '' || produces.includes(topic))) return true;
   return consumes.some(
     (one) => (topic === '' || one.topic === topic) && (group === '' || one.group === group),

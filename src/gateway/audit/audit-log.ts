@@ -91,11 +91,11 @@ export class AuditLog {
     this.#logins.add(withOutcome(this.#records.start(actor, { action: 'login', resource: '' }), refusal));
   }
 
-  /** Writes the pending summaries, because the process is about to stop. */
-  close(): void {
+  /** Writes the pending summaries, because the process is about to stop. Waits up to `storeWaitMs` for all records to be stored. */
+  close(): Promise<void> {
     this.#logins.endWindow();
     this.#denials.endWindow();
-    this.#writer.close();
+    return this.#writer.close(storeWaitMs);
   }
 
   #finish(record: AuditRecord, waitMs?: number): Promise<void> {

@@ -1,6 +1,7 @@
 import { categoryOf, type AuditRecord } from '../../model/audit.ts';
 import type { BrokerGroupInfo } from '../../model/cluster.ts';
 import { dataFormats } from '../../model/data-formats.ts';
+import { delay, systemClock } from '../../runtime/clock.ts';
 import type { ClusterBackend } from '../backend.ts';
 import { detachedLimits } from '../call-limits.ts';
 import { hasLeader } from '../forward/every-group.ts';
@@ -35,7 +36,8 @@ export class AuditWriter {
   readonly #deps: AuditWriterDeps;
   /** The records that some broker group has not stored yet, by id, oldest first. */
   readonly #backlog = new Map<string, Pending>();
-  readonly #busy = new Set<string>();
+  /** The running `#send` call of each broker group. */
+  readonly #sending = new Map<string, Promise<void>>();
   #dropped = 0;
   #retryTimer: NodeJS.Timeout | undefined;
   #isClosed = false;
@@ -63,10 +65,18 @@ export class AuditWriter {
     });
   }
 
-  /** Stops retrying. Later records still get one attempt. */
-  close(): void {
+  /** Stops retrying, and resolves when the queued records have had a last attempt, or after `waitMs`. Later records still get one attempt. */
+  async close(waitMs: number): Promise<void> {
     this.#isClosed = true;
     clearTimeout(this.#retryTimer);
+    this.#flush();
+    const waiting = new AbortController();
+    const expired = delay(systemClock, waitMs, waiting.signal);
+    const sending = this.#targets()
+      .filter(hasLeader)
+      .map(({ name }) => this.#sending.get(name));
+    await Promise.race([Promise.all(sending), expired]);
+    waiting.abort();
   }
 
   #targets(): readonly BrokerGroupInfo[] {
@@ -74,12 +84,10 @@ export class AuditWriter {
   }
 
   #flush(): void {
-    const targets = this.#targets().map(({ name }) => name);
-    if (targets.length > 0)
-      for (const [id, { storedIn }] of this.#backlog)
-        if (targets.every((name) => storedIn.has(name))) this.#backlog.delete(id);
-    for (const name of targets)
-      if (!this.#busy.has(name)) this.#append(name).catch(this.#deps.onInternalError);
+    this.#prune();
+    for (const { name } of this.#targets())
+      if (!this.#sending.has(name) && this.#unsent(name).length > 0)
+        this.#sending.set(name, this.#send(name).catch(this.#deps.onInternalError));
     if (this.#backlog.size === 0 || this.#isClosed) return;
     this.#retryTimer ??= setTimeout(() => {
       this.#retryTimer = undefined;
@@ -87,25 +95,46 @@ export class AuditWriter {
     }, retryMs).unref();
   }
 
-  async #append(brokerGroup: string): Promise<void> {
-    const unsent = [...this.#backlog.values()].filter(({ storedIn }) => !storedIn.has(brokerGroup));
-    const batch = unsent.slice(0, batchMax);
-    if (batch.length === 0) return;
+  /** Removes the records that every broker group has stored. */
+  #prune(): void {
+    const targets = this.#targets();
+    if (targets.length === 0) return;
+    for (const [id, { storedIn }] of this.#backlog)
+      if (targets.every(({ name }) => storedIn.has(name))) this.#backlog.delete(id);
+  }
+
+  #unsent(brokerGroup: string): readonly Pending[] {
+    return [...this.#backlog.values()].filter(({ storedIn }) => !storedIn.has(brokerGroup));
+  }
+
+  /** Sends batches to a broker group until it has all records or a request fails. */
+  async #send(brokerGroup: string): Promise<void> {
+    try {
+      while (this.#unsent(brokerGroup).length > 0 && (await this.#append(brokerGroup))) this.#reportGap();
+    } finally {
+      this.#sending.delete(brokerGroup);
+    }
+  }
+
+  /** Returns whether the broker group stored a batch. */
+  async #append(brokerGroup: string): Promise<boolean> {
+    const batch = this.#unsent(brokerGroup).slice(0, batchMax);
     const request = { brokerGroup, records: batch.map(({ record }) => record) };
-    this.#busy.add(brokerGroup);
-    const outcome = await this.#deps.backend
-      .call(appendAudit, request, detachedLimits(appendTimeoutMs))
-      .finally(() => this.#busy.delete(brokerGroup));
-    if (outcome.kind !== 'done') return;
+    const outcome = await this.#deps.backend.call(appendAudit, request, detachedLimits(appendTimeoutMs));
+    if (outcome.kind !== 'done') return false;
     for (const pending of batch) {
       pending.storedIn.add(brokerGroup);
       pending.onStored?.();
     }
-    this.#flush();
+    this.#prune();
+    return true;
+  }
+
+  #reportGap(): void {
     if (this.#dropped === 0) return;
     const gap = this.#deps.gapRecord(this.#dropped);
     this.#dropped = 0;
-    await this.write(gap);
+    void this.write(gap);
   }
 
   /** Drops the record whose loss matters least: one that is stored somewhere, otherwise a failure, otherwise the oldest change. */

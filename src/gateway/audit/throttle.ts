@@ -5,7 +5,8 @@ export const throttleWindowMs = 60_000;
 export const distinctFailuresMax = 20;
 
 interface Failure {
-  readonly first: AuditRecord;
+  /** The fields that all occurrences have in common. */
+  shared: AuditRecord;
   repeats: number;
 }
 
@@ -31,11 +32,14 @@ export class Throttle {
     const { user, protocol, address, action, resource, reason } = record;
     const key = [user, protocol, address, action, resource, reason].join('\n');
     const known = this.#failures.get(key);
-    if (known !== undefined) known.repeats += 1;
-    else if (this.#failures.size >= distinctFailuresMax)
-      (this.#others ??= { first: anonymized(record), repeats: 0 }).repeats += 1;
+    if (known !== undefined) {
+      known.repeats += 1;
+      if (known.shared.forwardedFor !== record.forwardedFor)
+        known.shared = { ...known.shared, forwardedFor: '' };
+    } else if (this.#failures.size >= distinctFailuresMax)
+      (this.#others ??= { shared: anonymized(record), repeats: 0 }).repeats += 1;
     else {
-      this.#failures.set(key, { first: record, repeats: 0 });
+      this.#failures.set(key, { shared: record, repeats: 0 });
       this.#write(record);
     }
   }
@@ -46,7 +50,7 @@ export class Throttle {
     this.#timer = undefined;
     for (const failure of [...this.#failures.values(), this.#others])
       if (failure !== undefined && failure.repeats > 0)
-        this.#write({ ...failure.first, ...this.#stamp(), suppressed: failure.repeats });
+        this.#write({ ...failure.shared, ...this.#stamp(), suppressed: failure.repeats });
     this.#failures.clear();
     this.#others = undefined;
   }

@@ -1,3 +1,4 @@
+import type { Outcome } from '../../errors/outcome.ts';
 import type { PullRequest, PullResult } from '../../model/classic/queues.ts';
 import type { MessageFilter } from '../../model/filter/message-filter.ts';
 import type { ClusterBackend } from '../backend.ts';
@@ -20,6 +21,8 @@ export interface ClassicGroupState {
 /** Holds the `ClassicGroupState` of each broker group. A broker normally has classic clients only for its own broker group. */
 export class ClassicState {
   readonly requests = new PendingRequests((brokerGroup) => this.of(brokerGroup).reporter);
+  /** The automatic topic creations in flight, by topic. Concurrent sends share one, so that it leaves one audit record. */
+  readonly creations = new Map<string, Promise<Outcome<unknown>>>();
   readonly #backend: ClusterBackend;
   readonly #onFailed: (error: unknown) => void;
   readonly #groups = new Map<string, ClassicGroupState>();

@@ -98,14 +98,20 @@ export class ClassicProducer {
         'TOPIC_NOT_FOUND',
         `topic ${name} does not exist, and user ${this.#rights.user} lacks the right "admin" to create it`,
       );
-    const { audit, backend } = this.#state;
+    const { audit, backend, classic } = this.#state;
     const settings = { type: 'MIXED', queues, permission: 'READ_WRITE' } as const;
-    const outcome = await audit.change(
-      { user: this.#rights.user, origin: this.#origin },
-      { action: 'topic.create', resource: `topic:${name}`, details: { ...settings, automatic: true } },
-      limits,
-      () => backend.call(createTopic, { name, ...settings }, limits),
-    );
+    const creation =
+      classic.creations.get(name) ??
+      audit
+        .change(
+          { user: this.#rights.user, origin: this.#origin },
+          { action: 'topic.create', resource: `topic:${name}`, details: { ...settings, automatic: true } },
+          limits,
+          () => backend.call(createTopic, { name, ...settings }, limits),
+        )
+        .finally(() => classic.creations.delete(name));
+    classic.creations.set(name, creation);
+    const outcome = await creation;
     // The message has not been sent, so the send is refused even if the outcome of the creation is unknown.
     if (outcome.kind === 'unknown') return refused('NO_LEADER', outcome.message);
     return outcome.kind === 'done' || outcome.code === 'TOPIC_EXISTS' ? undefined : outcome;

@@ -47,6 +47,8 @@ export class ClientRegistry {
   readonly #table: Table = { listed: new Set(), unlisted: 0, topics: 0 };
   /** The entries that expire, by user and then by client id. */
   readonly #expiring = new Map<string, Map<string, Entry>>();
+  /** The client ids of the entries that expire, by the address of the connection that created them. */
+  readonly #byAddress = new Map<string, Map<Entry, string>>();
   readonly #now: () => number;
   #sweptMs: number;
   /** When an expiring entry last did not fit. */
@@ -64,7 +66,7 @@ export class ClientRegistry {
   }
 
   /**
-   * Lists a client that sends separate requests, until it has been idle for `registryLimits.idleMs`.
+   * Lists a client that sends separate requests, until its connection closes or it has been idle for `registryLimits.idleMs`.
    * @param identify is called with `source` only if the client is not listed yet
    */
   touch<T>(rights: Rights, id: string, source: T, identify: (source: T) => ClientIdentity): TrackedClient {
@@ -74,6 +76,8 @@ export class ClientRegistry {
       if (this.#table.listed.has(entry)) {
         const ofUser = this.#expiring.get(rights.user) ?? new Map<string, Entry>();
         this.#expiring.set(rights.user, ofUser.set(id, entry));
+        const ofAddress = this.#byAddress.get(entry.address) ?? new Map<Entry, string>();
+        this.#byAddress.set(entry.address, ofAddress.set(entry, id));
       } else {
         entry.close();
         this.#overflowMs = this.#now();
@@ -86,9 +90,19 @@ export class ClientRegistry {
   /** Removes the record that `touch` created, because the client has shut down. */
   forget({ user }: Rights, id: string): void {
     const ofUser = this.#expiring.get(user);
-    ofUser?.get(id)?.close();
-    ofUser?.delete(id);
-    if (ofUser?.size === 0) this.#expiring.delete(user);
+    const entry = ofUser?.get(id);
+    if (ofUser === undefined || entry === undefined) return;
+    entry.close();
+    ofUser.delete(id);
+    if (ofUser.size === 0) this.#expiring.delete(user);
+    const ofAddress = this.#byAddress.get(entry.address);
+    ofAddress?.delete(entry);
+    if (ofAddress?.size === 0) this.#byAddress.delete(entry.address);
+  }
+
+  /** Removes the records that `touch` created for a connection. A client that has reconnected is listed again by its next request. */
+  disconnected(address: string): void {
+    for (const [entry, id] of this.#byAddress.get(address) ?? []) this.forget(entry.rights, id);
   }
 
   list(): ClientListing {
@@ -115,6 +129,7 @@ export class ClientRegistry {
 
 class Entry implements TrackedClient {
   readonly rights: Rights;
+  readonly address: string;
   touchedMs = 0;
   readonly #table: Table;
   readonly #sinceMs = Date.now();
@@ -124,11 +139,12 @@ class Entry implements TrackedClient {
   #identity: ClientIdentity;
   #state: 'listed' | 'unlisted' | 'closed';
   #topics = 0;
-  #hasMoreTopics = false;
+  readonly #more = { producesMore: false, consumesMore: false };
 
   constructor(table: Table, rights: Rights, identity: ClientIdentity) {
     this.#table = table;
     this.rights = rights;
+    this.address = identity.address;
     this.#identity = truncated(identity);
     this.#state = table.listed.size < registryLimits.records ? 'listed' : 'unlisted';
     if (this.#state === 'listed') table.listed.add(this);
@@ -137,19 +153,21 @@ class Entry implements TrackedClient {
 
   produces(topic: string): void {
     if (this.#produces.has(topic) || !this.rights.may('pub', 'topic', topic)) return;
-    if (this.#reserve(topic)) this.#produces.add(topic);
+    if (this.#reserve(topic, 'producesMore')) this.#produces.add(topic);
   }
 
   consumes(topic: string, group: string): void {
     const topics = this.#consumes.get(group);
     if (topics?.has(topic) === true || !this.rights.may('sub', 'topic', topic)) return;
     if (group !== '' && !this.rights.may('sub', 'group', group)) return;
-    if (this.#reserve(topic)) this.#consumes.set(group, (topics ?? new Set<string>()).add(topic));
+    if (this.#reserve(topic, 'consumesMore'))
+      this.#consumes.set(group, (topics ?? new Set<string>()).add(topic));
   }
 
   reintroduce(identity: ClientIdentity): void {
     this.#identity = truncated(identity);
     this.#consumes.clear();
+    this.#more.consumesMore = false;
     this.#release(this.#topics - this.#produces.size);
   }
 
@@ -172,15 +190,15 @@ class Entry implements TrackedClient {
       sinceMs: this.#sinceMs,
       produces: [...this.#produces],
       consumes,
-      hasMoreTopics: this.#hasMoreTopics,
+      ...this.#more,
     };
   }
 
   /** Counts one more topic against the limits. Returns false if the topic must not be recorded. */
-  #reserve(topic: string): boolean {
+  #reserve(topic: string, overflow: 'producesMore' | 'consumesMore'): boolean {
     if (this.#state !== 'listed' || topic.length > registryLimits.textChars) return false;
     if (this.#topics >= registryLimits.topicsPerRecord || this.#table.topics >= registryLimits.topics) {
-      this.#hasMoreTopics = true;
+      this.#more[overflow] = true;
       return false;
     }
     this.#topics += 1;

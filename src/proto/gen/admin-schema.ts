@@ -68,6 +68,7 @@ export const adminMessages = {
   ListUsersRequest: [],
   ListUsersResponse: [
     { name: 'users', number: 1, type: 'User', label: 'repeated' },
+    { name: 'fileAdministrator', number: 2, type: 'string', label: 'single' },
   ],
   SetUserRequest: [
     { name: 'name', number: 1, type: 'string', label: 'single' },
@@ -461,7 +462,8 @@ export const adminMessages = {
     { name: 'sinceMs', number: 7, type: 'uint64', label: 'single' },
     { name: 'produces', number: 8, type: 'string', label: 'repeated' },
     { name: 'consumes', number: 9, type: 'ConsumedTopic', label: 'repeated' },
-    { name: 'hasMoreTopics', number: 10, type: 'bool', label: 'single' },
+    { name: 'producesMore', number: 10, type: 'bool', label: 'single' },
+    { name: 'consumesMore', number: 11, type: 'bool', label: 'single' },
   ],
   ConsumedTopic: [
     { name: 'topic', number: 1, type: 'string', label: 'single' },

@@ -5,6 +5,7 @@ import { AdminClient } from '../../../src/client/admin/admin-client.ts';
 import { listClients } from '../../../src/client/admin/connected-clients.ts';
 import { connect, type Flotilla } from '../../../src/client/index.ts';
 import { classicIdentity } from '../../../src/fronts/remoting/client-identity.ts';
+import { registryLimits } from '../../../src/gateway/clients/client-registry.ts';
 import { GrpcServer } from '../../../src/net/grpc-server.ts';
 import { sdkVersion } from '../../../src/proto/sdk-version.ts';
 import { secretKey, startBroker } from '../../fronts/remoting/support.ts';
@@ -61,6 +62,50 @@ test('a classic client is listed with its current subscriptions until it disconn
   const isGone = async (): Promise<boolean> =>
     (await admin.clients({ topic: 'classic' })).clients.length === 0;
   await within(20_000, isGone, 'no clients');
+});
+
+test.serial('a filtered list is incomplete if a client has topics that were not recorded', async (t) => {
+  const { call, client } = peer();
+  const subscriptions = Array.from({ length: registryLimits.topicsPerRecord + 1 }, (_, at) => ({
+    topic: `wide-${at}`,
+  }));
+  await using bystander = await userWith('bystander', 'pub', 'wide-1000');
+  await using owner = await userWith('wide-owner', 'admin', 'wide-1000');
+  const subscribe = (from: number, to: number) => ({
+    groupName: `wide-${from}`,
+    subscriptions: subscriptions.slice(from, to),
+  });
+  await call(heartbeat('wide@1', { consumers: [subscribe(0, 500), subscribe(500, 1001)] }));
+  t.like(await admin.clients({ topic: 'wide-0' }), {
+    clients: [{ consumesMore: true, producesMore: false }],
+    missing: [],
+  });
+  for (const viewer of [admin, owner.admin])
+    t.like(await viewer.clients({ topic: 'wide-1000' }), {
+      clients: { length: 0 },
+      missing: [{ code: 'LIMIT_EXCEEDED' }],
+    });
+  t.deepEqual(await bystander.admin.clients({ topic: 'wide-1000' }), { clients: [], missing: [] });
+  t.deepEqual((await admin.clients()).missing, []);
+  await call(heartbeat('wide@1', { consumers: [subscribe(500, 1001)] }));
+  t.deepEqual((await admin.clients({ topic: 'wide-0' })).missing, []);
+  client.close();
+  await within(20_000, async () => (await admin.clients()).clients.length === 0, 'no clients');
+});
+
+test.serial('a reader is no longer listed once its connection has closed', async (t) => {
+  await admin.createTopic({ name: 'read' });
+  await flotilla.send('read', 'x');
+  const app = await connect({ addresses: address, credentials: { accessKey: 'root', secretKey } });
+  const readers = async (): Promise<number> =>
+    (await admin.clients({ topic: 'read' })).clients.filter(({ consumes }) => consumes.length > 0).length;
+  for await (const _ of app.reader('read')) t.is(await readers(), 1);
+  await app.close();
+  await within(
+    registryLimits.idleMs * 0.8,
+    async () => (await readers()) === 0,
+    'the record is removed before it expires',
+  );
 });
 
 test('the version numbers of classic Java clients are shown as releases', (t) => {

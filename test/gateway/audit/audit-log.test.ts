@@ -1,9 +1,11 @@
+import { mock } from 'node:test';
 import test from 'ava';
 import { done, refused, unknown, type Outcome } from '../../../src/errors/outcome.ts';
 import { AuditLog } from '../../../src/gateway/audit/audit-log.ts';
 import { backlogMax } from '../../../src/gateway/audit/audit-writer.ts';
 import { listAuditRecords } from '../../../src/gateway/audit/list-records.ts';
 import type { Actor } from '../../../src/gateway/audit/records.ts';
+import { throttleWindowMs } from '../../../src/gateway/audit/throttle.ts';
 import { detachedLimits } from '../../../src/gateway/call-limits.ts';
 import type { AuditQuery, AuditRecord } from '../../../src/model/audit.ts';
 import type { ClusterView } from '../../../src/model/cluster.ts';
@@ -106,17 +108,43 @@ test('long input is truncated', async (t) => {
   t.deepEqual([resource.length, reason.length, details['name']?.length], [300, 300, 400]);
 });
 
-test('a flood of failed logins writes 41 records, which account for every attempt', (t) => {
+test('a flood of failed logins writes 41 records, which account for every attempt', async (t) => {
   const { audit, logged } = new Cluster();
   for (let at = 0; at < 10_000; at += 1) audit.loginFailed(from(`10.0.0.${at % 100}`), wrongKey);
   t.is(logged.length, 20);
-  audit.close();
+  await audit.close();
   t.is(logged.length, 41);
   t.is(
     logged.reduce((sum, { suppressed }) => sum + Math.max(1, suppressed), 0),
     10_000,
   );
   t.like(logged.at(-1), { action: 'login', address: '', suppressed: 8000 });
+});
+
+test.serial('a summary is written when its window ends, and the next failure starts a new window', (t) => {
+  mock.timers.enable({ apis: ['setTimeout'] });
+  t.teardown(() => mock.timers.reset());
+  const { audit, logged } = new Cluster();
+  const fail = (forwardedFor: string): void =>
+    audit.loginFailed({ user: 'alice', origin: { ...from('10.0.0.1').origin, forwardedFor } }, wrongKey);
+  for (const second of ['192.0.2.1', '192.0.2.2']) {
+    fail('192.0.2.1');
+    mock.timers.tick(throttleWindowMs - 1);
+    const before = logged.length;
+    fail(second);
+    t.is(logged.length, before);
+    mock.timers.tick(1);
+  }
+  t.deepEqual(
+    logged.map(({ suppressed, forwardedFor }) => [suppressed, forwardedFor]),
+    [
+      [0, '192.0.2.1'],
+      [1, '192.0.2.1'],
+      [0, '192.0.2.1'],
+      [1, ''],
+    ],
+    'a summary names a browser only if all failures came from it',
+  );
 });
 
 test('a broker group that was down receives the records later', async (t) => {

@@ -1,16 +1,22 @@
 /** What a real broker with users records about the requests of each protocol. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { Client, credentials } from '@grpc/grpc-js';
 import test from 'ava';
 import { pino } from 'pino';
 import { createGroup } from '../../../src/classic-client/requests/admin.ts';
+import { sendMessage } from '../../../src/classic-client/requests/produce.ts';
 import { AdminClient } from '../../../src/client/admin/admin-client.ts';
 import { readAuditLog } from '../../../src/client/admin/audit.ts';
 import { HeldPorts } from '../../../src/local-cluster/ports.ts';
 import { plainDialer, signingDialer } from '../../../src/net/dialer.ts';
+import { flotilla as cli } from '../../cli/flotilla.ts';
 import { wordsOf } from '../../dashboard/support.ts';
 import { status } from '../../fronts/remoting/admin-support.ts';
 import { secretKey, startBroker } from '../../fronts/remoting/support.ts';
 import { serveGrpc } from '../../support/serve-grpc.ts';
+import { tempDir } from '../../support/temp-dir.ts';
+import { within } from '../../support/wait.ts';
 import { keys, signedBy } from '../access/support.ts';
 import { call, headers } from '../harness.ts';
 
@@ -121,6 +127,93 @@ test.serial("the dashboard records the browser's address, and lists the change",
   t.regex(await page('?since=yesterday'), /since .*yesterday.*: expected a time/);
   t.regex(await page('', await logIn('alice', aliceSecret)), /alice is not an administrator/);
 });
+
+test.serial(
+  'every dashboard form that changes something is recorded, without the generated secrets',
+  async (t) => {
+    const session = await logIn('root', secretKey);
+    const secrets: string[] = [];
+    const submit = async (path: string, form: Record<string, string>): Promise<string> => {
+      const page = await (await post(path, form, session)).text();
+      secrets.push(...(/(?<=data-copy="bob:)[^"]+/.exec(page) ?? []));
+      const [newest] = (await admin.auditLog({ limit: 1 })).records;
+      return [newest?.protocol, newest?.user, newest?.action, newest?.resource, newest?.outcome].join(' ');
+    };
+    const rule = { effect: 'allow', resource: 'topic', pattern: '*', pub: 'on' };
+    const expect = async (path: string, form: Record<string, string>, record: string): Promise<void> =>
+      void t.is(await submit(path, form), `dashboard root ${record} done`);
+    await expect('/topics', { name: 'forms', queues: '1' }, 'topic.create topic:forms');
+    await expect('/topics/forms/change', { queues: '2' }, 'topic.update topic:forms');
+    await expect('/groups/g/change', { maxAttempts: '1' }, 'group.set group:g');
+    for (const body of ['one', 'two']) await flotilla.send('forms', body);
+    {
+      await using consumer = flotilla.consumer('forms', { group: 'g' });
+      let failed = 0;
+      for await (const message of consumer) {
+        await message.reject();
+        if ((failed += 1) === 2) break;
+      }
+    }
+    const letters = async () => (await admin.readDeadLetters({ group: 'g' })).letters;
+    await within(60_000, async () => (await letters()).length === 2, 'two dead letters');
+    const position = new URLSearchParams({ position: (await letters())[0]?.position ?? '' });
+    await expect(`/groups/g/redrive?${position.toString()}`, {}, 'group.redrive group:g');
+    await expect('/groups/g/reset', { topic: 'forms', positions: '0:0 1:0' }, 'group.reset group:g');
+    await expect('/groups/g/redrive', {}, 'group.redrive group:g');
+    await expect('/topics/forms/delete', { name: 'forms' }, 'topic.delete topic:forms');
+    await expect('/users', { name: 'bob' }, 'user.set user:bob');
+    await expect('/users?user=bob', { action: 'setRule', ...rule }, 'acl.set user:bob');
+    await expect('/users?user=bob', { action: 'newSecret' }, 'user.set user:bob');
+    await expect('/users?user=bob', { action: 'deleteRule', ...rule }, 'acl.delete user:bob');
+    await expect('/users?user=bob', { action: 'update' }, 'user.set user:bob');
+    await expect('/users?user=bob', { action: 'delete', name: 'bob' }, 'user.delete user:bob');
+    const recorded = JSON.stringify(await admin.auditLog()) + lines.join('');
+    t.deepEqual(
+      secrets.map((secret) => recorded.includes(secret)),
+      [false, false],
+    );
+  },
+);
+
+test.serial('concurrent sends that create a topic leave one record', async (t) => {
+  const classic = peer();
+  const target = { producerGroup: 'p', topic: 'automatic', queueId: 0 };
+  const body = Buffer.from('a confidential body');
+  await Promise.all(Array.from({ length: 50 }, () => classic.call(sendMessage(target, { body }))));
+  t.like((await admin.auditLog({ resource: 'automatic' })).records, {
+    length: 1,
+    0: {
+      action: 'topic.create',
+      user: 'root',
+      protocol: 'classic',
+      details: { automatic: 'true' },
+      outcome: 'done',
+    },
+  });
+  t.false(lines.join('').includes('confidential'));
+});
+
+test.serial(
+  'a stored user with the name of the file administrator is accepted, and marked as shadowed',
+  async (t) => {
+    const keyFile = join(tempDir(t), 'root.key');
+    writeFileSync(keyFile, `root:${secretKey}`, { mode: 0o600 });
+    const env = { FLOTILLA_NAMESRV: address, FLOTILLA_CREDENTIALS_FILE: keyFile };
+    const { code, stdout, stderr } = await cli(['user', 'set', 'root', '--disable'], env);
+    t.is(code, 0, stderr);
+    t.regex(stdout, /^root:\S+\n$/);
+    t.regex(stderr, /warning: "root" is the administrator from auth.adminFile/);
+    const session = await logIn('root', secretKey);
+    t.regex(await (await fetch(`${origin}/users`, { headers: session })).text(), /this name cannot log in/);
+    await post('/users?user=root', { action: 'delete', name: 'root' }, session);
+    t.regex(await (await post('/users', { name: 'root' }, session)).text(), /choose another name/);
+    t.like((await admin.auditLog({ resource: 'user:root' })).records, [
+      { action: 'user.delete', outcome: 'done', details: { shadowed: 'true' } },
+      { action: 'user.set', outcome: 'done', details: { enabled: 'false', shadowed: 'true' } },
+    ]);
+    t.false(JSON.stringify(await admin.auditLog({ resource: 'user:alice' })).includes('shadowed'));
+  },
+);
 
 test('a server without an audit log is reported as too old', async (t) => {
   const server = await serveGrpc({ address: '127.0.0.1:0', services: [] });

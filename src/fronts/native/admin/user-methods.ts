@@ -12,10 +12,20 @@ import type { SetRuleRequest__Output } from '../../../proto/gen/flotilla/v1/SetR
 import type { SetUserRequest__Output } from '../../../proto/gen/flotilla/v1/SetUserRequest.ts';
 
 export function userMethods(gateway: Gateway): UntypedServiceImplementation {
+  const { fileAdministrator } = gateway;
+  const userChange = (action: AuditAction, name: string, details: Details = {}): ClusterChange<object> => ({
+    action,
+    kind: 'user',
+    // An invalid user name is not recorded, because it may be the content of a key file, `ACCESS_KEY:SECRET_KEY`.
+    name: userPattern.test(name) ? name : '(invalid name)',
+    // The record must not suggest that the administrator from auth.adminFile was changed.
+    details: { ...details, shadowed: name === fileAdministrator || undefined },
+  });
   return {
     ListUsers: administratorMethod(gateway, async (admin, _request, limits) =>
       mapDone(await admin.listUsers(limits), (users) => ({
         users: users.map((user) => ({ ...user, rules: user.rules.map(ruleMessage) })),
+        fileAdministrator,
       })),
     ),
     SetUser: unaryMethod(gateway, ({ change }, request: SetUserRequest__Output, limits) => {
@@ -41,11 +51,6 @@ export function userMethods(gateway: Gateway): UntypedServiceImplementation {
       ),
     ),
   };
-}
-
-/** An invalid user name is not recorded, because it may be the content of a key file, `ACCESS_KEY:SECRET_KEY`. */
-function userChange(action: AuditAction, name: string, details: Details = {}): ClusterChange<object> {
-  return { action, kind: 'user', name: userPattern.test(name) ? name : '(invalid name)', details };
 }
 
 function ruleDetails(rule: SetRuleRequest__Output['rule']): Details {

@@ -32,9 +32,10 @@ export interface ClientRecord {
   'produces'?: (string)[];
   'consumes'?: (_flotilla_v1_ConsumedTopic)[];
   /**
-   * Whether the client uses more topics than the server records.
+   * Whether `produces` or `consumes` is incomplete, because the client uses more topics than the server records.
    */
-  'hasMoreTopics'?: (boolean);
+  'producesMore'?: (boolean);
+  'consumesMore'?: (boolean);
 }
 
 /**
@@ -66,7 +67,8 @@ export interface ClientRecord__Output {
   'produces': (string)[];
   'consumes': (_flotilla_v1_ConsumedTopic__Output)[];
   /**
-   * Whether the client uses more topics than the server records.
+   * Whether `produces` or `consumes` is incomplete, because the client uses more topics than the server records.
    */
-  'hasMoreTopics': (boolean);
+  'producesMore': (boolean);
+  'consumesMore': (boolean);
 }

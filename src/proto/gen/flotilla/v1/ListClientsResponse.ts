@@ -5,7 +5,7 @@ import type { ClientRecord as _flotilla_v1_ClientRecord, ClientRecord__Output as
 export interface ListClientsResponse {
   'records'?: (_flotilla_v1_ClientRecord)[];
   /**
-   * Whether the server has more clients than it can list.
+   * Whether matching clients may be missing, because the server has more clients or topics than it records.
    */
   'isTruncated'?: (boolean);
   /**
@@ -17,7 +17,7 @@ export interface ListClientsResponse {
 export interface ListClientsResponse__Output {
   'records': (_flotilla_v1_ClientRecord__Output)[];
   /**
-   * Whether the server has more clients than it can list.
+   * Whether matching clients may be missing, because the server has more clients or topics than it records.
    */
   'isTruncated': (boolean);
   /**
