@@ -5,8 +5,9 @@ import type { DeadLetterCounts } from '../read/dead-letter-counts.ts';
 import { bodyOf } from './body.ts';
 import type { Page } from './layout.ts';
 import { markup, type Content, type Markup } from './markup.ts';
+import { messageLink } from './message-links.ts';
 import { noResponse } from './problem-page.ts';
-import { command } from './shell.ts';
+import { command, flags } from './shell.ts';
 import { table, type Column } from './table.ts';
 import { topicLink } from './topics-page.ts';
 import { atLeast, missingPart, moment } from './words.ts';
@@ -27,12 +28,6 @@ export function deadLettersPath(group: string): string {
 /** Returns why a message became a dead letter. Official clients report no error, so their dead letters only have a reason. */
 export function errorOf({ error, reason }: DeadLetter): string {
   return error ?? `${reason ?? 'unknown reason'} (no error was reported)`;
-}
-
-/** Renders a link to a message's page. Without a topic, the page traces the message through all topics. */
-export function messageLink(id: string, text: Content, topic?: string): Markup {
-  const query = new URLSearchParams({ id, ...(topic !== undefined && { in: topic }) });
-  return markup`<a href="/messages?${query.toString()}">${text}</a>`;
 }
 
 /** Renders the cluster page's warning about dead letters, or nothing if no consumer group has any. */
@@ -57,12 +52,14 @@ export function deadLettersPage(
   found: DeadLetters | FlotillaError,
   mayChange: boolean,
 ): Page {
-  const { group, order } = query;
+  const { group, order, after } = query;
   const isFailed = found instanceof FlotillaError;
   const isUnknown = isFailed && found.isPassing;
   return {
     title: `Dead letters of ${group}`,
-    commands: [`${command`flotilla dlq show ${group}`}${order === 'oldest' ? ' --oldest' : ''}`],
+    commands: [
+      `${command`flotilla dlq show ${group}`}${order === 'oldest' ? ' --oldest' : ''}${flags([['after', after]])}`,
+    ],
     isLive: isUnknown,
     isMiss: isUnknown,
     main: markup`<p class="path"><a href="/groups/${encodeURIComponent(group)}">${group}</a></p><h1>Dead letters of ${group}</h1>
@@ -116,7 +113,7 @@ function columnsOf(redrivePath: string | false): readonly Column<DeadLetter>[] {
     {
       header: 'Position',
       value: ({ position }) => position,
-      cell: ({ id, position }) => messageLink(id, markup`<code>${position}</code>`),
+      cell: ({ id, position }) => messageLink({ id }, markup`<code>${position}</code>`),
     },
     { header: 'Error', value: errorOf, wraps: true },
     {

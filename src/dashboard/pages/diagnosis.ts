@@ -1,7 +1,8 @@
 import { count, several } from '../../model/figures.ts';
 import type { Diagnosis, ShownCause } from '../read/diagnosis.ts';
-import { deadLettersPath, errorOf, messageLink } from './dead-letters-page.ts';
+import { deadLettersPath, errorOf } from './dead-letters-page.ts';
 import { markup, type Content, type Markup } from './markup.ts';
+import { messageLink } from './message-links.ts';
 import { atLeast, moment } from './words.ts';
 
 const headings: Readonly<Record<ShownCause['kind'], string>> = {
@@ -54,7 +55,7 @@ function causeItem(cause: ShownCause, context: Context): Markup {
       markup`<p>Latest error on this queue: <code>${stall.error}</code></p>`,
   ];
   const links = [
-    message && messageLink(message.id, 'Show the message', topic),
+    message && messageLink({ id: message.id, topic }, 'Show the message'),
     ' ',
     remedyLink(kind, context),
   ];

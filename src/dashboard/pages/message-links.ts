@@ -9,8 +9,12 @@ export function messagesHref(
   return `/messages${page === undefined ? '' : `/${page}`}?${query.toString()}`;
 }
 
-export function messageLink({ id, topic }: { readonly id: string; readonly topic: string }): Markup {
-  return markup`<a href="${messagesHref({ id, in: topic })}"><code>${id}</code></a>`;
+/** Renders a link to a message's page. Without a topic, the page traces the message through all topics. */
+export function messageLink(
+  { id, topic = '' }: { readonly id: string; readonly topic?: string },
+  text: Content = markup`<code>${id}</code>`,
+): Markup {
+  return markup`<a href="${messagesHref({ id, in: topic })}">${text}</a>`;
 }
 
 /** Renders the links to a topic's message pages. @param current the page that shows the links */

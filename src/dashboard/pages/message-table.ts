@@ -57,7 +57,11 @@ function timeColumn(header: string, timeOf: (row: MessageRow) => Date | undefine
 }
 
 const stored = timeColumn('Stored', ({ storedAt }) => storedAt);
-const id: Column<MessageRow> = { header: 'Message id', value: (row) => row.id, cell: messageLink };
+const id: Column<MessageRow> = {
+  header: 'Message id',
+  value: (row) => row.id,
+  cell: (row) => messageLink(row),
+};
 
 function contentColumns(text: string): readonly Column<MessageRow>[] {
   return [

@@ -3,9 +3,10 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { several } from '../../model/figures.ts';
 import type { TimedRedrive } from '../read/redrive.ts';
 import { bodyOf } from './body.ts';
-import { deadLettersPath, errorOf, messageLink } from './dead-letters-page.ts';
+import { deadLettersPath, errorOf } from './dead-letters-page.ts';
 import type { Page } from './layout.ts';
 import { markup, type Markup } from './markup.ts';
+import { messageLink } from './message-links.ts';
 import { noResponse } from './problem-page.ts';
 import { command } from './shell.ts';
 import { factList, known, moment } from './words.ts';
@@ -77,7 +78,7 @@ ${plan instanceof FlotillaError ? noResponse(plan, 'The change cannot be preview
 function letterEffect(path: string, letter: DeadLetter): Markup {
   const { id, originalTopic, storedAt, attempts, body, bodyError } = letter;
   const facts = factList([
-    ['Message id', messageLink(id, id)],
+    ['Message id', messageLink({ id })],
     ['Failed at', moment(storedAt.getTime())],
     ['Attempts', known(attempts, String)],
     ['Error', errorOf(letter)],

@@ -1,7 +1,7 @@
 import type { FoundMessage } from '../../client/admin/messages.ts';
 
 /** The maximum size of a body that a list shows in full. Of a larger body, the list shows only an excerpt. */
-export const rowBodyBytesMax = 8 * 1024;
+const rowBodyBytesMax = 8 * 1024;
 /** How many bytes before the search text an excerpt starts. */
 const leadBytes = 24;
 const excerptBytes = 256;
