@@ -8,9 +8,9 @@ import { morphChildren } from './morph.ts';
 const main = document.querySelector('main');
 const state = document.querySelector('#live');
 const commands = document.querySelector('.commands');
-const isLive = main?.hasAttribute('data-live') === true;
 const retryMs = 5000;
 
+let isLive = main?.hasAttribute('data-live') === true;
 let source: EventSource | undefined;
 /** An update that arrived while text was selected. */
 let waiting: string | undefined;
@@ -45,7 +45,7 @@ function show(markup: string): void {
     focused.focus({ preventScroll: true });
 }
 
-function showStatus(kind: 'on' | 'off' | 'paused', text: string): void {
+function showStatus(kind: 'on' | 'off' | 'paused' | '', text: string): void {
   if (state === null) return;
   if (state.textContent !== text) state.textContent = text;
   state.className = kind;
@@ -73,6 +73,11 @@ function watch(): void {
     if (commands !== null) morphChildren(commands, next);
   });
   source.addEventListener('same', markLive);
+  source.addEventListener('final', () => {
+    isLive = false;
+    source?.close();
+    showStatus('', '');
+  });
   source.addEventListener('leave', () => location.reload());
   source.addEventListener('error', () => {
     showStatus('off', `Disconnected since ${lastEventAt.toLocaleTimeString()}`);

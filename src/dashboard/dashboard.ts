@@ -13,6 +13,7 @@ import { BasePath } from './http/base-path.ts';
 import { openIfLate } from './http/early-response.ts';
 import { readForm } from './http/form.ts';
 import { isOwnForm, isOwnHost } from './http/guard.ts';
+import { waitParameter, withoutLateResponses } from './http/incomplete-page.ts';
 import { LiveStreams, type LiveParts } from './http/live.ts';
 import { clientAddressOf, Login, type Identified, type LoginDeps } from './http/login.ts';
 import type { Download } from './pages/download.ts';
@@ -30,6 +31,7 @@ import { loginPage } from './pages/login-page.ts';
 import { markup } from './pages/markup.ts';
 import { problemPage } from './pages/problem-page.ts';
 import { ClusterLink } from './read/cluster-link.ts';
+import { Connections } from './read/connections.ts';
 import { LinkPool } from './read/link-pool.ts';
 import { GroupMemory } from './read/memory.ts';
 import { missesMax } from './read/recent-facts.ts';
@@ -143,10 +145,12 @@ export class Dashboard implements AsyncDisposable {
     const frame = this.#frameOf(place, visitor);
     const opening = (): string =>
       this.#basePath.inMarkup(lateOpeningOf(headingOf(place.section, place.path).heading, frame));
-    const pending = this.#pageOf(place, visitor);
-    const page = await (isBrowser && !isDownload
-      ? openIfLate(pending, { response, clock: this.#deps.clock, opening })
-      : pending);
+    const { clock } = this.#deps;
+    const render = (signal?: AbortSignal): Promise<Page | Download> => this.#pageOf(place, visitor, signal);
+    let page: Page | Download;
+    if (!isBrowser || isDownload) page = await render();
+    else if (waitsForCluster(place)) page = await openIfLate(render(), { response, clock, opening });
+    else page = await withoutLateResponses(render, { clock, url: place.url });
     if ('fileName' in page) return fileResponse(page);
     if (!response.headersSent) return this.#documentResponse(page, place, visitor);
     response.end(this.#basePath.inMarkup(remainderOf(page, frame)));
@@ -173,14 +177,15 @@ export class Dashboard implements AsyncDisposable {
       const now = page.interruption !== undefined && whole !== undefined ? interrupted(whole, page) : page;
       const title = titleOf(now, this.#deps.view().clusterName);
       shown = { title, commands: commandsOf(now).text, page: this.#basePath.inMarkup(now.main.text) };
-      return shown;
+      // A page that is not live, such as a search result, stops updating once it is complete.
+      return now.isLive ? shown : { ...shown, final: '' };
     };
   }
 
-  async #pageOf(place: Place, visitor: Identified): Promise<Page | Download> {
+  async #pageOf(place: Place, visitor: Identified, signal?: AbortSignal): Promise<Page | Download> {
     const heading = headingOf(place.section, place.path);
     try {
-      const page = await sections.get(place.section)?.show(this.#visitOf(place, visitor));
+      const page = await sections.get(place.section)?.show(this.#visitOf(place, visitor, { signal }));
       if (page !== undefined) return page;
       const problem = new FlotillaError('USAGE', `page ${place.url.pathname} does not exist`);
       return problemPage(404, problem, heading);
@@ -192,19 +197,28 @@ export class Dashboard implements AsyncDisposable {
   /**
    * A change waits for an election, so that it survives a failover. A page reports a leaderless broker group at once.
    * @param changedFrom if the request is a change, the browser's IP address for the audit log
+   * @param signal aborts when the page stops waiting for the cluster
    */
-  #visitOf({ path, url }: Place, identified: Identified, changedFrom?: string): Visit {
+  #visitOf(
+    { path, url }: Place,
+    identified: Identified,
+    {
+      changedFrom,
+      signal,
+    }: { readonly changedFrom?: string | undefined; readonly signal?: AbortSignal | undefined },
+  ): Visit {
     const { process, view, events, dialer, addresses, mayChange } = this.#deps;
     const { user, keys } = identified;
-    const link = this.#links.linkOf(
+    const connections = this.#links.linkOf(
       [changedFrom, user, keys?.secretKey, addresses()],
       () =>
-        new ClusterLink(
+        new Connections(
           changedFrom === undefined ? failingFast(dialer(keys)) : viaDashboard(dialer(keys), changedFrom),
           addresses(),
           view,
         ),
     );
+    const link = new ClusterLink(connections, signal);
     const visitor = { ...identified, mayChange };
     const sources = { process, view: view(), link, events, memory: this.#memory };
     return { path, query: url.searchParams, visitor, ...sources };
@@ -234,7 +248,7 @@ export class Dashboard implements AsyncDisposable {
     try {
       const next = await sections
         .get(place.section)
-        ?.change?.(this.#visitOf(place, visitor, clientAddressOf(request)), form);
+        ?.change?.(this.#visitOf(place, visitor, { changedFrom: clientAddressOf(request) }), form);
       if (next === undefined) return text(404, 'no such form');
       if (typeof next === 'string') return redirect(next);
       return 'fileName' in next ? fileResponse(next) : this.#documentResponse(next, place, visitor);
@@ -275,6 +289,10 @@ export class Dashboard implements AsyncDisposable {
     const { process, view } = this.#deps;
     return { clusterName: view().clusterName, servedBy: process.name, section, user: visitor?.user };
   }
+}
+
+function waitsForCluster({ section, path, url: { searchParams: query } }: Place): boolean {
+  return query.has(waitParameter) || sections.get(section)?.waitsForCluster?.({ path, query }) === true;
 }
 
 function interrupted(before: Page, { interruption }: Page): Page {

@@ -60,6 +60,8 @@ export const groups: Section = {
     return visitor.mayChange ? showPreview(visit, name, action) : undefined;
   },
 
+  waitsForCluster: ({ path: [, action] }) => action !== undefined && action !== 'dead-letters',
+
   async change({ path: [group, action, ...rest], query, link }, form) {
     if (group === undefined || rest.length > 0) return undefined;
     if (action === 'redrive' && query.has('position')) {

@@ -61,6 +61,10 @@ export const messages: Section = {
     return delayedPage({ topic, after }, await readDelayed(link, topic, after), mayChange);
   },
 
+  // A search that continues from a cursor may scan for several seconds.
+  waitsForCluster: ({ path: [action], query }) =>
+    action === 'send' || (action === undefined && textOf(query, 'after') !== ''),
+
   async change({ path: [action, ...rest], link }, form) {
     if (action !== 'send' || rest.length > 0) return undefined;
     const draft = draftOf(form);

@@ -255,6 +255,8 @@ export interface Listing<T> {
 }
 
 export interface ClusterPicture {
+  /** Whether a leader is slow to report its member list, so that the availability of its broker group is unknown. */
+  readonly awaitsLeader?: boolean;
   readonly clusterName: string;
   readonly groups: readonly BrokerGroupPicture[];
   /** The cluster's health problems, with the critical ones first. */

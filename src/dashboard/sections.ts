@@ -62,6 +62,8 @@ const topics: Section = {
     return action === 'delete' && mayChange ? deletePage(await readTopic(link, name)) : undefined;
   },
 
+  waitsForCluster: ({ path: [, action], query }) => action !== undefined || query.has('create'),
+
   async change({ path: [name, action, ...rest], link }, form) {
     if (rest.length > 0) return undefined;
     if (name === undefined) return `/topics/${encodeURIComponent(await createTopic(link, form))}`;

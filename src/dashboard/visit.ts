@@ -45,6 +45,11 @@ export interface Visit {
 export interface Section {
   /** Renders a page or a download. Returns undefined if the path does not exist. */
   show(visit: Visit): Promise<Page | Download | undefined>;
+  /**
+   * Whether a page is useless without every response, like the preview of a change. Any other page is rendered after a short wait,
+   * with unknown values in place of the missing responses.
+   */
+  waitsForCluster?(page: Pick<Visit, 'path' | 'query'>): boolean;
   /** Handles a form post. Returns the path to redirect to, a page, a download, or undefined if the form does not exist. */
   change?(visit: Visit, form: URLSearchParams): Promise<string | Page | Download | undefined>;
 }

@@ -148,7 +148,8 @@ export class NameServer implements AsyncDisposable {
       clock: systemClock,
       view: () => registry.view,
       onViewChange: (listener) => registry.onChange(listener),
-      addresses: () => [...livePorts(registry.view), reachable],
+      // The NameServer's own port comes first, because a broker that has just hung still counts as live.
+      addresses: () => [reachable, ...livePorts(registry.view)],
       dialer: (keys) => security.dialerOf(keys),
       identify: security.secrets && ((keys) => authenticator.authenticate(passwordCredentials(keys))),
       onFailedLogin: (...login) => gateway.refuseLogin(...login),

@@ -43,6 +43,7 @@ test('one sentence summarizes the health of the cluster', (t) => {
     'warning',
     'Available, but needs attention: b is slow.',
   ]);
+  t.is(verdict({ groups, findings: [finding('warning', 'a is slow')], awaitsLeader: true })[0], 'unknown');
   t.deepEqual(sentence(finding('critical', 'no leader'), finding('warning', 'b is slow')), [
     'critical',
     'g0 cannot store messages: 2 problems.',

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import test from 'ava';
 import { AdminClient } from '../../src/client/admin/admin-client.ts';
 import type { QueryBroker } from '../../src/client/admin/facts.ts';
@@ -44,4 +45,22 @@ test('a slow leader is not an outage until it misses three polls in a row', asyn
   isBusy = true;
   const [first] = await found({ ...known, leader: undefined, brokers: [] });
   t.regex(first ?? '', /^critical: /, 'the cluster itself knows no leader');
+});
+
+test('a page that stops waiting reports only the brokers that have not responded as slow', async (t) => {
+  using broker = new OnlyBroker({ addresses: ['127.0.0.1:1'] });
+  const reader = new FactsReader((address, query) =>
+    address === 'a:1' ? query(broker) : new Promise(() => undefined),
+  );
+  const hung = { name: 'b', live: true, clientAddress: 'b:1', peerAddress: 'b:2' };
+  const late = new AbortController();
+  const reading = reader.of({ ...known, brokers: [...known.brokers, hung] }, late.signal);
+  await setImmediate();
+  late.abort();
+  const found = await reading;
+  t.like(found.statuses, { length: 1, 0: { name: 'a' } });
+  t.deepEqual(
+    innerFindings(found).map(({ level, what }) => `${level}: ${what}`),
+    ['warning: "b" is responding slowly, so its status is not shown'],
+  );
 });

@@ -34,13 +34,22 @@ export function openBrowser(path: string): Promise<Browser> {
 /** Opens a page and collects its faults: errors, blocked resources, dialogs and requests to other hosts. */
 export async function openPage(
   browser: Browser,
-  options: { readonly width?: number; readonly isDark?: boolean } = {},
+  options: { readonly width?: number; readonly isDark?: boolean; readonly allowsIncomplete?: boolean } = {},
 ): Promise<{ readonly page: Page; readonly faults: readonly string[] }> {
   const { width = 1280, isDark = false } = options;
   const page = await browser.newPage({
     viewport: { width, height: 900 },
     colorScheme: isDark ? 'dark' : 'light',
   });
+  // The dashboard sends incomplete pages only to clients that ask for HTML. Opt out, so that a slow machine cannot change a page.
+  if (options.allowsIncomplete !== true)
+    await page.route(
+      ({ pathname }) => !pathname.includes('/assets/'),
+      (route, request) =>
+        route.continue(
+          request.isNavigationRequest() ? { headers: { ...request.headers(), accept: '*/*' } } : {},
+        ),
+    );
   const faults: string[] = [];
   page.on('pageerror', (error) => faults.push(error.message));
   page.on('console', (message) => {

@@ -8,7 +8,7 @@ import { plainDialer, type Dialer } from '../../net/dialer.ts';
 import { relayPath, relayTargetHeader } from '../../proto/admin-relay.ts';
 import { errorCodeOf } from '../../proto/error-trailer.ts';
 import type { CallOptions } from '../arguments/options.ts';
-import { offAbort, onAbort, sleep } from '../wire/aborts.ts';
+import { offAbort, onAbort, sleep, unlessAborted } from '../wire/aborts.ts';
 import { headStartMs, Relays, type Link } from './relays.ts';
 
 export interface AdminClientOptions {
@@ -20,6 +20,8 @@ export interface AdminClientOptions {
    * @default 0
    */
   readonly fallbacks?: number;
+  /** Whether every call starts at the first address, instead of the address that last responded. @default false */
+  readonly prefersFirst?: boolean;
   /**
    * The addresses of servers that relay a call if the client cannot connect to the broker itself, typically the addresses that the
    * user configured. Each entry of `addresses` must then be a broker's client address as the cluster status reports it.
@@ -135,7 +137,7 @@ export class AdminCalls implements Disposable {
       if (this.#options.signal?.aborted === true) break;
       const outcome = await this.#try(turn, call);
       if (outcome.kind === 'done') {
-        this.#connections.preferred = turn.at;
+        if (this.#options.prefersFirst !== true) this.#connections.preferred = turn.at;
         return outcome.value;
       }
       if (outcome.kind === 'unknown') {
@@ -224,7 +226,7 @@ export class AdminCalls implements Disposable {
       }
       relayFault = `; relaying through ${relay.address} also failed: ${outcome.message}`;
     }
-    const fault = await connectionFault(client, connectByMs);
+    const fault = await unlessAborted(connectionFault(client, connectByMs), this.#options.signal);
     if (fault !== undefined) return refused('UNREACHABLE', `${address}: ${fault}${relayFault}`);
     return this.#send({ address, client }, call, untilMs);
   }

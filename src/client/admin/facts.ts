@@ -11,18 +11,27 @@ export type QueryBroker = <T>(
   query: (broker: AdminClient) => Promise<T>,
 ) => Promise<T | undefined>;
 
-/** Queries each broker of a broker group for its status, and queries the leader for the membership. */
-export async function factsOf(group: BrokerGroupInfo, ask: QueryBroker): Promise<BrokerGroupFacts> {
+/**
+ * Queries each broker of a broker group for its status, and queries the leader for the membership.
+ * @param onStatus receives each status as soon as it arrives
+ */
+export async function factsOf(
+  group: BrokerGroupInfo,
+  ask: QueryBroker,
+  onStatus?: (status: BrokerStatus) => void,
+): Promise<BrokerGroupFacts> {
   const errors = new Map<string, FlotillaError>();
   const responses = await Promise.all(
-    group.brokers.map(({ name, clientAddress }) =>
-      ask(clientAddress, (broker) =>
+    group.brokers.map(async ({ name, clientAddress }) => {
+      const status = await ask(clientAddress, (broker) =>
         broker.brokerStatus().catch((error: unknown) => {
           if (FlotillaError.is(error)) errors.set(name, error);
           return undefined;
         }),
-      ),
-    ),
+      );
+      if (status !== undefined) onStatus?.(status);
+      return status;
+    }),
   );
   const statuses = responses.filter((status) => status !== undefined);
   // Trust the brokers' own reports of who leads, because the NameServer's view may be stale.

@@ -44,6 +44,19 @@ export function sleep(ms: number, signal: AbortSignal | undefined): Promise<void
   });
 }
 
+/** Waits for a promise, but resolves to undefined as soon as the signal is aborted. The work behind the promise continues. */
+export function unlessAborted<T>(
+  promise: Promise<T>,
+  signal: AbortSignal | undefined,
+): Promise<T | undefined> {
+  if (signal === undefined) return promise;
+  let giveUp = (): void => undefined;
+  const aborted = new Promise<undefined>((resolve) => (giveUp = () => resolve(undefined)));
+  if (signal.aborted) giveUp();
+  onAbort(signal, giveUp);
+  return Promise.race([promise, aborted]).finally(() => offAbort(signal, giveUp));
+}
+
 /**
  * An abort controller that aborts when any of the given source signals aborts. Dispose of it to detach it from the sources. This
  * class is used instead of `AbortSignal.any`, which on Node.js 20 leaks a `WeakRef` in each source signal.

@@ -69,13 +69,16 @@ function healthOf(picture: ClusterPicture): Markup {
 export function verdict({
   groups,
   findings,
-}: Pick<ClusterPicture, 'groups' | 'findings'>): readonly [
+  awaitsLeader = false,
+}: Pick<ClusterPicture, 'groups' | 'findings' | 'awaitsLeader'>): readonly [
   'good' | 'warning' | 'critical' | 'unknown',
   string,
 ] {
   const [worst] = findings;
   if (groups.length === 0)
     return ['unknown', 'No brokers have registered yet. They appear here as soon as they do.'];
+  if (awaitsLeader && worst?.level !== 'critical')
+    return ['unknown', 'Availability is not known yet, because some brokers are responding slowly.'];
   if (worst !== undefined) {
     const { level, group, what } = worst;
     const begin = level === 'critical' ? `${group} cannot store messages` : 'Available, but needs attention';

@@ -30,7 +30,7 @@ export function messagesPage(query: MessageQuery, response: SearchResponse): Pag
   return {
     title: topic === '' ? 'Messages' : `Messages in ${topic}`,
     commands: commandsOf(query, response, hasLookup),
-    isLive: isMiss || (isLive && problem?.code !== 'INVALID_ARGUMENT'),
+    isLive: isMiss || problem?.isPassing === true || (isLive && problem?.code !== 'INVALID_ARGUMENT'),
     isMiss,
     ...(isMiss && { interruption: interruption(fault) }),
     main: markup`${heading(query, mayChange)}

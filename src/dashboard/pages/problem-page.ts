@@ -32,9 +32,9 @@ export function noResponse(problem: FlotillaError, what: string): Markup {
 
 /** Renders an error box in place of one part of a page. */
 export function problemBox({ code, message, next }: FlotillaError): Markup {
-  // For these two codes, show the code's generic description. The error's own message lists a connection error for each address,
-  // which does not help a dashboard visitor.
-  const isSilence = code === 'UNREACHABLE' || code === 'OUTCOME_UNKNOWN';
+  // For these two codes, show the code's generic description, unless the error has its own advice. The usual message lists a
+  // connection error for each address, which does not help a dashboard visitor.
+  const isSilence = (code === 'UNREACHABLE' || code === 'OUTCOME_UNKNOWN') && next === errorCodes[code].next;
   return markup`<section class="health unknown"><p>${isSilence ? errorCodes[code].meaning : message}</p>
 <p class="next">Next: ${prose(next)}.</p></section>`;
 }

@@ -23,9 +23,9 @@ export async function readCluster(sources: ClusterSources): Promise<ClusterPictu
   const { view, link, isAdministrator } = sources;
   const [facts, traffic] = await Promise.all([
     isAdministrator
-      ? Promise.all(view.groups.map((group) => link.facts.of(group)))
+      ? Promise.all(view.groups.map((group) => link.facts(group)))
       : view.groups.map(outerFacts),
-    link.traffic.ofAll(view.groups.map(({ name }) => name)),
+    link.traffic(view.groups),
   ]);
   const findings = isAdministrator ? facts.flatMap(innerFindings) : view.groups.flatMap(publicFindings);
   return {
@@ -36,6 +36,7 @@ export async function readCluster(sources: ClusterSources): Promise<ClusterPictu
     // other topics.
     moves: movesIn(view.groups, (topic) => isAdministrator || traffic.topics.has(topic)),
     isWhole: isAdministrator,
+    awaitsLeader: facts.some(({ awaitsLeader }) => awaitsLeader),
   };
 }
 

@@ -41,7 +41,7 @@ export async function diagnose({ link, groups, counts }: Sources, status: GroupS
   const { group, queues } = status;
   const behind = queues.filter(({ topic, lag }) => lag > 0 && countsAsLag(topic, group));
   const [traffic, letters] = await Promise.all([
-    behind.length === 0 ? undefined : link.traffic.ofAll(groups.map(({ name }) => name)),
+    behind.length === 0 ? undefined : link.traffic(groups),
     counts.byGroup.has(group)
       ? readDeadLetters(link.cluster, { group, max: 1 }).catch(() => undefined)
       : undefined,

@@ -18,7 +18,7 @@ export async function readGroups(sources: GroupListSources): Promise<ConsumerGro
   const [summaries, counts, { topics, silent }] = await Promise.all([
     link.cluster.listGroups(() => undefined).catch(() => []),
     countDeadLetters(link),
-    link.traffic.ofAll(view.groups.map(({ name }) => name)),
+    link.traffic(view.groups),
   ]);
   const lagTimes = new Map(summaries.map(({ group, lagMs }) => [group, lagMs] as const));
   const sums = sumByGroup(topics, lagTimes);

@@ -1,11 +1,11 @@
 import type { Clock, Scheduled } from '../../runtime/clock.ts';
-import type { ClusterLink } from './cluster-link.ts';
+import type { Connections } from './connections.ts';
 
 /** The pool closes a visitor's cluster connections after they have been unused for this long. */
 const idleMs = 30_000;
 
 interface PooledLink {
-  readonly link: ClusterLink;
+  readonly link: Connections;
   usedMs: number;
 }
 
@@ -26,7 +26,7 @@ export class LinkPool implements AsyncDisposable {
    * Returns pooled connections, opening them if necessary.
    * @param parts everything that distinguishes these connections from others, such as the user and the addresses
    */
-  linkOf(parts: readonly unknown[], open: () => ClusterLink): ClusterLink {
+  linkOf(parts: readonly unknown[], open: () => Connections): Connections {
     const key = JSON.stringify(parts);
     const usedMs = this.#clock.monotonicMs();
     const known = this.#links.get(key);

@@ -103,7 +103,7 @@ export async function readMessage(
   id: string,
   topic: string | undefined,
 ): Promise<MessageDetails> {
-  const options = { topic, timeoutMs };
+  const options = { topic, timeoutMs, signal: link.signal };
   const [message, trace] = await Promise.all([
     link.admin.message(id, options),
     link.admin.messageTrace(id, options).catch(() => undefined),

@@ -1,5 +1,6 @@
 import { factsOf, type QueryBroker } from '../../client/admin/facts.ts';
 import type { BrokerGroupFacts } from '../../client/admin/findings.ts';
+import { unlessAborted } from '../../client/wire/aborts.ts';
 import type { BrokerStatus } from '../../model/brokers.ts';
 import type { BrokerGroupInfo } from '../../model/cluster.ts';
 import type { GroupMembers } from '../../model/members.ts';
@@ -34,6 +35,12 @@ interface LastResponse<T> {
   readonly misses: number;
 }
 
+interface Poll {
+  /** The statuses that have arrived so far. */
+  readonly statuses: readonly BrokerStatus[];
+  readonly facts: Promise<RecentFacts>;
+}
+
 /**
  * Polls the brokers of each broker group for their status. Keeps each broker's last response, so that a briefly slow broker does
  * not appear to be down.
@@ -43,7 +50,7 @@ export class FactsReader {
   readonly #now: () => number;
   readonly #statuses = new Map<string, LastResponse<BrokerStatus>>();
   readonly #members = new Map<string, LastResponse<GroupMembers>>();
-  readonly #running = new Map<string, Promise<RecentFacts>>();
+  readonly #running = new Map<string, Poll>();
 
   /** @param now returns the monotonic time in milliseconds */
   constructor(ask: QueryBroker, now: () => number = () => performance.now()) {
@@ -54,17 +61,40 @@ export class FactsReader {
   /**
    * Polls a broker group's brokers and returns the group's state. Concurrent callers share one poll, so that a missed response is
    * counted only once.
+   * @param signal ends the wait, in which case the result has only the statuses that have arrived
    */
-  of(group: BrokerGroupInfo): Promise<RecentFacts> {
-    const { name } = group;
-    const running =
-      this.#running.get(name) ?? this.#read(group).finally(() => void this.#running.delete(name));
-    this.#running.set(name, running);
-    return running;
+  async of(group: BrokerGroupInfo, signal?: AbortSignal): Promise<RecentFacts> {
+    const poll = this.#running.get(group.name) ?? this.#start(group);
+    return (await unlessAborted(poll.facts, signal)) ?? this.#unfinished(group, [...poll.statuses]);
   }
 
-  async #read(group: BrokerGroupInfo): Promise<RecentFacts> {
-    const facts = await factsOf(group, this.#ask);
+  #start(group: BrokerGroupInfo): Poll {
+    const statuses: BrokerStatus[] = [];
+    const facts = factsOf(group, this.#ask, (status) => void statuses.push(status))
+      .then((complete) => this.#record(complete))
+      .finally(() => void this.#running.delete(group.name));
+    const poll = { statuses, facts };
+    this.#running.set(group.name, poll);
+    return poll;
+  }
+
+  /** Describes a poll that is still running. A broker that has not responded yet counts as slow, unless it is known to be down. */
+  #unfinished(group: BrokerGroupInfo, statuses: readonly BrokerStatus[]): RecentFacts {
+    const isDown = (last: LastResponse<unknown> | undefined): boolean => (last?.misses ?? 0) >= missesMax;
+    const pending = group.brokers
+      .filter(({ name, live }) => live && statuses.every((status) => status.name !== name))
+      .map(({ name }) => name)
+      .filter((name) => !isDown(this.#statuses.get(`${group.name} ${name}`)));
+    const leader = leaderOf({ group, statuses });
+    const awaitsLeader = leader !== undefined && !isDown(this.#members.get(group.name));
+    // The poll asks the leader for the member list last, so the leader is slow only if no other response is pending.
+    const slow = pending.length === 0 && awaitsLeader ? [leader] : pending;
+    const late = new Map(slow.map((name) => [name, undefined]));
+    return { group, statuses, members: undefined, late, awaitsLeader };
+  }
+
+  #record(facts: BrokerGroupFacts): RecentFacts {
+    const { group } = facts;
     const nowMs = this.#now();
     const late = new Map<string, number | undefined>();
     const ageOf = ({ value, atMs }: LastResponse<unknown>): number | undefined =>
@@ -72,7 +102,7 @@ export class FactsReader {
     const lastMembers = noted(this.#members, group.name, { value: facts.members, nowMs });
     // Only the leader reports the member list. If the list is missing although the broker group has a leader, that leader counts
     // as slow until it has missed `missesMax` polls.
-    const leader = facts.statuses.find(({ role }) => role === 'leader')?.name ?? group.leader;
+    const leader = leaderOf(facts);
     const isLeaderLate = leader !== undefined && isLate(lastMembers);
     if (isLeaderLate) late.set(leader, ageOf(lastMembers));
     const members = facts.members ?? (isLeaderLate ? lastMembers.value : undefined);
@@ -86,6 +116,10 @@ export class FactsReader {
     });
     return { group, statuses, members, late, awaitsLeader: isLeaderLate && members === undefined };
   }
+}
+
+function leaderOf({ group, statuses }: Pick<BrokerGroupFacts, 'group' | 'statuses'>): string | undefined {
+  return statuses.find(({ role }) => role === 'leader')?.name ?? group.leader;
 }
 
 function isLate({ misses }: LastResponse<unknown>): boolean {

@@ -1,6 +1,7 @@
 import { readTopicSizes } from '../../client/admin/topic-sizes.ts';
 import type { TopicSize } from '../../client/admin/inspection.ts';
 import type { QueryBroker } from '../../client/admin/facts.ts';
+import { LinkedSignal } from '../../client/wire/aborts.ts';
 import type { BrokerGroupInfo } from '../../model/cluster.ts';
 import { delay, systemClock } from '../../runtime/clock.ts';
 
@@ -29,8 +30,8 @@ export class RecentSizes {
     this.#ask = ask;
   }
 
-  async of(groups: readonly BrokerGroupInfo[]): Promise<BytesOf> {
-    const waiting = new AbortController();
+  async of(groups: readonly BrokerGroupInfo[], signal?: AbortSignal): Promise<BytesOf> {
+    using waiting = new LinkedSignal(signal);
     const measured = Promise.all(groups.map((group) => this.#refresh(group)));
     await Promise.race([measured, delay(systemClock, waitMs, waiting.signal)]);
     waiting.abort();

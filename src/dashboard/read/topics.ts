@@ -15,10 +15,7 @@ import type { SharedTraffic } from './traffic.ts';
 export async function readTopics(link: ClusterLink): Promise<TopicList> {
   const { groups } = await link.status();
   requireBrokers(groups);
-  const [traffic, bytesOf] = await Promise.all([
-    link.traffic.ofAll(groups.map(({ name }) => name)),
-    link.sizes.of(groups),
-  ]);
+  const [traffic, bytesOf] = await Promise.all([link.traffic(groups), link.sizes(groups)]);
   return {
     topics: newestTopics(groups).map((config) => pictureOf(config, groups, traffic, bytesOf)),
     silent: groups.filter((group) => group.hasUnknownTopics === true).map(({ name }) => name),
@@ -60,8 +57,8 @@ export async function readTopic(link: ClusterLink, name: string): Promise<TopicD
   const config = findTopic(groups, name);
   const missing: string[] = [];
   const [bytesOf, traffic, status] = await Promise.all([
-    link.sizes.of(groups),
-    link.traffic.ofAll(groups.map((group) => group.name)),
+    link.sizes(groups),
+    link.traffic(groups),
     link.cluster.describeTopic(name, (names) => void missing.push(...names)).catch(() => undefined),
   ]);
   const picture = pictureOf(config, groups, traffic, bytesOf);

@@ -1,3 +1,4 @@
+import { unlessAborted } from '../../client/wire/aborts.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { countsAsLag } from '../../model/resource-key.ts';
 import type { TopicTotal } from '../../model/topics.ts';
@@ -77,8 +78,9 @@ export class Traffic {
     return state.response;
   }
 
-  async ofAll(brokerGroups: readonly string[]): Promise<SharedTraffic> {
-    const parts = await Promise.all(brokerGroups.map((name) => this.of(name)));
+  /** @param signal ends the wait, in which case the leaders that have not responded yet count as silent */
+  async ofAll(brokerGroups: readonly string[], signal?: AbortSignal): Promise<SharedTraffic> {
+    const parts = await Promise.all(brokerGroups.map((name) => unlessAborted(this.of(name), signal)));
     const topics = new Map<string, TopicTraffic>();
     for (const [name, part] of parts.flatMap((known) => [...(known ?? [])])) {
       const others = topics.get(name);
