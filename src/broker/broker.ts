@@ -114,7 +114,12 @@ export class Broker {
     logger: Logger = pino({ level: config.logLevel }),
     parts: BrokerParts = {},
   ): Promise<Broker> {
-    const { clock, logLines, fronts } = { clock: systemClock, fronts: allFronts, ...parts };
+    const { clock, logLines, fronts, auditLogger } = {
+      clock: systemClock,
+      fronts: allFronts,
+      auditLogger: logger,
+      ...parts,
+    };
     await using stack = new ResourceStack();
     let onFatal: (error: Error) => void = () => undefined;
     const failed = new Promise<Error>((resolve) => {
@@ -209,7 +214,7 @@ export class Broker {
       backend: router,
       authenticator,
       logger,
-      audit: auditOutput(config.name, parts.auditLogger ?? logger),
+      audit: auditOutput(config.name, auditLogger),
       refusals,
       busyClients,
       mode,

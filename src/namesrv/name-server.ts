@@ -65,8 +65,9 @@ export class NameServer implements AsyncDisposable {
   static async start(
     config: NamesrvConfig,
     logger: Logger = pino({ level: config.logLevel, base: { namesrv: config.listen } }),
-    { logLines, auditLogger = logger }: LogParts = {},
+    logs?: LogParts,
   ): Promise<NameServer> {
+    const { logLines, auditLogger } = { auditLogger: logger, ...logs };
     await using opening = new ResourceStack();
     const { clusterName, listen, adminListen } = config;
     const security = await Security.open(config.security, { stack: opening, logger });

@@ -62,12 +62,8 @@ export async function changeUser(
   const { cluster } = link;
   const action = form.get('action');
   const [administrator, enabled] = [form.has('administrator'), form.has('enabled')];
-  const endsAccess = action === 'delete' || (action === 'update' && !(administrator && enabled));
-  if (name === visitor.user && endsAccess && name !== (await cluster.accounts()).fileAdministrator)
-    throw new FlotillaError(
-      'CHANGE_REFUSED',
-      'this change would end your own access; log in as another administrator to make it',
-    );
+  if (action === 'delete' || (action === 'update' && !(administrator && enabled)))
+    await refuseLockout({ link, visitor }, name);
   if (action === 'delete' && textOf(form, 'name') !== name)
     throw new FlotillaError('USAGE', `type ${name} to confirm the deletion`);
   if (action === 'update') await cluster.setUser({ name, administrator, enabled });
@@ -76,6 +72,15 @@ export async function changeUser(
   else if (action === 'setRule') await cluster.setRule(name, withActions(ruleIn(form)));
   else return false;
   return true;
+}
+
+/** @throws FlotillaError CHANGE_REFUSED if the visitor is logged in as the stored user `name` */
+async function refuseLockout({ link, visitor }: Sources, name: string): Promise<void> {
+  if (name !== visitor.user || name === (await link.cluster.accounts()).fileAdministrator) return;
+  throw new FlotillaError(
+    'CHANGE_REFUSED',
+    'this change would end your own access; log in as another administrator to make it',
+  );
 }
 
 function ruleIn(form: URLSearchParams): AccessRule {

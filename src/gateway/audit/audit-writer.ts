@@ -74,7 +74,7 @@ export class AuditWriter {
     const expired = delay(systemClock, waitMs, waiting.signal);
     const sending = this.#targets()
       .filter(hasLeader)
-      .map(({ name }) => this.#sending.get(name));
+      .flatMap(({ name }) => this.#sending.get(name) ?? []);
     await Promise.race([Promise.all(sending), expired]);
     waiting.abort();
   }
