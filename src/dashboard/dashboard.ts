@@ -140,15 +140,13 @@ export class Dashboard implements AsyncDisposable {
       const next = new URLSearchParams({ next: place.url.pathname + place.url.search });
       return redirect(`/login?${next.toString()}`);
     }
-    const isBrowser = request.method === 'GET' && request.headers.accept?.includes('text/html') === true;
-    const isDownload = place.url.searchParams.has('as');
     const frame = this.#frameOf(place, visitor);
     const opening = (): string =>
       this.#basePath.inMarkup(lateOpeningOf(headingOf(place.section, place.path).heading, frame));
     const { clock } = this.#deps;
     const render = (signal?: AbortSignal): Promise<Page | Download> => this.#pageOf(place, visitor, signal);
     let page: Page | Download;
-    if (!isBrowser || isDownload) page = await render();
+    if (!isBrowserPage(request, place)) page = await render();
     else if (waitsForCluster(place)) page = await openIfLate(render(), { response, clock, opening });
     else page = await withoutLateResponses(render, { clock, url: place.url });
     if ('fileName' in page) return fileResponse(page);
@@ -289,6 +287,11 @@ export class Dashboard implements AsyncDisposable {
     const { process, view } = this.#deps;
     return { clusterName: view().clusterName, servedBy: process.name, section, user: visitor?.user };
   }
+}
+
+/** Whether a browser is opening a page, as opposed to a download or a request from a script. */
+function isBrowserPage({ method, headers }: IncomingMessage, { url }: Place): boolean {
+  return method === 'GET' && headers.accept?.includes('text/html') === true && !url.searchParams.has('as');
 }
 
 function waitsForCluster({ section, path, url: { searchParams: query } }: Place): boolean {

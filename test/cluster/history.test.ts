@@ -89,12 +89,14 @@ test('history adds up several broker groups, and marks the sum as partial withou
   t.regex(whole, /^time,sent\/s,consumed\/s,redelivered\/s,dead\/s,lag,lag s,send p99 ms,failed\/s,data\n/);
   t.regex(whole, /^[\d-]+T[\d:]+Z,[\d.]+,0,0,0,7,[\d.]+,[\d.]*,0,complete$/m);
   t.regex(await csv('--topic', 'refunds'), /,4,[\d.]+,[\d.]*,0,complete$/m);
-  const json: History = JSON.parse((await history('--group', 'billing', '--json')).stdout);
-  const peaks = json.series
-    .filter(({ measure }) => measure === 'lag')
-    .map(({ values }) => Math.max(...values.map((value) => value ?? 0)));
-  t.deepEqual(peaks, [7, 4, 3]);
-  t.deepEqual(json.missing, []);
+  const { stdout } = await history('--group', 'billing', '--since', '20s', '--json');
+  const json: unknown = JSON.parse(stdout);
+  t.like(json, { timesMs: { length: 2 }, missing: { length: 0 } });
+  for (const [name, lag] of Object.entries({ '': 7, refunds: 4, orders: 3 }))
+    t.regex(
+      JSON.stringify(json),
+      new RegExp(`"measure":"lag","name":"${name}","values":\\[(null|\\d),${lag}\\]`),
+    );
 
   await cluster.kill(cluster.brokers[1]?.name ?? '');
   const partial = await history('--group', 'billing', '-o', 'csv');

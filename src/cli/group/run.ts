@@ -77,6 +77,10 @@ async function countDeadLetters(admin: AdminClient, group: string): Promise<numb
   return queues?.filter((queue) => queue.group === group).reduce((sum, { left }) => sum + left, 0);
 }
 
+function printDeadLetters(pending: number | undefined): void {
+  if (pending !== 0) print(`dead letters ${pending === undefined ? 'unknown' : count(pending)}`);
+}
+
 export async function describeGroup(group: string, options: ClusterOptions & OutputOptions): Promise<void> {
   const missing = new MissingGroups();
   const [{ settings, subscriptions, queues, stalls = [] }, deadLetters] = await withAdmin(options, (admin) =>
@@ -104,8 +108,7 @@ export async function describeGroup(group: string, options: ClusterOptions & Out
     const { maxAttempts, retry, consumeFrom } = settings;
     const [left, inHand] = [lag, leased].map((sum) => missing.atLeast(count(sum)));
     print(`${group}  lag ${left}, received but not acknowledged ${inHand}`);
-    if (deadLetters !== 0)
-      print(`dead letters ${deadLetters === undefined ? 'unknown' : count(deadLetters)}`);
+    printDeadLetters(deadLetters);
     print(
       `max attempts ${maxAttempts}, starts at the ${consumeFrom} message of a new topic, retries after ${formatRetryPolicy(retry)}`,
     );
