@@ -19,6 +19,8 @@ export interface Container {
   readonly node: string;
   readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
+  /** Directories of the host to mount below /etc or /var/lib. */
+  readonly mounts?: readonly { readonly source: string; readonly path: string; readonly readOnly: boolean }[];
 }
 
 /**
@@ -56,7 +58,7 @@ export class Containers {
     throw new Error(`${command.slice(2).join(' ')} ended with ${child.exitCode}: ${errorOutput}`);
   }
 
-  #spawn({ node, env }: Container, command: readonly string[]): ChildProcess {
+  #spawn({ node, env, mounts = [] }: Container, command: readonly string[]): ChildProcess {
     const dir = tempDir(this.#t);
     mkdirSync(join(dir, 'var', 'app'), { recursive: true });
     mkdirSync(join(dir, 'var', 'flotilla'));
@@ -69,6 +71,10 @@ export class Containers {
       'mount --bind "$1/etc" /etc',
       'mount --bind "$1/var" /var/lib',
       'mount --bind "$2" /var/lib/app',
+      ...mounts.map(
+        ({ source, path, readOnly }) =>
+          `mkdir -p ${path}; mount --bind -o ${readOnly ? 'ro' : 'rw'} '${source}' ${path}`,
+      ),
       'for path in / /etc /var/lib/app; do mount -o remount,bind,ro $path; done',
       'shift 2',
       `exec setpriv --reuid ${user} --regid ${user} --clear-groups --bounding-set=-all --no-new-privs -- "$@"`,

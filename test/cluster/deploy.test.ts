@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { ExecutionContext } from 'ava';
 import test from 'ava';
-import { parse, parseAllDocuments } from 'yaml';
+import { parse } from 'yaml';
 import { z } from 'zod';
 import { ChaosHost } from '../../chaos/host/chaos-host.ts';
 import { clients } from '../../chaos/host/layout.ts';
@@ -13,6 +13,8 @@ import { needsTest } from '../chaos/host/support.ts';
 import { flotilla } from '../cli/flotilla.ts';
 import { within } from '../support/wait.ts';
 import { Containers, type Container } from './containers.ts';
+import { Pods } from './pods.ts';
+import { Volumes } from './volumes.ts';
 
 const folder = fileURLToPath(new URL('../../../deploy', import.meta.url));
 const read = (...path: readonly string[]): string => readFileSync(join(folder, ...path), 'utf8');
@@ -149,107 +151,33 @@ needsTest('the processes of the compose file become a cluster that can be operat
   await verifyDeployment(t, containers, { node: machine, namesrv: '127.0.0.1:9876', processes });
 });
 
-const probe = z.object({ httpGet: z.object({ path: z.string(), port: z.string() }) });
-const statefulSet = z.object({
-  kind: z.literal('StatefulSet'),
-  metadata: z.object({ name: z.string() }),
-  spec: z.object({
-    replicas: z.number(),
-    serviceName: z.string(),
-    template: z.object({
-      spec: z.object({
-        securityContext: z.object({ runAsUser: z.literal(65_532) }),
-        containers: z.tuple([
-          z.object({
-            args: z.array(z.string()),
-            env: z
-              .array(
-                z.object({
-                  name: z.string(),
-                  valueFrom: z.object({ fieldRef: z.object({ fieldPath: z.literal('metadata.name') }) }),
-                }),
-              )
-              .default([]),
-            ports: z.array(z.object({ name: z.string(), containerPort: z.number() })),
-            startupProbe: probe,
-            livenessProbe: probe,
-            readinessProbe: probe,
-            securityContext: z.object({ readOnlyRootFilesystem: z.literal(true) }),
-          }),
-        ]),
-      }),
-    }),
-  }),
-});
-
-interface Pod {
-  readonly name: string;
-  readonly hostName: string;
-  readonly container: Pick<Container, 'args' | 'env'>;
-  /** Port and path. */
-  readonly probes: readonly string[];
-}
-
-function podsOf(file: string): readonly Pod[] {
-  const sets = parseAllDocuments(read('kubernetes', file)).flatMap((document) => {
-    const { data } = statefulSet.safeParse(document.toJS());
-    return data === undefined ? [] : [data];
-  });
-  return sets.flatMap(({ metadata, spec }) => {
-    const [{ args, env, ports, startupProbe, livenessProbe, readinessProbe }] = spec.template.spec.containers;
-    const probes = [startupProbe, livenessProbe, readinessProbe].map(
-      ({ httpGet }) => `${ports.find(({ name }) => name === httpGet.port)?.containerPort}${httpGet.path}`,
-    );
-    return Array.from({ length: spec.replicas }, (_, at) => {
-      const name = `${metadata.name}-${at}`;
-      const own = Object.fromEntries(env.map((variable) => [variable.name, name]));
-      const hostName = `${name}.${spec.serviceName}.flotilla.svc`;
-      return { name, hostName, container: { args, env: { ...own, ...small } }, probes };
-    });
-  });
-}
-
 const kustomization = z.object({ configMapGenerator: z.tuple([z.object({ files: z.array(z.string()) })]) });
-const respondToAll = `
-Promise.all(process.argv.slice(1).map((url) => fetch(url).then(({ ok }) => ok, () => false)))
-  .then((all) => process.exit(all.every(Boolean) ? 0 : 1))`;
 
 needsTest('the Kubernetes pods become a healthy cluster', host, async (t) => {
   t.timeout(300_000);
-  const pods = [...podsOf('namesrv.yaml'), ...podsOf('brokers.yaml')];
-  t.deepEqual(
-    pods.map(({ name }) => name),
-    ['namesrv-0', 'namesrv-1', 'broker-0', 'broker-1', 'broker-2'],
-  );
-  const network = await makeHost(
-    t,
-    pods.map(({ name }) => name),
-  );
   const [{ files }] = kustomization.parse(parse(read('kubernetes', 'kustomization.yaml'))).configMapGenerator;
   const configs = files.map((file): [string, string] => {
     const [name = '', source = name] = file.split('=');
-    return [`flotilla/${name}`, read('kubernetes', source)];
+    return [name, read('kubernetes', source)];
   });
-  const hosts = pods.map(({ name, hostName }) => `${network.layout.address(name)} ${hostName}\n`).join('');
-  const containers = new Containers(t, network, { hosts, ...Object.fromEntries(configs) });
-  const processes = pods.map(({ name, container }) => containers.start({ node: name, ...container }));
-  const urls = pods.flatMap(({ name, probes }) =>
-    probes.map((place) => `http://${network.layout.address(name)}:${place}`),
-  );
-  await within(
-    90_000,
-    () =>
-      containers
-        .run({ node: clients, args: [], env: {} }, [process.execPath, '-e', respondToAll, ...urls])
-        .then(
-          () => true,
-          () => false,
-        ),
-    'all probes succeed',
-  );
-  await verifyDeployment(t, containers, {
+  const configMap = { kind: 'ConfigMap', metadata: { name: 'config' }, data: Object.fromEntries(configs) };
+  const manifests = [
+    read('kubernetes', 'namesrv.yaml'),
+    read('kubernetes', 'brokers.yaml'),
+    JSON.stringify(configMap),
+  ];
+  const network = await makeHost(t, ['n0', 'n1', 'n2', 'n3', 'n4']);
+  const pods = new Pods(t, network, {
+    manifests: manifests.join('\n---\n'),
+    volumes: new Volumes(t),
+    env: small,
+  });
+  t.deepEqual(pods.names, ['namesrv-0', 'namesrv-1', 'broker-0', 'broker-1', 'broker-2']);
+  const processes = pods.start();
+  await pods.waitForProbes(pods.names);
+  await verifyDeployment(t, pods.containers, {
     node: clients,
-    namesrv: 'namesrv-1.namesrvs.flotilla.svc:9876',
+    namesrv: 'flotilla.flotilla.svc:9876',
     processes,
   });
 });

@@ -10,9 +10,9 @@ const env = { ...process.env, PATH: toolPath };
 
 export const hasHelm = spawnSync('helm', ['version'], { env }).status === 0;
 
-/** Renders the chart as the release `flotilla` in the namespace `flotilla`. @throws with Helm's message if it refuses */
-export function renderText(values: object): string {
-  const args = ['template', 'flotilla', chart, '--namespace=flotilla', '--kube-version=1.34.0', '--values=-'];
+/** Renders the chart in the namespace `flotilla`. @throws with Helm's message if it refuses */
+export function renderText(values: object, release = 'flotilla'): string {
+  const args = ['template', release, chart, '--namespace=flotilla', '--kube-version=1.34.0', '--values=-'];
   const input = JSON.stringify({ image: { repository: 'flotilla' }, ...values });
   const { status, stdout, stderr, error } = spawnSync('helm', args, { env, input, encoding: 'utf8' });
   if (status !== 0) throw new Error(`helm template failed: ${error?.message ?? stderr}`);

@@ -14,6 +14,8 @@ function runCi(t: ExecutionContext, cases: string): { status: number | null; las
   writeFileSync(join(folder, 'npm'), `#!/bin/sh\ncase "$*" in\n${cases}\n${newestNode}\nesac\n`, {
     mode: 0o755,
   });
+  // Without a helm in PATH, the script would download one.
+  writeFileSync(join(folder, 'helm'), '#!/bin/sh\n', { mode: 0o755 });
   const env = { ...process.env, PATH: `${folder}${delimiter}${process.env['PATH'] ?? ''}` };
   const { status, stdout } = spawnSync(join(root, '.ci', 'run'), { encoding: 'utf8', env });
   return { status, lastLine: stdout.trimEnd().split('\n').at(-1) };

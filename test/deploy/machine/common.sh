@@ -4,7 +4,6 @@ set -euo pipefail
 # Downloads and root file systems are cached here between runs.
 cache=$PWD/.build/deploy
 mkdir -p "$cache"
-helm_package=kubernetes-helm=4
 
 fail() {
   echo "error: $*" >&2
@@ -33,6 +32,10 @@ conda_environment() {
   rm -rf "$prefix"
   micromamba create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge "$@"
   touch "$prefix/.complete"
+}
+
+install_helm() {
+  conda_environment helm kubernetes-helm=4
 }
 
 # Usage: debian_root NAME MMDEBSTRAP_ARGUMENT...

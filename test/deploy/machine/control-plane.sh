@@ -5,7 +5,7 @@
 source "$(dirname "$0")/common.sh"
 need_root
 need unshare nsenter ip openssl flock
-conda_environment helm "$helm_package"
+install_helm
 conda_environment kubernetes kubernetes-server=1.34 kubernetes-client=1.34 etcd
 
 state=$cache/control-plane

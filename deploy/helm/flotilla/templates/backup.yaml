@@ -24,8 +24,8 @@ spec:
           # One pod backs up all broker groups, so a ReadWriteOnce volume is enough.
           containers:
             {{- range $name, $_ := $.Values.brokerGroups }}
-            {{- include "flotilla.cliContainer" (list $ $name (printf "backup create /backup/%s/%s --group %s" $directory $name $name)) | nindent 12 }}
-                - { name: backup, mountPath: /backup }
+            {{- include "flotilla.cliContainer" (list $ $name (printf "backup create /var/lib/flotilla-backup/%s/%s --group %s" $directory $name $name)) | nindent 12 }}
+                - { name: backup, mountPath: /var/lib/flotilla-backup }
             {{- end }}
           volumes:
             - name: backup

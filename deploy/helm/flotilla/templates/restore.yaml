@@ -35,7 +35,7 @@ spec:
           args:
             - backup
             - restore
-            - /backup/{{ $directory }}/{{ $name }}
+            - /var/lib/flotilla-backup/{{ $directory }}/{{ $name }}
             - /var/lib/flotilla
             - --cluster={{ include "flotilla.cluster" $ }}
             - --name={{ $.Release.Name }}-{{ $name }}-0
@@ -44,7 +44,7 @@ spec:
             {{- end }}
           {{- include "flotilla.container" (list $ $.Values.jobs) | nindent 10 }}
           volumeMounts:
-            - { name: backup, mountPath: /backup, readOnly: true }
+            - { name: backup, mountPath: /var/lib/flotilla-backup, readOnly: true }
             - { name: data, mountPath: /var/lib/flotilla }
       volumes:
         - name: backup

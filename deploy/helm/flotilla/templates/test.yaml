@@ -14,7 +14,7 @@ spec:
     {{- include "flotilla.cliContainer" (list . "health" "cluster health --wait 3m") | nindent 4 }}
     {{- include "flotilla.cliContainer" (list . "create" "topic create flotilla-helm-test --queues 1") | nindent 4 }}
     {{- include "flotilla.cliContainer" (list . "produce" "produce flotilla-helm-test hello") | nindent 4 }}
-    {{- include "flotilla.cliContainer" (list . "consume" "consume flotilla-helm-test --from earliest --max 1 --follow") | nindent 4 }}
+    {{- include "flotilla.cliContainer" (list . "consume" "consume flotilla-helm-test --group flotilla-helm-test --max 1 --follow") | nindent 4 }}
   containers:
     {{- include "flotilla.cliContainer" (list . "delete" "topic delete flotilla-helm-test --yes") | nindent 4 }}
   volumes: {{- include "flotilla.secretVolumes" (list . "client") | indent 4 }}
