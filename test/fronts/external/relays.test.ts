@@ -9,6 +9,7 @@ import { GrpcServer } from '../../../src/net/grpc-server.ts';
 import { adminMethod } from '../../../src/proto/admin-codec.ts';
 import { relayPath, relayTargetHeader } from '../../../src/proto/admin-relay.ts';
 import { errorCodeOf } from '../../../src/proto/error-trailer.ts';
+import { failFastHeader } from '../../../src/proto/fail-fast.ts';
 import { forwardedForHeader } from '../../../src/proto/forwarded-for.ts';
 import { startGateway } from '../../gateway/harness.ts';
 import { FakeBackend } from '../../support/fake-backend.ts';
@@ -34,7 +35,7 @@ test('relayed calls name their client and are bounded, and a lost response is re
   const clients = new Set<unknown>();
   const hold = ({ metadata }: { readonly metadata: Metadata }): void => {
     held += 1;
-    clients.add(metadata.get(forwardedForHeader)[0]);
+    clients.add([forwardedForHeader, failFastHeader].flatMap((name) => metadata.get(name)).join());
   };
   const service = { definition: { BrokerStatus: method }, implementation: { BrokerStatus: hold } };
   await using broker = await GrpcServer.listen('127.0.0.1:0', [service]);
@@ -50,6 +51,7 @@ test('relayed calls name their client and are bounded, and a lost response is re
     new Promise((resolve) => {
       const headers = plainDialer.metadata();
       headers.set(relayTargetHeader, target);
+      headers.set(failFastHeader, '1');
       const limits = { deadline: Date.now() + 120_000 };
       client.makeUnaryRequest(relayPath(path), encode, decode, Buffer.alloc(0), headers, limits, (error) =>
         resolve(error === null ? 'done' : errorCodeOf(error)),
@@ -57,7 +59,7 @@ test('relayed calls name their client and are bounded, and a lost response is re
     });
   const calls = Array.from({ length: relayedCallsMax }, call);
   await within(60_000, () => held === relayedCallsMax, 'all calls at the broker');
-  t.deepEqual(clients, new Set(['127.0.0.1']));
+  t.deepEqual(clients, new Set(['127.0.0.1,1']));
   t.is(await call(), 'OVERLOADED');
   await broker.close(0);
   t.deepEqual(new Set(await Promise.all(calls)), new Set(['OUTCOME_UNKNOWN']));

@@ -16,6 +16,7 @@ import { connectionFault } from '../../../net/connected.ts';
 import type { Dialer } from '../../../net/dialer.ts';
 import { relayPath, relayTargetHeader } from '../../../proto/admin-relay.ts';
 import { errorCodeOf } from '../../../proto/error-trailer.ts';
+import { failFastHeader } from '../../../proto/fail-fast.ts';
 import { forwardedForHeader } from '../../../proto/forwarded-for.ts';
 import { rawMethod } from '../../../proto/frame.ts';
 import { adminMethods } from '../../../proto/gen/admin-schema.ts';
@@ -26,8 +27,8 @@ import { unaryMethod } from '../unary-method.ts';
 /** The maximum number of calls that one server relays at the same time. */
 export const relayedCallsMax = 256;
 const connectMaxMs = 2000;
-/** The headers that carry the user's signature. The relay adds no credentials of its own. */
-const signatureHeaders = ['authorization', 'x-mq-date-time'];
+/** The client's headers that the broker receives. The first two are the user's signature. The relay adds no credentials of its own. */
+const passedHeaders = ['authorization', 'x-mq-date-time', failFastHeader];
 const unary = { requestStream: false, responseStream: false };
 
 type RelayedCall = ServerUnaryCall<Buffer, unknown>;
@@ -135,10 +136,10 @@ class Relay {
   }
 }
 
-/** Returns the user's signature, and the client's IP address for the audit log. */
+/** Returns the client's own headers, and the client's IP address for the audit log. */
 function relayedHeaders(call: RelayedCall): Metadata {
   const headers = new Metadata();
-  for (const name of signatureHeaders) for (const value of call.metadata.get(name)) headers.add(name, value);
+  for (const name of passedHeaders) for (const value of call.metadata.get(name)) headers.add(name, value);
   headers.set(forwardedForHeader, splitAddress(call.getPeer()).host);
   return headers;
 }
