@@ -72,7 +72,7 @@ export interface GroupStatus {
   }[];
   /** The filters that the consumer group's connected clients use. Two different filters for the same topic indicate a conflict. */
   readonly subscriptions: readonly Subscription[];
-  /** The queues in which messages are being retried or are overdue. Brokers of older releases do not report them. */
+  /** The queues in which messages are being retried or are overdue. Undefined if a server runs an older release. */
   readonly stalls?: readonly QueueStall[];
 }
 

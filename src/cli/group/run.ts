@@ -1,5 +1,5 @@
 import type { AdminClient } from '../../client/admin/admin-client.ts';
-import { lagCauses } from '../../client/admin/lag-causes.ts';
+import { lagCauses, stallsUnknown } from '../../client/admin/lag-causes.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { confirm } from '../shared/confirm.ts';
@@ -83,7 +83,7 @@ function printDeadLetters(pending: number | undefined): void {
 
 export async function describeGroup(group: string, options: ClusterOptions & OutputOptions): Promise<void> {
   const missing = new MissingGroups();
-  const [{ settings, subscriptions, queues, stalls = [] }, deadLetters] = await withAdmin(options, (admin) =>
+  const [{ settings, subscriptions, queues, stalls }, deadLetters] = await withAdmin(options, (admin) =>
     Promise.all([admin.describeGroup(group, missing.note), countDeadLetters(admin, group)]),
   );
   const consumed = queues.filter(({ topic }) => countsAsLag(topic, group));
@@ -98,7 +98,7 @@ export async function describeGroup(group: string, options: ClusterOptions & Out
       leased,
       queues,
       subscriptions,
-      stalls,
+      stalls: stalls ?? null,
       deadLetters,
     };
     printObject(options, { ...status, ...missing.shown }, group);
@@ -116,7 +116,8 @@ export async function describeGroup(group: string, options: ClusterOptions & Out
     if (notice !== undefined) print(notice);
     for (const { topic, filter, clientId } of subscriptions)
       print(`client ${clientId} subscribes to ${topic}, filter ${filter}`);
-    for (const { what, next, stall } of lagCauses({ group, queues, subscriptions, stalls })) {
+    if (stalls === undefined && lag > 0) note(stallsUnknown);
+    for (const { what, next, stall } of lagCauses({ group, queues, subscriptions, stalls: stalls ?? [] })) {
       const error =
         stall === undefined || stall.error === '' ? '' : ` Latest error: ${JSON.stringify(stall.error)}.`;
       note(`${what}${error} Next: ${next}.`);

@@ -118,10 +118,10 @@ export class AdminClient implements Disposable {
 
   async describeGroup(group: string, onMissing?: OnMissing): Promise<GroupStatus> {
     const pendingCall = this.#callParts('DescribeGroup', { group }, onMissing);
-    const { missing: _missing, ...response } = await pendingCall;
+    const { missing: _missing, knowsStalls, stalls: reported, ...response } = await pendingCall;
     const queues = response.queues.map(queueFrom).toSorted(byPlace);
-    const stalls = response.stalls.map(({ _retryInMs, ...stall }) => stall);
-    return { ...response, settings: settingsFrom(response.settings), queues, stalls };
+    const stalls = reported.map(({ _retryInMs, ...stall }) => stall);
+    return { ...response, settings: settingsFrom(response.settings), queues, ...(knowsStalls && { stalls }) };
   }
 
   async listGroups(onMissing?: OnMissing): Promise<readonly GroupSummary[]> {

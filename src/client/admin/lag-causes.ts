@@ -26,6 +26,10 @@ interface Backlog {
   readonly leased: number;
 }
 
+/** Qualifies a diagnosis for which `GroupStatus.stalls` is undefined. */
+export const stallsUnknown =
+  'Failing or blocked messages cannot be detected, because a server runs an older release.';
+
 /** A backlog that the consumers can process within this many seconds does not mean that they are too slow. */
 const toleratedSeconds = 5;
 
@@ -34,7 +38,7 @@ const toleratedSeconds = 5;
  * @param ratesOf returns a topic's current rates. Without them, slow consumers cannot be detected.
  */
 export function lagCauses(
-  { group, queues, subscriptions, stalls = [] }: Omit<GroupStatus, 'settings'>,
+  { group, queues, subscriptions, stalls }: Omit<GroupStatus, 'settings'>,
   ratesOf: (topic: string) => TopicRates | undefined = () => undefined,
 ): readonly LagCause[] {
   const backlogs = new Map<string, Backlog>();
@@ -46,7 +50,7 @@ export function lagCauses(
   return behind
     .toSorted((a, b) => b.lag - a.lag)
     .flatMap(({ topic, lag, leased }) => {
-      const own = stalls.filter((stall) => stall.topic === topic);
+      const own = (stalls ?? []).filter((stall) => stall.topic === topic);
       const isConsumed = subscriptions.some((subscription) => subscription.topic === topic);
       // A consumer that holds leases may not have contacted a new leader yet.
       if (!isConsumed && leased === 0) return [noConsumer(topic, lag)];
@@ -56,7 +60,11 @@ export function lagCauses(
       // A blocked message group can stop a whole queue, which would look like slow consumers.
       const isBlocked = causes.some(({ kind }) => kind === 'blocked');
       const tooSlow = isBlocked ? undefined : slow({ topic, lag: unexplained, leased }, ratesOf(topic));
-      return tooSlow === undefined ? causes : [...causes, tooSlow];
+      if (tooSlow === undefined) return causes;
+      return [
+        ...causes,
+        stalls === undefined ? { ...tooSlow, what: `${tooSlow.what} ${stallsUnknown}` } : tooSlow,
+      ];
     });
 }
 

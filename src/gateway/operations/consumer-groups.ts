@@ -109,7 +109,9 @@ export const describeGroup: Operation<string, GroupStatus> = {
         settings: first.settings,
         queues: parts.flatMap(({ queues }) => queues),
         subscriptions: parts.flatMap(({ subscriptions }) => subscriptions),
-        stalls: parts.flatMap(({ stalls = [] }) => stalls),
+        ...(parts.every(({ stalls }) => stalls !== undefined) && {
+          stalls: parts.flatMap(({ stalls = [] }) => stalls),
+        }),
       });
     },
   },

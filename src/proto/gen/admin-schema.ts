@@ -235,6 +235,7 @@ export const adminMessages = {
     { name: 'settings', number: 4, type: 'GroupSettings', label: 'single' },
     { name: 'missing', number: 5, type: 'string', label: 'repeated' },
     { name: 'stalls', number: 6, type: 'QueueStall', label: 'repeated' },
+    { name: 'knowsStalls', number: 7, type: 'bool', label: 'single' },
   ],
   QueueStall: [
     { name: 'topic', number: 1, type: 'string', label: 'single' },

@@ -32,6 +32,7 @@ export function groupMethods(gateway: Gateway): UntypedServiceImplementation {
             ...stall,
             ...(retryInMs !== undefined && { retryInMs }),
           })),
+          knowsStalls: status.stalls !== undefined,
           missing,
         }));
       },

@@ -16,9 +16,13 @@ export interface DescribeGroupResponse {
   'settings'?: (_flotilla_v1_GroupSettings | null);
   'missing'?: (string)[];
   /**
-   * The queues in which messages are being retried or are overdue. Older brokers do not report them.
+   * The queues in which messages are being retried or are overdue.
    */
   'stalls'?: (_flotilla_v1_QueueStall)[];
+  /**
+   * False if `stalls` is unknown, because the server or a leader runs an older release.
+   */
+  'knowsStalls'?: (boolean);
 }
 
 export interface DescribeGroupResponse__Output {
@@ -32,7 +36,11 @@ export interface DescribeGroupResponse__Output {
   'settings': (_flotilla_v1_GroupSettings__Output | null);
   'missing': (string)[];
   /**
-   * The queues in which messages are being retried or are overdue. Older brokers do not report them.
+   * The queues in which messages are being retried or are overdue.
    */
   'stalls': (_flotilla_v1_QueueStall__Output)[];
+  /**
+   * False if `stalls` is unknown, because the server or a leader runs an older release.
+   */
+  'knowsStalls': (boolean);
 }
