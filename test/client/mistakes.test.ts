@@ -2,7 +2,7 @@ import { getEventListeners } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import test from 'ava';
 import { z } from 'zod';
-import { json, topic, type StandardSchema, type Verdict } from '../../src/client/index.ts';
+import { connect, json, topic, type StandardSchema, type Verdict } from '../../src/client/index.ts';
 import { fakeFlotilla } from '../../src/testing/index.ts';
 import { until } from '../gateway/forward/harness.ts';
 import { brokerWith, firstDeadLetter, numbers, warningsOf } from './support.ts';
@@ -121,6 +121,14 @@ test('options that are passed to run cause a warning', async (t) => {
   const untyped: { run(handler: () => void, options: object): Promise<void> } = consumer;
   const warnings = await warningsOf(/second argument/, async () => {
     await Promise.all([untyped.run(() => undefined, { concurrency: 2 }), consumer.close()]);
+  });
+  t.is(warnings.length, 1);
+});
+
+test('options that follow the address in connect cause a warning', async (t) => {
+  const untyped: (address: string, options: object) => Promise<unknown> = connect;
+  const warnings = await warningsOf(/connect ignores/, async () => {
+    await t.throwsAsync(untyped('not an address', { credentials: {} }));
   });
   t.is(warnings.length, 1);
 });

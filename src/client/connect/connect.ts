@@ -5,6 +5,7 @@ import { expect } from '../arguments/expect.ts';
 import type { Flotilla } from './flotilla.ts';
 import { guarded } from '../telemetry/hooks.ts';
 import { clientPorts } from '../wire/addresses.ts';
+import { warnOnce } from '../arguments/warnings.ts';
 import { Identity } from '../wire/identity.ts';
 import { ClusterConnection } from '../wire/cluster-connection.ts';
 import { defaultTimeoutMs, retry } from '../wire/retry.ts';
@@ -14,7 +15,13 @@ import { connectOptions } from './rules.ts';
  * Connects to a cluster. Resolves when one of the addresses has responded.
  * @throws FlotillaError UNREACHABLE if no address responds before the timeout
  */
-export function connect(options: string | ConnectOptions = {}): Promise<Flotilla> {
+export function connect(options?: string | ConnectOptions): Promise<Flotilla>;
+export function connect(options: string | ConnectOptions = {}, extra?: unknown): Promise<Flotilla> {
+  if (typeof extra === 'object')
+    warnOnce(
+      'connect',
+      () => 'connect ignores its second argument; pass one object, as in connect({ addresses, credentials })',
+    );
   return connectWithClock(options, () => Date.now());
 }
 
