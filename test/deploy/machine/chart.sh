@@ -115,6 +115,12 @@ eventually "$(echo flotilla-g0-{0..2} flotilla-namesrv-{0,1})" names pods
 k create job backup --from cronjob/flotilla-backup >/dev/null
 eventually 1 k get job backup --output 'jsonpath={.status.active}'
 
+echo 'The notes warn about disabled authentication and a missing Secret'
+[[ $(release --dry-run=server) == *'WARNING: Authentication is disabled'* ]] || fail 'no warning about disabled authentication'
+[[ $(release --dry-run=server --set security.auth.secretName=typo) == *'WARNING: The Secret typo does not exist'* ]] || fail 'no warning about a missing Secret'
+k create secret generic present >/dev/null
+[[ $(release --dry-run=server --set security.auth.secretName=present) != *WARNING* ]] || fail 'a warning appears although the Secret exists'
+
 echo 'cert-manager, load balancers, the Ingress and monitoring install'
 refused 'no matches for kind' release --values "$here/values/operators.yaml"
 # These definitions accept any content. custom-resources.mjs checks the content against the operators' schemas.
