@@ -21,13 +21,13 @@ export const dashboard: BenchCase = {
     log(`  creating ${topics} topics`);
     await fill(cluster);
     const measure = async (state: string, servers: readonly string[]): Promise<CaseResult> => {
-      const { firstByteMs, completeMs, url } = await slowestPage(servers);
+      const { ms, url } = await slowestPage(servers);
       log(`  ${state}: the slowest page is ${url}`);
       return {
         name: this.name,
         title: `${this.title}, ${state}`,
-        numbers: { 'first byte ms': firstByteMs, 'complete ms': completeMs },
-        targets: [target('response time', `first byte <= ${targetMs} ms, ${state}`, firstByteMs <= targetMs)],
+        numbers: { ms },
+        targets: [target('response time', `${targetMs} ms, ${state}`, ms <= targetMs)],
       };
     };
     const serversWithout = (names: readonly string[]): readonly string[] =>
@@ -72,11 +72,10 @@ async function fill(cluster: LocalCluster): Promise<void> {
 
 interface PageTime {
   readonly url: string;
-  readonly firstByteMs: number;
-  readonly completeMs: number;
+  readonly ms: number;
 }
 
-/** Loads each page of each server once, one at a time. Returns the longest times, and the page that completed last. */
+/** Loads each page of each server once, one at a time. Returns the page whose last byte took longest to arrive. */
 async function slowestPage(servers: readonly string[]): Promise<PageTime> {
   const times: PageTime[] = [];
   for (const server of servers) {
@@ -84,15 +83,13 @@ async function slowestPage(servers: readonly string[]): Promise<PageTime> {
     const listed = Array.from(navigation.matchAll(/href="([^"]+)"/g), ([, path = '']) => path);
     for (const path of [...listed, ...detailPages]) times.push(await load(server + path));
   }
-  const slowest = times.reduce((a, b) => (b.completeMs > a.completeMs ? b : a));
-  return { ...slowest, firstByteMs: Math.max(...times.map(({ firstByteMs }) => firstByteMs)) };
+  return times.reduce((a, b) => (b.ms > a.ms ? b : a));
 }
 
 async function load(url: string): Promise<PageTime> {
   const startedMs = performance.now();
   const response = await fetch(url, { headers: { accept: 'text/html' } });
-  const firstByteMs = performance.now() - startedMs;
   await response.text();
   if (!response.ok) throw new Error(`${url} responded with status ${response.status}`);
-  return { url, firstByteMs, completeMs: performance.now() - startedMs };
+  return { url, ms: performance.now() - startedMs };
 }
