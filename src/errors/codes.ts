@@ -156,7 +156,7 @@ export const errorCodes = {
   UNSUPPORTED: {
     retry: 'no',
     meaning: 'The server does not support this request; nothing was done.',
-    next: 'upgrade the brokers and NameServers; other RocketMQ 5 servers support only sending and receiving',
+    next: 'check that the address is a client port, or upgrade the brokers and NameServers; other RocketMQ 5 servers support only sending and receiving',
   },
   CONFIG_INVALID: {
     retry: 'no',

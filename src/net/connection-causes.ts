@@ -41,5 +41,5 @@ export function callCause(details: string, isSecure: boolean): string {
   if (!closedEarly.test(last)) return last;
   return isSecure
     ? 'the server closed the connection after the TLS handshake; if it rejected the client certificate, its log gives the reason'
-    : 'the server closed the plaintext connection without a response; if it requires TLS, set --ca in a command, tls in the SDK, or peerTls and tls.caFile in a server';
+    : 'the server closed the plaintext connection without a response; check that this is the client port of a running server, and if it requires TLS, set --ca in a command, tls in the SDK, or peerTls and tls.caFile in a server';
 }
