@@ -3,6 +3,7 @@
  * pages also work without it, but do not update.
  */
 import { enhanceCharts } from './charts.ts';
+import { submitChangesOnce } from './forms.ts';
 import { morphChildren } from './morph.ts';
 
 const main = document.querySelector('main');
@@ -135,4 +136,5 @@ document.addEventListener('selectionchange', () => {
 document.addEventListener('visibilitychange', resume);
 localTimes(document);
 enhanceCharts(document);
+submitChangesOnce();
 resume();

@@ -3,8 +3,11 @@ import { UserAuthenticator } from '../../src/gateway/access/authenticator.ts';
 import type { FakeBackend } from '../support/fake-backend.ts';
 import { keys } from '../gateway/access/support.ts';
 import { startGateway, testSecrets } from '../gateway/harness.ts';
+import { findBrowser, openBrowser, openPage } from '../support/browser.ts';
 import { startDashboard, wordsOf } from './support.ts';
 
+const browserPath = findBrowser();
+const browserTest = browserPath === undefined ? test.skip : test;
 const rootSecret = 'k'.repeat(32);
 const root = keys('root', rootSecret);
 
@@ -27,7 +30,12 @@ async function start(t: ExecutionContext, access: 'read' | 'change' = 'change') 
       post: (path: string, form: Record<string, string>) => pages.post(path, form, headers),
     };
   };
-  return { backend: gateway.backend, logIn, admin: await logIn('root', rootSecret) };
+  return {
+    backend: gateway.backend,
+    origin: `http://${pages.http.address}`,
+    logIn,
+    admin: await logIn('root', rootSecret),
+  };
 }
 
 async function secretIn(response: Response): Promise<string> {
@@ -95,4 +103,30 @@ test('a read-only dashboard offers no user forms, and one without authentication
   await using gateway = await startGateway();
   await using pages = await startDashboard(gateway);
   t.regex(await (await pages.get('/users')).text(), /Authentication is disabled/);
+});
+
+browserTest('neither a double click nor a reload replaces the secret key that was shown', async (t) => {
+  const { origin, logIn, admin } = await start(t);
+  await admin.post('/users', { name: 'alice' });
+  await using browser = await openBrowser(browserPath ?? '');
+  const { page } = await openPage(browser, { allowsIncomplete: true });
+  await page.request.post(`${origin}/login`, {
+    form: { accessKey: 'root', secretKey: rootSecret },
+    headers: { origin },
+  });
+  await page.goto(`${origin}/users?user=alice&action=newSecret`);
+  const prevented = await page.evaluate(`{
+    const prevented = [];
+    addEventListener('submit', (event) => prevented.push(event.defaultPrevented));
+    const button = document.querySelector('main button.danger');
+    button.click();
+    button.click();
+    prevented;
+  }`);
+  t.deepEqual(prevented, [false, true]);
+  const secretKey = (await page.textContent('.secret code'))?.replace('alice:', '') ?? '';
+  await page.waitForLoadState();
+  await page.reload();
+  t.is(await page.textContent('h1'), 'alice');
+  t.is((await logIn('alice', secretKey)).status, 303);
 });

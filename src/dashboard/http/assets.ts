@@ -22,6 +22,7 @@ const files: Readonly<Record<string, readonly [type: string, ...paths: string[]]
   'icon.svg': ['image/svg+xml', 'web/icon.svg'],
   'page.js': ['text/javascript; charset=utf-8', 'dist/web/page.js'],
   'charts.js': ['text/javascript; charset=utf-8', 'dist/web/charts.js'],
+  'forms.js': ['text/javascript; charset=utf-8', 'dist/web/forms.js'],
   'morph.js': ['text/javascript; charset=utf-8', 'dist/web/morph.js'],
 };
 

@@ -160,6 +160,6 @@ export function secretPage(name: string, secretKey: string): Page {
 <p class="effect">Copy these credentials now. The secret key is shown only once.</p>
 <p class="secret">${copyable(`${name}:${secretKey}`)}</p>
 <p class="next">The format is ACCESS_KEY:SECRET_KEY. Save the line in a file, and set <code>FLOTILLA_CREDENTIALS_FILE</code> to its path.</p>
-<p class="line"><a href="${userPath(name)}">Continue to the rules of ${name}</a></p>`,
+<p class="line"><a href="${userPath(name)}" data-on-reload>Continue to the rules of ${name}</a></p>`,
   };
 }
