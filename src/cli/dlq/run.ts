@@ -67,7 +67,10 @@ export async function redrive(group: string, options: RedriveOptions): Promise<v
     const queues = (await admin.listDeadLetters(missing.note)).filter((queue) => queue.group === group);
     if (queues.length === 0) missing.demandNone();
     if (queues.length === 0)
-      throw new FlotillaError('GROUP_NOT_FOUND', `consumer group ${group} has no dead-letter topic`);
+      throw new FlotillaError(
+        'GROUP_NOT_FOUND',
+        `consumer group ${group} has no dead-letter topic, or you have no access to it`,
+      );
     const signal = interruption();
     const world = {
       admin,

@@ -172,7 +172,10 @@ export class ClusterAdmin implements Admin, Disposable {
     if (queues.length === 0 && missing.length > 0)
       throw new FlotillaError('NO_LEADER', `broker group ${missing.join(', ')} has no leader`);
     if (queues.length === 0)
-      throw new FlotillaError('GROUP_NOT_FOUND', `consumer group ${group} has no dead-letter topic`);
+      throw new FlotillaError(
+        'GROUP_NOT_FOUND',
+        `consumer group ${group} has no dead-letter topic, or you have no access to it`,
+      );
     const counts: RedriveCounts = { moved: 0, skipped: 0, problem: '', unsure: false };
     const plan = { queues, to: to === undefined ? '' : this.key(to), limit, rate, dryRun };
     await redriveAll(plan, counts, {

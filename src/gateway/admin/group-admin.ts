@@ -134,7 +134,7 @@ export class GroupAdmin {
   }
 
   #authorizeView(group: string): Refusal | undefined {
-    return maySeeGroup(this.#rights, group) ? undefined : this.#authorize(group);
+    return authorize(this.#rights, ['sub', 'admin'], 'group', group);
   }
 }
 
