@@ -81,6 +81,14 @@ function printDeadLetters(pending: number | undefined): void {
   if (pending !== 0) print(`dead letters ${pending === undefined ? 'unknown' : count(pending)}`);
 }
 
+function noteCauses(status: Parameters<typeof lagCauses>[0]): void {
+  for (const { what, next, stall } of lagCauses(status)) {
+    const error =
+      stall === undefined || stall.error === '' ? '' : ` Latest error: ${JSON.stringify(stall.error)}.`;
+    note(`${what}${error} Next: ${next}.`);
+  }
+}
+
 export async function describeGroup(group: string, options: ClusterOptions & OutputOptions): Promise<void> {
   const missing = new MissingGroups();
   const [{ settings, subscriptions, queues, stalls }, deadLetters] = await withAdmin(options, (admin) =>
@@ -117,11 +125,7 @@ export async function describeGroup(group: string, options: ClusterOptions & Out
     for (const { topic, filter, clientId } of subscriptions)
       print(`client ${clientId} subscribes to ${topic}, filter ${filter}`);
     if (stalls === undefined && lag > 0) note(stallsUnknown);
-    for (const { what, next, stall } of lagCauses({ group, queues, subscriptions, stalls: stalls ?? [] })) {
-      const error =
-        stall === undefined || stall.error === '' ? '' : ` Latest error: ${JSON.stringify(stall.error)}.`;
-      note(`${what}${error} Next: ${next}.`);
-    }
+    noteCauses({ group, queues, subscriptions, stalls: stalls ?? [] });
   }
   printList(options, {
     // Scripts read the number of pending dead letters from the dead-letter topic's row, so only the table omits it.
