@@ -148,6 +148,11 @@ test.serial(
   'failed logins at a NameServer are stored, and a server that stops stores its summary',
   async (t) => {
     const { admin, address, lines, run, stop, leaders } = await start(t, [['a'], ['b']]);
+    // A broker that stops before it has learned of any broker group's data format only logs its records.
+    const broker = await connectTo(t, address('a'));
+    const knowsFormat = async (): Promise<boolean> =>
+      (await broker.admin.cluster(patient)).groups.some(({ format = 0 }) => format >= dataFormats.audit);
+    await within(60_000, knowsFormat, 'broker a knows a data format');
     const dialer = signingDialer(plainDialer, keys(wrong.accessKey, wrong.secretKey));
     const classic = new ClassicClient({ credentials: wrong, ...patient });
     t.teardown(() => classic.close());
