@@ -16,6 +16,13 @@ class ObservedBackend extends FakeBackend {
   readonly failsFast = new Map<string, boolean | undefined>();
   gate: Promise<unknown> = Promise.resolve();
 
+  /** Holds all later calls, and returns the function that releases them. */
+  hold(): () => void {
+    let release = (): void => undefined;
+    this.gate = new Promise<void>((resolve) => (release = resolve));
+    return release;
+  }
+
   override async call<Req, Res>(
     operation: Operation<Req, Res>,
     request: Req,
@@ -41,8 +48,7 @@ test('pages do not wait for an election, but changes do', async (t) => {
 test('a browser that waits for the complete page receives the navigation first', async (t) => {
   const backend = new ObservedBackend([]);
   backend.addTopic('orders');
-  let release = (): void => undefined;
-  backend.gate = new Promise<void>((resolve) => (release = resolve));
+  const release = backend.hold();
   await using gateway = await startGateway({}, undefined, { backend });
   await using pages = await startDashboard(gateway);
   const headers = { accept: 'text/html' };
@@ -61,8 +67,7 @@ test('a browser that waits for the complete page receives the navigation first',
 test('a page shows late responses as unknown, and completes itself when they arrive', async (t) => {
   const backend = new ObservedBackend([]);
   backend.addTopic('orders');
-  let release = (): void => undefined;
-  backend.gate = new Promise<void>((resolve) => (release = resolve));
+  const release = backend.hold();
   await using gateway = await startGateway({}, undefined, { backend });
   await using pages = await startDashboard(gateway);
   const open = async (path: string): Promise<string> =>
@@ -99,8 +104,7 @@ browserTest('a browser completes an incomplete search result, and then stops upd
   t.timeout(120_000);
   const backend = new ObservedBackend([]);
   backend.addTopic('orders');
-  let release = (): void => undefined;
-  backend.gate = new Promise<void>((resolve) => (release = resolve));
+  const release = backend.hold();
   await using gateway = await startGateway({}, undefined, { backend });
   await using pages = await startDashboard(gateway);
   await using browser = await openBrowser(browserPath ?? '');
