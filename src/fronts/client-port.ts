@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import type { Gateway } from '../gateway/gateway.ts';
+import type { Gateway } from '../gateway/api.ts';
 import { joinAddress, splitAddress } from '../net/address.ts';
 import type { PortTls } from '../net/sniffing-port.ts';
 import { TcpPort } from '../net/tcp-port.ts';

@@ -1,4 +1,4 @@
-import type { Gateway } from '../gateway/gateway.ts';
+import type { Gateway } from '../gateway/api.ts';
 import { plainDialer } from '../net/dialer.ts';
 import type { FrontHost } from './front-host.ts';
 import type { Front } from './front.ts';

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import type { Failure } from '../errors/outcome.ts';
-import type { SessionStore } from '../gateway/sessions/session-store.ts';
+import type { SessionStore } from '../gateway/api.ts';
 import type { WatchSessionsResult } from '../model/sessions/requests.ts';
 import { sessionTimes } from '../model/sessions/session.ts';
 import { retry } from './retry.ts';

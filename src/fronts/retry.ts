@@ -1,6 +1,6 @@
 import type { ErrorCode } from '../errors/codes.ts';
 import { unknown, type Failure, type Outcome } from '../errors/outcome.ts';
-import { operationLimits, type CallLimits } from '../gateway/call-limits.ts';
+import { operationLimits, type CallLimits } from '../gateway/api.ts';
 import { delay, systemClock } from '../runtime/clock.ts';
 
 export interface RetryLimits {

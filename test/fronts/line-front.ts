@@ -3,11 +3,13 @@ import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { done, mapDone, refused, type Outcome } from '../../src/errors/outcome.ts';
 import type { Front } from '../../src/fronts/front.ts';
-import { passwordCredentials } from '../../src/gateway/access/authenticator.ts';
-import { operationLimits } from '../../src/gateway/call-limits.ts';
-import type { Caller } from '../../src/gateway/caller.ts';
-import type { Gateway } from '../../src/gateway/gateway.ts';
-import type { PollCall } from '../../src/gateway/receive/long-poll.ts';
+import {
+  operationLimits,
+  passwordCredentials,
+  type Caller,
+  type Gateway,
+  type PollCall,
+} from '../../src/gateway/api.ts';
 import { MessageFields } from '../../src/model/message/decode-message.ts';
 import { messageView } from '../../src/model/message/message-record.ts';
 

@@ -31,7 +31,7 @@ test('there is no import cycle between the folders of the SDK', (t) => {
   t.is(findCycle(graph), undefined);
 });
 
-test('a front can reach neither another front nor anything below the gateway', (t) => {
+test('a front can reach neither another front nor anything behind gateway/api.ts', (t) => {
   const front = 'src/fronts/native/x.ts';
   const closed = [
     'fronts/rocketmq5/status',
@@ -39,10 +39,12 @@ test('a front can reach neither another front nor anything below the gateway', (
     'gateway/forward/router',
     'gateway/operations/send',
     'gateway/access/rights',
+    'gateway/caller',
+    'store/api',
     'store/state',
   ];
   for (const file of closed) t.truthy(forbiddenArrow(front, `src/${file}.ts`), file);
-  for (const file of ['fronts/grpc/headers', 'fronts/front', 'gateway/caller', 'store/api'])
+  for (const file of ['fronts/grpc/headers', 'fronts/front', 'gateway/api'])
     t.is(forbiddenArrow(front, `src/${file}.ts`), undefined);
   const gateway = product.filter(({ path }) => layerOf(path) === 'src/gateway');
   t.deepEqual(

@@ -64,8 +64,7 @@ export function forbiddenArrow(from: string, to: string): string | undefined {
 }
 
 /** What would let a front reach the cluster without the gateway's checks. */
-const belowGateway =
-  /^src\/(raft|commitlog|store\/(?!api\.ts$)|gateway\/(forward|operations|backend\.ts|gateway-state\.ts|access\/(?!authenticator\.ts$)))/;
+const belowGateway = /^src\/(raft|commitlog|store|gateway(?!\/api\.ts$))\//;
 
 const sharedByFronts = new Set(['grpc', 'destinations', 'transport']);
 

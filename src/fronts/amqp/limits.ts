@@ -1,4 +1,4 @@
-import { limits as gatewayLimits } from '../../gateway/validate/limits.ts';
+import { limits as gatewayLimits } from '../../gateway/api.ts';
 
 /** The limits of the AMQP front. docs/jms.md lists them for users. */
 export const limits = {

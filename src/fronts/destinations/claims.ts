@@ -8,7 +8,7 @@ import {
   type Outcome,
   type Refusal,
 } from '../../errors/outcome.ts';
-import { detachedLimits } from '../../gateway/call-limits.ts';
+import { detachedLimits } from '../../gateway/api.ts';
 import type { Claim, ClaimChange, ClaimResult, StoredSubscription } from '../../model/sessions/claims.ts';
 import type { WatchSessionsResult } from '../../model/sessions/requests.ts';
 import { delay, systemClock } from '../../runtime/clock.ts';

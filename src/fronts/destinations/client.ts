@@ -9,7 +9,7 @@ import {
   type Failure,
   type Outcome,
 } from '../../errors/outcome.ts';
-import { shorten } from '../../gateway/validate/names.ts';
+import { shorten } from '../../gateway/api.ts';
 import type { HeldClaim } from './claims.ts';
 import type { BrokerContext } from './context.ts';
 import type {

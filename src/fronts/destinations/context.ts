@@ -1,9 +1,11 @@
 import type { Outcome } from '../../errors/outcome.ts';
-import type { CallLimits } from '../../gateway/call-limits.ts';
-import type { Caller } from '../../gateway/caller.ts';
-import type { TrackedClient } from '../../gateway/clients/client-registry.ts';
-import type { GatewayLogger } from '../../gateway/logger.ts';
-import type { DestinationStore } from '../../gateway/sessions/destination-store.ts';
+import type {
+  Caller,
+  CallLimits,
+  DestinationStore,
+  GatewayLogger,
+  TrackedClient,
+} from '../../gateway/api.ts';
 import type { Dropped } from './contracts.ts';
 
 /** What all connections of a broker share. */

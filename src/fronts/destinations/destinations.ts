@@ -1,8 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { refused, type Failure, type Outcome } from '../../errors/outcome.ts';
-import { detachedLimits } from '../../gateway/call-limits.ts';
-import type { Gateway } from '../../gateway/gateway.ts';
-import type { GatewayLogger } from '../../gateway/logger.ts';
+import { detachedLimits, type Gateway, type GatewayLogger } from '../../gateway/api.ts';
 import { sessionTimes } from '../../model/sessions/session.ts';
 import { delay, systemClock } from '../../runtime/clock.ts';
 import { watchDrain } from '../drain.ts';

@@ -1,5 +1,4 @@
-import type { Gateway } from '../../gateway/gateway.ts';
-import type { GatewayLogger } from '../../gateway/logger.ts';
+import type { Gateway, GatewayLogger } from '../../gateway/api.ts';
 import type { ProtocolMetrics } from '../../metrics/protocols.ts';
 import type { ListenOptions } from '../transport/listen.ts';
 import type { Destinations } from './contracts.ts';

@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { done, mapDone, refused, type Checked, type Outcome, type Refusal } from '../../errors/outcome.ts';
-import { groupKey, shorten, writtenName } from '../../gateway/validate/names.ts';
-import { validated } from '../../gateway/validate/rejected.ts';
+import { groupKey, shorten, validated, writtenName } from '../../gateway/api.ts';
 import { subscriptionGroup } from '../../model/generated-groups.ts';
 import type { StoredSubscription } from '../../model/sessions/claims.ts';
 import type { HeldClaim } from './claims.ts';

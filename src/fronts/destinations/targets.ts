@@ -1,7 +1,13 @@
 import { done, mapDone, refused, type Checked, type Outcome, type Refusal } from '../../errors/outcome.ts';
-import type { CallLimits } from '../../gateway/call-limits.ts';
-import { groupKey, shorten, topicKey, writtenName } from '../../gateway/validate/names.ts';
-import { Rejected, validated } from '../../gateway/validate/rejected.ts';
+import {
+  groupKey,
+  Rejected,
+  shorten,
+  topicKey,
+  validated,
+  writtenName,
+  type CallLimits,
+} from '../../gateway/api.ts';
 import { groupOfDeadLetters, isPerBrokerGroup, resourceKey, splitKey } from '../../model/resource-key.ts';
 import type { TopicConfig, TopicType } from '../../model/topics.ts';
 import { isTemporary } from './address.ts';

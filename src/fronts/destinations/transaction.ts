@@ -1,8 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { done, refused, type Checked, type Outcome, type Refusal } from '../../errors/outcome.ts';
-import type { PreparedMessages } from '../../gateway/validate/prepare.ts';
+import type { AckRequest, PreparedMessages } from '../../gateway/api.ts';
 import { RecordEncoder } from '../../model/message/record-encoder.ts';
-import type { AckRequest } from '../../store/api.ts';
 import type { ClientContext } from './context.ts';
 import type { Settlement, Transaction } from './contracts.ts';
 import { destinationLimits } from './limits.ts';

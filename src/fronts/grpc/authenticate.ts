@@ -1,7 +1,5 @@
 import { refused, type Checked } from '../../errors/outcome.ts';
-import type { Origin } from '../../gateway/audit/records.ts';
-import type { Caller } from '../../gateway/caller.ts';
-import type { Gateway } from '../../gateway/gateway.ts';
+import type { Caller, Gateway, Origin } from '../../gateway/api.ts';
 import { isSignedWith, parseAuthorization, readDateTime } from '../../net/signature.ts';
 import { forwardedForHeader, viaHeader } from '../../proto/forwarded-for.ts';
 import { headersOf, type CallHeaders, type Metadata } from './headers.ts';

@@ -1,7 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import type { Sabotage } from '../../config/types.ts';
-import type { Gateway } from '../../gateway/gateway.ts';
-import type { GatewayLogger } from '../../gateway/logger.ts';
+import type { Gateway, GatewayLogger } from '../../gateway/api.ts';
 import type { MqttMetrics } from '../../metrics/mqtt.ts';
 import { delay, systemClock } from '../../runtime/clock.ts';
 import type { ListenOptions } from '../transport/listen.ts';

@@ -1,10 +1,7 @@
 import type { handleUnaryCall, sendUnaryData, ServerErrorResponse, ServerUnaryCall } from '@grpc/grpc-js';
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import { mapDone, refused, type Outcome } from '../../errors/outcome.ts';
-import type { ClusterQueries } from '../../gateway/admin/cluster-admin.ts';
-import type { CallLimits } from '../../gateway/call-limits.ts';
-import type { Caller } from '../../gateway/caller.ts';
-import type { Gateway } from '../../gateway/gateway.ts';
+import type { Caller, CallLimits, ClusterQueries, Gateway } from '../../gateway/api.ts';
 import { isUndecodable } from '../../proto/decoding.ts';
 import { failFastHeader } from '../../proto/fail-fast.ts';
 import { authenticateNative } from '../grpc/authenticate.ts';

@@ -1,8 +1,6 @@
 import type { z } from 'zod';
 import type { ClassicSettings } from '../../config/classic-config.ts';
-import { detachedLimits, type CallLimits } from '../../gateway/call-limits.ts';
-import type { Caller } from '../../gateway/caller.ts';
-import type { ClassicCaller } from '../../gateway/classic/classic-caller.ts';
+import { detachedLimits, type Caller, type CallLimits, type ClassicCaller } from '../../gateway/api.ts';
 import type { Command } from '../../proto/remoting/command.ts';
 import { parseFastjson } from '../../proto/remoting/fastjson.ts';
 import { RemotingFormatError } from '../../proto/remoting/format-error.ts';

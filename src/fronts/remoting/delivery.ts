@@ -1,6 +1,5 @@
 import { deflateSync } from 'node:zlib';
-import { classicTopicName } from '../../gateway/classic/names.ts';
-import { limits } from '../../gateway/validate/limits.ts';
+import { classicTopicName, limits } from '../../gateway/api.ts';
 import { classicContent, systemNames, type ClassicContent } from '../../model/classic/content.ts';
 import type { LocatedRecord } from '../../model/classic/queues.ts';
 import type { ClusterView } from '../../model/cluster.ts';

@@ -1,4 +1,4 @@
-import type { ClientPeer } from '../../gateway/classic/client-reporter.ts';
+import type { ClientPeer } from '../../gateway/api.ts';
 import { clientLimits, unconfirmedReply } from '../../model/classic/clients.ts';
 import type { LocatedRecord } from '../../model/classic/queues.ts';
 import { messageView } from '../../model/message/message-record.ts';

@@ -1,8 +1,6 @@
 import type { Socket } from 'node:net';
 import { defaultClassicSettings } from '../../config/classic-config.ts';
-import type { Credentials } from '../../gateway/access/authenticator.ts';
-import type { Gateway } from '../../gateway/gateway.ts';
-import { Rejected } from '../../gateway/validate/rejected.ts';
+import { Rejected, type Credentials, type Gateway } from '../../gateway/api.ts';
 import type { ClusterView } from '../../model/cluster.ts';
 import { joinAddress } from '../../net/address.ts';
 import { requestCodes, responseCodes } from '../../proto/remoting/codes.ts';

@@ -1,6 +1,4 @@
-import { classicTopicKey } from '../../gateway/classic/names.ts';
-import { classicGroups, type RoutePart } from '../../gateway/classic/routes.ts';
-import { validated } from '../../gateway/validate/rejected.ts';
+import { classicGroups, classicTopicKey, validated, type RoutePart } from '../../gateway/api.ts';
 import { isOpen, type BrokerGroupInfo } from '../../model/cluster.ts';
 import { isPerBrokerGroup, splitKey } from '../../model/resource-key.ts';
 import { permissions, responseCodes } from '../../proto/remoting/codes.ts';

@@ -1,12 +1,14 @@
-import type { Origin } from '../../gateway/audit/records.ts';
-import type { Cancellation } from '../../gateway/call-limits.ts';
-import { CancelSignal } from '../../gateway/cancel-signal.ts';
-import type { ClientPeer } from '../../gateway/classic/client-reporter.ts';
-import type { ClassicMembers } from '../../gateway/classic/members.ts';
+import {
+  CancelSignal,
+  type Caller,
+  type Cancellation,
+  type ClassicMembers,
+  type ClientPeer,
+  type Origin,
+  type TrackedClient,
+} from '../../gateway/api.ts';
 import type { ClassicClient, ClassicConsumer } from '../../model/classic/clients.ts';
 import type { Connection } from './connection.ts';
-import type { Caller } from '../../gateway/caller.ts';
-import type { TrackedClient } from '../../gateway/clients/client-registry.ts';
 import type { Command } from '../../proto/remoting/command.ts';
 import { classicIdentity } from './client-identity.ts';
 

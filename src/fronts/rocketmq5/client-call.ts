@@ -1,10 +1,7 @@
-import type { Caller } from '../../gateway/caller.ts';
-import type { Gateway } from '../../gateway/gateway.ts';
-import { checkClientId } from '../../gateway/validate/receive-options.ts';
+import { checkClientId, type Caller, type Gateway, type TrackedClient } from '../../gateway/api.ts';
 import { authenticateCall } from '../grpc/authenticate.ts';
 import type { CallContext } from './context.ts';
 import { unwrap } from './outcomes.ts';
-import type { TrackedClient } from '../../gateway/clients/client-registry.ts';
 import { grpcIdentity } from '../grpc/client-identity.ts';
 
 /** An RPC from an authenticated client. */

@@ -1,5 +1,4 @@
-import type { Origin } from '../../gateway/audit/records.ts';
-import type { PollCall } from '../../gateway/receive/long-poll.ts';
+import type { Origin, PollCall } from '../../gateway/api.ts';
 import type { Serializable } from '../../net/joined-messages.ts';
 import type { CallHeaders } from '../grpc/headers.ts';
 

@@ -9,8 +9,7 @@ import { statusText } from '../../proto/status-text.ts';
 import type { Respond, StreamHandler, UnaryHandler } from '../../net/direct-server.ts';
 import type { CallHead, Responses } from '../../net/http2-call.ts';
 import { firstPart, wholeHeader } from '../grpc/headers.ts';
-import type { Cancellation } from '../../gateway/call-limits.ts';
-import { CancelSignal } from '../../gateway/cancel-signal.ts';
+import { CancelSignal, type Cancellation } from '../../gateway/api.ts';
 import type { CallContext, StreamResponse } from './context.ts';
 
 /** The context of a gRPC call. It listens for the call's cancellation only on demand, because most calls need no listener. */

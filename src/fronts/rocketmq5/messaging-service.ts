@@ -26,11 +26,10 @@ import { emptyMessageIds, encodeSendResponse } from './send/send-response.ts';
 import { sendMessage } from './send/send.ts';
 import type { FrontService } from '../grpc/grpc-front.ts';
 import { statusCode, StatusError, thrownStatus, codeInBody, type BodyStatus } from './status.ts';
-import { Rejected } from '../../gateway/validate/rejected.ts';
+import { Rejected, type Gateway } from '../../gateway/api.ts';
 import { openTelemetry } from './clients/telemetry.ts';
 import { admit, type ClientCall } from './client-call.ts';
 import { throwIfRefused } from './outcomes.ts';
-import type { Gateway } from '../../gateway/gateway.ts';
 
 type Handler<Req, Res> = (request: Req, call: ClientCall) => Res | Promise<Res>;
 

@@ -8,7 +8,7 @@ import {
   type BodyStatus,
   type StatusCode,
 } from './status.ts';
-import { Rejected } from '../../gateway/validate/rejected.ts';
+import { Rejected } from '../../gateway/api.ts';
 
 /**
  * The RocketMQ status codes for the failures of one kind of request. The codes determine how clients react:

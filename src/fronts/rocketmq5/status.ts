@@ -1,4 +1,4 @@
-import { Rejected, type RejectReason } from '../../gateway/validate/rejected.ts';
+import { Rejected, type RejectReason } from '../../gateway/api.ts';
 
 /** The status codes of apache.rocketmq.v2 that this front returns, with their wire values. */
 export const statusCode = {

@@ -1,4 +1,4 @@
-import { limits as gatewayLimits } from '../../gateway/validate/limits.ts';
+import { limits as gatewayLimits } from '../../gateway/api.ts';
 
 /** The limits of one STOMP connection. */
 export const limits = {

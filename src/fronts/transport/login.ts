@@ -1,7 +1,5 @@
 import { refused, type Checked } from '../../errors/outcome.ts';
-import { passwordCredentials } from '../../gateway/access/authenticator.ts';
-import type { Caller } from '../../gateway/caller.ts';
-import type { Gateway } from '../../gateway/gateway.ts';
+import { passwordCredentials, type Caller, type Gateway } from '../../gateway/api.ts';
 
 const noCredentials = refused(
   'UNAUTHORIZED',

@@ -1,4 +1,4 @@
-import type { GatewayLogger } from '../../gateway/logger.ts';
+import type { GatewayLogger } from '../../gateway/api.ts';
 
 const warnEveryMs = 10_000;
 

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import type { Checked } from '../../../errors/outcome.ts';
-import type { Caller } from '../../../gateway/caller.ts';
+import type { Caller } from '../../../gateway/api.ts';
 import type { Clock } from '../../../runtime/clock.ts';
 import type { Destinations } from '../../destinations/contracts.ts';
 import type { DestinationFrontOptions } from '../../destinations/front-options.ts';

@@ -1,6 +1,5 @@
 import type { Checked } from '../../../errors/outcome.ts';
-import type { Caller } from '../../../gateway/caller.ts';
-import type { Gateway } from '../../../gateway/gateway.ts';
+import type { Caller, Gateway } from '../../../gateway/api.ts';
 import { logInWithPassword } from '../../transport/login.ts';
 import type { Wire } from '../../transport/wire.ts';
 import { descriptors } from '../codec/descriptors.ts';

@@ -1,5 +1,5 @@
 import { done, mapDone, type Outcome, type Refusal } from '../../../errors/outcome.ts';
-import type { Subscription } from '../../../gateway/receive/subscription.ts';
+import type { Subscription } from '../../../gateway/api.ts';
 import type { FilterExpression } from '../../../model/filter/message-filter.ts';
 import { versionOf } from '../../../model/placement.ts';
 import type { TopicConfig } from '../../../model/topics.ts';

@@ -1,8 +1,6 @@
 import { unavailableCodes } from '../../../errors/codes.ts';
 import { done, type Checked, type Failure, type Outcome } from '../../../errors/outcome.ts';
-import type { Batch, Feed, FeedOptions } from '../../../gateway/receive/feed.ts';
-import type { Subscription } from '../../../gateway/receive/subscription.ts';
-import type { HostedConsumer } from '../../../gateway/sessions/destination-store.ts';
+import type { Batch, Feed, FeedOptions, HostedConsumer, Subscription } from '../../../gateway/api.ts';
 import type { ClientContext } from '../context.ts';
 import type { Consumer, ConsumerListener, Delivery, Settlement, Transaction } from '../contracts.ts';
 import { readStored } from '../stored/decode.ts';

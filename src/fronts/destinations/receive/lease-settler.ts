@@ -1,8 +1,6 @@
 import { done, refused, type Failure, type Outcome } from '../../../errors/outcome.ts';
-import type { CallLimits } from '../../../gateway/call-limits.ts';
-import type { Subscription } from '../../../gateway/receive/subscription.ts';
+import type { AckEntry, AckRequest, CallLimits, Subscription } from '../../../gateway/api.ts';
 import { laterHandle } from '../../../proto/consume/method.ts';
-import type { AckEntry, AckRequest } from '../../../store/api.ts';
 import type { BrokerContext } from '../context.ts';
 import type { Settlement } from '../contracts.ts';
 import type { FinalSettlement } from '../transaction.ts';

@@ -1,5 +1,5 @@
 import { refused } from '../../../errors/outcome.ts';
-import type { AckRequest } from '../../../store/api.ts';
+import type { AckRequest } from '../../../gateway/api.ts';
 import type { ConsumerListener, Delivery, Message, Settlement, Transaction } from '../contracts.ts';
 import type { StoredMessage } from '../stored/decode.ts';
 import { OpenTransaction, type FinalSettlement, type Participant } from '../transaction.ts';

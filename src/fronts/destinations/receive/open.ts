@@ -1,5 +1,5 @@
 import { done, mapDone, refused, type Outcome, type Refusal } from '../../../errors/outcome.ts';
-import { writtenName } from '../../../gateway/validate/names.ts';
+import { writtenName } from '../../../gateway/api.ts';
 import type { FilterExpression } from '../../../model/filter/message-filter.ts';
 import { compileSelector } from '../../../model/filter/selector.ts';
 import type { TopicConfig } from '../../../model/topics.ts';

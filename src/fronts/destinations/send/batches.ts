@@ -1,7 +1,5 @@
 import { done, type Checked } from '../../../errors/outcome.ts';
-import type { DestinationStore } from '../../../gateway/sessions/destination-store.ts';
-import { limits } from '../../../gateway/validate/limits.ts';
-import type { PreparedMessages } from '../../../gateway/validate/prepare.ts';
+import { limits, type DestinationStore, type PreparedMessages } from '../../../gateway/api.ts';
 import { packLimits, packRecord } from '../../../model/message/pack/layout.ts';
 import type { RecordEncoder } from '../../../model/message/record-encoder.ts';
 

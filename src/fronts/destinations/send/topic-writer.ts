@@ -1,6 +1,5 @@
 import { done, refused, type Outcome, type Refusal } from '../../../errors/outcome.ts';
-import { forRetry } from '../../../gateway/sessions/destination-store.ts';
-import type { PreparedMessages } from '../../../gateway/validate/prepare.ts';
+import { forRetry, type PreparedMessages } from '../../../gateway/api.ts';
 import { messageType } from '../../../model/message/fields.ts';
 import { RecordEncoder } from '../../../model/message/record-encoder.ts';
 import { isTransient } from '../../retry.ts';

@@ -1,6 +1,5 @@
 import { done, refused, type Checked, type Refusal } from '../../../errors/outcome.ts';
-import { limits } from '../../../gateway/validate/limits.ts';
-import { Rejected } from '../../../gateway/validate/rejected.ts';
+import { limits, Rejected } from '../../../gateway/api.ts';
 import type { MessageContent } from '../../../model/message/record-encoder.ts';
 import { hasControlCharacter, PropertyBudget } from '../../../model/message/user-property.ts';
 import { accepts } from '../../../model/topics.ts';

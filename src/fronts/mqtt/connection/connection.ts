@@ -1,4 +1,4 @@
-import type { TrackedClient } from '../../../gateway/clients/client-registry.ts';
+import type { TrackedClient } from '../../../gateway/api.ts';
 import type { OpenedSession, SessionRef } from '../../../model/sessions/requests.ts';
 import {
   sessionField,

@@ -1,6 +1,4 @@
-import type { Gateway } from '../../../gateway/gateway.ts';
-import type { GatewayLogger } from '../../../gateway/logger.ts';
-import type { SessionStore } from '../../../gateway/sessions/session-store.ts';
+import type { Gateway, GatewayLogger, SessionStore } from '../../../gateway/api.ts';
 import type { MqttMetrics } from '../../../metrics/mqtt.ts';
 import type { Warn } from '../../transport/warnings.ts';
 import type { Subscribers } from '../delivery/contracts.ts';

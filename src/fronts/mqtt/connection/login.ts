@@ -1,6 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import type { Caller, MqttRights } from '../../../gateway/caller.ts';
-import { limits } from '../../../gateway/validate/limits.ts';
+import { limits, type Caller, type MqttRights } from '../../../gateway/api.ts';
 import type { MqttMessage } from '../../../model/mqtt/message.ts';
 import { nameProblem } from '../../../model/mqtt/names.ts';
 import type { Will } from '../../../model/sessions/session.ts';

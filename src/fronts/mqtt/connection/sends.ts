@@ -1,5 +1,5 @@
 import { done, type Checked, type Refusal } from '../../../errors/outcome.ts';
-import type { SessionStore } from '../../../gateway/sessions/session-store.ts';
+import type { SessionStore } from '../../../gateway/api.ts';
 import type { MqttMessage, PublishedMessage } from '../../../model/mqtt/message.ts';
 import { MqttRecords } from '../../../model/mqtt/records.ts';
 import type { StepSend } from '../../../model/sessions/requests.ts';

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import type { Failure, Refusal } from '../../../errors/outcome.ts';
-import { limits } from '../../../gateway/validate/limits.ts';
+import { limits } from '../../../gateway/api.ts';
 import type { StepRequest } from '../../../model/sessions/requests.ts';
 import { sessionTimes } from '../../../model/sessions/session.ts';
 import { delay, systemClock } from '../../../runtime/clock.ts';

@@ -1,6 +1,5 @@
 import type { Outcome } from '../../../errors/outcome.ts';
-import type { CallLimits } from '../../../gateway/call-limits.ts';
-import type { SessionRead, SessionStore } from '../../../gateway/sessions/session-store.ts';
+import type { CallLimits, SessionRead, SessionStore } from '../../../gateway/api.ts';
 import type { StoredMqttMessage } from '../../../model/mqtt/message.ts';
 import { readMqttMessages } from '../../../model/mqtt/records.ts';
 import type { ReadRetainedRequest, ReadRetainedResult } from '../../../model/sessions/requests.ts';

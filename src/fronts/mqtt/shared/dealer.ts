@@ -1,4 +1,4 @@
-import type { LeasedMessage } from '../../../gateway/sessions/shared-consumer.ts';
+import type { LeasedMessage } from '../../../gateway/api.ts';
 import type { SharedMember } from '../delivery/contracts.ts';
 import type { Settlements } from './settlements.ts';
 

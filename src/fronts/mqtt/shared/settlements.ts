@@ -1,8 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { errorCodes } from '../../../errors/codes.ts';
 import type { Outcome } from '../../../errors/outcome.ts';
-import { detachedLimits } from '../../../gateway/call-limits.ts';
-import type { SharedConsumer } from '../../../gateway/sessions/shared-consumer.ts';
+import { detachedLimits, type SharedConsumer } from '../../../gateway/api.ts';
 import type { GiveBackCause } from '../../../proto/consume/requests.ts';
 
 const callMs = 2500;

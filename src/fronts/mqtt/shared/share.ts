@@ -1,8 +1,6 @@
 import { toError } from '../../../errors/flotilla-error.ts';
 import type { Outcome } from '../../../errors/outcome.ts';
-import { detachedLimits } from '../../../gateway/call-limits.ts';
-import type { Feed } from '../../../gateway/receive/feed.ts';
-import type { SharedConsumer } from '../../../gateway/sessions/shared-consumer.ts';
+import { detachedLimits, type Feed, type SharedConsumer } from '../../../gateway/api.ts';
 import { sharedLimits } from '../../../model/mqtt/shared-groups.ts';
 import { sessionTimes } from '../../../model/sessions/session.ts';
 import type { Membership, SharedMember } from '../delivery/contracts.ts';

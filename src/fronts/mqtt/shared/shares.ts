@@ -1,4 +1,4 @@
-import type { SharedConsumer } from '../../../gateway/sessions/shared-consumer.ts';
+import type { SharedConsumer } from '../../../gateway/api.ts';
 import type { Membership, SharedMember, SharedSubscriptions } from '../delivery/contracts.ts';
 import { reason, type Problem } from '../wire/packets.ts';
 import { Share } from './share.ts';

@@ -1,4 +1,4 @@
-import type { Gateway } from '../../../gateway/gateway.ts';
+import type { Gateway } from '../../../gateway/api.ts';
 import { passUndecodable } from '../../../proto/decoding.ts';
 import { loadService } from '../../../proto/loader.ts';
 import type { FrontService } from '../../grpc/grpc-front.ts';

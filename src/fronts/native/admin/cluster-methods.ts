@@ -1,6 +1,6 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import { done, mapDone, refused, type Outcome } from '../../../errors/outcome.ts';
-import type { Gateway } from '../../../gateway/gateway.ts';
+import { formatOf, type ClusterQueries, type Gateway } from '../../../gateway/api.ts';
 import { administratorMethod, empty, unaryMethod } from '../unary-method.ts';
 import { topicMessage } from '../../../proto/admin-wire.ts';
 import type { BrokerGroupRemainsResponse } from '../../../proto/gen/flotilla/v1/BrokerGroupRemainsResponse.ts';
@@ -9,8 +9,6 @@ import type { DescribeLogRequest__Output } from '../../../proto/gen/flotilla/v1/
 import type { HistoryRequest__Output } from '../../../proto/gen/flotilla/v1/HistoryRequest.ts';
 import { historyMessage } from '../../../proto/history-wire.ts';
 import type { ReadLogRequest__Output } from '../../../proto/gen/flotilla/v1/ReadLogRequest.ts';
-import type { ClusterQueries } from '../../../gateway/admin/cluster-admin.ts';
-import { formatOf } from '../../../gateway/view/formats.ts';
 import { modeOf, type ClusterView } from '../../../model/cluster.ts';
 
 export function clusterMethods(gateway: Gateway): UntypedServiceImplementation {

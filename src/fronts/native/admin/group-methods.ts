@@ -1,7 +1,6 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import { mapDone } from '../../../errors/outcome.ts';
-import { redriveChange, redriveOneChange, resetChange } from '../../../gateway/audit/group-changes.ts';
-import type { Gateway } from '../../../gateway/gateway.ts';
+import { redriveChange, redriveOneChange, resetChange, type Gateway } from '../../../gateway/api.ts';
 import { empty, unaryMethod } from '../unary-method.ts';
 import { settingsFrom, settingsMessage } from '../../../proto/admin-wire.ts';
 import type { DescribeGroupRequest__Output } from '../../../proto/gen/flotilla/v1/DescribeGroupRequest.ts';

@@ -1,6 +1,6 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import { mapDone } from '../../../errors/outcome.ts';
-import type { Gateway } from '../../../gateway/gateway.ts';
+import type { Gateway } from '../../../gateway/api.ts';
 import type { ListClientsRequest__Output } from '../../../proto/gen/flotilla/v1/ListClientsRequest.ts';
 import type { TopicSizesRequest__Output } from '../../../proto/gen/flotilla/v1/TopicSizesRequest.ts';
 import { unaryMethod } from '../unary-method.ts';

@@ -13,12 +13,9 @@ import type { RemoveMemberRequest__Output } from '../../../proto/gen/flotilla/v1
 import type { SetMemberModeRequest__Output } from '../../../proto/gen/flotilla/v1/SetMemberModeRequest.ts';
 import type { TransferLeaderRequest__Output } from '../../../proto/gen/flotilla/v1/TransferLeaderRequest.ts';
 import type { TransferLeaderResponse } from '../../../proto/gen/flotilla/v1/TransferLeaderResponse.ts';
-import type { ClusterChange } from '../../../gateway/audit/changes.ts';
-import type { CallLimits } from '../../../gateway/call-limits.ts';
-import type { MemberService } from '../../../gateway/admin/members.ts';
+import type { CallLimits, ClusterChange, Gateway, MemberService } from '../../../gateway/api.ts';
 import { memberModes, type GroupMembers } from '../../../model/members.ts';
 import { administratorMethod, unaryMethod } from '../unary-method.ts';
-import type { Gateway } from '../../../gateway/gateway.ts';
 import type { handleUnaryCall } from '@grpc/grpc-js';
 
 interface GroupRequest {

@@ -1,6 +1,6 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import { mapDone, refused } from '../../../errors/outcome.ts';
-import type { Gateway } from '../../../gateway/gateway.ts';
+import type { Gateway } from '../../../gateway/api.ts';
 import { unaryMethod } from '../unary-method.ts';
 import type { ImportMessagesRequest__Output } from '../../../proto/gen/flotilla/v1/ImportMessagesRequest.ts';
 import type { ListDelayedMessagesRequest__Output } from '../../../proto/gen/flotilla/v1/ListDelayedMessagesRequest.ts';

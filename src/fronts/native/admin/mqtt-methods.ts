@@ -1,6 +1,6 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import { mapDone } from '../../../errors/outcome.ts';
-import type { Gateway } from '../../../gateway/gateway.ts';
+import type { Gateway } from '../../../gateway/api.ts';
 import type { RowName } from '../../../model/sessions/listing.ts';
 import type { ListRetainedRequest__Output } from '../../../proto/gen/flotilla/v1/ListRetainedRequest.ts';
 import type { ListSessionsRequest__Output } from '../../../proto/gen/flotilla/v1/ListSessionsRequest.ts';

@@ -7,8 +7,7 @@ import {
   type ServiceError,
 } from '@grpc/grpc-js';
 import { done, refused, unknown, type Outcome } from '../../../errors/outcome.ts';
-import type { CallLimits } from '../../../gateway/call-limits.ts';
-import type { Gateway } from '../../../gateway/gateway.ts';
+import type { CallLimits, Gateway } from '../../../gateway/api.ts';
 import type { ClusterView } from '../../../model/cluster.ts';
 import { splitAddress } from '../../../net/address.ts';
 import { openClient } from '../../../net/channel.ts';

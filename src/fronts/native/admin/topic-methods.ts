@@ -1,7 +1,6 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import { mapDone, type Outcome } from '../../../errors/outcome.ts';
-import type { Details } from '../../../gateway/audit/records.ts';
-import type { Gateway } from '../../../gateway/gateway.ts';
+import type { Details, Gateway } from '../../../gateway/api.ts';
 import { empty, unaryMethod } from '../unary-method.ts';
 import { topicFrom, topicMessage, topicUpdateFrom } from '../../../proto/admin-wire.ts';
 import type { CreateTopicRequest__Output } from '../../../proto/gen/flotilla/v1/CreateTopicRequest.ts';

@@ -1,8 +1,6 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import { mapDone } from '../../../errors/outcome.ts';
-import type { ClusterChange } from '../../../gateway/audit/changes.ts';
-import type { Details } from '../../../gateway/audit/records.ts';
-import type { Gateway } from '../../../gateway/gateway.ts';
+import type { ClusterChange, Details, Gateway } from '../../../gateway/api.ts';
 import { splitRules, userPattern } from '../../../model/access.ts';
 import type { AuditAction } from '../../../model/audit.ts';
 import { administratorMethod, empty, unaryMethod } from '../unary-method.ts';

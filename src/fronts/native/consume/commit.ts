@@ -1,7 +1,5 @@
 import { mapDone, type Outcome } from '../../../errors/outcome.ts';
-import type { CallLimits } from '../../../gateway/call-limits.ts';
-import type { Caller, Commit } from '../../../gateway/caller.ts';
-import { writtenName } from '../../../gateway/validate/names.ts';
+import { writtenName, type Caller, type CallLimits, type Commit } from '../../../gateway/api.ts';
 import { overCommitLimit } from '../../../model/commit-limits.ts';
 import type { CommitCall } from '../../../proto/consume/commit.ts';
 

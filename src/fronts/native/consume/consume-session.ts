@@ -11,21 +11,25 @@ import {
 import { creditBytes, type ConsumeResponse } from '../../../proto/consume/responses.ts';
 import { advertiseFormats } from '../../../proto/format-headers.ts';
 import { streamBelow } from '../../../net/joined-messages.ts';
-import type { Delivery } from '../../../store/api.ts';
+import {
+  mainLeaderOf,
+  writtenName,
+  type Batch,
+  type Caller,
+  type CallLimits,
+  type Delivery,
+  type Feed,
+  type FeedHost,
+  type Subscription,
+  type TrackedClient,
+} from '../../../gateway/api.ts';
 import { nativeIdentity } from '../../grpc/client-identity.ts';
 import { headersOf } from '../../grpc/headers.ts';
-import type { CallLimits } from '../../../gateway/call-limits.ts';
-import type { Batch, Feed, FeedHost } from '../../../gateway/receive/feed.ts';
 import { ResponseQueue } from './response-queue.ts';
 import { runOf } from './runs.ts';
 import { Settler } from './settler.ts';
 import { defaultGroupSettings } from '../../../model/groups.ts';
-import { mainLeaderOf } from '../../../gateway/view/topics.ts';
-import type { Caller } from '../../../gateway/caller.ts';
-import type { Subscription } from '../../../gateway/receive/subscription.ts';
 import { filterOf } from '../filter.ts';
-import { writtenName } from '../../../gateway/validate/names.ts';
-import type { TrackedClient } from '../../../gateway/clients/client-registry.ts';
 
 interface SessionDeps {
   readonly caller: Caller;

@@ -1,5 +1,5 @@
 import type { ServerDuplexStream } from '@grpc/grpc-js';
-import type { Gateway } from '../../../gateway/gateway.ts';
+import type { Gateway } from '../../../gateway/api.ts';
 import { commitMethod, decodeCommitCall } from '../../../proto/consume/commit.ts';
 import { consumeMethod } from '../../../proto/consume/method.ts';
 import { passUndecodable } from '../../../proto/decoding.ts';

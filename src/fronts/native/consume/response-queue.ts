@@ -1,7 +1,7 @@
 import type { ServerDuplexStream } from '@grpc/grpc-js';
 import type { Refusal } from '../../../errors/outcome.ts';
 import { encodeConsumeResponse, type ConsumeResponse } from '../../../proto/consume/responses.ts';
-import type { UnreadBytes } from '../../../gateway/clients/unread-bytes.ts';
+import type { UnreadBytes } from '../../../gateway/api.ts';
 import { writeParts } from '../../../net/message-parts.ts';
 import { serverError } from '../server-error.ts';
 

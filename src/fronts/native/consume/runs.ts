@@ -1,5 +1,5 @@
 import type { DeliveredRun, SingleMessage } from '../../../proto/consume/responses.ts';
-import type { Delivery } from '../../../store/api.ts';
+import type { Delivery } from '../../../gateway/api.ts';
 import { retryDelayMs, type GroupSettings } from '../../../model/groups.ts';
 import { messageView } from '../../../model/message/message-record.ts';
 import { isPack } from '../../../model/message/pack/layout.ts';

@@ -3,10 +3,8 @@ import { laterHandle } from '../../../proto/consume/method.ts';
 import type { Settlement } from '../../../proto/consume/requests.ts';
 import type { Settled, SettledRun } from '../../../proto/consume/responses.ts';
 import { packLimits } from '../../../model/message/pack/layout.ts';
-import type { CallLimits } from '../../../gateway/call-limits.ts';
-import { limits } from '../../../gateway/validate/limits.ts';
+import { limits, type CallLimits, type Subscription } from '../../../gateway/api.ts';
 import { addNumber } from '../../../model/number-ranges.ts';
-import type { Subscription } from '../../../gateway/receive/subscription.ts';
 
 /** The maximum length of a receipt handle in a request. All handles that brokers issue are shorter. */
 const handleCharsMax = 512;

@@ -11,10 +11,15 @@ import { advertiseFormats } from '../../../proto/format-headers.ts';
 import { messageType } from '../../../model/message/fields.ts';
 import { nativeIdentity } from '../../grpc/client-identity.ts';
 import { headersOf } from '../../grpc/headers.ts';
-import type { CallLimits } from '../../../gateway/call-limits.ts';
-import { messageHandles } from '../../../gateway/send/message-handle.ts';
-import type { PreparedMessages } from '../../../gateway/validate/prepare.ts';
-import { storeHostOf, topicInView } from '../../../gateway/view/topics.ts';
+import {
+  messageHandles,
+  storeHostOf,
+  topicInView,
+  type Caller,
+  type CallLimits,
+  type PreparedMessages,
+  type TrackedClient,
+} from '../../../gateway/api.ts';
 import { TransitDelay } from './transit-delay.ts';
 import {
   encodeProduceResponse,
@@ -23,8 +28,6 @@ import {
   type ProduceResult,
   type ProduceHeader,
 } from '../../../proto/produce-wire.ts';
-import type { Caller } from '../../../gateway/caller.ts';
-import type { TrackedClient } from '../../../gateway/clients/client-registry.ts';
 
 /** Counters summed over all produce streams of this server. */
 export interface ProduceStats {

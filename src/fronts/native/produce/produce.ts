@@ -1,5 +1,5 @@
 import type { ServerDuplexStream } from '@grpc/grpc-js';
-import type { Gateway } from '../../../gateway/gateway.ts';
+import type { Gateway } from '../../../gateway/api.ts';
 import { produceMethod } from '../../../proto/produce-wire.ts';
 import { authenticateNative } from '../../grpc/authenticate.ts';
 import type { FrontService } from '../../grpc/grpc-front.ts';

@@ -1,10 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import type { handleUnaryCall } from '@grpc/grpc-js';
 import { mapDone, refused, type Outcome } from '../../../errors/outcome.ts';
-import type { CallLimits } from '../../../gateway/call-limits.ts';
-import type { Caller } from '../../../gateway/caller.ts';
-import type { Gateway } from '../../../gateway/gateway.ts';
-import { mainLeaderOf } from '../../../gateway/view/topics.ts';
+import { mainLeaderOf, type Caller, type CallLimits, type Gateway } from '../../../gateway/api.ts';
 import { respondWithParts } from '../../../net/message-parts.ts';
 import type { MessageParts } from '../../../proto/consume/responses.ts';
 import { passUndecodable } from '../../../proto/decoding.ts';

@@ -1,6 +1,6 @@
 import type { handleUnaryCall } from '@grpc/grpc-js';
 import { mapDone, refused } from '../../../errors/outcome.ts';
-import type { Gateway } from '../../../gateway/gateway.ts';
+import type { Gateway } from '../../../gateway/api.ts';
 import { passUndecodable } from '../../../proto/decoding.ts';
 import {
   decodeReplyCall,

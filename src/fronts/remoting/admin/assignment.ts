@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { classicGroupKey, classicTopicKey } from '../../../gateway/classic/names.ts';
+import { classicGroupKey, classicTopicKey } from '../../../gateway/api.ts';
 import { callLimits, parseBody, type BrokerCall } from '../call.ts';
 import { jsonResponse, unwrap, type Response } from '../response.ts';
 import { unsupported } from './requests.ts';

@@ -3,7 +3,7 @@
  * process started, so tools can add up the figures of all brokers and aliases.
  */
 import { done } from '../../../errors/outcome.ts';
-import { classicGroupKey, classicTopicKey } from '../../../gateway/classic/names.ts';
+import { classicGroupKey, classicTopicKey } from '../../../gateway/api.ts';
 import type { TrafficHistory, WindowName } from '../../../metrics/traffic-history.ts';
 import { responseCodes, versions } from '../../../proto/remoting/codes.ts';
 import { requiredText, toFields, type FieldValues } from '../../../proto/remoting/fields.ts';

@@ -1,12 +1,14 @@
 /** Creates, updates and deletes topics. Tools repeat each request at every broker group, so every change is idempotent. */
 import { z } from 'zod';
 import type { Outcome } from '../../../errors/outcome.ts';
-import type { Parts } from '../../../gateway/admin/parts.ts';
-import type { TopicAdmin } from '../../../gateway/admin/topic-admin.ts';
-import type { CallLimits } from '../../../gateway/call-limits.ts';
-import type { Caller } from '../../../gateway/caller.ts';
-import { classicTopicKey } from '../../../gateway/classic/names.ts';
-import { classicGroups } from '../../../gateway/classic/routes.ts';
+import {
+  classicGroups,
+  classicTopicKey,
+  type Caller,
+  type CallLimits,
+  type Parts,
+  type TopicAdmin,
+} from '../../../gateway/api.ts';
 import { isOpen } from '../../../model/cluster.ts';
 import { isPerBrokerGroup } from '../../../model/resource-key.ts';
 import { topicTypes, type Permission, type TopicStatus, type TopicType } from '../../../model/topics.ts';

@@ -1,6 +1,5 @@
 /** Lists classic clients, and passes requests from tools on to them. */
-import { detachedLimits } from '../../../gateway/call-limits.ts';
-import { classicGroupKey, classicTopicName } from '../../../gateway/classic/names.ts';
+import { classicGroupKey, classicTopicName, detachedLimits } from '../../../gateway/api.ts';
 import {
   clientLimits,
   type ClassicClient,

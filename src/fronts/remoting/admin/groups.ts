@@ -1,9 +1,6 @@
 /** Reads and changes the settings of consumer groups. A change applies to all broker groups, and tools repeat it at each one. */
 import { z } from 'zod';
-import type { GroupAdmin } from '../../../gateway/admin/group-admin.ts';
-import type { CallLimits } from '../../../gateway/call-limits.ts';
-import type { Caller } from '../../../gateway/caller.ts';
-import { classicGroupKey } from '../../../gateway/classic/names.ts';
+import { classicGroupKey, type Caller, type CallLimits, type GroupAdmin } from '../../../gateway/api.ts';
 import {
   changedSettings,
   defaultGroupSettings,

@@ -1,5 +1,5 @@
 /** Finds messages by key, by id and by physical offset. */
-import { classicTopicKey } from '../../../gateway/classic/names.ts';
+import { classicTopicKey } from '../../../gateway/api.ts';
 import { searchLimits, type MessageSearch } from '../../../model/message-search.ts';
 import { responseCodes } from '../../../proto/remoting/codes.ts';
 import type { Fields } from '../../../proto/remoting/command.ts';

@@ -2,7 +2,7 @@
  * Serves the key-value requests of `mqadmin updateTopic -o true`. In RocketMQ, a topic's order configuration keeps its queues in
  * the route while a broker is down. Flotilla's routes always do that, so the value is derived from the topic and never stored.
  */
-import { classicTopicKey } from '../../../gateway/classic/names.ts';
+import { classicTopicKey } from '../../../gateway/api.ts';
 import { responseCodes } from '../../../proto/remoting/codes.ts';
 import { requiredText } from '../../../proto/remoting/fields.ts';
 import { callLimits, type Call } from '../call.ts';

@@ -1,9 +1,13 @@
 /** Reports and resets the offsets of consumer groups, including those that only gRPC clients use. */
 import { done } from '../../../errors/outcome.ts';
-import type { GroupAdmin } from '../../../gateway/admin/group-admin.ts';
-import { offsetDetails } from '../../../gateway/audit/group-changes.ts';
-import { detachedLimits } from '../../../gateway/call-limits.ts';
-import { classicGroupKey, classicTopicKey, classicTopicName } from '../../../gateway/classic/names.ts';
+import {
+  classicGroupKey,
+  classicTopicKey,
+  classicTopicName,
+  detachedLimits,
+  offsetDetails,
+  type GroupAdmin,
+} from '../../../gateway/api.ts';
 import type { QueueFacts } from '../../../model/classic/queues.ts';
 import type { ResetQueue } from '../../../model/groups.ts';
 import type { Fields } from '../../../proto/remoting/command.ts';

@@ -1,7 +1,7 @@
 /** What the handlers of administration requests have in common. */
 import type { ErrorCode } from '../../../errors/codes.ts';
 import { done, refused, type Outcome } from '../../../errors/outcome.ts';
-import { classicTopicName } from '../../../gateway/classic/names.ts';
+import { classicTopicName } from '../../../gateway/api.ts';
 import type { QueueName } from '../../../model/classic/queues.ts';
 import { responseCodes } from '../../../proto/remoting/codes.ts';
 import type { MessageQueue } from '../../../proto/remoting/fastjson.ts';

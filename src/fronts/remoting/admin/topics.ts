@@ -1,5 +1,5 @@
 /** Lists topics, and reports their settings and offsets. */
-import { classicTopicKey, classicTopicName, traceTopic } from '../../../gateway/classic/names.ts';
+import { classicTopicKey, classicTopicName, traceTopic } from '../../../gateway/api.ts';
 import { groupOfRetries, retryKey } from '../../../model/resource-key.ts';
 import type { TopicConfig } from '../../../model/topics.ts';
 import { permissions } from '../../../proto/remoting/codes.ts';

@@ -1,6 +1,5 @@
 import { z } from 'zod';
-import { detachedLimits } from '../../../gateway/call-limits.ts';
-import { classicGroupKey, classicTopicKey } from '../../../gateway/classic/names.ts';
+import { classicGroupKey, classicTopicKey, detachedLimits } from '../../../gateway/api.ts';
 import type { MessageQueue } from '../../../proto/remoting/fastjson.ts';
 import { holdMs, parseBody, type BrokerCall } from '../call.ts';
 import { jsonResponse, success, unwrap, type Response } from '../response.ts';

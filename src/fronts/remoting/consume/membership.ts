@@ -1,7 +1,6 @@
 import { z } from 'zod';
 import type { Refusal } from '../../../errors/outcome.ts';
-import { classicGroupKey, classicTopicKey, toolsGroup } from '../../../gateway/classic/names.ts';
-import { validated } from '../../../gateway/validate/rejected.ts';
+import { classicGroupKey, classicTopicKey, toolsGroup, validated } from '../../../gateway/api.ts';
 import type { ClassicClient, ClassicConsumer, ClassicStart } from '../../../model/classic/clients.ts';
 import type { FilterExpression } from '../../../model/filter/message-filter.ts';
 import { responseCodes } from '../../../proto/remoting/codes.ts';

@@ -1,5 +1,4 @@
-import { detachedLimits } from '../../../gateway/call-limits.ts';
-import { classicGroupKey, classicTopicKey, toolsGroup } from '../../../gateway/classic/names.ts';
+import { classicGroupKey, classicTopicKey, detachedLimits, toolsGroup } from '../../../gateway/api.ts';
 import type { GroupQueue, QueueFacts, QueueQuery } from '../../../model/classic/queues.ts';
 import { responseCodes } from '../../../proto/remoting/codes.ts';
 import type { Fields } from '../../../proto/remoting/command.ts';

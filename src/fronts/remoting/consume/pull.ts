@@ -1,5 +1,4 @@
-import { Rejected } from '../../../gateway/validate/rejected.ts';
-import { limits } from '../../../gateway/validate/limits.ts';
+import { limits, Rejected } from '../../../gateway/api.ts';
 import type { ClassicSubscription } from '../../../model/classic/clients.ts';
 import type { GroupQueue, PullRequest, PullResult } from '../../../model/classic/queues.ts';
 import type { FilterExpression } from '../../../model/filter/message-filter.ts';

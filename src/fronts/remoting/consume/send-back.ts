@@ -1,5 +1,4 @@
-import { classicGroupKey } from '../../../gateway/classic/names.ts';
-import type { RetryFate } from '../../../gateway/classic/retries.ts';
+import { classicGroupKey, type RetryFate } from '../../../gateway/api.ts';
 import { delayLevelMs } from '../../../proto/remoting/codes.ts';
 import { optionalInt, requiredLong, requiredText } from '../../../proto/remoting/fields.ts';
 import { encodeOffsetMessageId } from '../../../proto/remoting/message-id.ts';

@@ -1,4 +1,4 @@
-import { limits } from '../../../gateway/validate/limits.ts';
+import { limits } from '../../../gateway/api.ts';
 import { decompressBody } from '../../../proto/remoting/compression.ts';
 
 /** The number of bodies that are decompressed at once. Each may expand to the body limit, however small its request is. */

@@ -1,5 +1,4 @@
-import type { ClassicSend } from '../../../gateway/classic/prepare.ts';
-import { limits } from '../../../gateway/validate/limits.ts';
+import { limits, type ClassicSend } from '../../../gateway/api.ts';
 import type { Handling } from '../../../model/classic/record.ts';
 import { decodeBatch } from '../../../proto/remoting/batch.ts';
 import { delayLevelMs, propertyNames, requestCodes } from '../../../proto/remoting/codes.ts';

@@ -1,4 +1,4 @@
-import { classicTopicKey } from '../../../gateway/classic/names.ts';
+import { classicTopicKey } from '../../../gateway/api.ts';
 import { requiredText } from '../../../proto/remoting/fields.ts';
 import { RemotingFormatError } from '../../../proto/remoting/format-error.ts';
 import { callLimits, type BrokerCall } from '../call.ts';

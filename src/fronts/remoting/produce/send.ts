@@ -1,8 +1,5 @@
 import type { Failure } from '../../../errors/outcome.ts';
-import { classicTopicKey } from '../../../gateway/classic/names.ts';
-import type { ClassicSend } from '../../../gateway/classic/prepare.ts';
-import type { QueueSent } from '../../../gateway/classic/producer.ts';
-import { Rejected } from '../../../gateway/validate/rejected.ts';
+import { classicTopicKey, Rejected, type ClassicSend, type QueueSent } from '../../../gateway/api.ts';
 import { groupOfRetries } from '../../../model/resource-key.ts';
 import { defaultRegion, delayLevelMs, propertyNames, responseCodes } from '../../../proto/remoting/codes.ts';
 import { isCompressed } from '../../../proto/remoting/compression.ts';

@@ -1,4 +1,4 @@
-import { detachedLimits } from '../../../gateway/call-limits.ts';
+import { detachedLimits } from '../../../gateway/api.ts';
 import { sysFlags } from '../../../proto/remoting/codes.ts';
 import { requiredInt, requiredLong, requiredText } from '../../../proto/remoting/fields.ts';
 import { holdMs, type BrokerCall } from '../call.ts';

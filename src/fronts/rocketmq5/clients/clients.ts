@@ -2,7 +2,7 @@ import type { HeartbeatRequest__Output } from '../../../proto/gen/apache/rocketm
 import type { HeartbeatResponse } from '../../../proto/gen/apache/rocketmq/v2/HeartbeatResponse.ts';
 import type { NotifyClientTerminationRequest__Output } from '../../../proto/gen/apache/rocketmq/v2/NotifyClientTerminationRequest.ts';
 import type { NotifyClientTerminationResponse } from '../../../proto/gen/apache/rocketmq/v2/NotifyClientTerminationResponse.ts';
-import { groupKey } from '../../../gateway/validate/names.ts';
+import { groupKey } from '../../../gateway/api.ts';
 import { okStatus, statusCode, StatusError } from '../status.ts';
 import type { ClientCall } from '../client-call.ts';
 import { throwIfRefused } from '../outcomes.ts';

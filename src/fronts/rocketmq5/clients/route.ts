@@ -4,16 +4,20 @@ import type { QueryAssignmentRequest__Output } from '../../../proto/gen/apache/r
 import type { QueryAssignmentResponse } from '../../../proto/gen/apache/rocketmq/v2/QueryAssignmentResponse.ts';
 import type { QueryRouteRequest__Output } from '../../../proto/gen/apache/rocketmq/v2/QueryRouteRequest.ts';
 import type { QueryRouteResponse } from '../../../proto/gen/apache/rocketmq/v2/QueryRouteResponse.ts';
-import { operationLimits } from '../../../gateway/call-limits.ts';
-import { groupKey, topicKey } from '../../../gateway/validate/names.ts';
+import {
+  advertisedBrokers,
+  groupKey,
+  isReadable,
+  operationLimits,
+  Rejected,
+  topicKey,
+} from '../../../gateway/api.ts';
 import { throwIfRefused, unwrap } from '../outcomes.ts';
 import type { Broker } from '../../../proto/gen/apache/rocketmq/v2/Broker.ts';
 import type { AccessPoints } from './access-points.ts';
 import { pseudoBrokers } from './pseudo-brokers.ts';
 import { quirksOfCaller } from './quirks.ts';
 import { okStatus, statusCode, StatusError } from '../status.ts';
-import { Rejected } from '../../../gateway/validate/rejected.ts';
-import { isReadable, advertisedBrokers } from '../../../gateway/view/topics.ts';
 import type { BrokerInfo, ClusterView } from '../../../model/cluster.ts';
 import type { ClientCall } from '../client-call.ts';
 

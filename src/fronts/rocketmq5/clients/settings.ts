@@ -1,10 +1,8 @@
 import type { RetryPolicy } from '../../../proto/gen/apache/rocketmq/v2/RetryPolicy.ts';
 import type { Settings, Settings__Output } from '../../../proto/gen/apache/rocketmq/v2/Settings.ts';
 import type { Subscription } from '../../../proto/gen/apache/rocketmq/v2/Subscription.ts';
-import { limits } from '../../../gateway/validate/limits.ts';
-import { groupKey, topicKey } from '../../../gateway/validate/names.ts';
+import { groupKey, limits, Rejected, topicKey } from '../../../gateway/api.ts';
 import { retryFor, type Quirks } from './quirks.ts';
-import { Rejected } from '../../../gateway/validate/rejected.ts';
 import { durationMs, toDuration } from '../time.ts';
 import type { GroupSettings } from '../../../model/groups.ts';
 import type { ClientCall } from '../client-call.ts';

@@ -3,18 +3,21 @@ import type {
   TelemetryCommand__Output,
 } from '../../../proto/gen/apache/rocketmq/v2/TelemetryCommand.ts';
 import type { CallContext } from '../context.ts';
-import type { ClientStream } from '../../../gateway/clients/sessions.ts';
-import type { CallLimits } from '../../../gateway/call-limits.ts';
-import { groupKey, topicKey } from '../../../gateway/validate/names.ts';
+import {
+  groupKey,
+  Rejected,
+  topicInView,
+  topicKey,
+  type CallLimits,
+  type ClientStream,
+  type Gateway,
+} from '../../../gateway/api.ts';
 import { quirksOfCaller } from './quirks.ts';
 import { settingsResponse, checkSettings } from './settings.ts';
 import { okStatus, StatusError, thrownStatus } from '../status.ts';
-import { Rejected } from '../../../gateway/validate/rejected.ts';
-import { topicInView } from '../../../gateway/view/topics.ts';
 import { defaultGroupSettings, type GroupSettings } from '../../../model/groups.ts';
 import { admit, type ClientCall } from '../client-call.ts';
 import { unwrap } from '../outcomes.ts';
-import type { Gateway } from '../../../gateway/gateway.ts';
 import { encodeTransactionCheck } from './transaction-check.ts';
 import { grpcIdentity } from '../../grpc/client-identity.ts';
 

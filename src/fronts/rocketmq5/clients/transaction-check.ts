@@ -1,5 +1,5 @@
 import { Writer } from '../../../bytes/bytes.ts';
-import type { TransactionQuery } from '../../../gateway/clients/publishers.ts';
+import type { TransactionQuery } from '../../../gateway/api.ts';
 import { spliceMessage } from '../receive/splice.ts';
 
 /** The protobuf tags (field number and wire type) of the fields in TelemetryCommand and RecoverOrphanedTransactionCommand. */

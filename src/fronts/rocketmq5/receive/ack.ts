@@ -1,17 +1,19 @@
 import type { ChangeInvisibleDurationRequest__Output } from '../../../proto/gen/apache/rocketmq/v2/ChangeInvisibleDurationRequest.ts';
 import type { ChangeInvisibleDurationResponse } from '../../../proto/gen/apache/rocketmq/v2/ChangeInvisibleDurationResponse.ts';
-import type { AckResult } from '../../../store/api.ts';
+import {
+  limits,
+  operationLimits,
+  Rejected,
+  type AckResult,
+  type Subscription,
+} from '../../../gateway/api.ts';
 import type { Outcome } from '../../../errors/outcome.ts';
-import { operationLimits } from '../../../gateway/call-limits.ts';
 import { ackFailures, failureStatus, throwIfRefused, unwrap } from '../outcomes.ts';
 import type { AckResponse } from './ack-response.ts';
 import type { AckRequest, Names } from './requests.ts';
 import { named, okStatus, statusCode, commonStatus, thrownStatus, type BodyStatus } from '../status.ts';
-import { limits } from '../../../gateway/validate/limits.ts';
-import { Rejected } from '../../../gateway/validate/rejected.ts';
 import { durationMs } from '../time.ts';
 import type { ClientCall } from '../client-call.ts';
-import type { Subscription } from '../../../gateway/receive/subscription.ts';
 
 export const deadHandleStatus: BodyStatus = named({
   code: statusCode.INVALID_RECEIPT_HANDLE,

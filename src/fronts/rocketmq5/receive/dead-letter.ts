@@ -1,7 +1,7 @@
 import type { ForwardMessageToDeadLetterQueueRequest__Output } from '../../../proto/gen/apache/rocketmq/v2/ForwardMessageToDeadLetterQueueRequest.ts';
 import type { ForwardMessageToDeadLetterQueueResponse } from '../../../proto/gen/apache/rocketmq/v2/ForwardMessageToDeadLetterQueueResponse.ts';
 import { handleFailure, subscriptionOf } from './ack.ts';
-import { operationLimits } from '../../../gateway/call-limits.ts';
+import { operationLimits } from '../../../gateway/api.ts';
 import { okStatus } from '../status.ts';
 import type { ClientCall } from '../client-call.ts';
 

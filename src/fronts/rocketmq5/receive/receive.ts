@@ -1,13 +1,11 @@
 import type { Serializable } from '../../../net/joined-messages.ts';
-import type { Delivery } from '../../../store/api.ts';
+import { limits, storeHostOf, type Delivery } from '../../../gateway/api.ts';
 import type { StreamResponse } from '../context.ts';
-import { limits } from '../../../gateway/validate/limits.ts';
 import { failureStatus, receiveFailures, unwrap } from '../outcomes.ts';
 import { encodeDeliveryTime, encodeReceiveStatus } from './receive-response.ts';
 import { spliceResponse } from './splice.ts';
 import { nothingFound, okStatus, type BodyStatus } from '../status.ts';
 import { durationMs } from '../time.ts';
-import { storeHostOf } from '../../../gateway/view/topics.ts';
 import { tracked, type ClientCall } from '../client-call.ts';
 import type { ReceiveRequest } from './requests.ts';
 

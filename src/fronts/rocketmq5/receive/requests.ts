@@ -1,9 +1,6 @@
-import { limits } from '../../../gateway/validate/limits.ts';
-import type { ResourceName } from '../../../gateway/validate/names.ts';
-import { WireReader } from '../../../gateway/validate/wire-reader.ts';
+import { limits, WireReader, type AckEntry, type ResourceName } from '../../../gateway/api.ts';
 import type { FilterExpression } from '../../../model/filter/message-filter.ts';
 import type { Duration__Output } from '../../../proto/gen/google/protobuf/Duration.ts';
-import type { AckEntry } from '../../../store/api.ts';
 
 /*
  * Decoders for the two requests that a consumer sends for every batch. They are several times as fast as protobufjs, and read

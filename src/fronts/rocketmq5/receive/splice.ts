@@ -2,7 +2,7 @@ import { varintBytes, writeString, writeVarint } from '../../../bytes/bytes.ts';
 import { serialize, type Serializable } from '../../../net/joined-messages.ts';
 import { fieldBytes } from '../../../bytes/protobuf.ts';
 import { readU64 } from '../../../bytes/u64.ts';
-import type { Delivery } from '../../../store/api.ts';
+import type { Delivery } from '../../../gateway/api.ts';
 import { recordFlag, messageRecord } from '../../../model/message/message-record.ts';
 import { timeBytes, writeTime } from '../../../model/message/time.ts';
 import { bodyEncoding, digestTag, messageTag, systemTag } from '../../../model/message/fields.ts';

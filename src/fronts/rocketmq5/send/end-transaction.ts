@@ -1,12 +1,9 @@
 import type { EndTransactionRequest__Output } from '../../../proto/gen/apache/rocketmq/v2/EndTransactionRequest.ts';
 import type { EndTransactionResponse } from '../../../proto/gen/apache/rocketmq/v2/EndTransactionResponse.ts';
-import type { Resolution } from '../../../store/api.ts';
-import { operationLimits } from '../../../gateway/call-limits.ts';
+import { operationLimits, Rejected, topicKey, type Resolution } from '../../../gateway/api.ts';
 import { failureStatus, transactionFailures, throwIfRefused } from '../outcomes.ts';
 import { okStatus } from '../status.ts';
-import { Rejected } from '../../../gateway/validate/rejected.ts';
 import type { ClientCall } from '../client-call.ts';
-import { topicKey } from '../../../gateway/validate/names.ts';
 
 export async function endTransaction(
   request: EndTransactionRequest__Output,

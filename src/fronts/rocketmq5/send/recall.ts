@@ -1,10 +1,9 @@
 import type { RecallMessageRequest__Output } from '../../../proto/gen/apache/rocketmq/v2/RecallMessageRequest.ts';
 import type { RecallMessageResponse } from '../../../proto/gen/apache/rocketmq/v2/RecallMessageResponse.ts';
-import { operationLimits } from '../../../gateway/call-limits.ts';
+import { operationLimits, topicKey } from '../../../gateway/api.ts';
 import { failureStatus, recallFailures } from '../outcomes.ts';
 import { okStatus } from '../status.ts';
 import type { ClientCall } from '../client-call.ts';
-import { topicKey } from '../../../gateway/validate/names.ts';
 
 export async function recallMessage(
   request: RecallMessageRequest__Output,

@@ -1,4 +1,4 @@
-import type { SendResult } from '../../../store/api.ts';
+import type { SendResult } from '../../../gateway/api.ts';
 import { okStatus, type BodyStatus } from '../status.ts';
 import { varintBytes, writeVarint } from '../../../bytes/bytes.ts';
 import { messageRecord } from '../../../model/message/message-record.ts';

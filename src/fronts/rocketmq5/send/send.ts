@@ -1,9 +1,8 @@
 import type { Outcome } from '../../../errors/outcome.ts';
 import { checkIdsHeader } from '../../../proto/check-ids.ts';
 import { messageType } from '../../../model/message/fields.ts';
-import { operationLimits } from '../../../gateway/call-limits.ts';
+import { messageHandles, operationLimits } from '../../../gateway/api.ts';
 import { failureStatus, sendFailures } from '../outcomes.ts';
-import { messageHandles } from '../../../gateway/send/message-handle.ts';
 import { copyMessageIds, emptyMessageIds, encodeSendResponse, type Stored } from './send-response.ts';
 import { okStatus, rejectedStatus, type BodyStatus } from '../status.ts';
 import { tracked, type ClientCall } from '../client-call.ts';
