@@ -14,10 +14,7 @@ import { Clients, type ClientLimits } from './clients/clients.ts';
 import type { GatewayState, LocalProcess } from './gateway-state.ts';
 import type { GatewayLogger } from './logger.ts';
 import { EarlyConsumers } from './receive/early-consumers.ts';
-import { DestinationStore } from './sessions/destination-store.ts';
-import type { SessionStore } from './sessions/session-store.ts';
-import { SharedConsumer } from './sessions/shared-consumer.ts';
-import { TopicSessions } from './sessions/topic-sessions.ts';
+import { TrustedAccess } from './trusted.ts';
 import { limits } from './validate/limits.ts';
 
 export interface GatewayOptions extends ClientLimits {
@@ -48,9 +45,9 @@ export interface GatewayStats {
 }
 
 /**
- * The protocol-neutral entry point to the cluster, shared by all fronts of a process. A front can reach the cluster only through
- * the `Caller` that `authenticate` returns. `Caller` validates and authorizes every request, so a front cannot skip a permission
- * check or the audit log.
+ * The protocol-neutral entry point to the cluster, shared by all fronts of a process. A front serves each client through the
+ * `Caller` that `authenticate` returns, which validates and authorizes every request and audits changes. The only other way to
+ * the cluster is `trusted`, for requests that have no single user.
  */
 export class Gateway {
   readonly requiresCredentials: boolean;
@@ -104,19 +101,12 @@ export class Gateway {
     this.#state.registry.disconnected(address);
   }
 
-  /** Returns the sessions of a topic. Its requests are not authorized, so the front must check each client with its `Caller`. */
-  sessions(topic: string): SessionStore {
-    return new TopicSessions(this.#state, topic);
-  }
-
-  /** Returns a new consumer for the MQTT filter `$share/NAME/FILTER`. Like `sessions`, it leaves authorization to the front. */
-  sharedConsumer(topic: string, filter: string): SharedConsumer {
-    return new SharedConsumer(this.#state.backend, topic, filter);
-  }
-
-  /** Returns the state behind JMS destinations. Like `sessions`, it leaves authorization to the front. */
-  destinationStore(topic: string): DestinationStore {
-    return new DestinationStore(this.#state, topic);
+  /**
+   * Returns the requests that the gateway does not authorize. See `TrustedAccess` for the front's duties.
+   * @param topic the topic in which the front keeps its state. A client must never choose it.
+   */
+  trusted(topic: string): TrustedAccess {
+    return new TrustedAccess(this.#state, topic);
   }
 
   /** Logs an error that no handler expected. */

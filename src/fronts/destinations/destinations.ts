@@ -96,7 +96,7 @@ function createContext(
   signal: AbortSignal,
 ): BrokerContext {
   return {
-    store: gateway.destinationStore(ownTopic),
+    store: gateway.trusted(ownTopic).destinations,
     createTopicsOnUse,
     logger,
     dropped: { expired: 0, undeliverable: 0 },

@@ -47,7 +47,7 @@ export async function startMqtt(gateway: Gateway, options: MqttOptions): Promise
   setMaxListeners(0, stopped.signal);
   const { topic, logger } = options;
   const shares = new Shares(
-    (filter) => gateway.sharedConsumer(topic, filter),
+    (filter) => gateway.trusted(topic).sharedConsumer(filter),
     (text) => logger.warn({ topic }, text),
   );
   const context = withSabotage(createContext(gateway, options, shares, stopped.signal), options.sabotage);
@@ -89,7 +89,7 @@ function createContext(
   signal: AbortSignal,
 ): FrontContext {
   const { topic, brokerName, maxSessionExpiryMs, logger, metrics } = options;
-  const store = gateway.sessions(topic);
+  const store = gateway.trusted(topic).sessions;
   return {
     gateway,
     store,

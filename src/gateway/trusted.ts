@@ -1,0 +1,30 @@
+import type { GatewayState } from './gateway-state.ts';
+import { DestinationStore } from './sessions/destination-store.ts';
+import type { SessionStore } from './sessions/session-store.ts';
+import { SharedConsumer } from './sessions/shared-consumer.ts';
+import { TopicSessions } from './sessions/topic-sessions.ts';
+
+/**
+ * The requests that have no user, because they serve many clients at once or outlive a client. The gateway cannot authorize them,
+ * so the front must make the checks that docs/adding-a-front.md lists. Any other request belongs in `Caller`.
+ */
+export class TrustedAccess {
+  /** MQTT sessions, messages and retained messages. */
+  readonly sessions: SessionStore;
+  /** The claims and shared reads of JMS destinations. */
+  readonly destinations: DestinationStore;
+  readonly #state: GatewayState;
+  readonly #topic: string;
+
+  constructor(state: GatewayState, topic: string) {
+    this.#state = state;
+    this.#topic = topic;
+    this.sessions = new TopicSessions(state, topic);
+    this.destinations = new DestinationStore(state, topic);
+  }
+
+  /** Returns a new consumer for the MQTT filter `$share/NAME/FILTER`. */
+  sharedConsumer(filter: string): SharedConsumer {
+    return new SharedConsumer(this.#state.backend, this.#topic, filter);
+  }
+}
