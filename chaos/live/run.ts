@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { FlotillaError } from '../../src/errors/flotilla-error.ts';
 import { ResourceStack } from '../../src/lifecycle/resource-stack.ts';
-import { leaseLimits } from '../../src/store/lease-limits.ts';
+import { leaseLimits } from '../../src/store/consumers/lease-limits.ts';
 import { factsOf } from '../checks/facts.ts';
 import { judgeFacts, type Judgement, type RunLimits } from '../checks/run-checks.ts';
 import type { HistoryEvent, RunPhase } from '../history/events.ts';

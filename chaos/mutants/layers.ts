@@ -78,13 +78,16 @@ export interface SeedRange {
   readonly to: number;
 }
 
+/** The files that the simulator only exercises with `--sessions`. */
+const sessionCode = /\/(sessions|session-rows|commits)\b/;
+
 /** L3: complete nodes with a simulated clock, network and disks. */
 export function simLayer({ from, to }: SeedRange): Layer {
   return {
     name: 'sim',
     async hunt(dir, file) {
       const args = ['--enable-source-maps', 'dist/chaos/sim/main.js', '--seeds', `${from}..${to}`];
-      if (file?.includes('/sessions/') === true) args.push('--sessions');
+      if (file !== undefined && sessionCode.test(file)) args.push('--sessions');
       const { matched, ok, how } = await runUntil(dir, args, /^seed (\d+): (?!held)(?:BROKEN )?(.*)$/);
       if (matched !== undefined) return { by: matched[2] ?? '', seeds: Number(matched[1]) - from + 1 };
       return ok ? undefined : { by: `the simulator ended with ${how}`, seeds: undefined };

@@ -70,7 +70,7 @@ export const packMutants: readonly Mutant[] = [
     bug: '-',
     name: 'each message of a pack counts as large as the pack',
     rule: 'consumer-groups.md',
-    file: 'src/store/leader/waiting-receives/allowance.ts',
+    file: 'src/store/queues/allowance.ts',
     old: 'if (at !== this.#lastReadAt) this.#readBytes',
     new: 'if (at !== this.#lastReadAt || at >= 0) this.#readBytes',
   },

@@ -331,7 +331,7 @@ export const recoveryMutants: readonly Mutant[] = [
     bug: 'B64',
     name: 'ids that were seen are not restored',
     rule: 'C20',
-    file: 'src/store/checkpoint.ts',
+    file: 'src/store/checkpoint/checkpoint.ts',
     old: '      state.ids.load(',
     new: '      if (first) state.ids.load(',
   },

@@ -1,6 +1,7 @@
 import type { Mutant } from './mutant.ts';
 
 const leader = 'src/store/leader/sessions';
+const commits = 'src/store/leader/commits';
 const tables = 'src/store/sessions';
 
 /** Bugs in sessions, wills, retained messages and commits. */
@@ -9,7 +10,7 @@ export const sessionMutants: readonly Mutant[] = [
     bug: '-',
     name: 'commit ignores the lease changes in flight',
     rule: 'C35',
-    file: `${leader}/commits.ts`,
+    file: `${commits}/commits.ts`,
     old: 'isEnding(offset, lease.generation)',
     new: 'isEnding(-1, lease.generation)',
   },
@@ -17,7 +18,7 @@ export const sessionMutants: readonly Mutant[] = [
     bug: '-',
     name: 'refused commit keeps its earlier sends',
     rule: 'C35',
-    file: `${leader}/transact.ts`,
+    file: `${commits}/transact.ts`,
     old: "if (outcome.kind !== 'done') transaction.rollBack();",
     new: '',
   },

@@ -3,7 +3,7 @@ import type { QueueDepths } from '../gateway/observe.ts';
 import type { GatewayStats } from '../gateway/gateway.ts';
 import type { Metrics, Sample } from '../metrics/metrics.ts';
 import type { Clock } from '../runtime/clock.ts';
-import { deadLetterQueues } from '../store/backlog.ts';
+import { deadLetterQueues } from '../store/queues/backlog.ts';
 import { ConsumerLag } from './consumer-lag.ts';
 import { brokerGroupModes } from '../model/cluster.ts';
 import type { Replica } from './replica/replica.ts';

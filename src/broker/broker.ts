@@ -1,4 +1,4 @@
-import { pullFromFollower } from '../store/queue-scan.ts';
+import { pullFromFollower } from '../store/queues/queue-scan.ts';
 import { type Logger, pino } from 'pino';
 import { filter, firstValueFrom, of, timeout, timer } from 'rxjs';
 import { DirLock } from '../commitlog/open/dir-lock.ts';
@@ -37,9 +37,9 @@ import { storageError } from '../runtime/disk-error.ts';
 import { systemDisk } from '../runtime/disk.ts';
 import { openFiles } from '../runtime/open-files.ts';
 import { systemRandom } from '../runtime/random.ts';
-import type { User } from '../store/access-codec.ts';
+import type { User } from '../store/settings/access-codec.ts';
 import type { BrokerGroupLeader, LeaderSession } from '../store/leader/session.ts';
-import { openLevelDb } from '../store/state-db.ts';
+import { openLevelDb } from '../store/checkpoint/state-db.ts';
 import { SettingsReconciler } from './settings-reconciler.ts';
 import { leaderQueues, observeBroker } from './broker-metrics.ts';
 import { brokerStatistics } from './broker-statistics.ts';

@@ -1,7 +1,7 @@
 import { others } from '../metrics/tallies.ts';
 import type { Sample } from '../metrics/metrics.ts';
 import type { Clock } from '../runtime/clock.ts';
-import { consumerBacklogs, type ConsumerBacklog } from '../store/backlog.ts';
+import { consumerBacklogs, type ConsumerBacklog } from '../store/queues/backlog.ts';
 import type { Store } from '../store/store.ts';
 
 interface Lag extends ConsumerBacklog {

@@ -2,7 +2,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { StoredSizes } from '../gateway/admin/local-replica.ts';
 import { delay, type Clock } from '../runtime/clock.ts';
 import { minOffset, type QueueIndex } from '../store/sources.ts';
-import type { TopicState } from '../store/topics.ts';
+import type { TopicState } from '../store/topics/topics.ts';
 
 /** The number of messages whose sizes are summed together. When retention deletes a part of a block, the rest is read again. */
 const blockMessages = 16_384;

@@ -1,5 +1,5 @@
 import type { Outcome } from '../errors/outcome.ts';
-import type { User } from './access-codec.ts';
+import type { User } from './settings/access-codec.ts';
 import type { FilterExpression } from '../model/filter/message-filter.ts';
 import type { GiveBackCause } from '../proto/consume/requests.ts';
 import type { QueuePosition } from '../proto/read-wire.ts';

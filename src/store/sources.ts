@@ -1,6 +1,6 @@
 import type { Index } from '../raft/core/types.ts';
 import type { BatchInfo } from '../raft/driver/raft-log.ts';
-import type { TopicState } from './topics.ts';
+import type { TopicState } from './topics/topics.ts';
 
 /**
  * The result of reading consecutive ConsumeQueue entries, which the code calls units. It may hold fewer entries than requested.

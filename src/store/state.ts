@@ -1,13 +1,13 @@
-import type { ClassicCommand } from './classic-commands.ts';
-import { QueueLocks } from './queue-locks.ts';
+import type { ClassicCommand } from './commands/classic.ts';
+import { QueueLocks } from './consumers/queue-locks.ts';
 import { batchHeader, recordKind, recordPrefix } from '../commitlog/format/layout.ts';
 import { assert, unreachable } from '../errors/flotilla-error.ts';
 import { packRecord } from '../model/message/pack/layout.ts';
 import { toIndex, type Index } from '../raft/core/types.ts';
 import type { BatchInfo } from '../raft/driver/raft-log.ts';
-import { AccessTable } from './access.ts';
-import type { AccessChange } from './access-codec.ts';
-import { applyTopicCommand } from './apply-topic-command.ts';
+import { AccessTable } from './settings/access.ts';
+import type { AccessChange } from './settings/access-codec.ts';
+import { applyTopicCommand } from './topics/apply-topic-command.ts';
 import { AuditTable } from './audit/audit-table.ts';
 import { BrokerGroupTable } from './settings/broker-groups.ts';
 import { expiredOffset, notInQueue } from './api.ts';
@@ -27,23 +27,23 @@ import {
   type PendingCommand,
   type RollbackCommand,
   type DoubtLeasesCommand,
-} from './commands.ts';
-import type { GroupChange } from './group-settings.ts';
-import { GroupTable } from './groups.ts';
-import { DedupWindow } from './dedup-window.ts';
+} from './commands/commands.ts';
+import type { GroupChange } from './settings/group-settings.ts';
+import { GroupTable } from './settings/groups.ts';
+import { DedupWindow } from './messages/dedup-window.ts';
 import { messageType } from '../model/message/fields.ts';
 import { OpenTransactions } from './delays-and-transactions/open-transactions.ts';
 import { PendingMessages } from './delays-and-transactions/pending-messages.ts';
-import type { QueueProgress } from './progress.ts';
-import { isSessionCommand } from './sessions/commands.ts';
+import type { QueueProgress } from './consumers/progress.ts';
+import { isSessionCommand } from './commands/sessions.ts';
 import { RetainedTable } from './sessions/retained-table.ts';
 import { applySessionCommand } from './sessions/session-state.ts';
 import { SessionTable } from './sessions/session-table.ts';
 import type { QueueIndex } from './sources.ts';
-import { rememberDeletion } from './topic-incarnations.ts';
-import type { TopicCommand } from './topic-commands.ts';
-import { TopicTable } from './topic-table.ts';
-import type { TopicState } from './topics.ts';
+import { rememberDeletion } from './topics/topic-incarnations.ts';
+import type { TopicCommand } from './commands/topics.ts';
+import { TopicTable } from './topics/topic-table.ts';
+import type { TopicState } from './topics/topics.ts';
 import { messageRecord, messageView } from '../model/message/message-record.ts';
 
 /**

@@ -19,7 +19,7 @@ import { toIndex, toTerm } from '../../src/raft/core/types.ts';
 import { systemDisk } from '../../src/runtime/disk.ts';
 import { systemRandom } from '../../src/runtime/random.ts';
 import type { LeaderSession } from '../../src/store/leader/session.ts';
-import { openLevelDb } from '../../src/store/state-db.ts';
+import { openLevelDb } from '../../src/store/checkpoint/state-db.ts';
 import { LogDriver, logOptions, segmentBytes, tempDir } from '../commitlog/helpers.ts';
 import { nothingListed, plain, sendGroup } from '../store/support.ts';
 import { dumpState } from '../store/state-dump.ts';

@@ -1,7 +1,7 @@
 import test from 'ava';
 import { TopicSizeCounter } from '../../src/broker/topic-sizes.ts';
 import type { QueueUnits } from '../../src/store/sources.ts';
-import { TopicState } from '../../src/store/topics.ts';
+import { TopicState } from '../../src/store/topics/topics.ts';
 import { FakeClock } from '../support/fake-clock.ts';
 
 /** Topics with one queue each, in which every 7 messages form a pack of 100 bytes. */

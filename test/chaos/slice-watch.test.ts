@@ -3,7 +3,7 @@ import { MessageStamp, messageIdOf } from '../../chaos/client/messages.ts';
 import { SliceWatch } from '../../chaos/live/drain/slice-watch.ts';
 import { ownerOf, placed, sliceOf, spread, type Placement } from '../../src/model/placement.ts';
 import { messageRecord } from '../../src/model/message/message-record.ts';
-import { encodeCommand } from '../../src/store/commands.ts';
+import { encodeCommand } from '../../src/store/commands/commands.ts';
 import { prepareMessages } from '../support/prepare-messages.ts';
 
 const topic = { name: 'clicks', type: 'NORMAL', queues: 1, permission: 'READ_WRITE' } as const;

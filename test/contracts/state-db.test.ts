@@ -6,7 +6,7 @@ import { Choices } from '../../chaos/sim/choices.ts';
 import { EventLoop, Incarnation } from '../../chaos/sim/event-loop.ts';
 import { Platter } from '../../chaos/sim/platform/platter.ts';
 import { SimStateDb } from '../../chaos/sim/platform/sim-state-db.ts';
-import { openLevelDb } from '../../src/store/state-db.ts';
+import { openLevelDb } from '../../src/store/checkpoint/state-db.ts';
 import { stateDbContract } from './state-db.ts';
 import { drive } from './support/drive.ts';
 

@@ -1,5 +1,5 @@
 import test from 'ava';
-import type { StateDb } from '../../src/store/state-db.ts';
+import type { StateDb } from '../../src/store/checkpoint/state-db.ts';
 
 interface StateDbUnderTest {
   /** Opens the same database each time. */

@@ -4,7 +4,7 @@ import { laterHandle } from '../../src/proto/consume/method.ts';
 import { decodeConsumeRequest, encodeConsumeRequest } from '../../src/proto/consume/requests.ts';
 import { decodeConsumeResponse, encodeConsumeResponse } from '../../src/proto/consume/responses.ts';
 import { loadService } from '../../src/proto/loader.ts';
-import { formatHandle, parseHandle } from '../../src/store/handle.ts';
+import { formatHandle, parseHandle } from '../../src/store/consumers/handle.ts';
 
 const method = loadService('flotilla/v1/consume.proto', 'flotilla.v1.Consume')['Stream'];
 

@@ -1,5 +1,5 @@
 import test from 'ava';
-import type { AccessChange } from '../../src/store/access-codec.ts';
+import type { AccessChange } from '../../src/store/settings/access-codec.ts';
 import type { AccessSnapshot } from '../../src/store/api.ts';
 import { World } from './support.ts';
 import type { AccessRule } from '../../src/model/access.ts';

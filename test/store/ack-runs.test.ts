@@ -1,5 +1,5 @@
 import test from 'ava';
-import { formatHandle, type ReceiptHandle } from '../../src/store/handle.ts';
+import { formatHandle, type ReceiptHandle } from '../../src/store/consumers/handle.ts';
 import { runsOf } from '../../src/store/leader/leases/ack-runs.ts';
 
 const first: ReceiptHandle = { brokerGroup: 'g0', queueId: 1, offset: 10, generation: 5, deadlineMs: 9000 };

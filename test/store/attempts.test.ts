@@ -1,6 +1,6 @@
 import test from 'ava';
 import type { Delivery } from '../../src/store/api.ts';
-import { deadLetterReason } from '../../src/store/dead-letter.ts';
+import { deadLetterReason } from '../../src/store/messages/dead-letter.ts';
 import { PropertyReader } from '../../src/model/filter/properties.ts';
 import { bodyOf, later, plain, receiveRequest, sendGroup, World, type MessageSpec } from './support.ts';
 import type { TopicConfig } from '../../src/model/topics.ts';

@@ -1,6 +1,6 @@
 import test from 'ava';
 import type { Delivery, ReceiveRequest } from '../../src/store/api.ts';
-import { oldestUnconsumed } from '../../src/store/unconsumed.ts';
+import { oldestUnconsumed } from '../../src/store/queues/unconsumed.ts';
 import { bodyOf, later, plain, receiveRequest, sendGroup, World, type MessageSpec } from './support.ts';
 import type { TopicConfig } from '../../src/model/topics.ts';
 import { defaultGroupSettings } from '../../src/model/groups.ts';

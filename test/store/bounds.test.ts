@@ -2,7 +2,7 @@ import { performance } from 'node:perf_hooks';
 import test from 'ava';
 import type { Delivery, SendResult } from '../../src/store/api.ts';
 import { toIndex } from '../../src/raft/core/types.ts';
-import { openLevelDb, type OpenStateDb } from '../../src/store/state-db.ts';
+import { openLevelDb, type OpenStateDb } from '../../src/store/checkpoint/state-db.ts';
 import { FakeQueues } from './fake-queues.ts';
 import { message, plain, receiveRequest, sendGroup, World } from './support.ts';
 import type { TopicStatus } from '../../src/model/topics.ts';

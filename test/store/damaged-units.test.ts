@@ -1,8 +1,8 @@
 import test, { type ExecutionContext } from 'ava';
 import { assert } from '../../src/errors/flotilla-error.ts';
-import { QueueReader } from '../../src/store/queue-reader.ts';
+import { QueueReader } from '../../src/store/queues/queue-reader.ts';
 import type { QueueUnits, RecordReader } from '../../src/store/sources.ts';
-import { oldestUnconsumed } from '../../src/store/unconsumed.ts';
+import { oldestUnconsumed } from '../../src/store/queues/unconsumed.ts';
 import { FakeQueues } from './fake-queues.ts';
 import { plain, receiveRequest, sendGroup, World } from './support.ts';
 

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import test from 'ava';
-import { DedupWindow } from '../../src/store/dedup-window.ts';
+import { DedupWindow } from '../../src/store/messages/dedup-window.ts';
 
 const idBytes = 16;
 const max = 4096;

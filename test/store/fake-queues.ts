@@ -3,7 +3,7 @@ import { Units } from '../../src/commitlog/queues/consume-queue.ts';
 import { consumeQueueUnit } from '../../src/commitlog/format/layout.ts';
 import { assert } from '../../src/errors/flotilla-error.ts';
 import { packRecord, isPack } from '../../src/model/message/pack/layout.ts';
-import { PackedRecords } from '../../src/store/packed-records.ts';
+import { PackedRecords } from '../../src/store/messages/packed-records.ts';
 import type { QueueIndex } from '../../src/store/sources.ts';
 import { messageRecord as M, messageView } from '../../src/model/message/message-record.ts';
 

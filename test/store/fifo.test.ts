@@ -1,6 +1,6 @@
 import test from 'ava';
 import type { AckResult, Delivery, SendResult } from '../../src/store/api.ts';
-import { decodeCommand, encodeCommand, type FifoLeaseCommand } from '../../src/store/commands.ts';
+import { decodeCommand, encodeCommand, type FifoLeaseCommand } from '../../src/store/commands/commands.ts';
 import type { StoreOptions } from '../../src/store/store.ts';
 import { bodyOf, receiveRequest, sendGroup, World } from './support.ts';
 import type { GroupStatus } from '../../src/model/groups.ts';

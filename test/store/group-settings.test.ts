@@ -1,6 +1,6 @@
 import test from 'ava';
 import type { Delivery } from '../../src/store/api.ts';
-import type { GroupChange } from '../../src/store/group-settings.ts';
+import type { GroupChange } from '../../src/store/settings/group-settings.ts';
 import {
   retryDelayMs,
   defaultGroupSettings,
@@ -10,7 +10,7 @@ import {
   type GroupSummary,
 } from '../../src/model/groups.ts';
 import { ReplicatedState } from '../../src/store/state.ts';
-import { decodeImage, encodeImage } from '../../src/store/state-image.ts';
+import { decodeImage, encodeImage } from '../../src/store/checkpoint/state-image.ts';
 import { FakeQueues } from './fake-queues.ts';
 import { bodyOf, plain, receiveRequest, sendGroup, World } from './support.ts';
 import { dumpState } from './state-dump.ts';

@@ -2,7 +2,7 @@ import test from 'ava';
 import type { Outcome } from '../../src/errors/outcome.ts';
 import { notInQueue, type SendResult } from '../../src/store/api.ts';
 import { ReplicatedState } from '../../src/store/state.ts';
-import { decodeImage, encodeImage } from '../../src/store/state-image.ts';
+import { decodeImage, encodeImage } from '../../src/store/checkpoint/state-image.ts';
 import { delayedGroup, delayWorld, idHashOf, sendDelayed } from './delay/support.ts';
 import { FakeQueues } from './fake-queues.ts';
 import { later, sendGroup, type World } from './support.ts';

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { LeaseTable } from '../../src/store/lease-table.ts';
+import { LeaseTable } from '../../src/store/consumers/lease-table.ts';
 
 test('a lease table behaves like a map that is sorted by offset', (t) => {
   let seed = 1;

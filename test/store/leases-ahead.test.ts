@@ -3,7 +3,7 @@ import test from 'ava';
 import { assert } from '../../src/errors/flotilla-error.ts';
 import type { Outcome } from '../../src/errors/outcome.ts';
 import type { Delivery, ReceiveRequest } from '../../src/store/api.ts';
-import { encodeCommand } from '../../src/store/commands.ts';
+import { encodeCommand } from '../../src/store/commands/commands.ts';
 import { bodyOf, message, plain, receiveRequest, World, type MessageSpec } from './support.ts';
 
 interface Parked {

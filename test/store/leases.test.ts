@@ -1,7 +1,7 @@
 import test from 'ava';
 import { dataFormats } from '../../src/model/data-formats.ts';
 import type { Delivery } from '../../src/store/api.ts';
-import { leaseLimits } from '../../src/store/lease-limits.ts';
+import { leaseLimits } from '../../src/store/consumers/lease-limits.ts';
 import { bodyOf, plain, receiveRequest, sendGroup, World } from './support.ts';
 
 const { clientAliveMs, autoRenewMaxMs, afterGoodbyeMs, invisibleMaxMs, lostResponsesMs } = leaseLimits;

@@ -2,7 +2,7 @@ import { randomInt } from 'node:crypto';
 import test from 'ava';
 import * as fc from 'fast-check';
 import type { AckResult, Delivery, SendResult } from '../../src/store/api.ts';
-import { parseHandle } from '../../src/store/handle.ts';
+import { parseHandle } from '../../src/store/consumers/handle.ts';
 import { plain, receiveRequest, sendGroup, World } from './support.ts';
 import { messageView } from '../../src/model/message/message-record.ts';
 import { dumpState } from './state-dump.ts';

@@ -5,7 +5,7 @@ import { dataFormats } from '../../src/model/data-formats.ts';
 import { PackReader } from '../../src/model/message/pack/pack-reader.ts';
 import { PackWriter, type PackedMessage } from '../../src/model/message/pack/pack-writer.ts';
 import type { Delivery, SendResult } from '../../src/store/api.ts';
-import { parseHandle } from '../../src/store/handle.ts';
+import { parseHandle } from '../../src/store/consumers/handle.ts';
 import { isPack } from '../../src/model/message/pack/layout.ts';
 import { unassigned } from '../../src/gateway/operations/records.ts';
 import { checkPack } from '../../src/gateway/validate/check-pack.ts';

@@ -2,7 +2,7 @@ import { randomInt } from 'node:crypto';
 import test from 'ava';
 import * as fc from 'fast-check';
 import type { Delivery } from '../../src/store/api.ts';
-import { originOf } from '../../src/store/dead-letter.ts';
+import { originOf } from '../../src/store/messages/dead-letter.ts';
 import { PropertyReader } from '../../src/model/filter/properties.ts';
 import { bodyOf, plain, receiveRequest, sendGroup, World, type MessageSpec } from './support.ts';
 import { messageView } from '../../src/model/message/message-record.ts';

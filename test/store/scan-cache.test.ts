@@ -1,6 +1,6 @@
 import test from 'ava';
 import { batchHeader } from '../../src/commitlog/format/layout.ts';
-import { ScanCache } from '../../src/store/scan-cache.ts';
+import { ScanCache } from '../../src/store/queues/scan-cache.ts';
 import { FakeLog } from './support.ts';
 
 const recordBytes = 100 << 10;

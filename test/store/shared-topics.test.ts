@@ -4,7 +4,7 @@ import type { GroupStatus } from '../../src/model/groups.ts';
 import type { TopicConfig, TopicStatus } from '../../src/model/topics.ts';
 import { dataFormats } from '../../src/model/data-formats.ts';
 import type { Delivery, SendResult } from '../../src/store/api.ts';
-import { decodeCommand, encodeCommand } from '../../src/store/commands.ts';
+import { decodeCommand, encodeCommand } from '../../src/store/commands/commands.ts';
 import { bodyOf, plain, receiveRequest, sendGroup, World } from './support.ts';
 import { dumpState } from './state-dump.ts';
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
 import { FlotillaError } from '../../src/errors/flotilla-error.ts';
-import { openLevelDb, type StateDb } from '../../src/store/state-db.ts';
+import { openLevelDb, type StateDb } from '../../src/store/checkpoint/state-db.ts';
 
 async function all(db: StateDb, gte: string, lt: string): Promise<string[]> {
   const found: string[] = [];

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
-import { encodeGroup } from '../../src/store/groups.ts';
+import { encodeGroup } from '../../src/store/settings/groups.ts';
 import { encodeBrokerGroup } from '../../src/store/settings/broker-groups.ts';
 import { encodeUserRecord } from '../../src/store/settings/user-record.ts';
 import { encodeSessionImage } from '../../src/store/sessions/session-state.ts';
-import { decodeImage, encodeImage } from '../../src/store/state-image.ts';
+import { decodeImage, encodeImage } from '../../src/store/checkpoint/state-image.ts';
 import { ReplicatedState } from '../../src/store/state.ts';
-import type { TopicState } from '../../src/store/topics.ts';
+import type { TopicState } from '../../src/store/topics/topics.ts';
 import { FakeQueues } from './fake-queues.ts';
 import type { World } from './support.ts';
 

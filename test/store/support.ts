@@ -18,7 +18,7 @@ import type { EntryReader, QueueIndex, RecordReader } from '../../src/store/sour
 import { systemDisk } from '../../src/runtime/disk.ts';
 import { Writer } from '../../src/bytes/bytes.ts';
 import { dataFormats } from '../../src/model/data-formats.ts';
-import { openLevelDb } from '../../src/store/state-db.ts';
+import { openLevelDb } from '../../src/store/checkpoint/state-db.ts';
 import { Store, type StoreOptions } from '../../src/store/store.ts';
 import { FakeQueues } from './fake-queues.ts';
 import { messageRecord as M, messageView } from '../../src/model/message/message-record.ts';

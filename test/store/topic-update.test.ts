@@ -1,10 +1,10 @@
 import test from 'ava';
 import type { Outcome } from '../../src/errors/outcome.ts';
 import { Reader } from '../../src/bytes/bytes.ts';
-import { encodeCommand } from '../../src/store/commands.ts';
-import { readTopic } from '../../src/store/topic-codec.ts';
+import { encodeCommand } from '../../src/store/commands/commands.ts';
+import { readTopic } from '../../src/store/codecs/topics.ts';
 import type { AckEntry, Delivery, SendResult } from '../../src/store/api.ts';
-import { decodeImage, encodeImage } from '../../src/store/state-image.ts';
+import { decodeImage, encodeImage } from '../../src/store/checkpoint/state-image.ts';
 import { ReplicatedState } from '../../src/store/state.ts';
 import { FakeQueues } from './fake-queues.ts';
 import { bodyOf, plain, receiveRequest, sendGroup, World } from './support.ts';

@@ -1,6 +1,6 @@
 import test from 'ava';
 import type { Tallies } from '../../src/metrics/tallies.ts';
-import { consumerBacklogs, type ConsumerBacklog } from '../../src/store/backlog.ts';
+import { consumerBacklogs, type ConsumerBacklog } from '../../src/store/queues/backlog.ts';
 import type { AckResult, Delivery } from '../../src/store/api.ts';
 import { later, plain, receiveRequest, sendGroup, World } from './support.ts';
 

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import test from 'ava';
 import { ReplicatedState } from '../../src/store/state.ts';
-import { decodeImage, encodeImage } from '../../src/store/state-image.ts';
-import { openLevelDb } from '../../src/store/state-db.ts';
+import { decodeImage, encodeImage } from '../../src/store/checkpoint/state-image.ts';
+import { openLevelDb } from '../../src/store/checkpoint/state-db.ts';
 import { FakeQueues } from './fake-queues.ts';
 import { World } from './support.ts';
 

@@ -3,10 +3,10 @@ import type { ClusterBackend } from '../../src/gateway/backend.ts';
 import type { CallLimits } from '../../src/gateway/call-limits.ts';
 import type { Operation, Placed } from '../../src/gateway/operations/operation.ts';
 import { laterHandle } from '../../src/proto/consume/method.ts';
-import { AccessTable } from '../../src/store/access.ts';
-import type { AccessChange } from '../../src/store/access-codec.ts';
-import type { GroupChange } from '../../src/store/group-settings.ts';
-import { GroupTable } from '../../src/store/groups.ts';
+import { AccessTable } from '../../src/store/settings/access.ts';
+import type { AccessChange } from '../../src/store/settings/access-codec.ts';
+import type { GroupChange } from '../../src/store/settings/group-settings.ts';
+import { GroupTable } from '../../src/store/settings/groups.ts';
 import type {
   AccessSnapshot,
   AckEntry,
@@ -26,9 +26,9 @@ import type {
 } from '../../src/store/api.ts';
 import type { QueueImport } from '../../src/store/leader/classic/imports.ts';
 import { checkMessages } from '../../src/store/leader/send/send-checks.ts';
-import { asSingleMessages } from '../../src/store/packed-message.ts';
+import { asSingleMessages } from '../../src/store/messages/packed-message.ts';
 import { isPack } from '../../src/model/message/pack/layout.ts';
-import { TopicState } from '../../src/store/topics.ts';
+import { TopicState } from '../../src/store/topics/topics.ts';
 import { messageRecord } from '../../src/model/message/message-record.ts';
 import { FakeLeases } from './fake-leases.ts';
 import { readStored } from './fake-reads.ts';

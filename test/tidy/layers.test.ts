@@ -70,7 +70,7 @@ test('what a simulation runs reaches time, random numbers and disk through src/r
 
 test('only one file imports the state database, and only one takes its lock', (t) => {
   const users = product.filter(({ packages }) => packages.includes('level')).map(({ path }) => path);
-  t.deepEqual(users, ['src/commitlog/open/kernel-lock.ts', 'src/store/state-db.ts']);
+  t.deepEqual(users, ['src/commitlog/open/kernel-lock.ts', 'src/store/checkpoint/state-db.ts']);
 });
 
 test('only one file formats addresses', (t) => {

@@ -1,7 +1,7 @@
 import { recordKind, recordPrefix } from '../../../src/commitlog/format/layout.ts';
 import { ownerOf, type Placement } from '../../../src/model/placement.ts';
 import { sliceOfRecord } from '../../../src/model/message/pack/slice.ts';
-import { decodeCommand, type Command } from '../../../src/store/commands.ts';
+import { decodeCommand, type Command } from '../../../src/store/commands/commands.ts';
 import { decodePack, decodeRecord, type LoggedMessage } from './stored-message.ts';
 
 /** A broker group's view of a shared topic at the current log position. */

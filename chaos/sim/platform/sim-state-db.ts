@@ -1,4 +1,4 @@
-import type { StateDb, StateWrite } from '../../../src/store/state-db.ts';
+import type { StateDb, StateWrite } from '../../../src/store/checkpoint/state-db.ts';
 import type { EventLoop, Incarnation } from '../event-loop.ts';
 import type { Platter } from './platter.ts';
 

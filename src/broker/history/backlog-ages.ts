@@ -1,5 +1,5 @@
-import { oldestOf } from '../../store/backlog.ts';
-import { ScanCache } from '../../store/scan-cache.ts';
+import { oldestOf } from '../../store/queues/backlog.ts';
+import { ScanCache } from '../../store/queues/scan-cache.ts';
 import type { RecordReader } from '../../store/sources.ts';
 import type { Store } from '../../store/store.ts';
 import type { Backlog, TrafficSample } from './traffic-sample.ts';

@@ -1,8 +1,8 @@
 import { combined, trafficMeasures, type TrafficMeasure } from '../../model/history.ts';
 import { countsAsLag, groupOfDeadLetters, groupOfRetries } from '../../model/resource-key.ts';
-import { unacknowledged } from '../../store/backlog.ts';
+import { unacknowledged } from '../../store/queues/backlog.ts';
 import type { QueueIndex } from '../../store/sources.ts';
-import type { TopicState } from '../../store/topics.ts';
+import type { TopicState } from '../../store/topics/topics.ts';
 
 export type TrafficValues = Record<TrafficMeasure, number>;
 

@@ -15,7 +15,7 @@ import { LogHistory } from '../../store/history/log-history.ts';
 import type { IndexSettings } from '../../store/history/listing.ts';
 import { MessageIndex } from '../../store/history/message-index.ts';
 import type { StoreLimits } from '../../store/limits.ts';
-import type { OpenStateDb } from '../../store/state-db.ts';
+import type { OpenStateDb } from '../../store/checkpoint/state-db.ts';
 import { Store } from '../../store/store.ts';
 
 export interface OpenStoreOptions {

@@ -17,7 +17,7 @@ import { SteadyClock } from '../../runtime/steady-clock.ts';
 import type { Disk } from '../../runtime/disk.ts';
 import type { Random } from '../../runtime/random.ts';
 import type { LeaderSession } from '../../store/leader/session.ts';
-import type { OpenStateDb } from '../../store/state-db.ts';
+import type { OpenStateDb } from '../../store/checkpoint/state-db.ts';
 import type { Store } from '../../store/store.ts';
 import { openMessageIndex, openStore } from './open-store.ts';
 import type { BoundaryStates } from '../../commitlog/floor/boundary-states.ts';

@@ -6,7 +6,7 @@ import { toIndex, type Index } from '../../raft/core/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { LeaderSession } from '../../store/leader/session.ts';
 import type { Store } from '../../store/store.ts';
-import { oldestUnconsumed } from '../../store/unconsumed.ts';
+import { oldestUnconsumed } from '../../store/queues/unconsumed.ts';
 import { ClockFence, type Moment } from './clock-fence.ts';
 import { nextFloor, type RetentionView } from './retention-policy.ts';
 

@@ -2,7 +2,7 @@ import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { done, refused, type Checked } from '../../errors/outcome.ts';
 import type { AccessRule, Action, ResourceKind } from '../../model/access.ts';
 import type { KeyPair } from '../../net/signature.ts';
-import type { User } from '../../store/access-codec.ts';
+import type { User } from '../../store/settings/access-codec.ts';
 import type { GatewayLogger } from '../logger.ts';
 import { allRights, mayUser, type Rights } from './rights.ts';
 import type { SecretBox } from './secret-box.ts';

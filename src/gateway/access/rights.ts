@@ -1,5 +1,5 @@
 import { refused, type Refusal } from '../../errors/outcome.ts';
-import type { User } from '../../store/access-codec.ts';
+import type { User } from '../../store/settings/access-codec.ts';
 import { actions, type AccessRule, type Action, type ResourceKind } from '../../model/access.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { performance } from 'node:perf_hooks';
-import type { User } from '../../store/access-codec.ts';
+import type { User } from '../../store/settings/access-codec.ts';
 import type { ClusterBackend } from '../backend.ts';
 import { readAccess } from '../operations/access.ts';
 

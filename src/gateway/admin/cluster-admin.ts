@@ -6,7 +6,7 @@ import { dataFormats } from '../../model/data-formats.ts';
 import type { Diagnostics } from '../../model/diagnostics.ts';
 import type { MessageImport } from '../../model/message-import.ts';
 import type { BrokerGroupRemains } from '../../model/remains.ts';
-import { changesMqttRule, type AccessChange } from '../../store/access-codec.ts';
+import { changesMqttRule, type AccessChange } from '../../store/settings/access-codec.ts';
 import { listAuditRecords } from '../audit/list-records.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';

@@ -1,4 +1,4 @@
-import { leaseLimits } from '../../store/lease-limits.ts';
+import { leaseLimits } from '../../store/consumers/lease-limits.ts';
 
 /**
  * Where a request came from, which lets the gateway tell apart clients that share a client id. `authority` is the server address

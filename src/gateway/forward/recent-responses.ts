@@ -1,4 +1,4 @@
-import { leaseLimits } from '../../store/lease-limits.ts';
+import { leaseLimits } from '../../store/consumers/lease-limits.ts';
 
 const keptMs = leaseLimits.lostResponsesMs;
 

@@ -14,7 +14,7 @@ import type {
 } from '../operations/operation.ts';
 import { giveBackRun } from '../operations/give-back-run.ts';
 import { clientCutOff } from '../operations/receive.ts';
-import { parseHandle } from '../../store/handle.ts';
+import { parseHandle } from '../../store/consumers/handle.ts';
 import type { CallRequest, TopicRequest } from './call.ts';
 import { LeaderCalls, type RouterDeps } from './leader-calls.ts';
 import { Peeker } from './peeker.ts';

@@ -1,7 +1,7 @@
 import { refused, type Outcome } from '../../errors/outcome.ts';
 import { DecodeError } from '../../bytes/bytes.ts';
 import type { BrokerGroupLeader } from '../../store/leader/session.ts';
-import { leaseLimits } from '../../store/lease-limits.ts';
+import { leaseLimits } from '../../store/consumers/lease-limits.ts';
 import { operationsByCode } from '../operations/by-code.ts';
 import type { AnyOperation } from '../operations/operation.ts';
 import { giveBackLeases } from '../operations/receive.ts';

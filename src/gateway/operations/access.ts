@@ -5,7 +5,7 @@ import {
   writeAccessChange,
   type AccessChange,
   type User,
-} from '../../store/access-codec.ts';
+} from '../../store/settings/access-codec.ts';
 import type { AccessSnapshot } from '../../store/api.ts';
 import { asLogged, listOf, maybe, text } from './codecs.ts';
 import type { Operation } from './operation.ts';

@@ -1,6 +1,6 @@
 import { pick } from '../../bytes/bytes.ts';
 import { dataFormats } from '../../model/data-formats.ts';
-import { readQueueEnds, writeQueueEnds, type QueueEnd } from '../../store/ordering-barriers.ts';
+import { readQueueEnds, writeQueueEnds, type QueueEnd } from '../../store/topics/ordering-barriers.ts';
 import type { BarrierResponse, BarrierQuery } from '../../store/leader/waiting-receives/passed-barriers.ts';
 import type { MovedQueues } from '../../store/leader/placements/barriers.ts';
 import { listOf } from './codecs.ts';

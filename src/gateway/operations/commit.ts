@@ -1,6 +1,6 @@
 import { dataFormats } from '../../model/data-formats.ts';
 import type { AckEntry, AckRequest, CommitRequest, SendRequest } from '../../store/api.ts';
-import { commitBytes, firstTopicOf } from '../../store/leader/sessions/commits.ts';
+import { commitBytes, firstTopicOf } from '../../store/leader/commits/commits.ts';
 import { idHash, listOf, nothing } from './codecs.ts';
 import type { Operation } from './operation.ts';
 import { checkRecords, unassigned } from './records.ts';

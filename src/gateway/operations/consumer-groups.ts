@@ -5,7 +5,7 @@ import {
   writeGroupChange,
   writeSettings,
   type GroupChange,
-} from '../../store/group-settings.ts';
+} from '../../store/settings/group-settings.ts';
 import { asLogged, listOf, maybe, maybeNumber, nothing, queuePositions, text, whole } from './codecs.ts';
 import type { Operation } from './operation.ts';
 import { positionsOfPart } from '../../model/placement.ts';

@@ -1,7 +1,7 @@
 import { dataFormats } from '../../model/data-formats.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 import type { PlacedTopic, SpreadRequest, TopicGrowth } from '../../store/leader/placements/placements.ts';
-import { readLastTopic, writeLastTopic } from '../../store/topic-codec.ts';
+import { readLastTopic, writeLastTopic } from '../../store/codecs/topics.ts';
 import { asLogged, listOf, nothing, text } from './codecs.ts';
 import type { Codec, Operation, Placed } from './operation.ts';
 

@@ -12,8 +12,8 @@ import type {
   PeekResult,
   ReceiveRequest,
 } from '../../store/api.ts';
-import { leaseLimits } from '../../store/lease-limits.ts';
-import { messagesIn } from '../../store/runs.ts';
+import { leaseLimits } from '../../store/consumers/lease-limits.ts';
+import { messagesIn } from '../../store/messages/runs.ts';
 import { DecodeError, pick, type Reader } from '../../bytes/bytes.ts';
 import { laterHandle } from '../../proto/consume/method.ts';
 import { hasCause } from '../../proto/consume/requests.ts';

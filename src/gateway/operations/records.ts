@@ -1,6 +1,6 @@
 import { recordKind } from '../../commitlog/format/layout.ts';
 import { DecodeError } from '../../bytes/bytes.ts';
-import { isWholePack } from '../../store/packed-message.ts';
+import { isWholePack } from '../../store/messages/packed-message.ts';
 import { isPack } from '../../model/message/pack/layout.ts';
 import { messageRecord } from '../../model/message/message-record.ts';
 

@@ -4,7 +4,7 @@ import type { Operation, Placed } from './operation.ts';
 import { sliceOf } from '../../model/placement.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { sliceOfRecord } from '../../model/message/pack/slice.ts';
-import { unpacked } from '../../store/packed-message.ts';
+import { unpacked } from '../../store/messages/packed-message.ts';
 import { isPack } from '../../model/message/pack/layout.ts';
 import { sendElsewhere, sliceMoved } from '../../store/leader/refusals.ts';
 import { queryDuplicate } from '../../store/leader/send/duplicate-query.ts';

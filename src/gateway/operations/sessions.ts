@@ -17,8 +17,14 @@ import type {
 } from '../../model/sessions/requests.ts';
 import type { SessionReadRequest } from '../../store/leader/sessions/sessions.ts';
 import { bytesOf } from '../../store/leader/sessions/steps.ts';
-import { readSessionUpdate, writeSessionUpdate } from '../../store/sessions/commands.ts';
-import { readRetention, readWill, willBytes, writeRetention, writeWill } from '../../store/sessions/rows.ts';
+import { readSessionUpdate, writeSessionUpdate } from '../../store/commands/sessions.ts';
+import {
+  readRetention,
+  readWill,
+  willBytes,
+  writeRetention,
+  writeWill,
+} from '../../store/codecs/session-rows.ts';
 import { bytes, filterCodec, flag, idHash, listOf, maybeNumber, numbers, whole } from './codecs.ts';
 import type { Codec, Operation } from './operation.ts';
 import { checkRecords, unassigned } from './records.ts';

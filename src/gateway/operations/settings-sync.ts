@@ -4,8 +4,8 @@ import {
   encodeBrokerGroup,
   type BrokerGroupRecord,
 } from '../../store/settings/broker-groups.ts';
-import { readAccessChange, writeAccessChange } from '../../store/access-codec.ts';
-import { readGroupChange, writeGroupChange } from '../../store/group-settings.ts';
+import { readAccessChange, writeAccessChange } from '../../store/settings/access-codec.ts';
+import { readGroupChange, writeGroupChange } from '../../store/settings/group-settings.ts';
 import type { RecordResponse, RecordQuery } from '../../store/leader/settings-sync.ts';
 import { asLogged, listOf, nothing, text } from './codecs.ts';
 import type { Codec, Operation, Placed } from './operation.ts';

@@ -12,7 +12,7 @@ import {
   writeLaterSettings,
   writeTopic,
   writeTopicChange,
-} from '../../store/topic-codec.ts';
+} from '../../store/codecs/topics.ts';
 import { readPlacement, versionOf, writePlacement, type Placement } from '../../model/placement.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { asLogged, listOf, nothing, text } from './codecs.ts';

@@ -4,7 +4,7 @@ import type { Outcome, Refusal } from '../../errors/outcome.ts';
 import type { Credit, Resume } from '../../proto/consume/requests.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { Delivery, ReceiveRequest } from '../../store/api.ts';
-import { messagesIn } from '../../store/runs.ts';
+import { messagesIn } from '../../store/messages/runs.ts';
 import type { ClusterBackend } from '../backend.ts';
 import { BatchNumbers } from './batch-numbers.ts';
 import { WaitingCalls } from './waiting-calls.ts';

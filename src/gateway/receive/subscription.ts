@@ -10,7 +10,7 @@ import type {
   GiveBackRequest,
   ReceiveRequest,
 } from '../../store/api.ts';
-import { parseHandle } from '../../store/handle.ts';
+import { parseHandle } from '../../store/consumers/handle.ts';
 import { authorize, type Rights } from '../access/rights.ts';
 import { operationLimits, type CallLimits } from '../call-limits.ts';
 import { findTopic, type GatewayState } from '../gateway-state.ts';

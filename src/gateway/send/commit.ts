@@ -3,7 +3,7 @@ import { done, refused, unknown, type Outcome, type Refusal } from '../../errors
 import { overCommitLimit } from '../../model/commit-limits.ts';
 import { ownersOf } from '../../model/placement.ts';
 import type { CommitRequest } from '../../store/api.ts';
-import { firstTopicOf, inOtherGroup } from '../../store/leader/sessions/commits.ts';
+import { firstTopicOf, inOtherGroup } from '../../store/leader/commits/commits.ts';
 import { authorize, type Rights } from '../access/rights.ts';
 import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';

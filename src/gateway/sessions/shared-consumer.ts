@@ -7,7 +7,7 @@ import { readMqttMessages } from '../../model/mqtt/records.ts';
 import { sharedGroupName, type ShareChange } from '../../model/mqtt/shared-groups.ts';
 import type { GiveBackCause } from '../../proto/consume/requests.ts';
 import type { Delivery } from '../../store/api.ts';
-import { formatHandle, parseHandle } from '../../store/handle.ts';
+import { formatHandle, parseHandle } from '../../store/consumers/handle.ts';
 import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
 import { giveBackRun } from '../operations/give-back-run.ts';

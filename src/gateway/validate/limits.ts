@@ -1,6 +1,6 @@
 import { defaultLimits } from '../../store/limits.ts';
 import { filterLimits } from '../../model/filter/limits.ts';
-import { leaseLimits } from '../../store/lease-limits.ts';
+import { leaseLimits } from '../../store/consumers/lease-limits.ts';
 import { groupLimits } from '../../model/groups.ts';
 import { propertyLimits } from '../../model/message/user-property.ts';
 

@@ -1,4 +1,4 @@
-import type { SetOffsetCommand } from '../classic-commands.ts';
+import type { SetOffsetCommand } from '../commands/classic.ts';
 import { recordKind } from '../../commitlog/format/layout.ts';
 import { forEachRecord } from '../../commitlog/format/record.ts';
 import type { TraceStep } from '../../model/message-trace.ts';
@@ -10,7 +10,7 @@ import {
   type FifoLeaseCommand,
   type LeaseCommand,
   type QueueRef,
-} from '../commands.ts';
+} from '../commands/commands.ts';
 
 /** One step in a message's trace, such as a delivery or an ack, as derived from a command in the log. */
 export type CommandStep = Pick<TraceStep, 'step' | 'group'> &

@@ -4,7 +4,7 @@ import type { MessageSearch } from '../../model/message-search.ts';
 import { messageRecord, messageView, tagHash } from '../../model/message/message-record.ts';
 import { packColumn, packParts, packRecord, producerBytes } from '../../model/message/pack/layout.ts';
 import { hasTopic, hasKey } from '../../model/message/record-fields.ts';
-import { PackedRecords } from '../packed-records.ts';
+import { PackedRecords } from '../messages/packed-records.ts';
 import { idHash, producerName, runHashes, viewOf, viewOfText } from './hashes.ts';
 import { systemTag } from '../../model/message/fields.ts';
 

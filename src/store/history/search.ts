@@ -9,8 +9,8 @@ import {
 } from '../../model/message-search.ts';
 import { messageRecord, messageView } from '../../model/message/message-record.ts';
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
-import { QueueReader } from '../queue-reader.ts';
-import { ScanCache } from '../scan-cache.ts';
+import { QueueReader } from '../queues/queue-reader.ts';
+import { ScanCache } from '../queues/scan-cache.ts';
 import type { EntryReader, QueueIndex, RecordReader } from '../sources.ts';
 import type { ReplicatedState } from '../state.ts';
 import { ContentFilter } from './content-filter.ts';

@@ -1,7 +1,7 @@
 import type { LogPlace, SearchOrder } from '../../model/message-search.ts';
-import type { QueueReader } from '../queue-reader.ts';
+import type { QueueReader } from '../queues/queue-reader.ts';
 import { minOffset, type QueueIndex, type QueueUnits } from '../sources.ts';
-import type { TopicState } from '../topics.ts';
+import type { TopicState } from '../topics/topics.ts';
 
 /** The maximum number of ConsumeQueue entries read at once. */
 const unitsMax = 256;

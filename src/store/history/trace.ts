@@ -1,4 +1,4 @@
-import type { QueueProgress } from '../progress.ts';
+import type { QueueProgress } from '../consumers/progress.ts';
 import { commitAtAppendAt } from '../../commitlog/format/batch.ts';
 import { recordKind, recordPrefix } from '../../commitlog/format/layout.ts';
 import {
@@ -12,8 +12,8 @@ import { messageRecord, messageView } from '../../model/message/message-record.t
 import { deadLetterKey, groupOfDeadLetters } from '../../model/resource-key.ts';
 import { toTerm } from '../../raft/core/types.ts';
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
-import { decodeCommand, type Command } from '../commands.ts';
-import { originOf } from '../dead-letter.ts';
+import { decodeCommand, type Command } from '../commands/commands.ts';
+import { originOf } from '../messages/dead-letter.ts';
 import { CommandSteps, type CommandStep, type QueuedMessage } from './command-steps.ts';
 import { queueName, runHashes, topicHash, viewOf, viewOfText, waitingHash } from './hashes.ts';
 import { idHashes, Matcher } from './matching.ts';

@@ -1,11 +1,11 @@
 import { done, refused, type Outcome } from '../../errors/outcome.ts';
 import { userPattern } from '../../model/access.ts';
 import { dataFormats } from '../../model/data-formats.ts';
-import { sortedUsers } from '../access.ts';
-import { changesMqttRule, type AccessChange } from '../access-codec.ts';
+import { sortedUsers } from '../settings/access.ts';
+import { changesMqttRule, type AccessChange } from '../settings/access-codec.ts';
 import { adoptionOf, decodeUserRecord, keyOf, newestMs, withoutMqttRules } from '../settings/user-record.ts';
 import type { AccessSnapshot, Reply } from '../api.ts';
-import { encodeCommand } from '../commands.ts';
+import { encodeCommand } from '../commands/commands.ts';
 import { commandWork } from './command-work.ts';
 import type { SessionContext } from './context.ts';
 import { noFormat, noVersions, notLeader, overloaded } from './refusals.ts';

@@ -2,7 +2,7 @@ import { done } from '../../errors/outcome.ts';
 import type { AuditQuery, AuditRecord } from '../../model/audit.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { Reply } from '../api.ts';
-import { encodeCommand } from '../commands.ts';
+import { encodeCommand } from '../commands/commands.ts';
 import { addRecord } from './command-work.ts';
 import type { SessionContext } from './context.ts';
 import { noFormat, notLeader, overloaded } from './refusals.ts';

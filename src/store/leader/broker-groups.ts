@@ -3,7 +3,7 @@ import { dataFormats } from '../../model/data-formats.ts';
 import type { BrokerGroupRecord, BrokerGroupTable } from '../settings/broker-groups.ts';
 import { compareVersions, unversioned } from '../settings/version.ts';
 import type { Reply } from '../api.ts';
-import { encodeCommand } from '../commands.ts';
+import { encodeCommand } from '../commands/commands.ts';
 import { commandWork } from './command-work.ts';
 import type { SessionContext } from './context.ts';
 import { lastOpen, noFormat, noVersions, notLeader, overloaded } from './refusals.ts';

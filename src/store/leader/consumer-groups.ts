@@ -1,10 +1,10 @@
 import { countsAsLag, retryKey } from '../../model/resource-key.ts';
 import { done, refused, type Outcome } from '../../errors/outcome.ts';
 import type { Reply } from '../api.ts';
-import { encodeCommand } from '../commands.ts';
-import { lagMs } from '../backlog.ts';
-import { type GroupChange } from '../group-settings.ts';
-import { changeOf, recordOf } from '../groups.ts';
+import { encodeCommand } from '../commands/commands.ts';
+import { lagMs } from '../queues/backlog.ts';
+import { type GroupChange } from '../settings/group-settings.ts';
+import { changeOf, recordOf } from '../settings/groups.ts';
 import { commandWork } from './command-work.ts';
 import type { SessionContext } from './context.ts';
 import { groupQueues, subscriptionsOf } from './group-queues.ts';

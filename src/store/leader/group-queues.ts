@@ -1,8 +1,8 @@
 import type { ReceiveProcessor } from './waiting-receives/receive-processor.ts';
-import { unacknowledged } from '../backlog.ts';
-import type { QueueProgress } from '../progress.ts';
+import { unacknowledged } from '../queues/backlog.ts';
+import type { QueueProgress } from '../consumers/progress.ts';
 import { minOffset } from '../sources.ts';
-import type { TopicState } from '../topics.ts';
+import type { TopicState } from '../topics/topics.ts';
 import type { SessionContext } from './context.ts';
 import type { GroupStatus, Subscription } from '../../model/groups.ts';
 

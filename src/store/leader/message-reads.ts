@@ -5,11 +5,11 @@ import { FilterSyntaxError } from '../../model/filter/syntax-error.ts';
 import { epochOf } from '../../raft/core/membership/recovery.ts';
 import type { ReadMessagesRequest, ReadMessagesResult, Reply } from '../api.ts';
 import type { SearchedStore } from '../history/search.ts';
-import { QueueReader } from '../queue-reader.ts';
-import { ScanCache } from '../scan-cache.ts';
-import type { TopicState } from '../topics.ts';
+import { QueueReader } from '../queues/queue-reader.ts';
+import { ScanCache } from '../queues/scan-cache.ts';
+import type { TopicState } from '../topics/topics.ts';
 import type { SessionContext } from './context.ts';
-import { IndexedRead } from './indexed-read.ts';
+import { IndexedRead } from './mqtt/indexed-read.ts';
 import { isSequential, ReadScan, type ReadTarget } from './read-scan.ts';
 import { noTopic, notLeader, overloaded, unreadable } from './refusals.ts';
 

@@ -1,10 +1,10 @@
 import type { MessageFilter } from '../../model/filter/message-filter.ts';
 import type { ReadMessagesRequest } from '../api.ts';
-import type { QueueProgress } from '../progress.ts';
-import type { QueueReader, StoredRun } from '../queue-reader.ts';
+import type { QueueProgress } from '../consumers/progress.ts';
+import type { QueueReader, StoredRun } from '../queues/queue-reader.ts';
 import { minOffset, type QueueIndex, type QueueUnits } from '../sources.ts';
-import type { TopicState } from '../topics.ts';
-import { Allowance } from './waiting-receives/allowance.ts';
+import type { TopicState } from '../topics/topics.ts';
+import { Allowance } from '../queues/allowance.ts';
 
 /** The maximum number of ConsumeQueue entries fetched at once. */
 const stepMax = 1024;

@@ -1,13 +1,13 @@
 import { done, type Outcome } from '../../errors/outcome.ts';
 import { dataFormats } from '../../model/data-formats.ts';
-import type { AccessChange } from '../access-codec.ts';
+import type { AccessChange } from '../settings/access-codec.ts';
 import type { BrokerGroupRecord } from '../settings/broker-groups.ts';
 import { partCount } from '../settings/record-sums.ts';
 import { adoptionOf, withoutMqttRules } from '../settings/user-record.ts';
 import type { RecordVersion } from '../settings/version.ts';
 import type { Reply } from '../api.ts';
-import type { GroupChange } from '../group-settings.ts';
-import { changeOf } from '../groups.ts';
+import type { GroupChange } from '../settings/group-settings.ts';
+import { changeOf } from '../settings/groups.ts';
 import type { ReplicatedState } from '../state.ts';
 import type { ReadProcessor } from './reads.ts';
 

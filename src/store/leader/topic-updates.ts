@@ -1,8 +1,8 @@
 import { done, refused, type Outcome } from '../../errors/outcome.ts';
 import type { Reply } from '../api.ts';
-import { encodeCommand } from '../commands.ts';
-import { growthsMax } from '../growth.ts';
-import type { TopicState } from '../topics.ts';
+import { encodeCommand } from '../commands/commands.ts';
+import { growthsMax } from '../topics/growth.ts';
+import type { TopicState } from '../topics/topics.ts';
 import { formatProblem, topicProblem } from './topics.ts';
 import { addRecord } from './command-work.ts';
 import type { SessionContext } from './context.ts';

@@ -4,8 +4,8 @@ import { fileNameBytesMax, topicFolder } from '../../commitlog/format/paths.ts';
 import { done, refused, type Outcome } from '../../errors/outcome.ts';
 import type { Reply } from '../api.ts';
 import { dataFormats, formatToShare } from '../../model/data-formats.ts';
-import { encodeCommand } from '../commands.ts';
-import type { TopicCommand } from '../topic-commands.ts';
+import { encodeCommand } from '../commands/commands.ts';
+import type { TopicCommand } from '../commands/topics.ts';
 import {
   expiredTopicOf,
   groupOfDeadLetters,
@@ -13,9 +13,9 @@ import {
   isExpiredTopic,
   resourceKey,
 } from '../../model/resource-key.ts';
-import { unacknowledged } from '../backlog.ts';
+import { unacknowledged } from '../queues/backlog.ts';
 import { minOffset } from '../sources.ts';
-import type { TopicState } from '../topics.ts';
+import type { TopicState } from '../topics/topics.ts';
 import { commandWork } from './command-work.ts';
 import type { SessionContext } from './context.ts';
 import { noFormat, noTopic, notLeader, overloaded } from './refusals.ts';

@@ -1,6 +1,6 @@
 import { minOffset, type QueueIndex } from '../sources.ts';
 import type { ReplicatedState } from '../state.ts';
-import type { TopicState } from '../topics.ts';
+import type { TopicState } from '../topics/topics.ts';
 
 /**
  * Returns the topic's session with the lowest position, or undefined if no session needs messages. Sessions whose messages retention

@@ -1,6 +1,6 @@
-import type { RetainedCommand } from './commands.ts';
+import type { RetainedCommand } from '../commands/sessions.ts';
 import { RowTable } from './row-table.ts';
-import { retainedFormat, type RetainedRow } from './rows.ts';
+import { retainedFormat, type RetainedRow } from '../codecs/session-rows.ts';
 import { SortedNames } from './sorted-names.ts';
 
 /** The retained message of each name. */

@@ -1,6 +1,6 @@
 import { Reader, Writer } from '../../bytes/bytes.ts';
 import { Slots } from '../delays-and-transactions/slots.ts';
-import type { RowFormat, RowKey } from './rows.ts';
+import type { RowFormat, RowKey } from '../codecs/session-rows.ts';
 
 const noRows: ReadonlyMap<string, never> = new Map<string, never>();
 

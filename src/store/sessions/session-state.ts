@@ -1,7 +1,7 @@
 import { Writer, type Reader } from '../../bytes/bytes.ts';
 import { notInQueue } from '../api.ts';
-import type { DedupWindow } from '../dedup-window.ts';
-import { pinsTopic, type SessionCommand } from './commands.ts';
+import type { DedupWindow } from '../messages/dedup-window.ts';
+import { pinsTopic, type SessionCommand } from '../commands/sessions.ts';
 import type { RetainedTable } from './retained-table.ts';
 import type { EncodedRows } from './row-table.ts';
 import type { SessionTable } from './session-table.ts';

@@ -1,8 +1,13 @@
 import { unreachable } from '../../errors/flotilla-error.ts';
 import type { Session } from '../../model/sessions/session.ts';
-import type { MarkCommand, OpenSessionCommand, SessionRowCommand, SessionUpdate } from './commands.ts';
+import type {
+  MarkCommand,
+  OpenSessionCommand,
+  SessionRowCommand,
+  SessionUpdate,
+} from '../commands/sessions.ts';
 import { RowTable } from './row-table.ts';
-import { markFormat, sessionFormat, topicFormat, type SessionRow } from './rows.ts';
+import { markFormat, sessionFormat, topicFormat, type SessionRow } from '../codecs/session-rows.ts';
 
 const empty = Buffer.alloc(0);
 const noNames: ReadonlySet<string> = new Set();

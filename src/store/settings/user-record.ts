@@ -10,7 +10,7 @@ import {
   writeRule,
   type AccessChange,
   type User,
-} from '../access-codec.ts';
+} from './access-codec.ts';
 import type { SyncedRecord, RecordForm } from './synced-records.ts';
 import {
   compareVersions,

@@ -3,7 +3,7 @@ import { MqttRights } from '../../../src/gateway/access/mqtt-rights.ts';
 import { allRights } from '../../../src/gateway/access/rights.ts';
 import { parsePattern, type AccessRule, type Action, type Effect } from '../../../src/model/access.ts';
 import { ruleFrom } from '../../../src/proto/admin-wire.ts';
-import { decodeUser, encodeUser } from '../../../src/store/access-codec.ts';
+import { decodeUser, encodeUser } from '../../../src/store/settings/access-codec.ts';
 
 function rule(effect: Effect, pattern: string, actions: Action[] = ['pub', 'sub']): AccessRule {
   return ruleFrom({ effect, resource: 'mqtt', ...parsePattern(pattern), actions });

@@ -4,7 +4,7 @@ import { spreadTopic } from '../../../src/gateway/operations/placements.ts';
 import { askFormerMs, ownersOf, type Placement } from '../../../src/model/placement.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';
 import { systemClock, type Clock } from '../../../src/runtime/clock.ts';
-import { encodeImage } from '../../../src/store/state-image.ts';
+import { encodeImage } from '../../../src/store/checkpoint/state-image.ts';
 import { plain, type World } from '../../store/support.ts';
 import { openJoinedGroups, setMode, type TopicGroups } from './topic-groups.ts';
 

@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava';
 import type { Router } from '../../../src/gateway/forward/router.ts';
-import { formatHandle } from '../../../src/store/handle.ts';
+import { formatHandle } from '../../../src/store/consumers/handle.ts';
 import { FakeLeader } from './fake-leader.ts';
 import { FakeBroker, FakeView, groupInfo, receiveOf, within } from './harness.ts';
 import { changeGroup, groupSettings, listGroups } from '../../../src/gateway/operations/consumer-groups.ts';

@@ -1,14 +1,14 @@
 import { recordKind } from '../../../src/commitlog/format/layout.ts';
 import { done, refused, type Outcome } from '../../../src/errors/outcome.ts';
-import { AccessTable } from '../../../src/store/access.ts';
-import type { AccessChange } from '../../../src/store/access-codec.ts';
+import { AccessTable } from '../../../src/store/settings/access.ts';
+import type { AccessChange } from '../../../src/store/settings/access-codec.ts';
 import type * as api from '../../../src/store/api.ts';
-import type { GroupChange } from '../../../src/store/group-settings.ts';
-import { GroupTable } from '../../../src/store/groups.ts';
-import { parseHandle } from '../../../src/store/handle.ts';
+import type { GroupChange } from '../../../src/store/settings/group-settings.ts';
+import { GroupTable } from '../../../src/store/settings/groups.ts';
+import { parseHandle } from '../../../src/store/consumers/handle.ts';
 import type { BrokerGroupLeader, LeaderRequest } from '../../../src/store/leader/session.ts';
 import { checkMessages } from '../../../src/store/leader/send/send-checks.ts';
-import { TopicState } from '../../../src/store/topics.ts';
+import { TopicState } from '../../../src/store/topics/topics.ts';
 import { messageRecord } from '../../../src/model/message/message-record.ts';
 import {
   changedTopic,

@@ -12,7 +12,7 @@ import {
   type Placement,
 } from '../../../src/model/placement.ts';
 import type { TopicConfig } from '../../../src/model/topics.ts';
-import type { OrderingBarrier } from '../../../src/store/ordering-barriers.ts';
+import type { OrderingBarrier } from '../../../src/store/topics/ordering-barriers.ts';
 import { inQueue } from '../../store/fifo-groups.ts';
 import { plain, sendGroup, World } from '../../store/support.ts';
 import { within } from '../../support/wait.ts';

@@ -7,7 +7,7 @@ import { changeGroup, groupSettings } from '../../../src/gateway/operations/cons
 import type { BrokerGroupMode } from '../../../src/model/cluster.ts';
 import { defaultGroupSettings } from '../../../src/model/groups.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';
-import type { AccessChange } from '../../../src/store/access-codec.ts';
+import type { AccessChange } from '../../../src/store/settings/access-codec.ts';
 import type { BrokerGroupRecord } from '../../../src/store/settings/broker-groups.ts';
 import { unversioned } from '../../../src/store/settings/version.ts';
 import { plain, receiveRequest, sendGroup, type World } from '../../store/support.ts';

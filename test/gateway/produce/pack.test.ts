@@ -7,7 +7,7 @@ import { Rejected } from '../../../src/gateway/validate/rejected.ts';
 import { Writer } from '../../../src/bytes/bytes.ts';
 import { packColumn, packCrc, packParts, packRecord } from '../../../src/model/message/pack/layout.ts';
 import { PackWriter, type PackedMessage } from '../../../src/model/message/pack/pack-writer.ts';
-import { PackedRecords } from '../../../src/store/packed-records.ts';
+import { PackedRecords } from '../../../src/store/messages/packed-records.ts';
 import { messageView } from '../../../src/model/message/message-record.ts';
 
 const nowMs = 1_790_000_000_123;

@@ -11,7 +11,7 @@ import { messageView } from '../../../src/model/message/message-record.ts';
 import { isPack } from '../../../src/model/message/pack/layout.ts';
 import type { PublishedMessage } from '../../../src/model/mqtt/message.ts';
 import { MqttRecords, readMqttMessages } from '../../../src/model/mqtt/records.ts';
-import { PackedRecords } from '../../../src/store/packed-records.ts';
+import { PackedRecords } from '../../../src/store/messages/packed-records.ts';
 
 const none = Buffer.alloc(0);
 const text = (value: string): Buffer =>

@@ -3,7 +3,7 @@ import { DecodeError, Reader, Writer } from '../../../src/bytes/bytes.ts';
 import * as clients from '../../../src/gateway/operations/classic-clients.ts';
 import * as queues from '../../../src/gateway/operations/classic-queues.ts';
 import type { Codec, Operation } from '../../../src/gateway/operations/operation.ts';
-import { decodeCommand, encodeCommand, type Command } from '../../../src/store/commands.ts';
+import { decodeCommand, encodeCommand, type Command } from '../../../src/store/commands/commands.ts';
 import { consumer, group, orders, producer, pullRequest, recordOf } from './support.ts';
 
 const brokerGroup = 'g0';

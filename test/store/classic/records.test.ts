@@ -6,8 +6,8 @@ import { checkRecords } from '../../../src/gateway/operations/records.ts';
 import { classicContent, decodeClassicFields } from '../../../src/model/classic/content.ts';
 import { classicRecord } from '../../../src/model/classic/record.ts';
 import { messageView } from '../../../src/model/message/message-record.ts';
-import { deadLetterReason } from '../../../src/store/dead-letter.ts';
-import { deadLetterOfRetry } from '../../../src/store/retry-copy.ts';
+import { deadLetterReason } from '../../../src/store/messages/dead-letter.ts';
+import { deadLetterOfRetry } from '../../../src/store/messages/retry-copy.ts';
 import { decodeMessage } from '../../support/decode-message.ts';
 import { bodiesOf } from '../history/support.ts';
 import {

@@ -12,7 +12,7 @@ import type {
 import { classicRecord, type Handling } from '../../../src/model/classic/record.ts';
 import type { TopicConfig } from '../../../src/model/topics.ts';
 import type { Delivery, Reply } from '../../../src/store/api.ts';
-import type { QueueProgress } from '../../../src/store/progress.ts';
+import type { QueueProgress } from '../../../src/store/consumers/progress.ts';
 import { bodyOf, plain, receiveRequest, World } from '../support.ts';
 
 export const orders: TopicConfig = { ...plain, type: 'MIXED' };

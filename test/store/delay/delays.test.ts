@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import test from 'ava';
 import { notInQueue, type Delivery } from '../../../src/store/api.ts';
-import { encodeCommand } from '../../../src/store/commands.ts';
-import { openLevelDb } from '../../../src/store/state-db.ts';
+import { encodeCommand } from '../../../src/store/commands/commands.ts';
+import { openLevelDb } from '../../../src/store/checkpoint/state-db.ts';
 import { bodyOf, later, receiveRequest, sendGroup, type World } from '../support.ts';
 import { delayedGroup, delayWorld, delivered, idHashOf, logged, passTime, sendDelayed } from './support.ts';
 import type { TopicStatus } from '../../../src/model/topics.ts';

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { encodeImage } from '../../../src/store/state-image.ts';
+import { encodeImage } from '../../../src/store/checkpoint/state-image.ts';
 import { dumpState } from '../state-dump.ts';
 import { sendOf, SessionWorld, topic, will } from './session-world.ts';
 

@@ -10,7 +10,7 @@ import { createTopic, updateTopic } from '../../../src/gateway/operations/topics
 import type { SessionList } from '../../../src/model/sessions/listing.ts';
 import type { SessionChange, SessionRef, StepRequest } from '../../../src/model/sessions/requests.ts';
 import type { Reply } from '../../../src/store/api.ts';
-import { oldestUnconsumed } from '../../../src/store/unconsumed.ts';
+import { oldestUnconsumed } from '../../../src/store/queues/unconsumed.ts';
 import { bodyOf, message, plain, sendGroup, World } from '../support.ts';
 
 const topic = plain.name;

@@ -12,7 +12,7 @@ import type {
 } from '../../../src/model/sessions/requests.ts';
 import type { Session, Will } from '../../../src/model/sessions/session.ts';
 import type { TopicConfig } from '../../../src/model/topics.ts';
-import type { SessionRow } from '../../../src/store/sessions/rows.ts';
+import type { SessionRow } from '../../../src/store/codecs/session-rows.ts';
 import { bodyOf, message, plain, sendGroup, World } from '../support.ts';
 
 export const topic = plain.name;

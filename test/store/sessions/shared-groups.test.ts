@@ -1,7 +1,7 @@
 import test from 'ava';
 import { sharedGroupName, sharedLimits } from '../../../src/model/mqtt/shared-groups.ts';
 import type { Delivery } from '../../../src/store/api.ts';
-import { leaseLimits } from '../../../src/store/lease-limits.ts';
+import { leaseLimits } from '../../../src/store/consumers/lease-limits.ts';
 import { bodyOf, receiveRequest } from '../support.ts';
 import { sendOf, SessionWorld, topic } from './session-world.ts';
 

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
 import test from 'ava';
 import { paths } from '../../../src/commitlog/format/paths.ts';
-import { encodeImage } from '../../../src/store/state-image.ts';
+import { encodeImage } from '../../../src/store/checkpoint/state-image.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';
 import { sessionLimits } from '../../../src/model/sessions/session.ts';
 import { checkReplicas, copyThroughImage, dumpState, imageOf } from '../state-dump.ts';

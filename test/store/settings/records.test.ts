@@ -3,8 +3,8 @@ import test from 'ava';
 import * as fc from 'fast-check';
 import type { AccessRule } from '../../../src/model/access.ts';
 import { defaultGroupSettings } from '../../../src/model/groups.ts';
-import type { AccessChange } from '../../../src/store/access-codec.ts';
-import { AccessTable } from '../../../src/store/access.ts';
+import type { AccessChange } from '../../../src/store/settings/access-codec.ts';
+import { AccessTable } from '../../../src/store/settings/access.ts';
 import { SyncedRecords, type SyncedRecord } from '../../../src/store/settings/synced-records.ts';
 import { partCount, partOf } from '../../../src/store/settings/record-sums.ts';
 import { unversioned } from '../../../src/store/settings/version.ts';
@@ -14,7 +14,7 @@ import {
   encodeUserRecord,
   newestMs,
 } from '../../../src/store/settings/user-record.ts';
-import { changeOf, decodeGroup, encodeGroup, GroupTable } from '../../../src/store/groups.ts';
+import { changeOf, decodeGroup, encodeGroup, GroupTable } from '../../../src/store/settings/groups.ts';
 
 const seed = randomInt(2 ** 31);
 const groupNames = ['g0', 'g1', 'g2'] as const;

@@ -1,8 +1,8 @@
 import test from 'ava';
 import { recordKind } from '../../../src/commitlog/format/layout.ts';
 import { notInQueue, type Delivery } from '../../../src/store/api.ts';
-import { encodeCommand } from '../../../src/store/commands.ts';
-import { decodeImage, encodeImage } from '../../../src/store/state-image.ts';
+import { encodeCommand } from '../../../src/store/commands/commands.ts';
+import { decodeImage, encodeImage } from '../../../src/store/checkpoint/state-image.ts';
 import { ReplicatedState } from '../../../src/store/state.ts';
 import { FakeQueues } from '../fake-queues.ts';
 import { bodyOf, receiveRequest, sendGroup, type World } from '../support.ts';

@@ -1,6 +1,6 @@
 import { classicLimits } from '../../../model/classic/queues.ts';
-import type { QueueProgress } from '../../progress.ts';
-import type { TopicState } from '../../topics.ts';
+import type { QueueProgress } from '../../consumers/progress.ts';
+import type { TopicState } from '../../topics/topics.ts';
 
 type TopicProgress = readonly (QueueProgress | undefined)[];
 

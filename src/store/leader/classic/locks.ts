@@ -2,8 +2,8 @@ import { done } from '../../../errors/outcome.ts';
 import { classicLimits, type GroupQueue, type LockRequest } from '../../../model/classic/queues.ts';
 import { groupOfRetries } from '../../../model/resource-key.ts';
 import type { Reply } from '../../api.ts';
-import type { LockCommand } from '../../classic-commands.ts';
-import { lockKey } from '../../queue-locks.ts';
+import type { LockCommand } from '../../commands/classic.ts';
+import { lockKey } from '../../consumers/queue-locks.ts';
 import type { SessionContext } from '../context.ts';
 import { writeCommands } from './write-commands.ts';
 

@@ -8,10 +8,10 @@ import {
 } from '../../../model/classic/queues.ts';
 import { groupOfRetries, isPerBrokerGroup } from '../../../model/resource-key.ts';
 import type { Reply } from '../../api.ts';
-import type { QueueRef, SetOffsetCommand } from '../../classic-commands.ts';
-import type { QueueProgress } from '../../progress.ts';
+import type { QueueRef, SetOffsetCommand } from '../../commands/classic.ts';
+import type { QueueProgress } from '../../consumers/progress.ts';
 import { minOffset } from '../../sources.ts';
-import type { TopicState } from '../../topics.ts';
+import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
 import { noTopic } from '../refusals.ts';
 import type { LookupProcessor } from './lookups.ts';

@@ -4,9 +4,9 @@ import { classicLimits, type PullRequest, type PullResult } from '../../../model
 import { FilterCache } from '../../../model/filter/filter-cache.ts';
 import { groupOfRetries } from '../../../model/resource-key.ts';
 import type { Reply } from '../../api.ts';
-import { QueueScan } from '../../queue-scan.ts';
+import { QueueScan } from '../../queues/queue-scan.ts';
 import { minOffset } from '../../sources.ts';
-import type { TopicState } from '../../topics.ts';
+import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
 import { noTopic, notLeader, overloaded } from '../refusals.ts';
 import { growthAhead } from '../waiting-receives/growth-ahead.ts';

@@ -3,7 +3,7 @@ import type { QueueSendResult } from '../../../model/classic/queues.ts';
 import { messageRecord } from '../../../model/message/message-record.ts';
 import { shareOf } from '../../../model/placement.ts';
 import { notInQueue, type Reply, type SendRequest, type SendResult } from '../../api.ts';
-import type { TopicState } from '../../topics.ts';
+import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
 import { noTopic } from '../refusals.ts';
 import { pendingTypeOf } from '../send/dedup.ts';

@@ -1,7 +1,7 @@
 import type { Outcome } from '../../../errors/outcome.ts';
 import { dataFormats } from '../../../model/data-formats.ts';
 import type { Reply } from '../../api.ts';
-import { encodeCommand, type Command } from '../../commands.ts';
+import { encodeCommand, type Command } from '../../commands/commands.ts';
 import { addRecord } from '../command-work.ts';
 import type { SessionContext } from '../context.ts';
 import { noFormat, notLeader, overloaded } from '../refusals.ts';

@@ -1,19 +1,19 @@
 import { FlotillaError, toError } from '../../../errors/flotilla-error.ts';
 import { done, refused, type Outcome } from '../../../errors/outcome.ts';
 import type { DeadLetterRequest, Reply, SendResult } from '../../api.ts';
-import { encodeCommand } from '../../commands.ts';
+import { encodeCommand } from '../../commands/commands.ts';
 import {
   deadLetterReason,
   deadLetterRecord,
   deadLetterTopicConfig,
   type DeadLetterFacts,
-} from '../../dead-letter.ts';
+} from '../../messages/dead-letter.ts';
 import { retryDelayMs } from '../../../model/groups.ts';
-import { parseHandle } from '../../handle.ts';
-import type { Lease, QueueProgress } from '../../progress.ts';
-import { QueueReader } from '../../queue-reader.ts';
+import { parseHandle } from '../../consumers/handle.ts';
+import type { Lease, QueueProgress } from '../../consumers/progress.ts';
+import { QueueReader } from '../../queues/queue-reader.ts';
 import { deadLetterTopicOf, groupOfDeadLetters, resourceKey } from '../../../model/resource-key.ts';
-import type { TopicState } from '../../topics.ts';
+import type { TopicState } from '../../topics/topics.ts';
 import { deadHandle, isLive, type AckProcessor } from '../leases/acks.ts';
 import type { TopicProcessor } from '../topics.ts';
 import { addRecord } from '../command-work.ts';

@@ -1,6 +1,6 @@
-import { encodeCommand } from '../../commands.ts';
-import type { QueueProgress } from '../../progress.ts';
-import type { TopicState } from '../../topics.ts';
+import { encodeCommand } from '../../commands/commands.ts';
+import type { QueueProgress } from '../../consumers/progress.ts';
+import type { TopicState } from '../../topics/topics.ts';
 import { commandWork } from '../command-work.ts';
 import type { SessionContext } from '../context.ts';
 import type { DeadLetterProcessor } from './dead-letters.ts';

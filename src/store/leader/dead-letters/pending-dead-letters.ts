@@ -7,10 +7,10 @@ import {
 } from '../../../model/dead-letters.ts';
 import { groupOfDeadLetters } from '../../../model/resource-key.ts';
 import type { Reply } from '../../api.ts';
-import type { QueueProgress } from '../../progress.ts';
-import { QueueReader } from '../../queue-reader.ts';
+import type { QueueProgress } from '../../consumers/progress.ts';
+import { QueueReader } from '../../queues/queue-reader.ts';
 import { minOffset } from '../../sources.ts';
-import type { TopicState } from '../../topics.ts';
+import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
 import { noTopic } from '../refusals.ts';
 

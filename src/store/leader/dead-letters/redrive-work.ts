@@ -1,7 +1,7 @@
 import { done, refused, type Outcome } from '../../../errors/outcome.ts';
 import type { Reply, SendResult } from '../../api.ts';
-import { encodeCommand, type QueueRef } from '../../commands.ts';
-import type { Lease, QueueProgress } from '../../progress.ts';
+import { encodeCommand, type QueueRef } from '../../commands/commands.ts';
+import type { Lease, QueueProgress } from '../../consumers/progress.ts';
 import { addRecord } from '../command-work.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
 import { SendWork } from '../send/send-work.ts';

@@ -1,4 +1,4 @@
-import { encodeCommand, type Command } from '../../commands.ts';
+import { encodeCommand, type Command } from '../../commands/commands.ts';
 import { addRecord } from '../command-work.ts';
 import type { PendingRecords, Waiting } from '../delays-and-transactions/pending-records.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';

@@ -1,14 +1,14 @@
 import { ownerOf, sliceOf } from '../../../model/placement.ts';
 import { messageKind, messageRecord, messageView } from '../../../model/message/message-record.ts';
 import type { Reply, SendRequest, SendResult } from '../../api.ts';
-import { deadLetterTopicConfig } from '../../dead-letter.ts';
+import { deadLetterTopicConfig } from '../../messages/dead-letter.ts';
 import { copyRoomBytes } from '../../limits.ts';
 import type { SessionContext } from '../context.ts';
 import type { PendingRecords } from '../delays-and-transactions/pending-records.ts';
 import { noTopic, notLeader, writeQueueFull } from '../refusals.ts';
 import { SendWork } from '../send/send-work.ts';
 import type { SendProcessor } from '../send/sends.ts';
-import type { TopicState } from '../../topics.ts';
+import type { TopicState } from '../../topics/topics.ts';
 import { isPerBrokerGroup } from '../../../model/resource-key.ts';
 import type { TopicProcessor } from '../topics.ts';
 import { MigrationWork, type MigratingMessage } from './migration-work.ts';

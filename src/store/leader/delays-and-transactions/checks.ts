@@ -2,7 +2,7 @@ import { producerGroupOf } from '../../../model/classic/content.ts';
 import { recordKind } from '../../../commitlog/format/layout.ts';
 import { done, type Outcome } from '../../../errors/outcome.ts';
 import type { CheckedEntry, PollChecksRequest, Reply, TransactionCheck } from '../../api.ts';
-import { encodeCommand } from '../../commands.ts';
+import { encodeCommand } from '../../commands/commands.ts';
 import { commandWork } from '../command-work.ts';
 import type { SessionContext } from '../context.ts';
 import type { ExpiryProcessor } from './expiries.ts';

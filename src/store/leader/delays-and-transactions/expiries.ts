@@ -1,8 +1,8 @@
 import { recordKind } from '../../../commitlog/format/layout.ts';
 import type { SendResult } from '../../api.ts';
 import type { Outcome } from '../../../errors/outcome.ts';
-import { encodeCommand } from '../../commands.ts';
-import { expiredRecord, deadLetterTopicConfig } from '../../dead-letter.ts';
+import { encodeCommand } from '../../commands/commands.ts';
+import { expiredRecord, deadLetterTopicConfig } from '../../messages/dead-letter.ts';
 import { expiredTopicOf, resourceKey, type Resource } from '../../../model/resource-key.ts';
 import type { TopicProcessor } from '../topics.ts';
 import { addRecord } from '../command-work.ts';

@@ -1,7 +1,7 @@
 import { recordKind } from '../../../commitlog/format/layout.ts';
 import type { Outcome } from '../../../errors/outcome.ts';
 import type { PendingMessages } from '../../delays-and-transactions/pending-messages.ts';
-import type { TopicState } from '../../topics.ts';
+import type { TopicState } from '../../topics/topics.ts';
 import { addRecord } from '../command-work.ts';
 import type { SessionContext } from '../context.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';

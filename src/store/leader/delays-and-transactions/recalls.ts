@@ -1,7 +1,7 @@
 import { done, refused, unknown, type Outcome } from '../../../errors/outcome.ts';
 import { notInQueue, type RecallRequest, type Reply } from '../../api.ts';
-import { encodeCommand } from '../../commands.ts';
-import { findInIncarnation } from '../../topic-incarnations.ts';
+import { encodeCommand } from '../../commands/commands.ts';
+import { findInIncarnation } from '../../topics/topic-incarnations.ts';
 import { addRecord } from '../command-work.ts';
 import { EndWork } from './end-work.ts';
 import type { PendingRecords } from './pending-records.ts';

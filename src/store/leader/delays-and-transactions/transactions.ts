@@ -7,8 +7,8 @@ import {
   type Reply,
   type Resolution,
 } from '../../api.ts';
-import { encodeCommand } from '../../commands.ts';
-import { findInIncarnation } from '../../topic-incarnations.ts';
+import { encodeCommand } from '../../commands/commands.ts';
+import { findInIncarnation } from '../../topics/topic-incarnations.ts';
 import { addRecord } from '../command-work.ts';
 import type { SessionContext } from '../context.ts';
 import { EndWork } from './end-work.ts';

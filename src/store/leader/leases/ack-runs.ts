@@ -1,5 +1,5 @@
 import type { AckEntry } from '../../api.ts';
-import { parseHandle, type ReceiptHandle } from '../../handle.ts';
+import { parseHandle, type ReceiptHandle } from '../../consumers/handle.ts';
 
 /** Consecutive messages that were leased together. `handle` belongs to the first message, and is undefined if it is malformed. */
 interface AckRun {

@@ -1,9 +1,9 @@
 import { done, refused, unknown, type Outcome } from '../../../errors/outcome.ts';
 import type { AckEntry, AckResult, Reply } from '../../api.ts';
-import { encodeCommand, type QueueRef } from '../../commands.ts';
-import { formatHandle, parseHandle, type ReceiptHandle } from '../../handle.ts';
-import { leaseLimits } from '../../lease-limits.ts';
-import type { Lease, QueueProgress } from '../../progress.ts';
+import { encodeCommand, type QueueRef } from '../../commands/commands.ts';
+import { formatHandle, parseHandle, type ReceiptHandle } from '../../consumers/handle.ts';
+import { leaseLimits } from '../../consumers/lease-limits.ts';
+import type { Lease, QueueProgress } from '../../consumers/progress.ts';
 import { addRecord, commandWork } from '../command-work.ts';
 import { runsOf } from './ack-runs.ts';
 import type { SessionContext } from '../context.ts';

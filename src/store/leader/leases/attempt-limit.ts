@@ -1,6 +1,6 @@
 import { groupOfDeadLetters } from '../../../model/resource-key.ts';
 import type { ReplicatedState } from '../../state.ts';
-import type { TopicState } from '../../topics.ts';
+import type { TopicState } from '../../topics/topics.ts';
 
 /**
  * Returns the maximum number of deliveries of a message to a consumer group. Dead-letter topics have no limit, because a dead

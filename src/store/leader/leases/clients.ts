@@ -1,5 +1,5 @@
-import { isHosted, leaseLimits } from '../../lease-limits.ts';
-import type { Lease } from '../../progress.ts';
+import { isHosted, leaseLimits } from '../../consumers/lease-limits.ts';
+import type { Lease } from '../../consumers/progress.ts';
 
 const { clientAliveMs, hostedAliveMs, autoRenewMaxMs, afterGoodbyeMs, clients: maxClients } = leaseLimits;
 /** How late a report that a client is alive may arrive, because gateways send these reports in batches. */

@@ -1,5 +1,5 @@
-import { encodeCommand, type DoubtLeasesCommand } from '../../commands.ts';
-import type { Lease, QueueProgress } from '../../progress.ts';
+import { encodeCommand, type DoubtLeasesCommand } from '../../commands/commands.ts';
+import type { Lease, QueueProgress } from '../../consumers/progress.ts';
 import { commandWork } from '../command-work.ts';
 import type { SessionContext } from '../context.ts';
 

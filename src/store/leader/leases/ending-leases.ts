@@ -1,5 +1,5 @@
 import { recordKind, recordPrefix } from '../../../commitlog/format/layout.ts';
-import { decodeCommand, type Command, type QueueRef } from '../../commands.ts';
+import { decodeCommand, type Command, type QueueRef } from '../../commands/commands.ts';
 import type { DraftBuilder, WorkQueue } from '../work-queue.ts';
 
 /** The leases of one queue that one log entry ends or replaces. */

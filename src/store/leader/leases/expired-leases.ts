@@ -1,5 +1,5 @@
-import type { QueueProgress } from '../../progress.ts';
-import type { TopicState } from '../../topics.ts';
+import type { QueueProgress } from '../../consumers/progress.ts';
+import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
 import { maxAttemptsOf } from './attempt-limit.ts';
 import { expiredInOrder, recheckMs } from './message-order.ts';

@@ -1,6 +1,6 @@
 import { done } from '../../../errors/outcome.ts';
 import type { AckEntry, AckRequest, AckResult, Reply } from '../../api.ts';
-import { parseHandle } from '../../handle.ts';
+import { parseHandle } from '../../consumers/handle.ts';
 import type { SessionContext } from '../context.ts';
 import { isLive } from './acks.ts';
 

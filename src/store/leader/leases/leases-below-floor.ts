@@ -1,7 +1,7 @@
-import { encodeCommand } from '../../commands.ts';
-import type { QueueProgress } from '../../progress.ts';
+import { encodeCommand } from '../../commands/commands.ts';
+import type { QueueProgress } from '../../consumers/progress.ts';
 import { minOffset } from '../../sources.ts';
-import type { TopicState } from '../../topics.ts';
+import type { TopicState } from '../../topics/topics.ts';
 import { commandWork } from '../command-work.ts';
 import type { SessionContext } from '../context.ts';
 

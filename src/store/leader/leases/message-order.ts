@@ -1,4 +1,4 @@
-import type { QueueProgress } from '../../progress.ts';
+import type { QueueProgress } from '../../consumers/progress.ts';
 import type { ClientRegistry } from './clients.ts';
 
 /** How long to wait before rechecking a message that has used all its attempts but has not been dead-lettered yet. */

@@ -1,5 +1,5 @@
-import type { QueueProgress } from '../../progress.ts';
-import type { TopicState } from '../../topics.ts';
+import type { QueueProgress } from '../../consumers/progress.ts';
+import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
 
 /** A consumer group's progress on a queue, as the leader observed it when it prepared a command. */

@@ -1,8 +1,8 @@
 import { overdueMs, type QueueStall } from '../../../model/groups.ts';
 import { groupOfDeadLetters } from '../../../model/resource-key.ts';
-import type { Lease, QueueProgress } from '../../progress.ts';
+import type { Lease, QueueProgress } from '../../consumers/progress.ts';
 import { minOffset } from '../../sources.ts';
-import type { TopicState } from '../../topics.ts';
+import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
 
 /** A message that is being retried or is overdue, and the number of FIFO messages that wait behind it. */

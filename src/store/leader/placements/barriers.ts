@@ -1,9 +1,9 @@
 import { done } from '../../../errors/outcome.ts';
 import { groupOfQueue, versionOf } from '../../../model/placement.ts';
 import type { Reply } from '../../api.ts';
-import { highestEnds, type QueueEnd } from '../../ordering-barriers.ts';
+import { highestEnds, type QueueEnd } from '../../topics/ordering-barriers.ts';
 import { minOffset } from '../../sources.ts';
-import type { TopicState } from '../../topics.ts';
+import type { TopicState } from '../../topics/topics.ts';
 import { logTopicCommand } from './log-topic-command.ts';
 import type { SessionContext } from '../context.ts';
 import { growthAhead } from '../waiting-receives/growth-ahead.ts';

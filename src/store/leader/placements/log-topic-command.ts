@@ -1,7 +1,7 @@
 import { done } from '../../../errors/outcome.ts';
 import type { Reply } from '../../api.ts';
-import { encodeCommand } from '../../commands.ts';
-import type { TopicCommand } from '../../topic-commands.ts';
+import { encodeCommand } from '../../commands/commands.ts';
+import type { TopicCommand } from '../../commands/topics.ts';
 import { commandWork } from '../command-work.ts';
 import type { SessionContext } from '../context.ts';
 import { notLeader, overloaded } from '../refusals.ts';

@@ -1,7 +1,7 @@
 import { done, refused, type Outcome } from '../../../errors/outcome.ts';
 import type { TopicConfig } from '../../../model/topics.ts';
 import type { Reply } from '../../api.ts';
-import { encodeCommand } from '../../commands.ts';
+import { encodeCommand } from '../../commands/commands.ts';
 import { addRecord } from '../command-work.ts';
 import { noTopic, pinnedTopic } from '../refusals.ts';
 import type { SendProcessor } from '../send/sends.ts';

@@ -3,12 +3,12 @@ import { messageType } from '../../../model/message/fields.ts';
 import { accepts } from '../../../model/topics.ts';
 import { messageRecord, messageView } from '../../../model/message/message-record.ts';
 import { notInQueue, type SendRequest } from '../../api.ts';
-import type { DedupWindow } from '../../dedup-window.ts';
+import type { DedupWindow } from '../../messages/dedup-window.ts';
 import type { PendingMessages } from '../../delays-and-transactions/pending-messages.ts';
-import { singleIdHash } from '../../packed-message.ts';
+import { singleIdHash } from '../../messages/packed-message.ts';
 import { isPack } from '../../../model/message/pack/layout.ts';
-import { findInIncarnation } from '../../topic-incarnations.ts';
-import type { TopicState } from '../../topics.ts';
+import { findInIncarnation } from '../../topics/topic-incarnations.ts';
+import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
 
 // Deduplication. A message is identified by the hash of its topic and id. The leader detects a duplicate by looking up that hash

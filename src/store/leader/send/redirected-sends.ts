@@ -1,6 +1,6 @@
 import { messageRecord } from '../../../model/message/message-record.ts';
 import type { SendRequest } from '../../api.ts';
-import { DedupWindow } from '../../dedup-window.ts';
+import { DedupWindow } from '../../messages/dedup-window.ts';
 
 /** The minimum time for which the leader remembers a send that it redirected to another broker group. The maximum is twice as long. */
 export const rememberedMs = 60_000;

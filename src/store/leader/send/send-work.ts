@@ -4,7 +4,7 @@ import { accepts } from '../../../model/topics.ts';
 import { notInQueue, type Reply, type SendRequest, type SendResult } from '../../api.ts';
 import { deliveryMs, recoveryMs } from '../../../model/message/record-fields.ts';
 import { isPack } from '../../../model/message/pack/layout.ts';
-import type { TopicState } from '../../topics.ts';
+import type { TopicState } from '../../topics/topics.ts';
 import type { Share } from '../../share.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
 import { noTopic, sendElsewhere, sliceMoved } from '../refusals.ts';

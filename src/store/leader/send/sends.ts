@@ -1,11 +1,11 @@
 import type { Outcome } from '../../../errors/outcome.ts';
 import type { Reply, SendRequest, SendResult } from '../../api.ts';
-import { DedupWindow } from '../../dedup-window.ts';
+import { DedupWindow } from '../../messages/dedup-window.ts';
 import { copyRoomBytes } from '../../limits.ts';
-import { asSingleMessages } from '../../packed-message.ts';
+import { asSingleMessages } from '../../messages/packed-message.ts';
 import { isPack } from '../../../model/message/pack/layout.ts';
 import type { PendingMessages } from '../../delays-and-transactions/pending-messages.ts';
-import type { TopicState } from '../../topics.ts';
+import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
 import { checkMessages, tooLarge } from './send-checks.ts';
 import { hasQuota, SendQuota } from './send-quota.ts';

@@ -2,7 +2,7 @@ import { versionOf } from '../../../model/placement.ts';
 import type { TopicType } from '../../../model/topics.ts';
 import { messageGroupHash, priorityOf } from '../../../model/message/record-fields.ts';
 import type { Share } from '../../share.ts';
-import type { TopicState } from '../../topics.ts';
+import type { TopicState } from '../../topics/topics.ts';
 import type { SendQuota } from './send-quota.ts';
 
 /**

@@ -7,9 +7,9 @@ import {
   type ClaimChange,
   type StoredSubscription,
 } from '../../../model/sessions/claims.ts';
-import type { SessionRow } from '../../sessions/rows.ts';
-import type { Projection } from './projection.ts';
-import type { Transaction } from './transaction.ts';
+import type { SessionRow } from '../../codecs/session-rows.ts';
+import type { Projection } from '../commits/projection.ts';
+import type { Transaction } from '../commits/transaction.ts';
 
 /** The expiry of a row that lasts until it is deleted. */
 const thousandYearsMs = 1000 * 365 * 24 * 3_600_000;

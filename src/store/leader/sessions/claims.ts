@@ -10,13 +10,13 @@ import {
 } from '../../../model/sessions/claims.ts';
 import { sessionLimits } from '../../../model/sessions/session.ts';
 import type { Reply } from '../../api.ts';
-import type { RowKey, SessionRow } from '../../sessions/rows.ts';
+import type { RowKey, SessionRow } from '../../codecs/session-rows.ts';
 import { ClaimRows, holdNames, subscriptionOf } from './claim-rows.ts';
 import type { Holders } from './holders.ts';
 import { disconnect } from './lifecycle.ts';
 import { pendingTopicProblem } from './topic-check.ts';
-import { commandBytes, transact } from './transact.ts';
-import type { Transaction, TransactionDeps } from './transaction.ts';
+import { commandBytes, transact } from '../commits/transact.ts';
+import type { Transaction, TransactionDeps } from '../commits/transaction.ts';
 
 /** How many subscriptions one sweep handles. */
 const sweepMax = 256;

@@ -1,10 +1,10 @@
 import { done, type Outcome } from '../../../errors/outcome.ts';
 import type { Reply } from '../../api.ts';
-import type { SessionRow } from '../../sessions/rows.ts';
+import type { SessionRow } from '../../codecs/session-rows.ts';
 import type { Holders } from './holders.ts';
 import { disconnect, dueMs, endBytes, settle } from './lifecycle.ts';
-import { forAll, transact } from './transact.ts';
-import type { Transaction, TransactionDeps } from './transaction.ts';
+import { forAll, transact } from '../commits/transact.ts';
+import type { Transaction, TransactionDeps } from '../commits/transaction.ts';
 
 /** How many sessions one round ends, so that a mass expiry does not block the event loop. */
 const roundMax = 1000;

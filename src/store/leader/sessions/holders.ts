@@ -2,10 +2,10 @@ import { done, type Outcome } from '../../../errors/outcome.ts';
 import type { WatchSessionsRequest, WatchSessionsResult } from '../../../model/sessions/requests.ts';
 import { sessionLimits, sessionTimes } from '../../../model/sessions/session.ts';
 import type { Reply } from '../../api.ts';
-import type { SessionRow } from '../../sessions/rows.ts';
+import type { SessionRow } from '../../codecs/session-rows.ts';
 import type { SessionContext } from '../context.ts';
 import { noTopic, notLeader } from '../refusals.ts';
-import { textOf } from './projection.ts';
+import { textOf } from '../commits/projection.ts';
 
 /** The longest time that a watch waits. Only its arrival proves that the holder is alive. */
 const pollMsMax = 3000;

@@ -1,6 +1,6 @@
-import { willBytes, type SessionRow } from '../../sessions/rows.ts';
-import { commandBytes } from './transact.ts';
-import type { Transaction } from './transaction.ts';
+import { willBytes, type SessionRow } from '../../codecs/session-rows.ts';
+import { commandBytes } from '../commits/transact.ts';
+import type { Transaction } from '../commits/transaction.ts';
 
 /** Returns an upper bound on the log bytes that ending a session needs. A retained will is written twice. */
 export function endBytes(row: SessionRow | undefined): number {

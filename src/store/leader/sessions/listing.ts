@@ -10,8 +10,8 @@ import {
 } from '../../../model/sessions/listing.ts';
 import type { Reply } from '../../api.ts';
 import { oldestSession } from '../../sessions/oldest-session.ts';
-import type { SessionRow } from '../../sessions/rows.ts';
-import type { TopicState } from '../../topics.ts';
+import type { SessionRow } from '../../codecs/session-rows.ts';
+import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
 import { noTopic } from '../refusals.ts';
 

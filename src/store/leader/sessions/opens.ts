@@ -8,16 +8,16 @@ import type {
 } from '../../../model/sessions/requests.ts';
 import { sessionLimits } from '../../../model/sessions/session.ts';
 import type { Reply } from '../../api.ts';
-import { willBytes, type RowKey, type SessionRow } from '../../sessions/rows.ts';
+import { willBytes, type RowKey, type SessionRow } from '../../codecs/session-rows.ts';
 import { minOffset } from '../../sources.ts';
 import { notLeader, overloaded } from '../refusals.ts';
 import { checkMessages } from '../send/send-checks.ts';
 import type { Holders } from './holders.ts';
 import { dueMs, endBytes, isExpired } from './lifecycle.ts';
-import { textOf } from './projection.ts';
+import { textOf } from '../commits/projection.ts';
 import { pendingTopicProblem } from './topic-check.ts';
-import { forAll, transact } from './transact.ts';
-import type { Transaction, TransactionDeps } from './transaction.ts';
+import { forAll, transact } from '../commits/transact.ts';
+import type { Transaction, TransactionDeps } from '../commits/transaction.ts';
 
 type Open = SessionOpen & RowKey & { readonly holder: string };
 

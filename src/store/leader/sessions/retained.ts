@@ -9,11 +9,11 @@ import {
 import type { ReadRetainedRequest, ReadRetainedResult } from '../../../model/sessions/requests.ts';
 import type { Reply } from '../../api.ts';
 import { FilterScan } from '../../sessions/filter-scan.ts';
-import type { RetainedRow } from '../../sessions/rows.ts';
+import type { RetainedRow } from '../../codecs/session-rows.ts';
 import type { SessionContext } from '../context.ts';
 import { noTopic } from '../refusals.ts';
-import { transact } from './transact.ts';
-import type { Transaction, TransactionDeps } from './transaction.ts';
+import { transact } from '../commits/transact.ts';
+import type { Transaction, TransactionDeps } from '../commits/transaction.ts';
 
 /** What one response may still use. The limits keep a request from blocking the leader, however many queries it has. */
 interface Budget {

@@ -7,23 +7,23 @@ import type {
   StepResult,
 } from '../../../model/sessions/requests.ts';
 import type { ReadMessagesRequest, Reply } from '../../api.ts';
-import type { RowKey, SessionRow } from '../../sessions/rows.ts';
+import type { RowKey, SessionRow } from '../../codecs/session-rows.ts';
 import { minOffset } from '../../sources.ts';
 import type { SessionContext } from '../context.ts';
 import type { MessageReads } from '../message-reads.ts';
 import type { SendProcessor } from '../send/sends.ts';
-import { CommitProcessor } from './commits.ts';
+import { CommitProcessor } from '../commits/commits.ts';
 import { ClaimProcessor } from './claims.ts';
 import { SessionExpiry } from './expiry.ts';
 import { Holders } from './holders.ts';
 import { disconnect, endBytes, isExpired, settle } from './lifecycle.ts';
 import { SessionListing } from './listing.ts';
 import { OpenProcessor } from './opens.ts';
-import { Projection } from './projection.ts';
+import { Projection } from '../commits/projection.ts';
 import { RetainedProcessor } from './retained.ts';
 import { StepProcessor } from './steps.ts';
-import { forAll, transact } from './transact.ts';
-import type { Transaction, TransactionDeps } from './transaction.ts';
+import { forAll, transact } from '../commits/transact.ts';
+import type { Transaction, TransactionDeps } from '../commits/transaction.ts';
 
 const readMessagesMax = 65_536;
 

@@ -12,8 +12,8 @@ import { noTopic } from '../refusals.ts';
 import { checkMessages } from '../send/send-checks.ts';
 import { disconnect, endBytes } from './lifecycle.ts';
 import { pendingTopicProblem } from './topic-check.ts';
-import { transact } from './transact.ts';
-import type { Transaction, TransactionDeps } from './transaction.ts';
+import { transact } from '../commits/transact.ts';
+import type { Transaction, TransactionDeps } from '../commits/transaction.ts';
 
 const stored: StepResult = { stale: [], oversizedChanges: [], oversizedRetained: [] };
 /** An upper bound on the size of a command, or of a record's header, apart from its names and fields. */

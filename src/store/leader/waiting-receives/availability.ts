@@ -1,10 +1,10 @@
 import { refused, type Outcome } from '../../../errors/outcome.ts';
 import { buggify } from '../../../marks/buggify.ts';
 import type { PeekResult } from '../../api.ts';
-import type { Growth } from '../../growth.ts';
-import type { TopicState } from '../../topics.ts';
+import type { Growth } from '../../topics/growth.ts';
+import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
-import { maxBatch } from './allowance.ts';
+import { maxBatch } from '../../queues/allowance.ts';
 import { growthAhead } from './growth-ahead.ts';
 import { hasSkipped, type QueueAhead } from './leases-ahead.ts';
 import type { Picker } from './picker.ts';

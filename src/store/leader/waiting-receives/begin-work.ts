@@ -1,5 +1,5 @@
 import type { Outcome } from '../../../errors/outcome.ts';
-import { encodeCommand } from '../../commands.ts';
+import { encodeCommand } from '../../commands/commands.ts';
 import { isNewPart } from '../../../model/placement.ts';
 import { isSubscriptionGroup } from '../../../model/generated-groups.ts';
 import { isSharedGroup } from '../../../model/mqtt/shared-groups.ts';

@@ -1,9 +1,9 @@
 import { cutPack } from '../../../model/message/pack/pack-reader.ts';
 import type { Delivery, ReceiveRequest } from '../../api.ts';
 import { isPack } from '../../../model/message/pack/layout.ts';
-import type { Lease, QueueProgress } from '../../progress.ts';
+import type { Lease, QueueProgress } from '../../consumers/progress.ts';
 import { handleOf } from '../leases/acks.ts';
-import { invisibleMs, isGranted } from '../leases/lease-work.ts';
+import { invisibleMs, isGranted } from './lease-work.ts';
 import type { Pick, Picked } from './picked.ts';
 
 type Leases = QueueProgress['leases'];

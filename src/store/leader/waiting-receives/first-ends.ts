@@ -1,4 +1,4 @@
-import type { TopicState } from '../../topics.ts';
+import type { TopicState } from '../../topics/topics.ts';
 
 /** A consumer group that is new to a topic. */
 export interface Beginner {

@@ -1,5 +1,5 @@
-import type { Growth } from '../../growth.ts';
-import type { TopicState } from '../../topics.ts';
+import type { Growth } from '../../topics/growth.ts';
+import type { TopicState } from '../../topics/topics.ts';
 
 /**
  * Returns the oldest growth that a consumer group has not passed, or undefined if it has passed them all. A growth is an increase

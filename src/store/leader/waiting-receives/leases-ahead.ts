@@ -1,5 +1,5 @@
 import { mark } from '../../../marks/marks.ts';
-import type { QueueProgress } from '../../progress.ts';
+import type { QueueProgress } from '../../consumers/progress.ts';
 import type { Pick, Picked } from './picked.ts';
 
 /** The maximum number of lease commands that one consumer group may have in flight for one queue. */

@@ -1,10 +1,10 @@
 import { mark } from '../../../marks/marks.ts';
 import { groupOfQueue } from '../../../model/placement.ts';
-import type { OrderingBarrier, QueueEnd } from '../../ordering-barriers.ts';
-import type { Growth } from '../../growth.ts';
-import type { QueueProgress } from '../../progress.ts';
+import type { OrderingBarrier, QueueEnd } from '../../topics/ordering-barriers.ts';
+import type { Growth } from '../../topics/growth.ts';
+import type { QueueProgress } from '../../consumers/progress.ts';
 import type { ReplicatedState } from '../../state.ts';
-import type { TopicState } from '../../topics.ts';
+import type { TopicState } from '../../topics/topics.ts';
 import { openEnd } from './growth-ahead.ts';
 
 /**

@@ -1,4 +1,4 @@
-import type { QueueProgress } from '../../progress.ts';
+import type { QueueProgress } from '../../consumers/progress.ts';
 
 /** One message, or several consecutive messages of one pack, that the leader has picked to lease to a receive request. */
 export interface Pick {

@@ -1,11 +1,11 @@
 import type { MessageFilter } from '../../../model/filter/message-filter.ts';
 import { messageGroupHash } from '../../../model/message/record-fields.ts';
 import { addNumber, numbersOf } from '../../../model/number-ranges.ts';
-import type { QueueProgress } from '../../progress.ts';
-import { QueueReader, type StoredRun } from '../../queue-reader.ts';
+import type { QueueProgress } from '../../consumers/progress.ts';
+import { QueueReader, type StoredRun } from '../../queues/queue-reader.ts';
 import { minOffset, type QueueUnits } from '../../sources.ts';
-import type { TopicState } from '../../topics.ts';
-import type { Allowance } from './allowance.ts';
+import type { TopicState } from '../../topics/topics.ts';
+import type { Allowance } from '../../queues/allowance.ts';
 import type { SessionContext } from '../context.ts';
 import { findExpiredLeases } from '../leases/expired-leases.ts';
 import { growthAhead } from './growth-ahead.ts';

@@ -1,9 +1,9 @@
 import { done, type Outcome } from '../../../errors/outcome.ts';
 import type { Delivery, ReceiveRequest } from '../../api.ts';
-import { Allowance } from './allowance.ts';
+import { Allowance } from '../../queues/allowance.ts';
 import type { SessionContext } from '../context.ts';
 import { deliveriesOf } from './deliveries.ts';
-import { LeaseWork, type LeaseEnd } from '../leases/lease-work.ts';
+import { LeaseWork, type LeaseEnd } from './lease-work.ts';
 import type { Picked, Selected } from './picked.ts';
 import type { Picker } from './picker.ts';
 import type { Poll, PollQueue, PollTable } from './waiting-receives.ts';

@@ -9,9 +9,9 @@ import type {
 } from '../../api.ts';
 import { FilterCache, type CompiledFilter } from '../../../model/filter/filter-cache.ts';
 import { FilterSyntaxError } from '../../../model/filter/syntax-error.ts';
-import type { TopicState } from '../../topics.ts';
+import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
-import { SelectiveReceives, selectorProblem } from '../selectors/selective-receives.ts';
+import { SelectiveReceives, selectorProblem } from './selectors/selective-receives.ts';
 import { ArrivalLeases } from './arrivals.ts';
 import { Availability, choose, findingOf, isStuck, nothing, tooManyLeases } from './availability.ts';
 import type { Peek } from './notified-receivers.ts';

@@ -1,7 +1,7 @@
 import type { Outcome } from '../../../errors/outcome.ts';
 import type { Delivery, PeekResult, ReceiveRequest, Reply } from '../../api.ts';
 import type { MessageFilter } from '../../../model/filter/message-filter.ts';
-import type { TopicState } from '../../topics.ts';
+import type { TopicState } from '../../topics/topics.ts';
 import { maySpend } from '../../share.ts';
 import { leasesMax, LeasesAhead } from './leases-ahead.ts';
 import { NotifiedReceivers, type Peek } from './notified-receivers.ts';

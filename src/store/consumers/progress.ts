@@ -1,0 +1,372 @@
+import type { ReopenCommand, SetOffsetCommand } from '../commands/classic.ts';
+import { assert } from '../../errors/flotilla-error.ts';
+import { pick, Reader, Writer } from '../../bytes/bytes.ts';
+import { addNumber, numbersOf } from '../../model/number-ranges.ts';
+import type {
+  AckCommand,
+  ChangeInvisibleCommand,
+  FifoLeaseCommand,
+  LeaseCommand,
+  QueueRef,
+  DoubtLeasesCommand,
+} from '../commands/commands.ts';
+import { earliestEndMs } from './lease-limits.ts';
+import { LeaseTable } from './lease-table.ts';
+
+/*
+ * The replicated side of leases: what each consumer group has received and acknowledged. The leader's side is described in
+ * `leader/leases/lease-work.ts`.
+ *
+ * `QueueProgress` maintains these invariants. The rule ids refer to docs/rules.md.
+ * - Only committed commands change the stored progress (I13), and applying them reads no clock. All replicas therefore hold the
+ *   same leases. `nextExpiryMs` is only a cache for the leader and is not stored.
+ * - Every offset below `next` either has a lease or is finished, which means acknowledged or filtered out. No offset at or above
+ *   `next` has a lease.
+ * - A finished message is never leased again, unless an operator resets the consumer group or a classic consumer has asked for a
+ *   retry. Only a reset or a classic consumer's commit can decrease `next`, and both first remove all leases.
+ * - A message has at most one lease. Granting a lease or changing its deadline gives it a new generation, and a command that
+ *   names an older generation has no effect on it. A late ack therefore cannot end another consumer's lease.
+ * - A command leases new messages only if its `fromNext` equals `next`, so no message gets two first deliveries.
+ * - If a FIFO command cannot grant the lease of one message, it grants no later message of the same message group.
+ */
+
+/**
+ * The state of a delivered, unacknowledged message. In a FIFO topic, a message that waits behind an earlier message of its
+ * message group also has a lease, and so does a message that a selective receive has skipped.
+ * Messages that were leased together share one `Lease` object, so never modify a lease in place.
+ */
+export interface Lease {
+  /** The number of the delivery attempt, starting at 1. It is 0 if the message was never delivered, or was given back unprocessed. */
+  readonly attempt: number;
+  /**
+   * A counter value that identifies the command that granted the lease. Receipt handles include the generation, so a new lease
+   * invalidates older handles.
+   */
+  readonly generation: number;
+  readonly deadlineMs: number;
+  readonly leasedAtMs: number;
+  readonly autoRenew: boolean;
+  /**
+   * Whether the response that delivered the message may have been lost. If so, the lease is not renewed, but its receipt handle
+   * stays valid.
+   */
+  readonly doubtful: boolean;
+  readonly clientId: string;
+  readonly attemptId: string;
+  readonly operationId: string;
+  /** The hash of the message group in a FIFO topic, and -1 in other topics. */
+  readonly messageGroup: number;
+}
+
+const noMessageGroup = -1;
+
+type Grant = (attempt: number, messageGroup: number) => Lease;
+
+/** The lease fields of a waiting FIFO message or a skipped message. This lease has no client and counts as expired. */
+const neverDelivered = {
+  attempt: 0,
+  deadlineMs: 0,
+  leasedAtMs: 0,
+  autoRenew: false,
+  doubtful: false,
+  clientId: '',
+  attemptId: '',
+} as const satisfies Partial<Lease>;
+
+const modes = ['leases', 'offsets', 'fenced'] as const;
+
+const rememberedAttempts = 64;
+
+/** The flag bits of an encoded lease. */
+const leaseFlag = { autoRenew: 1, messageGroup: 2, doubtful: 4 } as const;
+
+/** One consumer group's progress on one queue. */
+export class QueueProgress {
+  readonly ref: QueueRef;
+  next: number;
+  /** The leases by offset, in ascending order. */
+  readonly leases = new LeaseTable<Lease>();
+  /**
+   * Maps the `attemptId` of each recent receive request to the offsets that the request leased, so that a retry of the request
+   * gets the same messages. The offsets are a flat array of (first offset, count) pairs. The map is derived from the leases.
+   */
+  readonly attempts = new Map<string, number[]>();
+  /** The number of leases with attempt number 0, such as those of FIFO messages that wait behind an earlier message. */
+  waiting = 0;
+  /** How many of the waiting leases belong to messages that selective receives have skipped. */
+  skipped = 0;
+  /** Changes whenever finished messages may have become unfinished, which invalidates the leader's caches. It is not stored. */
+  rewinds = 0;
+  /**
+   * The earliest time at which a leased message may need redelivery. The leader does not scan the leases before this time, and
+   * recalculates the time on each scan.
+   */
+  nextExpiryMs = 0;
+  /**
+   * How the consumer group consumes the queue. gRPC consumers hold `leases`, and classic consumers commit `offsets`. `fenced` is
+   * like `offsets`, but commits are ignored until a consumer continues from the offset of a reset.
+   */
+  mode: (typeof modes)[number] = 'leases';
+  /** The numbers of messages acknowledged and redelivered since the last history sample, which resets them. They are not stored. */
+  recentlyConsumed = 0;
+  recentlyRedelivered = 0;
+
+  constructor(ref: QueueRef, next: number) {
+    this.ref = ref;
+    this.next = next;
+  }
+
+  /** The committed offset. Every message below it is acknowledged. */
+  get committed(): number {
+    for (const offset of this.leases.keys()) return offset;
+    return this.next;
+  }
+
+  /** The number of messages that are delivered and unacknowledged. */
+  get leased(): number {
+    return this.leases.size - this.waiting;
+  }
+
+  isFinished(offset: number): boolean {
+    return offset < this.next && !this.leases.has(offset);
+  }
+
+  applyLease(command: LeaseCommand | FifoLeaseCommand, generation: number, nowMs: number): void {
+    const granted: number[] = [];
+    const grant = (attempt: number, messageGroup: number): Lease => ({
+      attempt,
+      generation,
+      deadlineMs: command.deadlineMs,
+      leasedAtMs: nowMs,
+      autoRenew: command.autoRenew,
+      doubtful: false,
+      clientId: command.clientId,
+      attemptId: command.attemptId,
+      operationId: '',
+      messageGroup,
+    });
+    // Collects each message group in which this command fails to lease a message. To preserve order, the command then leases no
+    // later message of that message group.
+    const held = command.kind === 'leaseFifo' ? new Set<number>() : undefined;
+    this.#leaseAgain(command.again, { grant, granted, held });
+    if (command.fromNext === this.next) {
+      if (command.kind === 'lease') this.#leaseFresh(command, grant, granted);
+      else this.#leaseFreshInOrder(command, { grant, granted, held: held ?? new Set() });
+      if (command.skipped !== undefined) this.#keepSkipped(command.skipped, grant);
+      if (command.next < this.next) this.rewinds += 1;
+      this.next = command.next;
+    }
+    this.nextExpiryMs = Math.min(this.nextExpiryMs, earliestEndMs(command, nowMs));
+    if (command.attemptId !== '') this.#rememberAttempt(command.attemptId, granted);
+  }
+
+  #leaseAgain(
+    again: readonly number[],
+    { grant, granted, held }: { grant: Grant; granted: number[]; held: Set<number> | undefined },
+  ): void {
+    for (let i = 0; i + 2 < again.length; i += 3) {
+      const [offset = 0, replaced, attempt = 1] = again.slice(i, i + 3);
+      const lease = this.leases.get(offset);
+      // The message was acknowledged after the leader built this command, so it must not be leased again.
+      if (lease === undefined) continue;
+      if (lease.generation !== replaced || held?.has(lease.messageGroup) === true) {
+        held?.add(lease.messageGroup);
+        continue;
+      }
+      if (lease.attempt === 0) this.#countWaiting(lease, -1);
+      if (attempt === 0) this.waiting += 1;
+      if (attempt > 1) this.recentlyRedelivered += 1;
+      this.leases.set(offset, grant(attempt, lease.messageGroup));
+      addNumber(granted, offset);
+    }
+  }
+
+  /** Removes each lease that the ack names, provided that the lease's generation still matches. */
+  applyAck(command: AckCommand): void {
+    for (let i = 0; i + 1 < command.entries.length; i += 2) {
+      const offset = command.entries[i] ?? 0;
+      const lease = this.leases.get(offset);
+      if (lease === undefined || lease.generation !== command.entries[i + 1]) continue;
+      this.leases.delete(offset);
+      this.recentlyConsumed += 1;
+      if (lease.attempt === 0) this.#countWaiting(lease, -1);
+      // The ack may have unblocked later messages of the same message group.
+      if (lease.messageGroup !== noMessageGroup) this.nextExpiryMs = 0;
+    }
+  }
+
+  applyChangeInvisible(command: ChangeInvisibleCommand, generation: number): void {
+    const lease = this.leases.get(command.offset);
+    if (lease === undefined || lease.generation !== command.generation) return;
+    const { offset, deadlineMs, operationId } = command;
+    this.leases.set(offset, { ...lease, generation, deadlineMs, autoRenew: false, operationId });
+    this.nextExpiryMs = Math.min(this.nextExpiryMs, command.deadlineMs);
+  }
+
+  applyDoubt({ entries }: DoubtLeasesCommand): void {
+    for (let i = 0; i + 1 < entries.length; i += 2) {
+      const offset = entries[i] ?? 0;
+      const lease = this.leases.get(offset);
+      if (lease === undefined || lease.generation !== entries[i + 1]) continue;
+      this.leases.set(offset, { ...lease, doubtful: true });
+      this.nextExpiryMs = Math.min(this.nextExpiryMs, lease.deadlineMs);
+    }
+  }
+
+  applyOffset({ reason, offset }: SetOffsetCommand): void {
+    const isFenced = this.mode === 'fenced';
+    if (reason === 'unfence' && isFenced && offset === this.next) this.mode = 'offsets';
+    if (reason === 'unfence' || (reason === 'commit' && isFenced)) return;
+    if (reason === 'commit') this.recentlyConsumed += Math.max(0, offset - this.next);
+    this.mode = reason === 'fence' ? 'fenced' : 'offsets';
+    this.next = offset;
+    this.leases.clear();
+    this.attempts.clear();
+    this.waiting = 0;
+    this.skipped = 0;
+    this.rewinds += 1;
+  }
+
+  applyReopen({ offset, attempt, messageGroup }: ReopenCommand, generation: number): void {
+    if (offset >= this.next || this.leases.has(offset)) return;
+    const lease = {
+      ...neverDelivered,
+      attempt: Math.max(1, attempt),
+      generation,
+      operationId: '',
+      messageGroup,
+    };
+    this.leases.set(offset, lease);
+    this.rewinds += 1;
+    this.nextExpiryMs = 0;
+  }
+
+  #keepSkipped(ranges: readonly number[], grant: Grant): void {
+    const lease = { ...grant(0, noMessageGroup), ...neverDelivered };
+    const offsets = numbersOf(ranges);
+    for (const offset of offsets) this.leases.set(offset, lease);
+    this.#countWaiting(lease, offsets.length);
+    this.nextExpiryMs = 0;
+  }
+
+  #countWaiting({ leasedAtMs, messageGroup }: Lease, change: number): void {
+    this.waiting += change;
+    if (leasedAtMs === neverDelivered.leasedAtMs && messageGroup === noMessageGroup) this.skipped += change;
+  }
+
+  #leaseFresh(command: LeaseCommand, grant: Grant, granted: number[]): void {
+    const lease = grant(1, noMessageGroup);
+    let lowest = this.next;
+    for (let i = 0; i + 1 < command.fresh.length; i += 2) {
+      const first = command.fresh[i] ?? 0;
+      const count = command.fresh[i + 1] ?? 0;
+      assert(first >= lowest && first + count <= command.next, 'lease outside of the offsets it consumes');
+      lowest = first + count;
+      for (let offset = first; offset < lowest; offset++) this.leases.set(offset, lease);
+      if (count > 0) addNumber(granted, first, count);
+    }
+  }
+
+  #leaseFreshInOrder(
+    { fresh, next }: FifoLeaseCommand,
+    { grant, granted, held }: { grant: Grant; granted: number[]; held: Set<number> },
+  ): void {
+    let lowest = this.next;
+    for (let i = 0; i + 2 < fresh.length; i += 3) {
+      const [offset = 0, messageGroup = 0, isLeased] = fresh.slice(i, i + 3);
+      assert(offset >= lowest && offset < next, 'lease outside of the offsets it consumes');
+      lowest = offset + 1;
+      const lease = grant(1, messageGroup);
+      const isGranted = isLeased === 1 && !held.has(messageGroup);
+      if (isGranted) addNumber(granted, offset);
+      else {
+        held.add(messageGroup);
+        this.waiting += 1;
+      }
+      this.leases.set(offset, isGranted ? lease : { ...lease, ...neverDelivered });
+    }
+  }
+
+  #rememberAttempt(attemptId: string, offsets: number[]): void {
+    this.attempts.delete(attemptId);
+    if (offsets.length === 0) return;
+    this.attempts.set(attemptId, offsets);
+    if (this.attempts.size <= rememberedAttempts) return;
+    for (const oldest of this.attempts.keys()) {
+      this.attempts.delete(oldest);
+      break;
+    }
+  }
+
+  encode(): Buffer {
+    const writer = new Writer();
+    writer.string(this.ref.group).string(this.ref.topic).varint(this.ref.queueId).varint(this.next);
+    writer.varint(this.leases.size);
+    for (const [offset, lease] of this.leases) {
+      writer.varint(offset).varint(lease.attempt).varint(lease.generation);
+      const inGroup = lease.messageGroup !== noMessageGroup;
+      writer.varint(lease.deadlineMs).varint(lease.leasedAtMs);
+      writer.u8(
+        (lease.autoRenew ? leaseFlag.autoRenew : 0) +
+          (inGroup ? leaseFlag.messageGroup : 0) +
+          (lease.doubtful ? leaseFlag.doubtful : 0),
+      );
+      writer.string(lease.clientId).string(lease.attemptId).string(lease.operationId);
+      if (inGroup) writer.varint(lease.messageGroup);
+    }
+    if (this.mode !== 'leases') writer.u8(modes.indexOf(this.mode));
+    return writer.finish();
+  }
+
+  static decode(data: Buffer): QueueProgress {
+    const reader = new Reader(data);
+    const ref = { group: reader.string(), topic: reader.string(), queueId: reader.varint() };
+    const progress = new QueueProgress(ref, reader.varint());
+    for (let count = reader.varint(); count > 0; count--) {
+      const offset = reader.varint();
+      const lease = readLease(reader);
+      progress.leases.set(offset, lease);
+      if (lease.attempt === 0) progress.#countWaiting(lease, 1);
+    }
+    if (reader.remaining > 0) progress.mode = pick(modes, reader.u8());
+    progress.#restoreAttempts();
+    return progress;
+  }
+
+  #restoreAttempts(): void {
+    const found = new Map<string, { generation: number; offsets: number[] }>();
+    for (const [offset, lease] of this.leases) {
+      if (lease.attemptId === '') continue;
+      const known = found.get(lease.attemptId);
+      if (known === undefined)
+        found.set(lease.attemptId, { generation: lease.generation, offsets: [offset, 1] });
+      else addNumber(known.offsets, offset);
+    }
+    const newest = [...found]
+      .toSorted((a, b) => a[1].generation - b[1].generation)
+      .slice(-rememberedAttempts);
+    for (const [attemptId, { offsets }] of newest) this.attempts.set(attemptId, offsets);
+  }
+}
+
+function readLease(reader: Reader): Lease {
+  const [attempt, generation, deadlineMs, leasedAtMs] = [
+    reader.varint(),
+    reader.varint(),
+    reader.varint(),
+    reader.varint(),
+  ];
+  const flags = reader.u8();
+  return {
+    attempt,
+    generation,
+    deadlineMs,
+    leasedAtMs,
+    autoRenew: (flags & leaseFlag.autoRenew) !== 0,
+    doubtful: (flags & leaseFlag.doubtful) !== 0,
+    clientId: reader.string(),
+    attemptId: reader.string(),
+    operationId: reader.string(),
+    messageGroup: (flags & leaseFlag.messageGroup) === 0 ? noMessageGroup : reader.varint(),
+  };
+}

@@ -1,0 +1,145 @@
+import { isDeepStrictEqual } from 'node:util';
+import { done, mapDone } from '../../errors/outcome.ts';
+import { dataFormats } from '../../model/data-formats.ts';
+import type { GiveBackRequest, Reply } from '../api.ts';
+import { encodeCommand } from '../commands/commands.ts';
+import { defaultGroupSettings, retryDelayMs, type RetryPolicy } from '../../model/groups.ts';
+import { parseHandle, type ReceiptHandle } from '../consumers/handle.ts';
+import { isHosted } from '../consumers/lease-limits.ts';
+import { addNumber } from '../../model/number-ranges.ts';
+import type { Lease, QueueProgress } from '../consumers/progress.ts';
+import type { TopicState } from '../topics/topics.ts';
+import { commandWork } from './command-work.ts';
+import type { SessionContext } from './context.ts';
+import type { DeadLetterProcessor } from './dead-letters/dead-letters.ts';
+import { notLeader, overloaded } from './refusals.ts';
+import { checkInvisible, deadHandle, isLive, wakeReceives } from './leases/acks.ts';
+import { maxAttemptsOf } from './leases/attempt-limit.ts';
+import { isAsSeen } from './leases/seen-progress.ts';
+import type { Stalls } from './leases/stalls.ts';
+
+/** Consecutive messages that were leased together. */
+interface Run {
+  readonly topic: TopicState;
+  readonly progress: QueueProgress;
+  /** The receipt handle of the first message. */
+  readonly handle: ReceiptHandle;
+  readonly count: number;
+}
+
+interface Terms {
+  readonly invisibleMs: number;
+  /** How much to subtract from each message's attempt number: 1 if the delivery does not count as an attempt, otherwise 0. */
+  readonly refund: number;
+}
+
+/**
+ * Handles requests to give back (nack) many messages at once. The log records a give-back as a new lease that keeps the attempt
+ * number and expires at the redelivery time. This encoding needs only one command, and older releases can apply that command too.
+ * If the consumer never started to process the messages, the delivery does not count as an attempt.
+ */
+export class GiveBackProcessor {
+  readonly #context: SessionContext;
+  readonly #deadLetters: DeadLetterProcessor;
+  readonly #stalls: Stalls;
+
+  constructor(context: SessionContext, deadLetters: DeadLetterProcessor, stalls: Stalls) {
+    this.#context = context;
+    this.#deadLetters = deadLetters;
+    this.#stalls = stalls;
+  }
+
+  /**
+   * Gives back consecutive messages. The reply lists the messages whose leases had already ended, as a flat array of (first
+   * index, count) pairs. The indexes are relative to the request's first message.
+   */
+  giveBack(request: GiveBackRequest, reply: Reply<readonly number[]>): void {
+    const handle = parseHandle(request.handle);
+    const topic = this.#context.state.topics.get(request.topic);
+    const progress = handle === undefined ? undefined : topic?.progress(request.group, handle.queueId);
+    const problem = this.#context.closed ? notLeader : checkInvisible(request.invisibleMs);
+    const isOurs = handle?.brokerGroup === this.#context.groupName;
+    if (problem !== undefined) reply(problem);
+    else if (!isOurs || topic === undefined || progress === undefined) reply(deadHandle);
+    else if (this.#context.resetting.has(progress)) reply(overloaded);
+    else this.#take({ topic, progress, handle, count: request.count }, request, reply);
+  }
+
+  #take(run: Run, request: GiveBackRequest, reply: Reply<readonly number[]>): void {
+    const { state, clock, format } = this.#context;
+    const { topic, progress, handle, count } = run;
+    const { group, isUntouched = false, isByPolicy = false, error = '' } = request;
+    this.#stalls.recordError(progress, error);
+    const { offset, generation } = handle;
+    const lease = progress.leases.get(offset);
+    const attempts = lease !== undefined && isLive(lease, handle, clock()) ? lease.attempt : 1;
+    // If this was the last attempt, dead-letter the message now. Waiting for the lease to expire would lose the consumer's error
+    // text.
+    const isLast = count === 1 && error !== '' && attempts >= maxAttemptsOf(state, topic, group);
+    const invisibleMs = isByPolicy
+      ? policyDelayMs(state.groups.settings(group).retry, attempts, lease)
+      : request.invisibleMs;
+    const refund = isUntouched && format() >= dataFormats.releases ? 1 : 0;
+    if (!isLast) return this.#log(run, { invisibleMs, refund }, reply);
+    const message = {
+      topic,
+      progress,
+      offset,
+      generation,
+      mayProceed: (now: Lease) => isLive(now, handle, clock()),
+    };
+    return this.#deadLetters.move(message, { attempts, reason: 'exhausted', error }, (outcome) =>
+      reply(mapDone(outcome, () => [])),
+    );
+  }
+
+  #log(run: Run, terms: Terms, reply: Reply<readonly number[]>): void {
+    const { topic, progress, count } = run;
+    const lost: number[] = [];
+    const work = commandWork({
+      bytes: 256 + count * 16,
+      mayProceed: () => {
+        const isSeen = isAsSeen(this.#context, { ...progress.ref, topic, progress, fromNext: progress.next });
+        if (!isSeen) reply(deadHandle);
+        return isSeen;
+      },
+      encode: (nowMs) => encodeAgain(run, { nowMs, ...terms }, lost),
+      applied: () => {
+        if (terms.invisibleMs === 0) wakeReceives(this.#context, progress);
+        reply(done(lost));
+      },
+      failed: reply,
+    });
+    if (!this.#context.workQueue.push(work)) reply(overloaded);
+  }
+}
+
+/** JMS applications expect a rollback to redeliver at once, so hosted consumers follow only a policy that differs from the default. */
+function policyDelayMs(policy: RetryPolicy, attempts: number, lease: Lease | undefined): number {
+  const isImmediate =
+    isHosted(lease?.clientId ?? '') && isDeepStrictEqual(policy, defaultGroupSettings.retry);
+  return isImmediate ? 0 : retryDelayMs(policy, attempts);
+}
+
+function encodeAgain(
+  { progress, handle, count }: Run,
+  { nowMs, invisibleMs, refund }: Terms & { readonly nowMs: number },
+  lost: number[],
+): Buffer {
+  const again: number[] = [];
+  let clientId = '';
+  for (let index = 0; index < count; index += 1) {
+    const offset = handle.offset + index;
+    const lease = progress.leases.get(offset);
+    if (lease === undefined || !isLive(lease, handle, nowMs)) {
+      addNumber(lost, index);
+      continue;
+    }
+    again.push(offset, lease.generation, Math.max(0, lease.attempt - refund));
+    ({ clientId } = lease);
+  }
+  // The consumer group's next offset stays the same, because no new message is leased.
+  const { ref, next } = progress;
+  const span = { fromNext: next, next, fresh: [], again, deadlineMs: nowMs + invisibleMs };
+  return encodeCommand({ kind: 'lease', ...ref, ...span, autoRenew: false, clientId, attemptId: '' });
+}

@@ -1,0 +1,183 @@
+import { done, refused, type Failure, type Outcome } from '../../../errors/outcome.ts';
+import { parseShared } from '../../../model/mqtt/names.ts';
+import {
+  isSharedGroup,
+  sharedGroupName,
+  sharedLimits,
+  type ShareChange,
+} from '../../../model/mqtt/shared-groups.ts';
+import { decodeSubscriptions } from '../../../model/mqtt/subscriptions.ts';
+import type { PeekRequest, Reply } from '../../api.ts';
+import type { TopicState } from '../../topics/topics.ts';
+import type { ConsumerGroupProcessor } from '../consumer-groups.ts';
+import type { SessionContext } from '../context.ts';
+import { noTopic, notLeader } from '../refusals.ts';
+import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
+
+interface Parts {
+  readonly receives: ReceiveProcessor;
+  readonly consumerGroups: ConsumerGroupProcessor;
+  clientAlive(clientId: string): void;
+  clientGone(clientId: string): void;
+}
+
+const sweepMs = 10_000;
+const sharePrefix = Buffer.from('$share/');
+
+/**
+ * Creates and deletes the consumer groups of MQTT's shared subscriptions. A group exists while a broker has connected members, or a
+ * stored session has the subscription. An abandoned group must be deleted, because it would hold back retention forever.
+ */
+export class SharedGroupProcessor {
+  readonly #context: SessionContext;
+  readonly #parts: Parts;
+  /** Maps each group to its consumers, and each consumer to the time at which it counts as gone. */
+  readonly #consumers = new Map<string, Map<string, number>>();
+  /** The last pending change of each group. Changes run in sequence, so that no join is confirmed during a deletion. */
+  readonly #changes = new Map<string, Promise<unknown>>();
+  #sweepAtMs: number;
+
+  constructor(context: SessionContext, parts: Parts) {
+    this.#context = context;
+    this.#parts = parts;
+    // A new leader knows only the consumers that hold leases. The consumer '' stands for the others until they have joined again.
+    const untilMs = context.clock() + sharedLimits.silenceMs;
+    for (const topic of context.state.topics.all())
+      for (const group of groupsOf(topic)) {
+        const consumers = new Map([['', untilMs]]);
+        for (const progress of topic.groups.get(group) ?? [])
+          for (const [, { clientId }] of progress?.leases ?? []) consumers.set(clientId, untilMs);
+        this.#consumers.set(group, consumers);
+      }
+    this.#sweepAtMs = untilMs;
+  }
+
+  change(change: ShareChange, reply: Reply<null>): void {
+    const group = sharedGroupName(change.topic, change.filter);
+    this.#inSequence(group, async () => {
+      const topic = this.#context.state.topics.get(change.topic);
+      if (this.#context.closed) reply(notLeader);
+      else if (topic === undefined) this.#context.reads.read(reply, () => noTopic(change.topic));
+      else if (change.action === 'join') await this.#join(topic, group, change, reply);
+      else {
+        this.#remove(group, change.consumer);
+        await this.#deleteIfAbandoned(topic, group);
+        reply(done(null));
+      }
+    });
+  }
+
+  /** Commits the start offsets of any consumer group that is new to the topic, so that retention keeps its messages. */
+  begin({ topic, group }: Pick<PeekRequest, 'topic' | 'group'>, reply: Reply<null>): void {
+    this.#inSequence(group, async () => {
+      const clientId = `begin/${group}`;
+      const failure = await this.#begin({ topic, group, clientId, filter: { kind: 'tag', expression: '*' } });
+      if (this.#context.clients.isAlive(clientId, this.#context.clock())) this.#parts.clientGone(clientId);
+      this.#confirm(failure, reply);
+    });
+  }
+
+  tick(): void {
+    const nowMs = this.#context.clock();
+    for (const [group, consumers] of this.#consumers)
+      for (const [consumer, untilMs] of consumers) if (untilMs <= nowMs) this.#remove(group, consumer);
+    if (nowMs < this.#sweepAtMs) return;
+    this.#sweepAtMs = nowMs + sweepMs;
+    for (const topic of this.#context.state.topics.all()) {
+      const idle = groupsOf(topic).filter((group) => !this.#consumers.has(group));
+      for (const group of this.#withoutSessions(topic, idle))
+        this.#inSequence(group, () => this.#deleteIfAbandoned(topic, group));
+    }
+  }
+
+  /** A jump of the clock must not count as silence, which would delete the groups of connected members. */
+  timeLeapt(byMs: number): void {
+    for (const consumers of this.#consumers.values())
+      for (const [consumer, untilMs] of consumers) consumers.set(consumer, untilMs + byMs);
+  }
+
+  async #join(topic: TopicState, group: string, change: ShareChange, reply: Reply<null>): Promise<void> {
+    const { consumer } = change;
+    // A new subscription must not get the backlog of an earlier one that has not been swept yet.
+    await this.#deleteIfAbandoned(topic, group);
+    if (!this.#consumers.has(group) && !topic.groups.has(group) && this.#isFull(topic)) {
+      const text = `topic ${topic.config.name} has reached its maximum of ${sharedLimits.subscriptions} shared subscriptions`;
+      return reply(refused('LIMIT_EXCEEDED', text));
+    }
+    const consumers = this.#consumers.get(group) ?? new Map<string, number>();
+    this.#consumers.set(group, consumers.set(consumer, this.#context.clock() + sharedLimits.silenceMs));
+    this.#parts.clientAlive(consumer);
+    const filter = { kind: 'mqtt', expression: parseShared(change.filter)?.filter ?? '' } as const;
+    return this.#confirm(
+      await this.#begin({ topic: change.topic, group, clientId: consumer, filter }),
+      reply,
+    );
+  }
+
+  /** A peek commits the start offset of a new consumer group, but may time out before that is applied. */
+  async #begin(
+    who: Pick<PeekRequest, 'topic' | 'group' | 'clientId' | 'filter'>,
+  ): Promise<Failure | undefined> {
+    const request = { ...who, attemptId: '', pollMs: 0, batchSize: 1, invisibleMs: 0, autoRenew: false };
+    while (this.#context.state.topics.get(who.topic)?.groups.has(who.group) !== true) {
+      const peeked = await new Promise<Outcome<unknown>>(
+        (resolve) => void this.#parts.receives.peek(request, resolve),
+      );
+      if (peeked.kind !== 'done') return peeked;
+    }
+    return undefined;
+  }
+
+  #confirm(failure: Failure | undefined, reply: Reply<null>): void {
+    if (failure === undefined) this.#context.reads.read(reply, () => done(null));
+    else reply(failure);
+  }
+
+  /** Also counts the groups whose creation has not been applied yet. */
+  #isFull(topic: TopicState): boolean {
+    const joined = [...this.#consumers.keys()].filter((group) => isSharedGroup(topic.config.name, group));
+    return new Set([...groupsOf(topic), ...joined]).size >= sharedLimits.subscriptions;
+  }
+
+  #remove(group: string, consumer: string): void {
+    const consumers = this.#consumers.get(group);
+    consumers?.delete(consumer);
+    if (consumers?.size === 0) this.#consumers.delete(group);
+    if (consumer !== '') this.#parts.clientGone(consumer);
+  }
+
+  /** If the deletion fails, the next sweep retries it. */
+  async #deleteIfAbandoned(topic: TopicState, group: string): Promise<void> {
+    if (this.#consumers.has(group) || !topic.groups.has(group)) return;
+    if (this.#withoutSessions(topic, [group]).size === 0) return;
+    await new Promise((resolve) => this.#parts.consumerGroups.change({ kind: 'delete', group }, resolve));
+  }
+
+  /** Returns those of the groups to which no stored session subscribes. It stops at the first subscriber of the last group. */
+  #withoutSessions({ config: { name } }: TopicState, groups: readonly string[]): ReadonlySet<string> {
+    const remaining = new Set(groups);
+    const seen = new Set<string>();
+    for (const { fields } of this.#context.state.sessions.of(name).values()) {
+      if (remaining.size === 0) break;
+      const [subscriptions] = fields;
+      if (subscriptions?.includes(sharePrefix) !== true) continue;
+      for (const { filter } of decodeSubscriptions(subscriptions)) {
+        if (seen.has(filter) || parseShared(filter) === undefined) continue;
+        seen.add(filter);
+        remaining.delete(sharedGroupName(name, filter));
+      }
+    }
+    return remaining;
+  }
+
+  #inSequence(group: string, run: () => Promise<void>): void {
+    const last = (this.#changes.get(group) ?? Promise.resolve()).then(run).finally(() => {
+      if (this.#changes.get(group) === last) this.#changes.delete(group);
+    });
+    this.#changes.set(group, last);
+  }
+}
+
+function groupsOf(topic: TopicState): string[] {
+  return [...topic.groups.keys()].filter((group) => isSharedGroup(topic.config.name, group));
+}

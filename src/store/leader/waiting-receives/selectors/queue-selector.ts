@@ -1,0 +1,138 @@
+import { refused, type Outcome } from '../../../../errors/outcome.ts';
+import type { MessageFilter } from '../../../../model/filter/message-filter.ts';
+import type { ReceiveRequest } from '../../../api.ts';
+import type { SessionContext } from '../../context.ts';
+import { maxAttemptsOf } from '../../leases/attempt-limit.ts';
+import { Allowance } from '../../../queues/allowance.ts';
+import { tooManyLeases } from '../availability.ts';
+import type { Selected } from '../picked.ts';
+import type { PollQueue } from '../waiting-receives.ts';
+import { SelectorIndex, type ScanHooks, type Search } from './selector-index.ts';
+import { SelectorWindow } from './selector-window.ts';
+
+/** How long a full window may stand still before waiting receives are refused. Other consumers may free it in the meantime. */
+const stalledMaxMs = 5000;
+/** Unless the window is full, expired messages are discarded at this interval, so that one command covers many of them. */
+const discardIntervalMs = 1000;
+
+/** What a queue has for a selective receive. `pending` means that a scan or another receive must finish first. */
+export type Finding =
+  | { readonly kind: 'none' | 'pending' }
+  | ({ readonly kind: 'selected' } & Selected)
+  | { readonly kind: 'failed'; readonly refuse: () => Outcome<never> };
+
+export const none: Finding = { kind: 'none' };
+export const pending: Finding = { kind: 'pending' };
+
+export interface Wanted {
+  readonly request: ReceiveRequest;
+  readonly selector: MessageFilter;
+  /** Whether this request discards expired messages on behalf of all waiting requests. */
+  readonly discards: boolean;
+}
+
+/** Selects the messages of one queue for a consumer group's selective receives. */
+export class QueueSelector {
+  readonly #context: SessionContext;
+  readonly #queue: PollQueue;
+  readonly #window: SelectorWindow;
+  readonly #index: SelectorIndex;
+  #stalled = { end: -1, sinceMs: 0 };
+
+  constructor(context: SessionContext, queue: PollQueue, queueId: number, hooks: ScanHooks) {
+    this.#context = context;
+    this.#queue = queue;
+    this.#window = new SelectorWindow(context, queue, queueId);
+    this.#index = new SelectorIndex(context, this.#window, hooks);
+  }
+
+  get isStale(): boolean {
+    return this.#window.isStale;
+  }
+
+  find({ request, selector, discards }: Wanted, nowMs: number): Finding {
+    const { queueId } = this.#window;
+    const { polls, peeks } = this.#queue;
+    const search = this.#index.searchOf(selector, polls.size + peeks.size);
+    const matches: number[] = [];
+    const obstacle = search.matches.length > 0 ? this.#collect(search, request, matches, nowMs) : undefined;
+    const expired = discards ? this.#expired(nowMs) : [];
+    if (matches.length + expired.length > 0)
+      return this.#mayLease() ? { kind: 'selected', queueId, matches, expired } : pending;
+    return obstacle ?? this.#continue(search) ?? this.#atWindowEnd(request, nowMs);
+  }
+
+  /** Appends the available matches to `matches`. Returns the reason if it had to stop at a match that must not be overtaken. */
+  #collect(search: Search, request: ReceiveRequest, matches: number[], nowMs: number): Finding | undefined {
+    const { queueId, progress, end } = this.#window;
+    const { ahead, group } = this.#queue;
+    const { messages } = new Allowance(request);
+    const { leased, next } = progress ?? { leased: 0, next: 0 };
+    const room = this.#context.limits.maxLeasesPerQueue - leased - ahead.of(queueId).messages;
+    for (const offset of search.matches) {
+      if (offset >= end || matches.length === messages) break;
+      if (!this.#isAvailable(offset, nowMs)) continue;
+      if (ahead.covers(queueId, offset)) return pending;
+      if (offset >= next && matches.length >= room)
+        return request.isDrain === true
+          ? none
+          : { kind: 'failed', refuse: () => tooManyLeases(this.#context, group) };
+      matches.push(offset);
+    }
+    return undefined;
+  }
+
+  /** Whether an unfinished message may be delivered now. Reports a message that has used all its attempts to `onExhausted`. */
+  #isAvailable(offset: number, nowMs: number): boolean {
+    if (this.#window.isLeased(offset, nowMs) || this.#index.hasExpired(offset, nowMs)) return false;
+    const { topic, progress } = this.#window;
+    const attempt = progress?.leases.get(offset)?.attempt ?? 0;
+    if (progress === undefined || attempt < maxAttemptsOf(this.#context.state, topic, this.#queue.group))
+      return true;
+    this.#context.onExhausted(topic, progress, offset);
+    return false;
+  }
+
+  #expired(nowMs: number): number[] {
+    if (!this.#queue.isFree(this.#window.queueId)) return [];
+    return this.#index.findExpired(this.#window.isFull ? nowMs : nowMs - (nowMs % discardIntervalMs));
+  }
+
+  /** An ordinary receive gets skipped messages only while no command redelivers any, so overlapping commands could starve it. */
+  #mayLease(): boolean {
+    const [queue, { queueId }] = [this.#queue, this.#window];
+    if (queue.isTaken(queueId)) return false;
+    return (
+      queue.isFree(queueId) ||
+      ![...queue.polls].some(({ active, selector }) => !active && selector === undefined)
+    );
+  }
+
+  /** Continues a search. Returns undefined if it has reached the end of the window. */
+  #continue(search: Search): Finding | undefined {
+    const { failure } = search;
+    if (failure !== undefined) {
+      const refuse = (): Outcome<never> => {
+        search.failure = undefined;
+        return failure;
+      };
+      return { kind: 'failed', refuse };
+    }
+    if (search.next >= this.#window.end) return undefined;
+    this.#index.scan(search);
+    return pending;
+  }
+
+  #atWindowEnd({ pollMs, topic, group }: ReceiveRequest, nowMs: number): Finding {
+    if (!this.#window.isFull) return none;
+    const { end, queueId } = this.#window;
+    if (!this.#queue.isFree(queueId) || this.#index.nextExpiryMs <= nowMs) return pending;
+    if (end !== this.#stalled.end) this.#stalled = { end, sinceMs: nowMs };
+    if (pollMs > 0 && nowMs - this.#stalled.sinceMs < stalledMaxMs) return none;
+    const text =
+      `the selector matches none of the oldest ${this.#context.limits.selectorWindow} messages that wait for consumer group ` +
+      `${group} in topic ${topic}, and cannot search further; consume those messages without a selector, and send replies ` +
+      'with a time to live or to temporary queues';
+    return { kind: 'failed', refuse: () => refused('LIMIT_EXCEEDED', text) };
+  }
+}

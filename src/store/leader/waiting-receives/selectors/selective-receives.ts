@@ -1,0 +1,115 @@
+import { done, refused, type Outcome } from '../../../../errors/outcome.ts';
+import { dataFormats } from '../../../../model/data-formats.ts';
+import type { ReceiveRequest } from '../../../api.ts';
+import type { TopicState } from '../../../topics/topics.ts';
+import type { SessionContext } from '../../context.ts';
+import { findingOf, nothing, queueInTurn } from '../availability.ts';
+import type { Peek } from '../notified-receivers.ts';
+import type { ReceiveJobs } from '../receive-jobs.ts';
+import type { Poll, PollQueue, PollTable } from '../waiting-receives.ts';
+import { none, pending, QueueSelector, type Finding, type Wanted } from './queue-selector.ts';
+
+/*
+ * Selective receives. An ordinary filter consumes the messages that it does not match, whereas a selector leaves them for the
+ * consumer group's other consumers.
+ *
+ * - Searching locks no queue and writes nothing to the log. Its results are only a cache, which a new leader rebuilds.
+ * - The command that leases a match gives each earlier new message an expired lease with attempt 0. Any receive can then lease
+ *   such a skipped message, and that is its first attempt.
+ * - A receive never overtakes an available message that it matches. An ordinary receive takes all skipped messages first.
+ * - A skipped message is finished without a delivery only if its `JMSExpiration` has passed.
+ */
+
+interface Parts {
+  readonly table: PollTable;
+  readonly jobs: ReceiveJobs;
+  readonly pump: (queue: PollQueue) => void;
+  readonly soon: (run: () => void) => void;
+}
+
+/** Returns a refusal if the request is selective and the topic or the data format does not support that. */
+export function selectorProblem(
+  { format, groupName }: SessionContext,
+  { isSelective }: ReceiveRequest,
+  { config }: TopicState,
+): Outcome<never> | undefined {
+  if (isSelective !== true) return undefined;
+  if (format() < dataFormats.selectors)
+    return refused(
+      'UNSUPPORTED',
+      `selectors need data format ${dataFormats.selectors}; run flotilla cluster finalize-upgrade --group ${groupName}`,
+    );
+  if (config.type !== 'FIFO') return undefined;
+  return refused(
+    'UNSUPPORTED',
+    `a queue consumer cannot use a selector on FIFO topic ${config.name}, because skipping messages would break their order; remove the selector or use a NORMAL topic`,
+  );
+}
+
+/** Serves the waiting receives and peeks that have a selector. */
+export class SelectiveReceives {
+  readonly #context: SessionContext;
+  readonly #parts: Parts;
+  readonly #selectors = new WeakMap<PollQueue, Map<number, QueueSelector>>();
+
+  constructor(context: SessionContext, parts: Parts) {
+    this.#context = context;
+    this.#parts = parts;
+  }
+
+  serve(queue: PollQueue): void {
+    const nowMs = this.#context.clock();
+    let discards = true;
+    for (const poll of queue.polls) {
+      const { request, selector } = poll;
+      if (selector === undefined || poll.active || poll.retryQueues.length > 0) continue;
+      this.#servePoll(queue, poll, this.#find(queue, { request, selector, discards }, nowMs));
+      discards = false;
+    }
+    for (const peek of queue.peeks) {
+      const { request, selector } = peek;
+      if (selector === undefined) continue;
+      this.#servePeek(queue, peek, this.#find(queue, { request, selector, discards }, nowMs));
+      discards = false;
+    }
+  }
+
+  #servePoll(queue: PollQueue, poll: Poll, finding: Finding): void {
+    const { table, jobs } = this.#parts;
+    if (finding.kind === 'selected') jobs.startSelected(queue, poll, finding);
+    else if (finding.kind === 'failed') table.finish(queue, poll, finding.refuse());
+    else if (finding.kind === 'none' && poll.request.pollMs <= 0) table.finish(queue, poll, done([]));
+  }
+
+  /** Gateways ignore a refused peek, so a failure is reported as available messages. The receive that follows is then refused. */
+  #servePeek(queue: PollQueue, peek: Peek, finding: Finding): void {
+    if (finding.kind === 'pending' || (finding.kind === 'none' && peek.request.pollMs > 0)) return;
+    const queueId = finding.kind === 'selected' ? finding.queueId : queue.topic.firstQueue;
+    const result = finding.kind === 'none' ? nothing : findingOf(queue.topic, new Set([queueId]));
+    this.#parts.table.endPeek(queue, peek, done(result));
+  }
+
+  /** Searches the queues in serving order. One queue's failure is reported only if no other queue can have a match. */
+  #find(queue: PollQueue, wanted: Wanted, nowMs: number): Finding {
+    const { topic, group } = queue;
+    if (this.#context.classicActivity.isActive(topic, group)) return none;
+    let result = none;
+    for (let i = 0; i < topic.config.queues; i++) {
+      const finding = this.#selectorOf(queue, queueInTurn(queue, i)).find(wanted, nowMs);
+      if (finding.kind === 'selected' || (finding === pending && topic.config.type === 'PRIORITY'))
+        return finding;
+      if (result === none || finding === pending) result = finding;
+    }
+    return result;
+  }
+
+  #selectorOf(queue: PollQueue, queueId: number): QueueSelector {
+    const byQueue = this.#selectors.get(queue) ?? new Map<number, QueueSelector>();
+    const known = byQueue.get(queueId);
+    if (known?.isStale === false) return known;
+    const { soon, pump } = this.#parts;
+    const selector = new QueueSelector(this.#context, queue, queueId, { soon, onScanned: () => pump(queue) });
+    this.#selectors.set(queue, byQueue.set(queueId, selector));
+    return selector;
+  }
+}

@@ -1,0 +1,174 @@
+import { crc32 } from 'node:zlib';
+import type { Outcome } from '../../../../errors/outcome.ts';
+import type { MessageFilter } from '../../../../model/filter/message-filter.ts';
+import { PropertyReader } from '../../../../model/filter/properties.ts';
+import { jmsProperty } from '../../../../model/filter/selector.ts';
+import { groupOfDeadLetters } from '../../../../model/resource-key.ts';
+import { QueueReader } from '../../../queues/queue-reader.ts';
+import type { SessionContext } from '../../context.ts';
+import { unreadable } from '../../refusals.ts';
+import type { SelectorWindow } from './selector-window.ts';
+
+/** A scan yields to the event loop after reading this many bytes. Each message counts as at least `messageBytesMin`. */
+const turnBytes = 4 * 1024 * 1024;
+const messageBytesMin = 4096;
+/** How many searches are kept for selectors that no request is waiting with, because their consumers may ask again. */
+const idleSearchesMax = 256;
+/** How long to wait before rechecking an expired message that could not be discarded, for example because a consumer holds it. */
+const recheckMs = 1000;
+
+/** One selector's search through a queue. */
+export interface Search {
+  readonly selector: MessageFilter;
+  /** Every unfinished message below this offset has been tested. */
+  next: number;
+  /** The offsets of the matching messages, in ascending order. */
+  matches: number[];
+  /** Why the latest scan failed, until a request has reported it. */
+  failure: Outcome<never> | undefined;
+}
+
+interface Summary {
+  readonly correlationHash: number;
+  readonly expiresAtMs: number;
+}
+
+export interface ScanHooks {
+  /** Yields to the event loop and then calls its argument. */
+  readonly soon: (run: () => void) => void;
+  readonly onScanned: () => void;
+}
+
+/**
+ * Caches which messages of a window match which selector, so that a selector tests each message only once. The index also keeps
+ * a summary of each message that it has read, so a new selector for a correlation id reads only the messages with that id.
+ */
+export class SelectorIndex {
+  readonly #context: SessionContext;
+  readonly #window: SelectorWindow;
+  readonly #hooks: ScanHooks;
+  readonly #reader: QueueReader;
+  readonly #properties = new PropertyReader([jmsProperty.correlationId, jmsProperty.expiration]);
+  readonly #summaries = new Map<number, Summary>();
+  /** The searches, from least to most recently used. */
+  readonly #searches = new Map<MessageFilter, Search>();
+  /** The searches that wait for a scan. They run one at a time, so that each can use the summaries of the previous ones. */
+  readonly #pending = new Set<Search>();
+  #isScanning = false;
+  #remainingBytes = turnBytes;
+  #nextExpiryMs = Infinity;
+
+  constructor(context: SessionContext, window: SelectorWindow, hooks: ScanHooks) {
+    this.#context = context;
+    this.#window = window;
+    this.#hooks = hooks;
+    this.#reader = new QueueReader(context);
+  }
+
+  /** The earliest time at which `findExpired` may find a message. */
+  get nextExpiryMs(): number {
+    return this.#nextExpiryMs;
+  }
+
+  /** Returns a selector's search, without the matches that are finished. @param waiting the number of waiting requests */
+  searchOf(selector: MessageFilter, waiting: number): Search {
+    const search = this.#searches.get(selector) ?? { selector, next: 0, matches: [], failure: undefined };
+    if (!this.#searches.delete(selector)) this.#evict(waiting + idleSearchesMax);
+    this.#searches.set(selector, search);
+    if (search.matches.length > 0) search.matches = this.#window.unfinishedOf(search.matches);
+    return search;
+  }
+
+  #evict(searchesMax: number): void {
+    for (const [selector, search] of this.#searches) {
+      if (this.#searches.size < searchesMax) return;
+      this.#searches.delete(selector);
+      this.#pending.delete(search);
+    }
+  }
+
+  hasExpired(offset: number, nowMs: number): boolean {
+    return (this.#summaries.get(offset)?.expiresAtMs ?? Infinity) <= nowMs;
+  }
+
+  /** Returns the offsets of the window's messages that had expired by `byMs` and that no consumer holds. */
+  findExpired(byMs: number): number[] {
+    const expired: number[] = [];
+    if (byMs < this.#nextExpiryMs) return expired;
+    this.#forgetFinished();
+    const [nowMs, end] = [this.#context.clock(), this.#window.end];
+    this.#nextExpiryMs = Infinity;
+    for (const [offset, { expiresAtMs }] of this.#summaries) {
+      const isDue = expiresAtMs <= byMs;
+      const mustWait = isDue && (offset >= end || this.#window.isLeased(offset, nowMs));
+      if (isDue && !mustWait) expired.push(offset);
+      this.#nextExpiryMs = Math.min(this.#nextExpiryMs, mustWait ? nowMs + recheckMs : expiresAtMs);
+    }
+    return expired;
+  }
+
+  /** Continues a search in the background, and calls `onScanned` when it has advanced or failed. */
+  scan(search: Search): void {
+    this.#pending.add(search);
+    if (!this.#isScanning) void this.#scanPending();
+  }
+
+  async #scanPending(): Promise<void> {
+    this.#isScanning = true;
+    for (const search of this.#pending) {
+      try {
+        await this.#advance(search);
+      } catch (error) {
+        search.failure = unreadable(this.#window.topic.config.name, error);
+      }
+      this.#pending.delete(search);
+      if (this.#remainingBytes <= 0) {
+        this.#hooks.onScanned();
+        await new Promise<void>(this.#hooks.soon);
+        this.#remainingBytes = turnBytes;
+      }
+      if (this.#context.closed) return;
+    }
+    this.#isScanning = false;
+    this.#hooks.onScanned();
+  }
+
+  async #advance(search: Search): Promise<void> {
+    const { selector } = search;
+    const { end, capacity } = this.#window;
+    if (this.#summaries.size > 2 * capacity) this.#forgetFinished();
+    let offsets = this.#window.unfinishedFrom(search.next);
+    if (selector.correlationId !== undefined) {
+      const hash = hashOf(selector.correlationId);
+      offsets = offsets.filter((offset) => (this.#summaries.get(offset)?.correlationHash ?? hash) === hash);
+    }
+    await this.#reader.each(this.#window, offsets, (offset, record) => {
+      if (!this.#summaries.has(offset)) this.#summarize(offset, record);
+      if (selector.matches(record)) search.matches.push(offset);
+      search.next = offset + 1;
+      this.#remainingBytes -= Math.max(messageBytesMin, record.length);
+      return this.#remainingBytes > 0;
+    });
+    if (this.#remainingBytes > 0) search.next = Math.max(search.next, end);
+  }
+
+  #summarize(offset: number, record: Buffer): void {
+    this.#properties.load(record);
+    const expiration = Number(this.#properties.text(1));
+    // A dead letter keeps its original properties, but must stay until it is consumed or redriven.
+    const expires = expiration > 0 && groupOfDeadLetters(this.#window.topic.config.name) === undefined;
+    const expiresAtMs = expires ? expiration : Infinity;
+    this.#summaries.set(offset, { correlationHash: hashOf(this.#properties.text(0) ?? ''), expiresAtMs });
+    this.#nextExpiryMs = Math.min(this.#nextExpiryMs, expiresAtMs);
+  }
+
+  #forgetFinished(): void {
+    const unfinished = new Set(this.#window.unfinishedOf([...this.#summaries.keys()]));
+    for (const offset of this.#summaries.keys()) if (!unfinished.has(offset)) this.#summaries.delete(offset);
+  }
+}
+
+/** A summary holds a hash because a correlation id can be kilobytes long. A collision only costs a read. */
+function hashOf(correlationId: string): number {
+  return crc32(correlationId);
+}

@@ -1,0 +1,83 @@
+import type { QueueProgress } from '../../../consumers/progress.ts';
+import { minOffset } from '../../../sources.ts';
+import type { TopicState } from '../../../topics/topics.ts';
+import type { SessionContext } from '../../context.ts';
+import type { PollQueue } from '../waiting-receives.ts';
+
+/**
+ * The part of a queue that a consumer group's selective receives search: all messages that have a lease, and as many new
+ * messages as may still be skipped. Each skipped message becomes a waiting lease, so the window bounds the replicated state.
+ */
+export class SelectorWindow {
+  readonly topic: TopicState;
+  readonly queueId: number;
+  readonly progress: QueueProgress | undefined;
+  readonly #context: SessionContext;
+  readonly #group: string;
+  readonly #rewinds: number | undefined;
+
+  constructor(context: SessionContext, { topic, group }: PollQueue, queueId: number) {
+    this.#context = context;
+    this.#group = group;
+    this.topic = topic;
+    this.queueId = queueId;
+    this.progress = topic.progress(group, queueId);
+    this.#rewinds = this.progress?.rewinds;
+  }
+
+  /** Whether the consumer group was reset or recreated, so that finished messages may be unfinished again. */
+  get isStale(): boolean {
+    const progress = this.topic.progress(this.#group, this.queueId);
+    return progress !== this.progress || progress?.rewinds !== this.#rewinds;
+  }
+
+  /** The offset of the first message after the window. */
+  get end(): number {
+    const room = Math.max(0, this.#context.limits.selectorWindow - (this.progress?.waiting ?? 0));
+    return Math.min(this.topic.maxOffset(this.queueId), this.#firstNew + room);
+  }
+
+  /** Whether the queue has messages after the window. */
+  get isFull(): boolean {
+    return this.end < this.topic.maxOffset(this.queueId);
+  }
+
+  /** An upper bound for the number of messages in the window. */
+  get capacity(): number {
+    return this.#context.limits.selectorWindow + (this.progress?.leases.size ?? 0);
+  }
+
+  /** Whether the message has a lease that has not expired. */
+  isLeased(offset: number, nowMs: number): boolean {
+    const lease = this.progress?.leases.get(offset);
+    return lease !== undefined && this.#context.clients.leaseEnd(lease) > nowMs;
+  }
+
+  /** Removes the offsets of finished and deleted messages. */
+  unfinishedOf(offsets: readonly number[]): number[] {
+    const first = this.#firstStored;
+    return offsets.filter((offset) => offset >= first && this.progress?.isFinished(offset) !== true);
+  }
+
+  /** Lists the window's unfinished messages from an offset on, in ascending order. */
+  unfinishedFrom(from: number): number[] {
+    const offsets: number[] = [];
+    const { end, progress } = this;
+    let offset = Math.max(from, this.#firstStored);
+    // Millions of finished messages can lie between two leases, so iterate over the leases if there are fewer of them.
+    if (progress !== undefined && progress.next - offset > progress.leases.size) {
+      for (const leased of progress.leases.keys()) if (leased >= offset) offsets.push(leased);
+      offset = progress.next;
+    }
+    for (; offset < end; offset++) if (progress?.isFinished(offset) !== true) offsets.push(offset);
+    return offsets;
+  }
+
+  get #firstStored(): number {
+    return minOffset(this.topic, this.#context.queues, this.queueId);
+  }
+
+  get #firstNew(): number {
+    return Math.max(this.progress?.next ?? 0, this.#firstStored);
+  }
+}

@@ -1,0 +1,75 @@
+import type { ReceiveRequest } from '../api.ts';
+
+/** The maximum number of messages in one receive response, unless the request enables large batches by setting `runBytes`. */
+export const maxBatch = 32;
+/** The maximum number of messages in one receive response if the request sets `runBytes`, which allows large batches. */
+const maxRunBatch = 8192;
+const maxResponseBytes = 16 * 1024 * 1024;
+/**
+ * The maximum number of ConsumeQueue entries that one receive scans for messages that match its filter. At this limit, the leader
+ * writes the consumer group's progress to the Raft log before it scans further.
+ */
+const maxScan = 8192;
+/**
+ * The maximum number and total size of the records that one receive reads to evaluate its filter. At either limit, the leader
+ * writes the consumer group's progress to the Raft log before it reads further. The limits keep a filter from blocking other
+ * requests for long.
+ */
+const maxReads = 1024;
+const maxReadBytes = 16 * 1024 * 1024;
+
+/** Tracks how many more messages and bytes one receive request may scan and deliver, across all queues. */
+export class Allowance {
+  messages: number;
+  /** How many more ConsumeQueue entries may be scanned. */
+  units = maxScan;
+  #reads = maxReads;
+  #readBytes = maxReadBytes;
+  #lastReadAt = -1;
+  #bytes: number;
+  #isEmpty = true;
+
+  /** @param messagesMax the upper limit for `batchSize` */
+  constructor(
+    { batchSize, runBytes }: Pick<ReceiveRequest, 'batchSize' | 'runBytes'>,
+    messagesMax: number = runBytes === undefined ? maxBatch : maxRunBatch,
+  ) {
+    this.messages = Math.max(1, Math.min(batchSize, messagesMax));
+    this.#bytes = Math.max(1, Math.min(runBytes ?? maxResponseBytes, maxResponseBytes));
+  }
+
+  get isSpent(): boolean {
+    return this.messages <= 0 || this.units <= 0 || !this.mayRead;
+  }
+  get mayRead(): boolean {
+    return this.#reads > 0 && this.#readBytes > 0 && this.#bytes > 0;
+  }
+
+  /** Whether a record of this size fits in the response. The first record always fits. */
+  fits(bytes: number): boolean {
+    return this.#isEmpty || bytes <= this.#bytes;
+  }
+
+  /** Like `fits`, but a record that does not fit also ends the response, so that no further records are read in vain. */
+  admits(bytes: number): boolean {
+    if (this.fits(bytes)) return true;
+    this.#bytes = 0;
+    return false;
+  }
+
+  /**
+   * Charges the read of one message to the receive's scan limits. `at` and `bytes` are the CommitLog position and size of the
+   * message's record. A pack's bytes are charged only once for all its messages.
+   */
+  read(at: number, bytes: number): void {
+    this.#reads -= 1;
+    if (at !== this.#lastReadAt) this.#readBytes -= bytes;
+    this.#lastReadAt = at;
+  }
+
+  take(bytes: number, messages = 1): void {
+    this.messages -= messages;
+    this.#bytes -= bytes;
+    this.#isEmpty = false;
+  }
+}

@@ -1,0 +1,188 @@
+import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
+import { packRecord, isPack } from '../../model/message/pack/layout.ts';
+import { cutPack } from '../../model/message/pack/pack-reader.ts';
+import { hasTopic, isMessageAt } from '../../model/message/record-fields.ts';
+import { PackedRecords } from '../messages/packed-records.ts';
+import { minOffset, type QueueIndex, type QueueUnits, type RecordReader } from '../sources.ts';
+import type { TopicState } from '../topics/topics.ts';
+import { messageView } from '../../model/message/message-record.ts';
+
+/** How many ConsumeQueue entries `QueueReader.each` fetches at once. */
+const unitsStep = 256;
+
+/** Where a queue's message is stored. */
+interface Place {
+  readonly topic: TopicState;
+  readonly queueId: number;
+  readonly queueOffset: number;
+  /** The CommitLog position and size of the record that contains the message. */
+  readonly at: number;
+  readonly bytes: number;
+}
+
+/** One or more consecutive messages of a queue. */
+export interface StoredRun {
+  /** A single message record, or a pack that contains all `count` messages. */
+  readonly record: Buffer;
+  readonly count: number;
+}
+
+function placeOf(topic: TopicState, queueId: number, units: QueueUnits, i: number): Place {
+  const [at, bytes] = [units.recordOffset(i), units.recordBytes(i)];
+  return { topic, queueId, queueOffset: units.from + i, at, bytes };
+}
+
+function isPackOf(pack: Buffer, { topic, queueId }: Place): boolean {
+  return messageView.queueId(pack, 0) === queueId && hasTopic(pack, 0, topic.nameBytes);
+}
+
+/**
+ * Reads the record that a ConsumeQueue entry points to, and verifies that the record is the expected message. ConsumeQueue
+ * entries have no checksums, so a damaged entry could point to a different message. A damaged ConsumeQueue is rebuilt at the next
+ * start.
+ */
+export class QueueReader {
+  readonly #log: RecordReader;
+  readonly #queues: QueueIndex;
+  /** The most recently read pack, which usually contains the next message too. */
+  #open: { readonly pack: PackedRecords; readonly place: Place } | undefined;
+
+  constructor(parts: { readonly log: RecordReader; readonly queues: QueueIndex }) {
+    this.#log = parts.log;
+    this.#queues = parts.queues;
+  }
+
+  /**
+   * Returns the message that the i-th ConsumeQueue entry points to, or undefined if the message is below the floor. Returns a
+   * promise only if the record is not in memory. Throws or rejects with DATA_CORRUPT if the data is damaged.
+   */
+  record(
+    topic: TopicState,
+    queueId: number,
+    units: QueueUnits,
+    i: number,
+  ): Buffer | Promise<Buffer | undefined> {
+    const place = placeOf(topic, queueId, units, i);
+    return this.#neighbour(place) ?? this.#read(place, (stored) => this.#messageAt(stored, place));
+  }
+
+  /**
+   * Reads the message that the i-th ConsumeQueue entry points to, like `record()`. If the message is in a pack, the result is a
+   * pack of up to `most` messages that starts with that message.
+   */
+  run(
+    topic: TopicState,
+    queueId: number,
+    units: QueueUnits,
+    { i, most }: { readonly i: number; readonly most: number },
+  ): StoredRun | Promise<StoredRun | undefined> {
+    const place = placeOf(topic, queueId, units, i);
+    return this.#read(place, (stored) => {
+      if (!isPack(stored)) return { record: this.#messageAt(stored, place), count: 1 };
+      const index = place.queueOffset - messageView.queueOffset(stored, 0);
+      const count = Math.min(most, stored.readUInt32LE(packRecord.count) - index);
+      if (!isPackOf(stored, place) || index < 0 || count <= 0) throw this.#distrusted(topic, queueId);
+      return { record: cutPack(stored, index, count), count };
+    });
+  }
+
+  /** Passes the messages at the ascending offsets to `visit`, until it returns false. Omits messages below the floor. */
+  async each(
+    { topic, queueId }: Pick<Place, 'topic' | 'queueId'>,
+    offsets: readonly number[],
+    visit: (offset: number, record: Buffer) => boolean,
+  ): Promise<void> {
+    const end = (offsets.at(-1) ?? 0) + 1;
+    let units: QueueUnits | undefined;
+    for (const offset of offsets) {
+      if (units === undefined || offset >= units.from + units.count)
+        units = await this.#queues.read(
+          topic.config.name,
+          queueId,
+          offset,
+          Math.min(unitsStep, end - offset),
+        );
+      if (units.count === 0) continue;
+      const stored = this.record(topic, queueId, units, offset - units.from);
+      const record = stored instanceof Promise ? await stored : stored;
+      if (record !== undefined && !visit(offset, record)) return;
+    }
+  }
+
+  /** Returns the physical offset of the message that the latest call of `record` returned for the i-th ConsumeQueue entry. */
+  physicalOffset(units: QueueUnits, i: number): number {
+    const at = units.recordOffset(i);
+    return this.#open?.place.at === at ? at + units.from + i - this.#open.pack.firstOffset : at;
+  }
+
+  #read<T>(place: Place, take: (stored: Buffer) => T): T | Promise<T | undefined> {
+    const { topic, queueId, at, bytes } = place;
+    let record: Buffer | undefined;
+    try {
+      record = this.#log.readRecord(at, bytes);
+    } catch (error) {
+      throw this.#blame(error, topic, queueId);
+    }
+    if (record !== undefined) return take(record);
+    return this.#log.loadRecord(at, bytes).then(
+      (loaded) => (loaded === undefined ? this.#confirmDeleted(place) : take(loaded)),
+      (error: unknown) => {
+        throw this.#blame(error, topic, queueId);
+      },
+    );
+  }
+
+  /**
+   * Confirms that retention really deleted a message whose ConsumeQueue entry points below the floor. A damaged entry could also
+   * point below the floor, and skipping its message would lose data. The method therefore rereads the entry and the preceding
+   * entry. CommitLog positions never decrease within a queue, so the method throws DATA_CORRUPT if either entry points past `at`.
+   */
+  async #confirmDeleted({ topic, queueId, queueOffset, at }: Place): Promise<undefined> {
+    const first = minOffset(topic, this.#queues, queueId);
+    for (let offset = Math.max(first, queueOffset - 1); offset <= queueOffset; offset++) {
+      const units = await this.#queues.read(topic.config.name, queueId, offset, 1);
+      if (units.count > 0 && units.recordOffset(0) > at) throw this.#distrusted(topic, queueId);
+    }
+    return undefined;
+  }
+
+  /** Returns the message from the cached pack, if the ConsumeQueue entry points to that pack. */
+  #neighbour({ topic, queueId, queueOffset, at, bytes }: Place): Buffer | undefined {
+    if (this.#open === undefined) return undefined;
+    const { pack, place } = this.#open;
+    const isSame = place.at === at && place.bytes === bytes && place.topic === topic;
+    return isSame && place.queueId === queueId ? pack.at(queueOffset) : undefined;
+  }
+
+  /**
+   * Extracts the message that `place` describes from a stored record or pack. Throws DATA_CORRUPT if the record does not hold
+   * that message.
+   */
+  #messageAt(record: Buffer, place: Place): Buffer {
+    const { topic, queueId, queueOffset } = place;
+    if (!isPack(record)) {
+      if (isMessageAt(record, topic.nameBytes, queueId, queueOffset)) return record;
+      throw this.#distrusted(topic, queueId);
+    }
+    const pack = isPackOf(record, place) ? new PackedRecords(record) : undefined;
+    const message = pack?.at(queueOffset);
+    if (pack === undefined || message === undefined) throw this.#distrusted(topic, queueId);
+    this.#open = { pack, place };
+    return message;
+  }
+
+  /**
+   * Returns the error to throw after a CommitLog read has failed. INVALID_ARGUMENT means that the log is intact but has no record
+   * at the requested position. The position came from the ConsumeQueue, so the method then reports the ConsumeQueue as damaged.
+   */
+  #blame(error: unknown, topic: TopicState, queueId: number): Error {
+    if (error instanceof FlotillaError && error.code === 'INVALID_ARGUMENT')
+      return this.#distrusted(topic, queueId);
+    return toError(error);
+  }
+
+  #distrusted({ config }: TopicState, queueId: number): FlotillaError {
+    this.#queues.distrust(config.name, queueId);
+    return new FlotillaError('DATA_CORRUPT', `the ConsumeQueue ${config.name}/${queueId} is damaged`);
+  }
+}

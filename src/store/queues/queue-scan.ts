@@ -1,0 +1,99 @@
+import type { LocatedRecord, PullRequest, PullResult } from '../../model/classic/queues.ts';
+import type { MessageFilter } from '../../model/filter/message-filter.ts';
+import { Allowance } from './allowance.ts';
+import type { QueueProgress } from '../consumers/progress.ts';
+import { QueueReader } from './queue-reader.ts';
+import { minOffset, type QueueIndex, type QueueUnits, type RecordReader } from '../sources.ts';
+import type { TopicState } from '../topics/topics.ts';
+
+interface Sources {
+  readonly log: RecordReader;
+  readonly queues: QueueIndex;
+}
+
+/** How many ConsumeQueue entries a pull with a filter fetches at once. */
+const scanStep = 256;
+
+/** Collects the messages for one pull. It only reads applied state, so a follower can run it too. */
+export class QueueScan {
+  readonly #sources: Sources;
+  readonly #topic: TopicState;
+  readonly #queueId: number;
+  readonly #filter: MessageFilter | undefined;
+  readonly #reader: QueueReader;
+  readonly #allowance: Allowance;
+  readonly #records: LocatedRecord[] = [];
+  #next: number;
+
+  constructor(sources: Sources, topic: TopicState, request: PullRequest, filter: MessageFilter | undefined) {
+    this.#sources = sources;
+    this.#topic = topic;
+    this.#queueId = topic.firstQueue + request.queue;
+    this.#filter = filter;
+    this.#reader = new QueueReader(sources);
+    this.#allowance = new Allowance({ batchSize: request.maxMessages, runBytes: request.maxBytes });
+    this.#next = request.offset;
+  }
+
+  /** Scans from the request's offset, and stops before the offset `end`. Rejects with DATA_CORRUPT if the data is damaged. */
+  async run(end: number): Promise<PullResult> {
+    const { queues } = this.#sources;
+    const [topic, queueId, allowance] = [this.#topic, this.#queueId, this.#allowance];
+    while (this.#next < end && !allowance.isSpent) {
+      const most = Math.min(this.#filter === undefined ? allowance.messages : scanStep, end - this.#next);
+      const units = await queues.read(topic.config.name, queueId, this.#next, most);
+      if (units.count === 0 || !(await this.#take(units, Math.min(most, units.count)))) break;
+    }
+    return {
+      status: this.#records.length > 0 ? 'found' : 'filtered',
+      records: this.#records,
+      next: this.#next,
+      minOffset: minOffset(topic, queues, queueId),
+      maxOffset: topic.maxOffset(queueId),
+    };
+  }
+
+  /** Collects the matching messages among the first `count` entries. Returns false if the response is full. */
+  async #take(units: QueueUnits, count: number): Promise<boolean> {
+    const [filter, allowance] = [this.#filter, this.#allowance];
+    for (let i = 0; i < count && !allowance.isSpent; i++) {
+      if (filter === undefined || filter.mayMatch(units.tagHash(i))) {
+        allowance.read(units.recordOffset(i), units.recordBytes(i));
+        const stored = this.#reader.record(this.#topic, this.#queueId, units, i);
+        const record = stored instanceof Promise ? await stored : stored;
+        if (record !== undefined && filter?.matches(record) !== false) {
+          if (!allowance.fits(record.length)) return false;
+          allowance.take(record.length);
+          this.#records.push({ record, physicalOffset: this.#reader.physicalOffset(units, i) });
+        }
+      }
+      allowance.units -= 1;
+      this.#next += 1;
+    }
+    return true;
+  }
+}
+
+/**
+ * Serves a pull from a follower's copy of the queue. Returns undefined if the leader must serve it. The leader handles every pull
+ * that must wait or that may move the consumer's offset, and all pulls from FIFO topics, which may have ordering barriers.
+ */
+export function pullFromFollower(
+  store: Sources & { readonly state: { readonly topics: { get(name: string): TopicState | undefined } } },
+  request: PullRequest,
+  filter: MessageFilter | undefined,
+): Promise<PullResult> | undefined {
+  const topic = store.state.topics.get(request.topic);
+  if (topic === undefined || topic.config.type === 'FIFO' || !topic.config.permission.startsWith('READ'))
+    return undefined;
+  const queueId = topic.firstQueue + request.queue;
+  if (!topic.has(queueId) || isUnsettled(topic.progress(request.group, queueId))) return undefined;
+  const end = topic.maxOffset(queueId);
+  const isStored = request.offset >= minOffset(topic, store.queues, queueId) && request.offset < end;
+  return isStored ? new QueueScan(store, topic, request, filter).run(end) : undefined;
+}
+
+/** Whether the leader must see the queue's pulls to decide which commits count: after a reset, or while leases remain. */
+function isUnsettled(progress: QueueProgress | undefined): boolean {
+  return progress !== undefined && (progress.mode === 'fenced' || progress.leases.size > 0);
+}

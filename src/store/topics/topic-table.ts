@@ -1,0 +1,213 @@
+import { assert } from '../../errors/flotilla-error.ts';
+import { versionOf } from '../../model/placement.ts';
+import type { TopicChange, TopicConfig, TopicIndex } from '../../model/topics.ts';
+import { groupOfDeadLetters } from '../../model/resource-key.ts';
+import type { QueueRef } from '../commands/commands.ts';
+import type { QueueEnd, TakenQueue } from './ordering-barriers.ts';
+import { QueueProgress } from '../consumers/progress.ts';
+import { TopicState } from './topics.ts';
+
+/** All topics, and the consumer groups' progress on them. */
+export class TopicTable {
+  readonly #all = new Map<string, TopicState>();
+  readonly #live = new Map<string, TopicConfig>();
+  /** Maps each consumer group to the topics that it consumes. */
+  readonly #groups = new Map<string, Set<TopicState>>();
+  #indexes = { version: -1, settings: new Map<string, TopicIndex>() };
+  /** Increases whenever a topic is created, changed or deleted. */
+  version = 0;
+
+  /** The configurations of the topics that are not deleted. */
+  get live(): ReadonlyMap<string, TopicConfig> {
+    return this.#live;
+  }
+  /** The index settings other than `on`, by topic. */
+  get indexSettings(): ReadonlyMap<string, TopicIndex> {
+    if (this.#indexes.version !== this.version) {
+      this.#indexes = { version: this.version, settings: new Map() };
+      for (const { name, index = 'on' } of this.#live.values())
+        if (index !== 'on') this.#indexes.settings.set(name, index);
+    }
+    return this.#indexes.settings;
+  }
+  /** Returns all topics, including deleted ones, which are kept as tombstones. */
+  all(): IterableIterator<TopicState> {
+    return this.#all.values();
+  }
+
+  get(name: string): TopicState | undefined {
+    const topic = this.#all.get(name);
+    return topic?.deleted === false ? topic : undefined;
+  }
+
+  /** Whether the topic was deleted and has not been recreated. Returns false for a topic that never existed. */
+  isDeleted(name: string): boolean {
+    return this.deletedConfig(name) !== undefined;
+  }
+
+  /** Returns the configuration that a deleted topic had when it was deleted. */
+  deletedConfig(name: string): TopicConfig | undefined {
+    const topic = this.#all.get(name);
+    return topic?.deleted === true ? topic.config : undefined;
+  }
+
+  /** Returns the consumer groups that have progress on any topic. */
+  consumers(): IterableIterator<string> {
+    return this.#groups.keys();
+  }
+
+  topicsOf(group: string): readonly TopicState[] {
+    return [...(this.#groups.get(group) ?? [])];
+  }
+
+  /**
+   * Adds the topic unless it exists, and returns its state in either case.
+   * @param part this broker group's index in the placement, if the topic spans several broker groups
+   */
+  create(config: TopicConfig, part = 0): TopicState {
+    const known = this.#all.get(config.name);
+    if (known?.deleted === false) return known;
+    if (known !== undefined) known.recreate(config, part);
+    const topic = known ?? new TopicState(config, { part });
+    this.restore(topic);
+    this.version += 1;
+    return topic;
+  }
+
+  /**
+   * Creates the topic, or updates it to a newer placement.
+   * @param part this broker group's index in the placement
+   */
+  place(config: TopicConfig, part: number): TopicState {
+    const known = this.get(config.name);
+    const { queues } = known?.config ?? config;
+    const topic = known ?? this.create(config, part);
+    if (known === undefined || topic.place(config)) {
+      topic.expectQueues(queues);
+      this.#live.set(config.name, topic.config);
+      this.version += 1;
+    }
+    return topic;
+  }
+
+  /**
+   * Makes FIFO queues accept messages after they have moved here from other broker groups.
+   * @param version the version of the placement that moved the queues
+   */
+  takeQueues(name: string, version: number, queues: readonly TakenQueue[]): TopicState | undefined {
+    const topic = this.get(name);
+    if (topic === undefined || versionOf(topic.config) !== version) return undefined;
+    for (const queue of queues) topic.barriers.take(queue, topic.maxOffset(queue.queueId));
+    return topic;
+  }
+
+  /** Raises the first offset of an unused queue. Consumer groups must not stay below it, so their progress is moved and returned. */
+  beginQueue({ name, queue, offset }: { name: string; queue: number; offset: number }): QueueProgress[] {
+    const topic = this.get(name);
+    if (topic?.begin(topic.firstQueue + queue, offset) !== true) return [];
+    const moved = [...topic.groups.values()].flatMap((byQueue) => byQueue[queue] ?? []);
+    for (const progress of moved) progress.next = offset;
+    return moved;
+  }
+
+  openGates(name: string, ends: readonly QueueEnd[]): TopicState | undefined {
+    const topic = this.get(name);
+    for (const end of ends) topic?.barriers.open(end);
+    return topic;
+  }
+
+  /**
+   * Records how much of the 60-second cooldown after a slice move has elapsed. Has no effect if `version` is not the topic's
+   * current placement version.
+   */
+  advanceCooldown(name: string, version: number, elapsedMs: number): TopicState | undefined {
+    const topic = this.get(name);
+    if (topic === undefined || versionOf(topic.config) !== version) return undefined;
+    topic.cooldownElapsedMs = Math.max(topic.cooldownElapsedMs, elapsedMs);
+    return topic;
+  }
+
+  /**
+   * Changes a topic's settings. Returns undefined if the topic does not exist.
+   * @param position the command's position in the CommitLog
+   */
+  change(change: TopicChange, position: number): TopicState | undefined {
+    const topic = this.get(change.name);
+    if (topic === undefined) return undefined;
+    topic.change(change, position);
+    this.#live.set(change.name, topic.config);
+    this.version += 1;
+    return topic;
+  }
+
+  /** Deletes the topic and all progress on it, and returns the removed progress. */
+  delete(name: string): QueueProgress[] {
+    const topic = this.get(name);
+    if (topic === undefined) return [];
+    const removed = [...topic.groups.values()].flat().filter((progress) => progress !== undefined);
+    for (const group of topic.groups.keys()) this.#forgetGroup(group, topic);
+    topic.groups.clear();
+    topic.deleted = true;
+    topic.growths = [];
+    topic.barriers.clear();
+    this.#live.delete(name);
+    this.version += 1;
+    return removed;
+  }
+
+  /**
+   * Removes a consumer group's progress on all topics except its own dead-letter topic. Progress on the dead-letter topic records
+   * which dead letters were redriven, so keeping it prevents a second redrive.
+   */
+  deleteGroup(group: string): QueueProgress[] {
+    const removed: QueueProgress[] = [];
+    for (const topic of this.topicsOf(group)) {
+      if (groupOfDeadLetters(topic.config.name) === group) continue;
+      removed.push(...(topic.groups.get(group) ?? []).filter((progress) => progress !== undefined));
+      topic.groups.delete(group);
+      this.#forgetGroup(group, topic);
+    }
+    return removed;
+  }
+
+  /**
+   * Returns a consumer group's progress on a queue. If there is none, creates progress that starts at the offset `next`. A
+   * consumer group is therefore created implicitly by its first lease command.
+   */
+  progressFor(ref: QueueRef, next: number): QueueProgress | undefined {
+    const topic = this.get(ref.topic);
+    if (topic === undefined) return undefined;
+    const known = topic.progress(ref.group, ref.queueId);
+    if (known !== undefined) return known;
+    const { group, topic: name, queueId } = ref;
+    const progress = new QueueProgress({ group, topic: name, queueId }, next);
+    this.#addProgress(topic, progress);
+    return progress;
+  }
+
+  restore(topic: TopicState): void {
+    this.#all.set(topic.config.name, topic);
+    if (!topic.deleted) this.#live.set(topic.config.name, topic.config);
+  }
+
+  restoreProgress(progress: QueueProgress): void {
+    const topic = this.get(progress.ref.topic);
+    assert(topic !== undefined, `progress of the unknown topic ${progress.ref.topic}`);
+    this.#addProgress(topic, progress);
+  }
+
+  #addProgress(topic: TopicState, progress: QueueProgress): void {
+    const { group, queueId } = progress.ref;
+    const byQueue = topic.groups.get(group) ?? [];
+    byQueue[queueId - topic.firstQueue] = progress;
+    topic.groups.set(group, byQueue);
+    const topics = this.#groups.get(group) ?? new Set();
+    this.#groups.set(group, topics.add(topic));
+  }
+
+  #forgetGroup(group: string, topic: TopicState): void {
+    const topics = this.#groups.get(group);
+    topics?.delete(topic);
+    if (topics?.size === 0) this.#groups.delete(group);
+  }
+}

@@ -1,0 +1,260 @@
+import { Reader, Writer } from '../../bytes/bytes.ts';
+import { readIndex, readTopic, writeIndex, writeTopic } from '../codecs/topics.ts';
+import { QueueBarriers } from './ordering-barriers.ts';
+import { readGrowths, writeGrowths, type Growth } from './growth.ts';
+import type { QueueProgress } from '../consumers/progress.ts';
+import { firstQueueOf, ownerOf, readPlacement, versionOf, writePlacement } from '../../model/placement.ts';
+import {
+  changedTopic,
+  isSharedInOrder,
+  placementOf,
+  type TopicChange,
+  type TopicConfig,
+} from '../../model/topics.ts';
+
+/** The start and end offsets of a topic's queues. */
+interface QueueEnds {
+  readonly part?: number;
+  readonly base?: number[];
+  readonly max?: number[];
+  readonly former?: Map<number, number[]>;
+}
+
+/** One topic in the replicated state. A deleted topic remains as a tombstone, so that its queue offsets are never reused. */
+export class TopicState {
+  config: TopicConfig;
+  deleted = false;
+  /** The topic name in UTF-8. Comparing these bytes with a record's topic name avoids decoding the record's name. */
+  readonly nameBytes: Buffer;
+  /** The consecutive, ascending ids of the topic's queues in this broker group. */
+  queueIds: readonly number[] = [];
+  /** This broker group's index in the placement (its part number), or 0 if the topic has no placement. */
+  #part: number;
+  /** Each queue's first offset since the topic was created or recreated, in queue id order. */
+  #base: number[];
+  /** The next offset of each queue, in queue id order. */
+  #max: number[];
+  /**
+   * Preserves the end offsets of queues that the topic used before it was deleted and recreated, so that offsets are never
+   * reused. Queue ids depend on this broker group's index in the placement, and that index can change when the topic is
+   * recreated. The map holds the end offsets for each former index.
+   */
+  readonly #former: Map<number, number[]>;
+  /** The points at which queues were added to a FIFO topic, oldest first. */
+  growths: Growth[] = [];
+  /** The ordering barriers of the FIFO queues that moved here from other broker groups. */
+  readonly barriers = new QueueBarriers();
+  /** How much of the 60-second cooldown after the last slice move is known to have elapsed. Only the topic's home tracks this time. */
+  cooldownElapsedMs = 0;
+  /** The number of messages stored since the last history sample, which resets it. It is not part of the stored state. */
+  recentlyStored = 0;
+  /** Maps each consumer group to its progress on each queue, in queue id order. */
+  readonly groups = new Map<string, (QueueProgress | undefined)[]>();
+
+  constructor(config: TopicConfig, { part = 0, base = [], max = [], former = new Map() }: QueueEnds = {}) {
+    this.config = config;
+    this.nameBytes = Buffer.from(config.name);
+    this.#part = part;
+    this.#base = base;
+    this.#max = max;
+    this.#former = former;
+    this.#extend();
+  }
+
+  /** Recreates a deleted topic. Offsets continue from where the deleted topic ended. */
+  recreate(config: TopicConfig, part: number): void {
+    this.config = config;
+    if (part !== this.#part) this.#become(part);
+    this.deleted = false;
+    this.growths = [];
+    this.barriers.clear();
+    this.cooldownElapsedMs = 0;
+    this.#extend();
+    for (let at = 0; at < this.#max.length; at++) this.#base[at] = this.#max[at] ?? 0;
+  }
+
+  #become(part: number): void {
+    this.#former.set(this.#part, this.#max);
+    this.#max = this.#former.get(part) ?? [];
+    this.#base = [];
+    this.#former.delete(part);
+    this.#part = part;
+  }
+
+  /**
+   * Applies a new placement from `config`. Returns false if that placement is not newer than the current placement. If the
+   * placement starts a slice move, a broker group other than the home also copies the topic's other settings from `config`.
+   * Otherwise the local settings are kept, because they either match the home's settings already or are part of a topic update in
+   * progress.
+   */
+  place(config: TopicConfig): boolean {
+    if (versionOf(config) <= versionOf(this.config)) return false;
+    const most = Math.max(config.queues, this.config.queues);
+    const wasHome = this.#part === (this.config.placement?.home ?? 0);
+    const takesAll = !wasHome && config.placement?.formerOwners.length !== 0;
+    // A FIFO topic always adopts a higher queue count, because its placement assigns each queue to a broker group.
+    const queues = takesAll || config.type === 'FIFO' ? most : this.config.queues;
+    this.config = { ...(takesAll ? config : this.config), queues, ...placementOf(config) };
+    this.cooldownElapsedMs = 0;
+    this.#extend();
+    return true;
+  }
+
+  /**
+   * Marks the FIFO queues that the placement has just created in this broker group or moved here. A marked queue refuses messages
+   * until the queue's former owner has reported its end offset. A newly created queue takes over message groups from an older
+   * queue, so the new queue waits for the end offset of that older queue.
+   */
+  expectQueues(queuesBefore: number): void {
+    const { type, placement } = this.config;
+    if (type !== 'FIFO' || placement === undefined || placement.formerOwners.length === 0) return;
+    for (const [queue, queueId] of this.queueIds.entries()) {
+      const former = ownerOf({ owners: placement.formerOwners }, queue);
+      const comes = former !== this.#part || queue >= queuesBefore;
+      if (ownerOf(placement, queue) === this.#part && comes)
+        this.barriers.arriving.set(queueId, firstQueueOf(former) + (queue % queuesBefore));
+    }
+  }
+
+  /**
+   * Whether the queue accepts new messages in this broker group. Each queue of a FIFO topic accepts messages in only one broker
+   * group.
+   */
+  takes(queueId: number): boolean {
+    const { type, placement } = this.config;
+    if (type !== 'FIFO' || placement === undefined) return true;
+    // An unknown queue id may belong to a newer placement that this broker group has not applied yet.
+    if (isSharedInOrder(this.config) && !this.has(queueId)) return false;
+    return (
+      ownerOf(placement, queueId - this.firstQueue) === this.#part && !this.barriers.arriving.has(queueId)
+    );
+  }
+
+  /**
+   * Applies a change to the topic's settings.
+   * @param position the CommitLog position of the command that makes the change
+   */
+  change(change: TopicChange, position: number): void {
+    const { type, queues } = this.config;
+    this.config = changedTopic(this.config, change);
+    if (type === 'FIFO' && this.config.queues > queues)
+      this.growths.push({ position, ends: this.#max.slice(0, queues) });
+    this.#extend();
+  }
+
+  /**
+   * Removes the entries of `growths` (queue count increases) at or below the floor `position`. They are no longer needed, because
+   * retention has deleted all messages that precede them. Returns whether any entry was removed.
+   */
+  forgetGrowths(position: number): boolean {
+    const kept = this.growths.filter((growth) => growth.position > position);
+    const forgot = kept.length < this.growths.length;
+    this.growths = kept;
+    return forgot;
+  }
+
+  get firstQueue(): number {
+    return firstQueueOf(this.#part);
+  }
+  /** The end offsets of all queues that the topic has ever had, in queue id order. */
+  get ends(): readonly number[] {
+    return this.#max;
+  }
+  maxOffset(queueId: number): number {
+    return this.#max[queueId - this.firstQueue] ?? 0;
+  }
+  baseOffset(queueId: number): number {
+    return this.#base[queueId - this.firstQueue] ?? 0;
+  }
+  has(queueId: number): boolean {
+    return queueId >= this.firstQueue && queueId < this.firstQueue + this.config.queues;
+  }
+  /** Sets the queue's next offset after a message was stored. */
+  advance(queueId: number, next: number): void {
+    this.#max[queueId - this.firstQueue] = next;
+  }
+  /** Raises the first offset of a queue that has had no message since the topic was created. Returns whether it did. */
+  begin(queueId: number, offset: number): boolean {
+    const end = this.maxOffset(queueId);
+    if (!this.has(queueId) || end !== this.baseOffset(queueId) || offset <= end) return false;
+    this.#base[queueId - this.firstQueue] = offset;
+    this.advance(queueId, offset);
+    return true;
+  }
+  /** Whether the message at this queue offset was sent to an earlier, deleted topic of the same name. */
+  isBefore(queueId: number, offset: number): boolean {
+    const base = this.#base[queueId - this.firstQueue];
+    return base === undefined || offset < base;
+  }
+  progress(group: string, queueId: number): QueueProgress | undefined {
+    return this.groups.get(group)?.[queueId - this.firstQueue];
+  }
+
+  #extend(): void {
+    const { firstQueue } = this;
+    this.queueIds = Array.from({ length: this.config.queues }, (_, at) => firstQueue + at);
+    while (this.#max.length < this.config.queues) this.#max.push(0);
+    while (this.#base.length < this.#max.length) this.#base.push(0);
+  }
+
+  encode(): Buffer {
+    const writer = new Writer();
+    writeTopic(writer, this.config);
+    writer.u8(this.deleted ? 1 : 0).varint(this.#max.length);
+    for (const [at, max] of this.#max.entries()) writer.varint(this.#base[at] ?? 0).varint(max);
+    const { index, placement } = this.config;
+    const hasParts = placement !== undefined || this.#former.size > 0;
+    if (this.growths.length > 0 || index !== undefined || hasParts) writeGrowths(writer, this.growths);
+    writeIndex(writer, { index: hasParts ? (index ?? 'on') : index });
+    if (hasParts) this.#writeParts(writer);
+    return writer.finish();
+  }
+
+  #writeParts(writer: Writer): void {
+    writer.varint(this.#part).varint(this.#former.size);
+    for (const [part, ends] of this.#former) {
+      writer.varint(part).varint(ends.length);
+      for (const end of ends) writer.varint(end);
+    }
+    const { placement } = this.config;
+    if (placement !== undefined) writePlacement(writer, placement);
+    const isCoolingDown = this.cooldownElapsedMs > 0;
+    if (!this.barriers.isEmpty || isCoolingDown) this.barriers.write(writer);
+    if (isCoolingDown) writer.varint(this.cooldownElapsedMs);
+  }
+
+  static decode(data: Buffer): TopicState {
+    const reader = new Reader(data);
+    const config = readTopic(reader);
+    const deleted = reader.u8() === 1;
+    const base: number[] = [];
+    const max: number[] = [];
+    for (let count = reader.varint(); count > 0; count--) {
+      base.push(reader.varint());
+      max.push(reader.varint());
+    }
+    const growths = reader.remaining > 0 ? readGrowths(reader) : [];
+    const indexed = changedTopic(config, { name: config.name, index: readIndex(reader) });
+    const parts = reader.remaining > 0 ? readParts(reader) : {};
+    const whole = reader.remaining > 0 ? { ...indexed, placement: readPlacement(reader) } : indexed;
+    const topic = new TopicState(whole, { ...parts, base, max });
+    topic.deleted = deleted;
+    topic.growths = growths;
+    if (reader.remaining > 0) topic.barriers.read(reader);
+    if (reader.remaining > 0) topic.cooldownElapsedMs = reader.varint();
+    return topic;
+  }
+}
+
+function readParts(reader: Reader): Pick<QueueEnds, 'part' | 'former'> {
+  const part = reader.varint();
+  const former = new Map<number, number[]>();
+  for (let count = reader.varint(); count > 0; count--) {
+    const other = reader.varint();
+    former.set(
+      other,
+      Array.from({ length: reader.varint() }, () => reader.varint()),
+    );
+  }
+  return { part, former };
+}
