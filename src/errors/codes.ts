@@ -6,6 +6,8 @@ export type Retry = 'yes' | 'elsewhere' | 'no' | 'unknown';
 
 interface CodeInfo {
   readonly retry: Retry;
+  /** Set if the code means that no leader accepted the request. */
+  readonly isUnavailable?: true;
   readonly meaning: string;
   /** Advice that tells the user what to do about the error. */
   readonly next: string;
@@ -15,11 +17,13 @@ interface CodeInfo {
 export const errorCodes = {
   NOT_LEADER: {
     retry: 'elsewhere',
+    isUnavailable: true,
     meaning: 'This broker is not the leader of its broker group; nothing was stored.',
     next: 'send the request to the leader; `flotilla cluster status` shows which broker that is',
   },
   NO_LEADER: {
     retry: 'yes',
+    isUnavailable: true,
     meaning: 'No leader was available before the request timed out; nothing was stored.',
     next: 'check which brokers are reachable with `flotilla cluster status`',
   },
@@ -176,6 +180,7 @@ export const errorCodes = {
   USAGE: { retry: 'no', meaning: 'The command line is invalid.', next: 'see `flotilla --help`' },
   UNREACHABLE: {
     retry: 'yes',
+    isUnavailable: true,
     meaning: "None of the cluster's addresses responded in time.",
     next: 'check the addresses and the TLS settings, and that the brokers and NameServers are running',
   },
@@ -193,6 +198,7 @@ export const errorCodes = {
   },
   STORAGE_FAILED: {
     retry: 'elsewhere',
+    isUnavailable: true,
     meaning:
       'A read, write, sync or lock failed on the disk or its file system. This does not mean that stored data is damaged. A broker that cannot write or sync stops.',
     next: 'fix the cause named in the error message (permissions, a full disk, the open file limit or a disk failure), then restart the broker',
@@ -214,6 +220,7 @@ export const errorCodes = {
   },
   CLOSED: {
     retry: 'elsewhere',
+    isUnavailable: true,
     meaning: 'The broker or client is shutting down.',
     next: 'send the request to another broker; if the client was closed, connect again',
   },
@@ -229,12 +236,3 @@ export type ErrorCode = keyof typeof errorCodes;
 export function isErrorCode(text: string): text is ErrorCode {
   return Object.hasOwn(errorCodes, text);
 }
-
-/** The error codes which mean that no leader accepted the request. A retry may succeed on another broker, or later on the same one. */
-export const unavailableCodes: ReadonlySet<ErrorCode> = new Set([
-  'NOT_LEADER',
-  'NO_LEADER',
-  'UNREACHABLE',
-  'CLOSED',
-  'STORAGE_FAILED',
-]);

@@ -1,4 +1,5 @@
 import { errorCodes, type ErrorCode } from './codes.ts';
+import { isRetryAdvised } from './retry-policy.ts';
 
 /** Machine-readable details of an error, such as `{ leader: 'broker-1', term: 7 }`. */
 type ErrorDetails = Readonly<Record<string, string | number | boolean>>;
@@ -62,7 +63,7 @@ export class FlotillaError extends Error {
 
   /** Whether the error is transient, so that a retry on this or another broker may succeed. A lost response counts as transient. */
   get isPassing(): boolean {
-    return this.code === 'OUTCOME_UNKNOWN' || ['yes', 'elsewhere'].includes(errorCodes[this.code].retry);
+    return isRetryAdvised(this.code);
   }
 }
 

@@ -1,5 +1,5 @@
-import type { ErrorCode } from '../errors/codes.ts';
 import { unknown, type Failure, type Outcome } from '../errors/outcome.ts';
+import { isOverQuota, isTransient } from '../errors/retry-policy.ts';
 import { operationLimits, type CallLimits } from '../gateway/api.ts';
 import { delay, systemClock } from '../runtime/clock.ts';
 
@@ -8,21 +8,12 @@ export interface RetryLimits {
   readonly signal: AbortSignal;
   /** The size of the request's messages, for which each attempt gets extra time. @default 0 */
   readonly bytes?: number;
-  /** Whether to retry a call that exceeds a send quota. @default only after an unknown outcome */
-  readonly waitsForQuota?: boolean;
+  /** The failures to retry. After an unknown outcome, an exceeded send quota is also retried. @default isTransient */
+  readonly retriesOn?: (failure: Failure) => boolean;
 }
 
 const firstBackoffMs = 20;
 const backoffMsMax = 400;
-const transient = new Set<ErrorCode>(['NO_LEADER', 'NOT_LEADER', 'UNREACHABLE', 'OVERLOADED', 'CLOSED']);
-
-export function isOverQuota(failure: Failure): boolean {
-  return failure.kind === 'refused' && failure.code === 'QUOTA_EXCEEDED';
-}
-
-export function isTransient(failure: Failure): boolean {
-  return failure.kind === 'unknown' || transient.has(failure.code);
-}
 
 /**
  * Retries an idempotent call until it succeeds, is refused permanently or times out. A refusal that follows an unknown outcome is
@@ -30,7 +21,7 @@ export function isTransient(failure: Failure): boolean {
  */
 export async function retry<T>(
   call: (limits: CallLimits) => Promise<Outcome<T>>,
-  { timeoutMs, signal, bytes, waitsForQuota }: RetryLimits,
+  { timeoutMs, signal, bytes, retriesOn = isTransient }: RetryLimits,
 ): Promise<Outcome<T>> {
   const endMs = performance.now() + timeoutMs;
   let isUncertain = false;
@@ -39,8 +30,8 @@ export async function retry<T>(
     const outcome = await call({ deadlineMs: Math.min(attempt.deadlineMs, endMs), signal });
     if (outcome.kind === 'done') return outcome;
     isUncertain ||= outcome.kind === 'unknown';
-    const mayPass = isTransient(outcome) || ((waitsForQuota ?? isUncertain) && isOverQuota(outcome));
-    const isRetried = mayPass && performance.now() + backoffMs < endMs;
+    const maySucceed = retriesOn(outcome) || (isUncertain && isOverQuota(outcome));
+    const isRetried = maySucceed && performance.now() + backoffMs < endMs;
     if (isRetried) await delay(systemClock, backoffMs, signal);
     if (!isRetried || signal.aborted) return isUncertain ? unknown(outcome.message) : outcome;
   }

@@ -20,13 +20,7 @@ export async function repeat(
     try {
       if (await pass()) return true;
     } catch (error) {
-      if (
-        isLast ||
-        signal.aborted ||
-        !FlotillaError.is(error) ||
-        !(error.isPassing || error.code === 'UNREACHABLE')
-      )
-        throw error;
+      if (isLast || signal.aborted || !FlotillaError.is(error) || !error.isPassing) throw error;
       meter.note(`warning: ${error.message}; retrying`);
     }
     if (isLast) return false;

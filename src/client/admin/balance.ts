@@ -1,5 +1,6 @@
-import { errorCodes, type ErrorCode } from '../../errors/codes.ts';
+import type { ErrorCode } from '../../errors/codes.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { isPermanent } from '../../errors/retry-policy.ts';
 import { modeOf, type ClusterView } from '../../model/cluster.ts';
 import { homeOf, inOrderFor, ownersOf } from '../../model/placement.ts';
 import { slicesOf, type TopicConfig } from '../../model/topics.ts';
@@ -88,7 +89,7 @@ export function balancer(call: CallAdmin): (given?: BalanceOptions) => Promise<r
 
 /** Returns the topics that were not moved because of a temporary error, so that a later rebalance may still move them. */
 export function waiting(topics: readonly BalancedTopic[]): readonly BalancedTopic[] {
-  return topics.filter(({ refusal }) => refusal !== undefined && errorCodes[refusal.code].retry !== 'no');
+  return topics.filter(({ refusal }) => refusal !== undefined && !isPermanent(refusal.code));
 }
 
 const concernsAll: ReadonlySet<ErrorCode> = new Set(['UNREACHABLE', 'UNAUTHORIZED', 'CLOSED']);

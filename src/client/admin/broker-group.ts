@@ -1,7 +1,7 @@
 import { performance } from 'node:perf_hooks';
 import { setTimeout } from 'node:timers/promises';
-import { unavailableCodes } from '../../errors/codes.ts';
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
+import { isUnavailable } from '../../errors/retry-policy.ts';
 import type { LogExtent } from '../../model/log-copy.ts';
 import type { GroupMembers, MemberMode, RemoveOptions } from '../../model/members.ts';
 import type { AdminClient } from './admin-client.ts';
@@ -96,7 +96,7 @@ export class BrokerGroupClient implements Disposable {
       } catch (error) {
         maybeDone ||= FlotillaError.is(error, 'OUTCOME_UNKNOWN');
         const isOver = signal?.aborted === true || performance.now() > deadline;
-        if (isOver || !isPassing(error, maybeDone)) throw maybeDone ? asUnknown(error) : error;
+        if (isOver || !shouldRetry(error, maybeDone)) throw maybeDone ? asUnknown(error) : error;
       }
       this.#leader?.[Symbol.dispose]();
       this.#leader = undefined;
@@ -115,9 +115,9 @@ export class BrokerGroupClient implements Disposable {
   }
 }
 
-function isPassing(error: unknown, maybeDone: boolean): boolean {
+function shouldRetry(error: unknown, maybeDone: boolean): boolean {
   if (!FlotillaError.is(error)) return false;
-  return unavailableCodes.has(error.code) || (maybeDone && error.isPassing);
+  return isUnavailable(error.code) || (maybeDone && error.isPassing);
 }
 
 function asUnknown(error: unknown): FlotillaError {

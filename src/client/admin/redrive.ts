@@ -1,5 +1,5 @@
-import type { ErrorCode } from '../../errors/codes.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { isBusyOrUnresponsive } from '../../errors/retry-policy.ts';
 import type { AdminClient } from './admin-client.ts';
 import type { DeadLetterQueue } from '../../model/dead-letters.ts';
 
@@ -39,11 +39,6 @@ export interface RedriveWorld {
 
 const stepMax = 64;
 const busyPauseMs = 50;
-/**
- * The errors after which a redrive request is retried: the leader is busy, or a response was lost. NO_LEADER is not listed,
- * because the admin client already retries while there is no leader.
- */
-const retryable: ReadonlySet<ErrorCode> = new Set(['OUTCOME_UNKNOWN', 'OVERLOADED', 'UNREACHABLE']);
 
 /**
  * Redrives dead letters in batches, until none are left, the limit is reached or the signal is aborted. Updates `counts` after
@@ -100,7 +95,7 @@ async function step(
       if (!(error instanceof FlotillaError)) throw error;
       isLost ||= error.code === 'OUTCOME_UNKNOWN';
       counts.unsure ||= isLost;
-      if (!retryable.has(error.code) || world.nowMs() > giveUpMs)
+      if (!isBusyOrUnresponsive(error.code) || world.nowMs() > giveUpMs)
         throw isLost ? new FlotillaError('OUTCOME_UNKNOWN', `a response was lost: ${error.message}`) : error;
       if (world.signal.aborted) return from;
       await world.pause(busyPauseMs);

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
-import { unavailableCodes } from '../../errors/codes.ts';
 import { refused, type Outcome, type Refusal } from '../../errors/outcome.ts';
+import { isUnavailable } from '../../errors/retry-policy.ts';
 import type { DeliveredRun } from '../../proto/consume/responses.ts';
 import type { Session } from '../wire/session.ts';
 import { receiveMessages } from '../wire/consume/consume-calls.ts';
@@ -88,7 +88,7 @@ export class Receiver<Out> {
       const outcome = await receiveMessages(subscription, call, limits);
       if (outcome.kind === 'done') return outcome;
       if (outcome.kind === 'refused') {
-        if (!unavailableCodes.has(outcome.code)) return outcome;
+        if (!isUnavailable(outcome.code)) return outcome;
         // Switch to the next address, because another server may be able to reach a leader.
         subscription.cluster.turn(outcome.message);
         if (outcome.code !== 'UNREACHABLE') lastRefusal = outcome;

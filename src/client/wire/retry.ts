@@ -1,6 +1,7 @@
-import { errorCodes, type ErrorCode } from '../../errors/codes.ts';
+import type { ErrorCode } from '../../errors/codes.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Outcome } from '../../errors/outcome.ts';
+import { isPermanent } from '../../errors/retry-policy.ts';
 import type { CallOptions, Hooks } from '../arguments/options.ts';
 import { sleep } from './aborts.ts';
 import type { AttemptLimits, ClusterConnection } from './cluster-connection.ts';
@@ -82,7 +83,7 @@ function retryDecider({
   let isUsed = renew === undefined;
   return async (code) => {
     if (cluster?.isClosed === true) return false;
-    if (errorCodes[code].retry !== 'no') return true;
+    if (!isPermanent(code)) return true;
     if (isUsed || code !== 'UNAUTHORIZED') return false;
     isUsed = true;
     return (await renew?.()) === true;

@@ -1,5 +1,4 @@
 import { randomBytes } from 'node:crypto';
-import { errorCodes } from '../../errors/codes.ts';
 import {
   done,
   mapDone,
@@ -9,6 +8,7 @@ import {
   type Failure,
   type Outcome,
 } from '../../errors/outcome.ts';
+import { isRetryable } from '../../errors/retry-policy.ts';
 import { shorten } from '../../gateway/api.ts';
 import type { HeldClaim } from './claims.ts';
 import type { BrokerContext } from './context.ts';
@@ -115,7 +115,7 @@ export class ConnectedClient implements Client {
       deliver: (deliveries) => listener.deliver(deliveries),
       // An outage closes the connection, because clients reconnect by themselves but do not reopen a failed consumer.
       failed: (failure) =>
-        failure.kind === 'unknown' || errorCodes[failure.code].retry !== 'no'
+        isRetryable(failure)
           ? this.fail(
               refused('NO_LEADER', `the leader cannot serve a consumer (${failure.message}); reconnect`),
             )

@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { refused, type Failure, type Outcome } from '../../errors/outcome.ts';
+import { isOverQuota, isTransient } from '../../errors/retry-policy.ts';
 import { detachedLimits, type Gateway, type GatewayLogger } from '../../gateway/api.ts';
 import { sessionTimes } from '../../model/sessions/session.ts';
 import { delay, systemClock } from '../../runtime/clock.ts';
@@ -30,6 +31,7 @@ const longClientId = refused(
   'INVALID_ARGUMENT',
   `a client id has at most ${destinationLimits.nameChars} characters`,
 );
+const retriesOn = (failure: Failure): boolean => isTransient(failure) || isOverQuota(failure);
 
 /** Creates the queues, topics and transactions that a broker's AMQP and STOMP fronts share. */
 export function createDestinations(gateway: Gateway, options: DestinationsOptions): Destinations {
@@ -104,7 +106,7 @@ function createContext(
     tickers: new Set(),
     signal,
     retry: (call, bytes = 0) =>
-      retry(call, { timeoutMs: sessionTimes.isolationMs, signal, bytes, waitsForQuota: true }),
+      retry(call, { timeoutMs: sessionTimes.isolationMs, signal, bytes, retriesOn }),
     onInternalError: gateway.onInternalError,
   };
 }

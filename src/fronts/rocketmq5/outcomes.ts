@@ -1,5 +1,6 @@
-import { unavailableCodes, type ErrorCode } from '../../errors/codes.ts';
+import type { ErrorCode } from '../../errors/codes.ts';
 import type { Outcome, Refusal } from '../../errors/outcome.ts';
+import { isUnavailable } from '../../errors/retry-policy.ts';
 import {
   named,
   statusCode,
@@ -80,7 +81,7 @@ export function failureStatus(
   if (outcome instanceof Rejected) return rejectedStatus(outcome);
   if (outcome.kind === 'unknown') return named({ code: codes.unknown, message: outcome.message });
   const message = `${outcome.code}: ${outcome.message}`;
-  if (unavailableCodes.has(outcome.code)) return named({ code: codes.unavailable, message });
+  if (isUnavailable(outcome.code)) return named({ code: codes.unavailable, message });
   const code = codes.special?.[outcome.code] ?? common[outcome.code] ?? statusCode.INTERNAL_SERVER_ERROR;
   return { code, message };
 }

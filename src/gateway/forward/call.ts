@@ -1,5 +1,6 @@
-import { unavailableCodes, type ErrorCode } from '../../errors/codes.ts';
+import type { ErrorCode } from '../../errors/codes.ts';
 import { refused, unknown, type Outcome } from '../../errors/outcome.ts';
+import { isUnavailable } from '../../errors/retry-policy.ts';
 import { mark } from '../../marks/marks.ts';
 import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
@@ -196,7 +197,7 @@ export class Call {
     else if (outcome.kind === 'unknown') {
       this.#maybeDone = true;
       this.#wait(hint);
-    } else if (unavailableCodes.has(outcome.code)) this.#wait(hint);
+    } else if (isUnavailable(outcome.code)) this.#wait(hint);
     else this.#finish(this.#refusal(outcome.code, outcome.message));
   }
 

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { errorCodes, unavailableCodes } from '../../errors/codes.ts';
 import type { Outcome, Refusal } from '../../errors/outcome.ts';
+import { isPermanent, isUnavailable } from '../../errors/retry-policy.ts';
 import type { Credit, Resume } from '../../proto/consume/requests.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { Delivery, ReceiveRequest } from '../../store/api.ts';
@@ -312,7 +312,7 @@ export class Feed {
   }
 
   #isCutOff(failure: Failure): failure is Refusal {
-    if (failure.kind !== 'refused' || !unavailableCodes.has(failure.code)) return false;
+    if (failure.kind !== 'refused' || !isUnavailable(failure.code)) return false;
     this.#leaderlessSinceMs ??= performance.now();
     return performance.now() - this.#leaderlessSinceMs > leaderlessMaxMs;
   }
@@ -334,5 +334,5 @@ export class Feed {
 
 /** Whether a receive call was refused with an error that no retry can fix. */
 function isFinal(failure: Failure): failure is Refusal {
-  return failure.kind === 'refused' && errorCodes[failure.code].retry === 'no';
+  return failure.kind === 'refused' && isPermanent(failure.code);
 }

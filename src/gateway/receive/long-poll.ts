@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
-import { unavailableCodes } from '../../errors/codes.ts';
 import { done, type Outcome } from '../../errors/outcome.ts';
+import { isUnavailable } from '../../errors/retry-policy.ts';
 import type { RefusalReason } from '../../metrics/refusals.ts';
 import type { Delivery, ReceiveRequest } from '../../store/api.ts';
 import type { Cancellation, ClientDeadline } from '../call-limits.ts';
@@ -101,8 +101,7 @@ async function pollCluster(
   const spare = Math.min(2500, Math.max(0, (deadlineMs - end) / 2));
   const outcome = await backend.call(receive, request, { deadlineMs: end + spare, signal });
   const pause = Math.min(end, start + leaderlessPauseMs) - performance.now();
-  if (outcome.kind === 'refused' && unavailableCodes.has(outcome.code) && pause > 0)
-    await delay(pause, signal);
+  if (outcome.kind === 'refused' && isUnavailable(outcome.code) && pause > 0) await delay(pause, signal);
   return outcome;
 }
 

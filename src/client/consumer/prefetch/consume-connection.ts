@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
 import { setTimeout } from 'node:timers/promises';
-import { errorCodes } from '../../../errors/codes.ts';
 import { FlotillaError, toError } from '../../../errors/flotilla-error.ts';
 import { done, type Failure, type Outcome } from '../../../errors/outcome.ts';
+import { isPermanent } from '../../../errors/retry-policy.ts';
 import type { ConsumeOpen, ConsumeRequest, Credit } from '../../../proto/consume/requests.ts';
 import type { ConsumeResponse } from '../../../proto/consume/responses.ts';
 import type { Hooks } from '../../arguments/options.ts';
@@ -152,7 +152,7 @@ export class ConsumeConnection {
 
   /** Returns whether to reconnect after this failure. UNAUTHORIZED is retried once, with refreshed credentials. */
   async #shouldRetry(failure: Failure): Promise<boolean> {
-    if (failure.kind === 'unknown' || errorCodes[failure.code].retry !== 'no') return true;
+    if (failure.kind === 'unknown' || !isPermanent(failure.code)) return true;
     if (failure.code !== 'UNAUTHORIZED' || this.#wasRenewed) return false;
     this.#wasRenewed = true;
     // Retry even if the application's credentials function throws, because the service that provides the credentials may be

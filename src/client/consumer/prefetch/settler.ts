@@ -1,8 +1,8 @@
 import { inspect } from 'node:util';
 import { isNativeError } from 'node:util/types';
 import { FlotillaError } from '../../../errors/flotilla-error.ts';
-import { errorCodes } from '../../../errors/codes.ts';
 import { done, unknown, type Outcome } from '../../../errors/outcome.ts';
+import { isRetryable } from '../../../errors/retry-policy.ts';
 import { errorCharsMax, type GiveBackCause, type Settlement } from '../../../proto/consume/requests.ts';
 import type { Settled, SettledRun } from '../../../proto/consume/responses.ts';
 import type { Hooks } from '../../arguments/options.ts';
@@ -223,7 +223,7 @@ export class Settler {
     frame.open -= 1;
     if (frame.open === 0) this.#frames -= 1;
     if (outcome.kind === 'unknown' && settlement.action === 'giveBack') this.#maybeReturned.add(settlement);
-    if (isRetryable(outcome)) this.#later.push(settlement);
+    if (outcome.kind !== 'done' && isRetryable(outcome)) this.#later.push(settlement);
     // A retried nack finds the lease already gone if the first attempt succeeded. Treat that response as success.
     else
       this.#end(
@@ -268,9 +268,4 @@ export function errorOf(outcome: Outcome<SettledRun>): FlotillaError {
   if (outcome.kind === 'done')
     return new FlotillaError('RECEIPT_INVALID', 'the lease of the message had ended');
   return new FlotillaError(outcome.kind === 'refused' ? outcome.code : 'OUTCOME_UNKNOWN', outcome.message);
-}
-
-function isRetryable(outcome: Outcome<unknown>): boolean {
-  if (outcome.kind === 'done') return false;
-  return outcome.kind === 'unknown' || errorCodes[outcome.code].retry !== 'no';
 }

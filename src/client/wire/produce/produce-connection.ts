@@ -1,6 +1,6 @@
-import { unavailableCodes } from '../../../errors/codes.ts';
 import { FlotillaError, toError } from '../../../errors/flotilla-error.ts';
 import { done, mapDone, refused, type Outcome } from '../../../errors/outcome.ts';
+import { isUnavailable } from '../../../errors/retry-policy.ts';
 import type { Dialer } from '../../../net/dialer.ts';
 import type { Places } from '../../../proto/produce-wire.ts';
 import { ConnectTime } from '../connect-time.ts';
@@ -266,5 +266,5 @@ export class ProduceConnection implements Disposable {
  * is shutting down, or cannot reach the rest of the cluster.
  */
 function isLost(outcome: Outcome<unknown>): boolean {
-  return outcome.kind === 'unknown' || (outcome.kind === 'refused' && unavailableCodes.has(outcome.code));
+  return outcome.kind === 'unknown' || (outcome.kind === 'refused' && isUnavailable(outcome.code));
 }

@@ -1,5 +1,5 @@
-import { unavailableCodes } from '../../../errors/codes.ts';
 import { done, type Checked, type Failure, type Outcome } from '../../../errors/outcome.ts';
+import { isUnavailable } from '../../../errors/retry-policy.ts';
 import type { Batch, Feed, FeedOptions, HostedConsumer, Subscription } from '../../../gateway/api.ts';
 import type { ClientContext } from '../context.ts';
 import type { Consumer, ConsumerListener, Delivery, Settlement, Transaction } from '../contracts.ts';
@@ -37,7 +37,7 @@ export class GroupConsumer implements Consumer {
         isFull: () => this.#state !== 'open' || this.#settler.isGivingBack || this.#listener.isFull(),
         deliver: (batch) => this.#deliver(batch),
         failed: (failure) => {
-          if (!unavailableCodes.has(failure.code)) this.#fail(failure);
+          if (!isUnavailable(failure.code)) this.#fail(failure);
           else if (this.#state === 'open') this.#state = 'leaderless';
         },
         threw: (error) => {

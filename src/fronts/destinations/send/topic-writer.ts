@@ -1,8 +1,8 @@
 import { done, refused, type Outcome, type Refusal } from '../../../errors/outcome.ts';
+import { isTransient } from '../../../errors/retry-policy.ts';
 import { forRetry, type PreparedMessages } from '../../../gateway/api.ts';
 import { messageType } from '../../../model/message/fields.ts';
 import { RecordEncoder } from '../../../model/message/record-encoder.ts';
-import { isTransient } from '../../retry.ts';
 import type { ClientContext } from '../context.ts';
 import type { SendCallback } from '../contracts.ts';
 import type { Storable } from '../stored/encode.ts';

@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import type { Failure } from '../../../errors/outcome.ts';
+import { isTransient } from '../../../errors/retry-policy.ts';
 import type {
   OpenedSession,
   SessionOpen,
@@ -14,7 +15,7 @@ import type { Subscribers } from '../delivery/contracts.ts';
 import type { Problem } from '../wire/packets.ts';
 import type { FrontContext } from './context.ts';
 import { connectProblem, problems } from './problems.ts';
-import { isTransient, retry, type RetryLimits } from '../../retry.ts';
+import { retry, type RetryLimits } from '../../retry.ts';
 import { StepQueue } from './step-queue.ts';
 
 const markEveryMs = 1000;

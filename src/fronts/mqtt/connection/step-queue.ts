@@ -1,5 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import type { Failure, Refusal } from '../../../errors/outcome.ts';
+import { isOverQuota, isTransient } from '../../../errors/retry-policy.ts';
 import { limits } from '../../../gateway/api.ts';
 import type { StepRequest } from '../../../model/sessions/requests.ts';
 import { sessionTimes } from '../../../model/sessions/session.ts';
@@ -7,7 +8,7 @@ import { delay, systemClock } from '../../../runtime/clock.ts';
 import { Batch, withoutProgress, type Step } from './batch.ts';
 import type { FrontContext } from './context.ts';
 import { publishProblem } from './problems.ts';
-import { isOverQuota, isTransient, retry } from '../../retry.ts';
+import { retry } from '../../retry.ts';
 import { Throttle } from './throttle.ts';
 import { isClose, workBytes, type Submitter, type Work } from './work.ts';
 

@@ -1,10 +1,11 @@
-import type { Outcome } from '../../../errors/outcome.ts';
+import { refused, type Outcome } from '../../../errors/outcome.ts';
 import type { CallLimits, SessionRead, SessionStore } from '../../../gateway/api.ts';
 import type { StoredMqttMessage } from '../../../model/mqtt/message.ts';
 import { readMqttMessages } from '../../../model/mqtt/records.ts';
 import type { ReadRetainedRequest, ReadRetainedResult } from '../../../model/sessions/requests.ts';
 import { sessionTimes } from '../../../model/sessions/session.ts';
 import { delay, systemClock } from '../../../runtime/clock.ts';
+import { retry } from '../../retry.ts';
 import { type Problem, reason } from '../wire/packets.ts';
 
 export type DeliveryStore = Pick<SessionStore, 'read' | 'readRetained'>;
@@ -28,8 +29,9 @@ export const unreadable: Problem = {
   text: 'the broker cannot read messages from the leader; reconnect, preferably to another broker',
 };
 
+const aborted = refused('CLOSED', 'the read was aborted');
 const attemptMs = 5000;
-const retryMs = 100;
+const emptyPagePauseMs = 100;
 const messageOverheadBytes = 400;
 
 /** Reads from the store. A read is retried through an election, and returns undefined if it keeps failing or is aborted. */
@@ -49,7 +51,7 @@ export class Source {
     const from = Math.max(request.from, read.first);
     // A pack may start below the requested offset.
     const messages = messagesOf(read.records).filter(({ offset }) => offset >= from);
-    if (read.next <= request.from && request.pollMs === 0) await delay(systemClock, retryMs, signal);
+    if (read.next <= request.from && request.pollMs === 0) await delay(systemClock, emptyPagePauseMs, signal);
     const filters = request.filters === undefined ? undefined : new Set(request.filters);
     const bytes = read.records.reduce(
       (sum, { length }) => sum + length,
@@ -70,15 +72,15 @@ export class Source {
     pollMs: number,
     signal: AbortSignal,
   ): Promise<T | undefined> {
-    let giveUpMs: number | undefined;
-    while (!signal.aborted) {
-      const outcome = await call({ deadlineMs: performance.now() + pollMs + attemptMs, signal });
-      if (outcome.kind === 'done') return outcome.value;
-      giveUpMs ??= performance.now() + sessionTimes.isolationMs;
-      if (performance.now() >= giveUpMs) return this.#giveUp(outcome.message, signal);
-      await delay(systemClock, retryMs, signal);
-    }
-    return undefined;
+    // A long poll needs its own deadline, and its wait must not count against the time for retries.
+    const attempt = (): Promise<Outcome<T>> =>
+      signal.aborted
+        ? Promise.resolve(aborted)
+        : call({ deadlineMs: performance.now() + pollMs + attemptMs, signal });
+    const first = await attempt();
+    if (first.kind === 'done') return first.value;
+    const last = await retry(attempt, { timeoutMs: sessionTimes.isolationMs, signal, retriesOn: () => true });
+    return last.kind === 'done' ? last.value : this.#giveUp(last.message, signal);
   }
 
   #giveUp(cause: string, signal: AbortSignal): undefined {
