@@ -1,18 +1,8 @@
-import { setMaxListeners } from 'node:events';
-import {
-  done,
-  mapDone,
-  refused,
-  unknown,
-  type Failure,
-  type Outcome,
-  type Refusal,
-} from '../../errors/outcome.ts';
+import { done, mapDone, refused, type Failure, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import { detachedLimits } from '../../gateway/api.ts';
 import type { Claim, ClaimChange, ClaimResult, StoredSubscription } from '../../model/sessions/claims.ts';
-import type { WatchSessionsResult } from '../../model/sessions/requests.ts';
 import { delay, systemClock } from '../../runtime/clock.ts';
-import { newHolderId, revokedAmong, watchHolder } from '../holder-watch.ts';
+import { Holder } from '../holder.ts';
 import type { BrokerContext } from './context.ts';
 
 export interface ClaimRequest extends Claim {
@@ -40,55 +30,37 @@ const revoked = refused(
   "the connection's client id, subscription or temporary destination was taken over or deleted; reconnect",
 );
 
-/**
- * Holds the claims of a broker's connections under one holder id. If it no longer knows what the leader has stored, it ends, and
- * its connections must close. The leader then releases the remaining claims, and the front creates a new holder.
- */
-export class ClaimHolder {
-  /** Resolves once the cluster can store claims. */
-  readonly ready: Promise<Outcome<null>>;
+/** Acquires and releases the claims of a broker's connections. */
+export class Claims {
+  /** The owner of a claim is the function that closes its connection. */
+  readonly holder: Holder<(failure: Failure) => void>;
   readonly #context: BrokerContext;
-  readonly #id: string;
-  readonly #onFailed: (failure: Failure) => void;
-  readonly #ended = new AbortController();
-  readonly #byEpoch = new Map<number, (failure: Failure) => void>();
-  /** For each hold in flight, the revocations that have arrived meanwhile. They may concern the claim that it acquires. */
-  readonly #acquiring = new Set<WatchSessionsResult[]>();
   #number = 0;
 
   constructor(context: BrokerContext, brokerName: string, onFailed: (failure: Failure) => void) {
+    const { store, onInternalError } = context;
     this.#context = context;
-    this.#id = newHolderId(brokerName);
-    this.#onFailed = onFailed;
-    setMaxListeners(0, this.#ended.signal);
-    this.ready = context.retry((limits) => context.store.ensureTopic(limits));
-    this.#watch().catch((error: unknown) => {
-      context.onInternalError(error);
-      this.#fail(unknown('an internal error occurred'));
+    this.holder = new Holder({
+      store,
+      brokerName,
+      onRevoked: (close) => close(revoked),
+      onFailed,
+      onInternalError,
     });
   }
 
-  get hasEnded(): boolean {
-    return this.#ended.signal.aborted;
-  }
-
-  end(): void {
-    this.#ended.abort();
-  }
-
-  async hold(request: ClaimRequest, onRevoked: (failure: Failure) => void): Promise<Outcome<HeldClaim>> {
+  hold(request: ClaimRequest, onRevoked: (failure: Failure) => void): Promise<Outcome<HeldClaim>> {
     const change = this.#changeOf('hold', request);
-    const missed: WatchSessionsResult[] = [];
-    this.#acquiring.add(missed);
-    const outcome = await this.#acquire(change, request);
-    this.#acquiring.delete(missed);
-    if (outcome.kind === 'unknown') this.#fail(outcome);
-    if (outcome.kind !== 'done') return outcome;
-    const { epoch, subscription } = outcome.value;
-    const own = new Map([[epoch, onRevoked]]);
-    if (epoch === 0 || missed.some((result) => [...revokedAmong(own, result)].length > 0)) return revoked;
-    this.#byEpoch.set(epoch, onRevoked);
-    return done({ subscription, release: () => this.#release(change, epoch) });
+    return this.holder.acquire(
+      () => this.#acquire(change, request),
+      (outcome, findMissed) => {
+        if (outcome.kind !== 'done') return outcome;
+        const { epoch, subscription } = outcome.value;
+        if (epoch === 0 || findMissed(new Map([[epoch, onRevoked]])).length > 0) return revoked;
+        this.holder.owners.set(epoch, onRevoked);
+        return done({ subscription, release: () => this.#release(change, epoch) });
+      },
+    );
   }
 
   async delete(request: ClaimRequest): Promise<Outcome<null>> {
@@ -101,7 +73,7 @@ export class ClaimHolder {
       name,
       user,
       subscription,
-      holder: this.#id,
+      holder: this.holder.id,
       number: (this.#number += 1),
       expectedGroup: '',
     };
@@ -121,40 +93,24 @@ export class ClaimHolder {
       expectedGroup = subscription === null ? '' : subscription.group;
       if (state === 'changed') continue;
       if (attempt >= graceAttempts) baseline = holderRequests;
-      await delay(systemClock, lockedRetryMs, this.#ended.signal);
+      await delay(systemClock, lockedRetryMs, this.holder.signal);
     }
     return refused('NO_LEADER', 'the broker could not determine whether the name is in use; retry');
   }
 
   async #release(change: Change, epoch: number): Promise<Outcome<null>> {
-    if (!this.#byEpoch.delete(epoch) || this.hasEnded) return done(null);
+    if (!this.holder.owners.delete(epoch) || this.holder.hasEnded) return done(null);
     const outcome = await this.#change({ ...change, action: 'release', subscription: null });
-    if (outcome.kind !== 'done') this.#fail(outcome);
+    if (outcome.kind !== 'done') this.holder.fail(outcome);
     return mapDone(outcome, () => null);
   }
 
   async #change(change: Change): Promise<Outcome<ClaimResult>> {
     const { store, retry } = this.#context;
-    if (this.hasEnded) return refused('CLOSED', 'the broker is closing its connections; reconnect');
+    if (this.holder.hasEnded) return refused('CLOSED', 'the broker is closing its connections; reconnect');
     const outcome = await retry((limits) => store.changeClaim(change, limits));
     if (outcome.kind === 'done')
       for (const group of outcome.value.ended) await store.deleteEnded(group, detachedLimits(cleanUpMs));
     return outcome;
-  }
-
-  async #watch(): Promise<void> {
-    const ready = await this.ready;
-    if (ready.kind !== 'done') return this.#fail(ready);
-    const failure = await watchHolder(this.#context.store, this.#id, this.#ended.signal, (result) => {
-      for (const missed of this.#acquiring) missed.push(result);
-      for (const [onRevoked] of revokedAmong(this.#byEpoch, result)) onRevoked(revoked);
-    });
-    if (failure !== undefined) this.#fail(failure);
-  }
-
-  #fail(failure: Failure): void {
-    if (this.hasEnded) return;
-    this.end();
-    this.#onFailed(failure);
   }
 }

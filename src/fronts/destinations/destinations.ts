@@ -6,7 +6,7 @@ import { sessionTimes } from '../../model/sessions/session.ts';
 import { delay, systemClock } from '../../runtime/clock.ts';
 import { watchDrain } from '../drain.ts';
 import { retry } from '../retry.ts';
-import { ClaimHolder, cleanUpMs } from './claims.ts';
+import { Claims, cleanUpMs } from './claims.ts';
 import { ConnectedClient } from './client.ts';
 import type { BrokerContext } from './context.ts';
 import type { Client, ClientListener, ClientOptions, Destinations } from './contracts.ts';
@@ -44,7 +44,7 @@ export function createDestinations(gateway: Gateway, options: DestinationsOption
     watchDrain(() => clients),
     systemClock.every(tickMs, () => context.tickers.forEach((ticker) => ticker.tick())),
   ];
-  let holder: ClaimHolder | undefined;
+  let current: Claims | undefined;
   let isStopping = false;
   sweep(context).catch(gateway.onInternalError);
 
@@ -65,12 +65,12 @@ export function createDestinations(gateway: Gateway, options: DestinationsOption
     const refusal = isStopping ? stopping : client.caller.clients.closedRefusal();
     if (refusal !== undefined) return refusal;
     if (client.clientId.length > destinationLimits.nameChars) return longClientId;
-    if (holder === undefined || holder.hasEnded)
-      holder = new ClaimHolder(context, options.brokerName, onHolderFailed);
-    const claims = holder;
-    const ready = await claims.ready;
+    if (current === undefined || current.holder.hasEnded)
+      current = new Claims(context, options.brokerName, onHolderFailed);
+    const claims = current;
+    const ready = await claims.holder.ready;
     if (ready.kind !== 'done') return ready;
-    if (isStopping || claims.hasEnded) return stopping;
+    if (isStopping || claims.holder.hasEnded) return stopping;
     return new ConnectedClient({ context, claims, reads, clients }, client).start(
       client.isExclusive,
       listener,
@@ -86,7 +86,7 @@ export function createDestinations(gateway: Gateway, options: DestinationsOption
       const closed = Promise.allSettled([...clients].map((client) => client.close('failed')));
       await Promise.race([closed, delay(systemClock, stopMs, stopped.signal)]);
       for (const timer of timers) timer[Symbol.dispose]();
-      holder?.end();
+      current?.holder.end();
       stopped.abort();
     },
   };

@@ -1,12 +1,12 @@
 import type { Failure, Outcome } from '../../errors/outcome.ts';
-import type { ClaimHolder } from './claims.ts';
+import type { Claims } from './claims.ts';
 import type { ClientContext } from './context.ts';
 import type { Consumer } from './contracts.ts';
 import type { SharedReads } from './receive/shared-reads.ts';
 
 /** What a connection needs to open consumers, subscriptions and temporary destinations. */
 export interface ClientScope extends ClientContext {
-  readonly claims: ClaimHolder;
+  readonly claims: Claims;
   readonly reads: SharedReads;
   /** Makes the protocol close the connection. */
   readonly fail: (failure: Failure) => void;

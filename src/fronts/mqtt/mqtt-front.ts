@@ -8,7 +8,7 @@ import { throttledWarnings } from '../transport/warnings.ts';
 import { Connection } from './connection/connection.ts';
 import type { FrontContext } from './connection/context.ts';
 import { watchDrain } from '../drain.ts';
-import { Holder } from './connection/holder.ts';
+import { ConnectionHolder } from './connection/holder.ts';
 import { logIn } from './connection/login.ts';
 import { problems } from './connection/problems.ts';
 import { SendEncoder } from './connection/sends.ts';
@@ -51,7 +51,7 @@ export async function startMqtt(gateway: Gateway, options: MqttOptions): Promise
     (text) => logger.warn({ topic }, text),
   );
   const context = withSabotage(createContext(gateway, options, shares, stopped.signal), options.sabotage);
-  let holder: Holder | undefined;
+  let holder: ConnectionHolder | undefined;
 
   function onConnect(link: Link, connect: Connect): LinkListener {
     const login = logIn(context, link, connect);
@@ -60,7 +60,7 @@ export async function startMqtt(gateway: Gateway, options: MqttOptions): Promise
       queueMicrotask(() => link.close(login));
       return refusedListener;
     }
-    if (holder === undefined || holder.hasEnded) holder = new Holder(context);
+    if (holder === undefined || holder.hasEnded) holder = new ConnectionHolder(context);
     return new Connection({ context, holder, link, connect, login });
   }
 

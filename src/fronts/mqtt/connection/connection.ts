@@ -19,7 +19,7 @@ import {
   type Unsubscribe,
 } from '../wire/packets.ts';
 import type { FrontContext } from './context.ts';
-import type { HeldConnection, Holder } from './holder.ts';
+import type { HeldConnection, ConnectionHolder } from './holder.ts';
 import { messageProblem, type Login } from './login.ts';
 import { decodePacketIds } from './packet-ids.ts';
 import { beforeConnack, isViolation, problems } from './problems.ts';
@@ -31,7 +31,7 @@ const pendingBytesMax = 1024 * 1024;
 
 interface ConnectionOptions {
   readonly context: FrontContext;
-  readonly holder: Holder;
+  readonly holder: ConnectionHolder;
   readonly link: Link;
   readonly connect: Connect;
   readonly login: Login;
@@ -49,7 +49,7 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
   isStale = false;
   isHalted = false;
   readonly #context: FrontContext;
-  readonly #holder: Holder;
+  readonly #holder: ConnectionHolder;
   readonly #login: Omit<Login, 'will'>;
   readonly #isIdAssigned: boolean;
   readonly #isExpiryShortened: boolean;

@@ -3,7 +3,7 @@ import { setImmediate, setTimeout } from 'node:timers/promises';
 import { done, refused, unknown, type Outcome } from '../../../../src/errors/outcome.ts';
 import { Connection } from '../../../../src/fronts/mqtt/connection/connection.ts';
 import type { FrontContext } from '../../../../src/fronts/mqtt/connection/context.ts';
-import { Holder } from '../../../../src/fronts/mqtt/connection/holder.ts';
+import { ConnectionHolder } from '../../../../src/fronts/mqtt/connection/holder.ts';
 import { logIn } from '../../../../src/fronts/mqtt/connection/login.ts';
 import { problems } from '../../../../src/fronts/mqtt/connection/problems.ts';
 import { SendEncoder } from '../../../../src/fronts/mqtt/connection/sends.ts';
@@ -93,7 +93,7 @@ export class ScriptedFront implements Disposable {
   readonly steps = new Calls<Omit<StepRequest, 'topic'>, StepResult>();
   readonly watches = new Calls<object, WatchSessionsResult>();
   readonly warnings: object[] = [];
-  readonly holder: Holder;
+  readonly holder: ConnectionHolder;
   readonly #context: FrontContext;
   readonly #stopped = new AbortController();
   #epoch = 0;
@@ -133,7 +133,7 @@ export class ScriptedFront implements Disposable {
       signal: this.#stopped.signal,
       createSubscribers: () => subscribers,
     };
-    this.holder = new Holder(this.#context);
+    this.holder = new ConnectionHolder(this.#context);
   }
 
   /** Sends a CONNECT, without responding to the open request. */
