@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer';
+import { InputBuffer } from '../../bytes/input-buffer.ts';
 import {
   commands,
   integerHeader,
@@ -12,20 +13,13 @@ import {
 } from './frame.ts';
 import { limits } from './limits.ts';
 
-const noBytes: Buffer = Buffer.alloc(0);
 const lineFeed = 0x0a;
 
-/**
- * Splits a byte stream into frames. It takes linear time however the stream is divided into chunks, allocates at most twice the
- * bytes that have arrived, and never overwrites a body that it has returned.
- */
+/** Splits a byte stream into frames. It takes linear time however the stream is divided into chunks. */
 export class Parser {
   /** The negotiated version. Until it is set, the parser accepts only CONNECT and STOMP. */
   version: Version | undefined;
-  /** The received bytes, which are a prefix of `#capacity`. */
-  #input = noBytes;
-  #capacity = noBytes;
-  #start = 0;
+  readonly #input = new InputBuffer();
   /** The number of unread bytes that are known not to contain the next delimiter. */
   #scanned = 0;
   #command: Command | undefined;
@@ -34,7 +28,7 @@ export class Parser {
   #head: Head | undefined;
 
   get bufferedBytes(): number {
-    return this.#input.length - this.#start;
+    return this.#input.length;
   }
 
   /** The `receipt` header of the incomplete frame, if it has been parsed. */
@@ -43,13 +37,7 @@ export class Parser {
   }
 
   push(chunk: Buffer): void {
-    if (this.bufferedBytes === 0) return this.#use(chunk, chunk.length);
-    if (this.#input.length + chunk.length > this.#capacity.length) {
-      const grown = Buffer.allocUnsafe(2 * this.bufferedBytes + chunk.length);
-      this.#use(grown, this.#input.copy(grown, 0, this.#start));
-    }
-    const end = this.#input.length;
-    this.#input = this.#capacity.subarray(0, end + chunk.copy(this.#capacity, end));
+    this.#input.push(chunk);
   }
 
   /**
@@ -59,7 +47,6 @@ export class Parser {
   next(): Frame | undefined {
     const head = (this.#head ??= this.#readHead());
     const body = head && this.#readBody(head);
-    if (this.bufferedBytes === 0) this.#use(noBytes, 0);
     if (head === undefined || body === undefined) return undefined;
     if (head.command !== 'SEND' && this.version !== '1.0' && body.toString().trim() !== '')
       invalid(`${head.command} must not have a body`);
@@ -83,17 +70,17 @@ export class Parser {
   }
 
   #readLine(): string | undefined {
-    const from = this.#start + this.#scanned;
-    const limit = this.#start + limits.headBytes - this.#headBytes;
-    for (let at = from; at < this.#input.length; at += 1) {
+    const { bytes, start, length } = this.#input;
+    const limit = start + limits.headBytes - this.#headBytes;
+    for (let at = start + this.#scanned; at < start + length; at += 1) {
       if (at >= limit) invalid(`the frame's headers are larger than ${limits.headBytes} bytes`);
-      if (this.#input[at] === 0) invalid('the frame ends before the empty line that must follow its headers');
-      if (this.#input[at] !== lineFeed) continue;
-      const line = this.#input.toString('utf8', this.#start, at);
-      if (line.includes('\uFFFD') && !isUtf8(this.#input.subarray(this.#start, at)))
+      if (bytes[at] === 0) invalid('the frame ends before the empty line that must follow its headers');
+      if (bytes[at] !== lineFeed) continue;
+      const line = bytes.toString('utf8', start, at);
+      if (line.includes('\uFFFD') && !isUtf8(bytes.subarray(start, at)))
         invalid('the command and the headers must be valid UTF-8');
-      this.#headBytes += at + 1 - this.#start;
-      this.#consumeThrough(at);
+      this.#headBytes += at + 1 - start;
+      this.#consume(at + 1 - start);
       return line.endsWith('\r') ? line.slice(0, -1) : line;
     }
     this.#scanned = this.bufferedBytes;
@@ -126,29 +113,22 @@ export class Parser {
     const limit = head.command === 'SEND' ? limits.bodyBytes : limits.paddingBytes;
     if (length > limit) invalid(`the body of ${head.command} is larger than ${limit} bytes`);
     if (length >= this.bufferedBytes) return undefined;
-    const end = this.#start + length;
-    if (this.#input[end] !== 0)
+    const { bytes, start } = this.#input;
+    const end = start + length;
+    if (bytes[end] !== 0)
       invalid('no NUL byte follows the body; content-length must count bytes, not characters');
-    const body = this.#input.subarray(this.#start, end);
-    this.#consumeThrough(end);
-    return body;
+    this.#consume(length + 1);
+    return bytes.subarray(start, end);
   }
 
   /** Returns the number of unread bytes before the first NUL, or all of them if there is none. */
   #scanBody(): number {
-    const end = this.#input.indexOf(0, this.#start + this.#scanned);
-    this.#scanned = end === -1 ? this.bufferedBytes : end - this.#start;
+    this.#scanned = this.#input.lengthBefore(0, this.#scanned);
     return this.#scanned;
   }
 
-  #consumeThrough(at: number): void {
-    this.#start = at + 1;
+  #consume(count: number): void {
+    this.#input.consume(count);
     this.#scanned = 0;
-  }
-
-  #use(capacity: Buffer, length: number): void {
-    this.#capacity = capacity;
-    this.#input = capacity.subarray(0, length);
-    this.#start = 0;
   }
 }

@@ -1,25 +1,14 @@
-import {
-  type Command,
-  decodeCommand,
-  frameSize,
-  headerSize,
-  maxFrameBytes,
-  noBody,
-  prefixBytes,
-} from './command.ts';
+import { InputBuffer } from '../../bytes/input-buffer.ts';
+import { type Command, decodeCommand, frameSize, headerSize, maxFrameBytes, prefixBytes } from './command.ts';
 import { RemotingFormatError } from './format-error.ts';
 
 /** Leaves room for 32 KiB of properties in which JSON escapes every character. */
 export const maxHeaderBytes = 256 * 1024;
 
-/**
- * Splits the bytes of a connection into commands. A frame inside one chunk is not copied. A frame that spans chunks is
- * collected in a buffer that grows with the received bytes, so a peer cannot reserve memory by announcing a large frame.
- */
+/** Splits the bytes of a connection into commands. It copies only the frames that span chunks. */
 export class FrameReader {
   readonly #maxBytes: number;
-  #partial = noBody;
-  #filled = 0;
+  readonly #partial = new InputBuffer();
   /** The size of the incomplete frame, or 0 while its prefix is incomplete. */
   #size = 0;
 
@@ -30,7 +19,7 @@ export class FrameReader {
 
   /** The received bytes of the incomplete frame. The reader holds at most twice as much memory. */
   get bufferedBytes(): number {
-    return this.#filled;
+    return this.#partial.length;
   }
 
   /**
@@ -41,13 +30,15 @@ export class FrameReader {
     let at = 0;
     while (at < chunk.length) {
       const size =
-        this.#filled === 0 && chunk.length - at >= prefixBytes ? this.#checkedSize(chunk, at) : Infinity;
+        this.#partial.length === 0 && chunk.length - at >= prefixBytes
+          ? this.#checkedSize(chunk, at)
+          : Infinity;
       if (size <= chunk.length - at) {
         onCommand(decodeCommand(chunk.subarray(at, at + size)));
         at += size;
       } else {
         at += this.#collect(chunk, at);
-        if (this.#filled === this.#size) onCommand(decodeCommand(this.#takeFrame()));
+        if (this.#partial.length === this.#size) onCommand(decodeCommand(this.#takeFrame()));
       }
     }
   }
@@ -64,24 +55,15 @@ export class FrameReader {
 
   /** Copies bytes up to the end of the prefix or, if the size is known, of the frame. Returns their number. */
   #collect(chunk: Buffer, at: number): number {
-    const goal = this.#size === 0 ? prefixBytes : this.#size;
-    const count = Math.min(goal - this.#filled, chunk.length - at);
-    const filled = this.#filled + count;
-    if (filled > this.#partial.length) {
-      const grown = Buffer.allocUnsafe(Math.min(goal, 2 * filled));
-      this.#partial.copy(grown, 0, 0, this.#filled);
-      this.#partial = grown;
-    }
-    chunk.copy(this.#partial, this.#filled, at, at + count);
-    this.#filled = filled;
-    if (this.#size === 0 && filled === prefixBytes) this.#size = this.#checkedSize(this.#partial, 0);
+    const count = this.#partial.fill(chunk, at, this.#size === 0 ? prefixBytes : this.#size);
+    const { bytes, start, length } = this.#partial;
+    if (this.#size === 0 && length === prefixBytes) this.#size = this.#checkedSize(bytes, start);
     return count;
   }
 
   #takeFrame(): Buffer {
-    const frame = this.#partial;
-    this.#partial = noBody;
-    this.#filled = 0;
+    const frame = this.#partial.bytes;
+    this.#partial.clear();
     this.#size = 0;
     return frame;
   }

@@ -257,7 +257,6 @@ export class StreamLink implements Link, PortConnection {
       this.#fail(error);
     }
     this.#isProcessing = false;
-    this.#framer.trim();
     if (this.#isHeld) {
       if (this.#framer.bufferedBytes >= limits.readAheadBytes) this.#stream.pause();
     } else if (this.#hasInputEnded) this.close();
