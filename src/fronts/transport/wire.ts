@@ -1,3 +1,5 @@
+import type { Duplex } from 'node:stream';
+import type { Logger } from 'pino';
 import { channelLimits, type Channel } from './channel.ts';
 import { tickMs, type ConnectionSet, type PortConnection } from './connection-set.ts';
 import { Output } from './output.ts';
@@ -15,6 +17,8 @@ export interface WireListener {
   onShutdown(): void;
   /** Called before each write to the socket, so that the listener can add the responses that it has batched. */
   onFlush?(): void;
+  /** Called every `tickMs` after the handshake, before the wire checks the keep-alive timeout. */
+  onTick?(): void;
 }
 
 export interface KeepAlive {
@@ -29,12 +33,17 @@ export interface KeepAlive {
 export class Wire implements PortConnection {
   readonly remoteAddress: string;
   readonly transport: Channel['transport'];
-  readonly #channel: Channel;
+  /** An encoder can write here directly to avoid a copy, if it calls `queued` afterwards and needs no message boundaries. */
+  readonly output: Output = new Output();
+  /** The keep-alive timeout, or 0 for none. A protocol that also needs heartbeats sets it with `keepAlive`. */
+  timeoutMs = 0;
+  readonly #stream: Duplex;
+  readonly #onAccept: Channel['onAccept'];
+  readonly #keepsBoundaries: boolean;
   readonly #set: ConnectionSet;
   readonly #listener: WireListener;
-  readonly #output = new Output();
   #state: 'new' | 'open' | 'closed' = 'new';
-  #keepAlive: KeepAlive | undefined;
+  #heartbeats: KeepAlive | undefined;
   /** The time counted towards the state's timeout. It grows by ticks, so a stalled broker does not disconnect its clients. */
   #waitedMs: number;
   #sinceWriteMs = 0;
@@ -46,18 +55,20 @@ export class Wire implements PortConnection {
     this.remoteAddress = channel.remoteAddress;
     this.transport = channel.transport;
     this.#waitedMs = channel.waitedMs;
-    this.#channel = channel;
+    this.#stream = channel.stream;
+    this.#onAccept = channel.onAccept;
+    this.#keepsBoundaries = channel.keepsBoundaries === true;
     this.#set = set;
     set.members.add(this);
-    const onEnd = (): void => this.#end();
-    channel.stream.on('data', (chunk: Buffer) => this.receive(chunk));
-    channel.stream.on('drain', () => {
-      // A client that reads is alive, even if its heartbeats are stuck behind input that is paused.
-      if (this.#state === 'open' && channel.stream.isPaused()) this.#waitedMs = 0;
-      this.flushSoon();
-    });
+    // Bound methods use less memory than closures, which matters for a large fleet of idle clients.
+    const onEnd = this.#end.bind(this);
+    channel.stream.on('data', this.receive.bind(this)).on('drain', this.#drained.bind(this));
     channel.stream.on('end', onEnd).on('error', onEnd).on('close', onEnd);
     this.#listener = createListener(this);
+  }
+
+  get logger(): Logger {
+    return this.#set.logger;
   }
 
   get isNew(): boolean {
@@ -66,27 +77,47 @@ export class Wire implements PortConnection {
 
   /** Whether the client has too many unread bytes. The listener's `onDrain` follows when it has read them. */
   get isFull(): boolean {
-    return this.#output.bytes + this.#channel.stream.writableLength >= channelLimits.unsentBytes;
+    return this.output.bytes + this.#stream.writableLength >= channelLimits.unsentBytes;
   }
 
-  /** Ends the limits that apply until the client has authenticated. */
-  accept(): void {
+  get isPaused(): boolean {
+    return this.#stream.isPaused();
+  }
+
+  /** Replaces the handshake timeout with the keep-alive timeout, even though the client may not have authenticated yet. */
+  endHandshake(): void {
     if (this.#state !== 'new') return;
     this.#state = 'open';
     this.#waitedMs = 0;
-    this.#channel.onAccept?.();
   }
 
-  /** The settings take effect once the wire has been accepted. */
+  /** Ends the handshake, and the limits that apply until the client has authenticated. */
+  accept(): void {
+    this.endHandshake();
+    if (this.#state === 'open') this.#onAccept?.();
+  }
+
+  /** The settings take effect once the handshake has ended. */
   keepAlive(settings: KeepAlive): void {
-    this.#keepAlive = settings;
+    this.timeoutMs = settings.timeoutMs;
+    this.#heartbeats = settings;
+  }
+
+  /** Restarts the keep-alive timeout, as input from the client does. */
+  restartTimeout(): void {
+    if (this.#state === 'open') this.#waitedMs = 0;
   }
 
   /** The caller must not modify the bytes afterwards. */
   write(bytes: Buffer): void {
     if (this.#state === 'closed') return;
-    if (this.#channel.keepsBoundaries === true) this.#output.appendChunk(bytes);
-    else this.#output.append(bytes);
+    if (this.#keepsBoundaries) this.output.appendChunk(bytes);
+    else this.output.append(bytes);
+    this.queued();
+  }
+
+  /** Schedules the write of the bytes that were added to `output`. */
+  queued(): void {
     this.#sinceWriteMs = 0;
     this.#owesDrain ||= this.isFull;
     this.flushSoon();
@@ -100,11 +131,11 @@ export class Wire implements PortConnection {
 
   /** Stops reading. This suspends the keep-alive timeout, unless the client has stopped reading too. */
   pause(): void {
-    if (this.#state !== 'closed') this.#channel.stream.pause();
+    if (this.#state !== 'closed') this.#stream.pause();
   }
 
   resume(): void {
-    this.#channel.stream.resume();
+    this.#stream.resume();
   }
 
   /** Sends the remaining output and closes the connection. */
@@ -112,9 +143,9 @@ export class Wire implements PortConnection {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
     this.#waitedMs = 0;
-    this.#output.flush(this.#channel.stream);
+    this.output.flush(this.#stream);
     // Keep reading, because closing a socket with unread bytes resets it, and the client could lose the last output.
-    this.#channel.stream.end().resume();
+    this.#stream.end().resume();
   }
 
   shutDown(): void {
@@ -122,21 +153,18 @@ export class Wire implements PortConnection {
   }
 
   destroy(): void {
-    this.#channel.stream.destroy();
+    this.#stream.destroy();
     this.#end();
     this.close();
   }
 
   receive(chunk: Buffer): void {
     if (this.#state === 'closed') return;
-    if (this.#state === 'open') this.#waitedMs = 0;
+    this.restartTimeout();
     try {
       this.#listener.onData(chunk);
     } catch (error) {
-      this.#set.logger.error(
-        { err: error, client: this.remoteAddress },
-        "failed to process a client's input",
-      );
+      this.logger.error({ err: error, client: this.remoteAddress }, "failed to process a client's input");
       this.destroy();
     }
   }
@@ -151,23 +179,30 @@ export class Wire implements PortConnection {
   flush(): void {
     if (this.#state !== 'closed') this.#listener.onFlush?.();
     this.#isFlushScheduled = false;
-    const { stream } = this.#channel;
+    const stream = this.#stream;
     if (this.#state === 'closed' || stream.writableNeedDrain) return;
-    this.#output.flush(stream);
+    this.output.flush(stream);
     if (!this.#owesDrain || this.isFull || !stream.writable) return;
     this.#owesDrain = false;
     this.#listener.onDrain();
   }
 
+  #drained(): void {
+    // A client that reads is alive, even if its heartbeats are stuck behind input that is paused.
+    if (this.isPaused) this.restartTimeout();
+    this.flushSoon();
+  }
+
   #checkKeepAlive(): void {
-    if (this.#keepAlive === undefined) return;
-    const { timeoutMs, intervalMs, heartbeat } = this.#keepAlive;
+    this.#listener.onTick?.();
+    if (this.isPaused && !this.isFull) this.restartTimeout();
+    if (this.#heartbeats !== undefined) this.#sendHeartbeatIfDue(this.#heartbeats);
+    if (this.timeoutMs > 0) this.#timeOutAfter(this.timeoutMs);
+  }
+
+  #sendHeartbeatIfDue({ intervalMs, heartbeat }: KeepAlive): void {
     this.#sinceWriteMs += tickMs;
-    if (!this.isFull) {
-      if (intervalMs > 0 && this.#sinceWriteMs + tickMs >= intervalMs) this.write(heartbeat);
-      if (this.#channel.stream.isPaused()) this.#waitedMs = 0;
-    }
-    if (timeoutMs > 0) this.#timeOutAfter(timeoutMs);
+    if (intervalMs > 0 && this.#sinceWriteMs + tickMs >= intervalMs && !this.isFull) this.write(heartbeat);
   }
 
   #timeOutAfter(timeoutMs: number): void {
@@ -178,7 +213,7 @@ export class Wire implements PortConnection {
   }
 
   #end(): void {
-    if (this.#channel.stream.destroyed) this.#set.members.delete(this);
+    if (this.#stream.destroyed) this.#set.members.delete(this);
     if (this.#hasEnded || this.#state === 'closed') return;
     this.#hasEnded = true;
     this.#listener.onEnd();

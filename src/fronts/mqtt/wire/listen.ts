@@ -1,5 +1,6 @@
 import { listen, type ListenOptions, type Port } from '../../transport/listen.ts';
 import type { WebSocketOptions } from '../../transport/websocket.ts';
+import { Wire } from '../../transport/wire.ts';
 import { limits } from './limits.ts';
 import type { OnConnect } from './link.ts';
 import { StreamLink } from './stream-link.ts';
@@ -21,6 +22,6 @@ export function listenMqtt(options: ListenOptions, onConnect: OnConnect): Promis
     name: 'MQTT',
     alpn: 'mqtt',
     webSocket: mqttWebSocket,
-    open: (channel, set) => new StreamLink(channel, set, onConnect),
+    open: (channel, set) => new Wire(channel, set, (wire) => new StreamLink(wire, onConnect)),
   });
 }

@@ -1,8 +1,6 @@
-import type { Duplex } from 'node:stream';
 import type { StoredMqttMessage } from '../../../model/mqtt/message.ts';
-import type { Channel } from '../../transport/channel.ts';
-import { tickMs, type ConnectionSet, type PortConnection } from '../../transport/connection-set.ts';
-import { Output } from '../../transport/output.ts';
+import { tickMs } from '../../transport/connection-set.ts';
+import type { Wire, WireListener } from '../../transport/wire.ts';
 import { connectByte, decodeConnect, defaultPeer, readVersion, versionBytes } from './decode-connect.ts';
 import { checkSize, Decoder, firstByte } from './decoder.ts';
 import { writePublish } from './encode-publish.ts';
@@ -23,57 +21,39 @@ const pingResponse = Buffer.of(firstByte.pingresp, 0);
 const acknowledgementBytes = 4;
 const unknownPeer = defaultPeer(4);
 
-/** Implements `Link` on any byte stream. */
-export class StreamLink implements Link, PortConnection {
-  readonly remoteAddress: string;
-  readonly transport: Link['transport'];
-  readonly #stream: Duplex;
-  readonly #set: ConnectionSet;
+/** Implements `Link` on a wire. */
+export class StreamLink implements Link, WireListener {
+  readonly #wire: Wire;
   readonly #onConnect: OnConnect;
-  readonly #onAccept: Channel['onAccept'];
   readonly #framer = new Framer();
-  readonly #output = new Output();
   /** A link is `new` until CONNECT has arrived, and then `connecting` until it is accepted. */
   #state: 'new' | 'connecting' | 'open' | 'closed' = 'new';
   #peer = unknownPeer;
   #decoder: Decoder | undefined;
   #listener: LinkListener | undefined;
-  /** The timeout of the current state, or 0 for none. */
-  #timeoutMs: number = limits.connectMs;
-  /** The time counted towards the timeout. It grows by ticks, so a stalled broker does not disconnect its clients. */
-  #waitedMs: number;
   /** The bytes of the responses queued since the link became full. */
   #responseBytes = 0;
   /** The number of buffered PINGREQs that were answered while the link was paused. */
   #answeredPings = 0;
   /** The reason code of the first DISCONNECT that waits for `resume`. */
   #pendingDisconnect: number | undefined;
-  /** How long the link has not read from its stream since it last sent an unsolicited PINGRESP. */
+  /** How long the link has not read from its wire since it last sent an unsolicited PINGRESP. */
   #unreadMs = 0;
   #isPaused = false;
   #isProcessing = false;
   #hasInputEnded = false;
-  #isFlushScheduled = false;
-  #owesDrain = false;
 
-  constructor(channel: Channel, set: ConnectionSet, onConnect: OnConnect) {
-    const { stream } = channel;
-    this.remoteAddress = channel.remoteAddress;
-    this.transport = channel.transport;
-    this.#waitedMs = channel.waitedMs;
-    this.#onAccept = channel.onAccept;
-    this.#stream = stream;
-    this.#set = set;
+  constructor(wire: Wire, onConnect: OnConnect) {
+    this.#wire = wire;
     this.#onConnect = onConnect;
-    set.members.add(this);
-    const onEnd = (): void => {
-      if (stream.destroyed) set.members.delete(this);
-      this.#hasInputEnded = true;
-      this.#process();
-    };
-    stream.on('data', (chunk: Buffer) => this.receive(chunk));
-    stream.on('drain', () => this.#flushSoon());
-    stream.on('end', onEnd).on('error', onEnd).on('close', onEnd);
+  }
+
+  get remoteAddress(): string {
+    return this.#wire.remoteAddress;
+  }
+
+  get transport(): Link['transport'] {
+    return this.#wire.transport;
   }
 
   get version(): Version {
@@ -81,30 +61,25 @@ export class StreamLink implements Link, PortConnection {
   }
 
   get isFull(): boolean {
-    return this.#output.bytes + this.#stream.writableLength >= limits.unsentBytes;
+    return this.#wire.isFull;
   }
 
   get hasPendingDisconnect(): boolean {
     return this.#pendingDisconnect === reason.success;
   }
 
-  /** Whether the client has yet to send its CONNECT. */
-  get isNew(): boolean {
-    return this.#state === 'new';
-  }
-
   accept(acceptance: Acceptance): void {
     if (this.#state !== 'connecting') return;
     if (!this.#respond(encodeAcceptance(this.#peer, acceptance))) return;
     this.#state = 'open';
-    this.#onAccept?.();
+    this.#wire.accept();
     this.#processSoon();
   }
 
   publish(message: StoredMqttMessage, options: DeliveryOptions): boolean {
     if (this.#state !== 'open') return true;
-    if (!writePublish(this.#output, this.#peer, message, options)) return false;
-    this.#queued(0);
+    if (!writePublish(this.#wire.output, this.#peer, message, options)) return false;
+    this.#wire.queued();
     return true;
   }
 
@@ -114,10 +89,10 @@ export class StreamLink implements Link, PortConnection {
       if (this.version === 5) return void this.#respond(encodeFailure(this.#peer, type, id, problem));
       if (type === 'puback' || type === 'pubrec') return this.close(problem);
     }
-    this.#output.byte(firstByte[type]);
-    this.#output.byte(2);
-    this.#output.uint16(id);
-    this.#queued(acknowledgementBytes);
+    this.#wire.output.byte(firstByte[type]);
+    this.#wire.output.byte(2);
+    this.#wire.output.uint16(id);
+    this.#queuedResponse(acknowledgementBytes);
   }
 
   respond(type: 'suback' | 'unsuback', id: number, results: readonly (number | Problem)[]): void {
@@ -145,53 +120,42 @@ export class StreamLink implements Link, PortConnection {
     if (this.#state === 'closed') return;
     if (problem !== undefined) this.#report(problem);
     this.#state = 'closed';
-    this.#timeoutMs = limits.lingerMs;
-    this.#waitedMs = 0;
     this.#framer.clear();
-    this.#output.flush(this.#stream);
-    // Keep reading, because closing a socket with unread bytes resets it, and the client could lose the last packets.
-    this.#stream.end().resume();
+    this.#wire.close();
     const listener = this.#listener;
     this.#listener = undefined;
     if (listener !== undefined) queueMicrotask(() => listener.onClose(problem));
   }
 
-  shutDown(): void {
-    this.close({ code: reason.serverShuttingDown, text: 'the broker is shutting down' });
-  }
-
-  destroy(): void {
-    this.close();
-    this.#stream.destroy();
-  }
-
-  receive(chunk: Buffer): void {
-    if (this.#state === 'closed') return;
-    if (this.#state !== 'new') this.#waitedMs = 0;
+  onData(chunk: Buffer): void {
     this.#framer.push(chunk);
     this.#process();
   }
 
-  tick(): void {
-    if (this.#state === 'open') this.#keepClientAlive();
-    if (this.#state === 'connecting' || (this.#state === 'open' && this.#isPaused)) this.#waitedMs = 0;
-    else this.#waitedMs += tickMs;
-    // The first tick may have come immediately, so it does not count.
-    if (this.#timeoutMs === 0 || this.#waitedMs - tickMs < this.#timeoutMs) return;
-    if (this.#state !== 'open') return this.destroy();
-    const text = `the client sent nothing for ${this.#timeoutMs / 1000} s, which is 1.5 times its keep-alive interval`;
-    this.close({ code: reason.keepAliveTimeout, text });
-  }
-
-  flush(): void {
-    this.#isFlushScheduled = false;
-    if (this.#state === 'closed' || this.#stream.writableNeedDrain) return;
-    this.#output.flush(this.#stream);
-    if (!this.#owesDrain || this.isFull || !this.#stream.writable) return;
-    this.#owesDrain = false;
+  onDrain(): void {
     this.#responseBytes = 0;
     this.#listener?.onDrain();
     this.#process();
+  }
+
+  onEnd(): void {
+    this.#hasInputEnded = true;
+    this.#process();
+  }
+
+  onTick(): void {
+    if (this.#state === 'open') this.#keepClientAlive();
+    if (this.#state === 'connecting' || this.#isPaused) this.#wire.restartTimeout();
+  }
+
+  onTimeout(): void {
+    if (this.#state === 'new') return this.#wire.destroy();
+    const text = `the client sent nothing for ${this.#wire.timeoutMs / 1000} s, which is 1.5 times its keep-alive interval`;
+    this.close({ code: reason.keepAliveTimeout, text });
+  }
+
+  onShutdown(): void {
+    this.close({ code: reason.serverShuttingDown, text: 'the broker is shutting down' });
   }
 
   /**
@@ -199,16 +163,16 @@ export class StreamLink implements Link, PortConnection {
    * interval, so that the client does not mistake backpressure for a dead connection.
    */
   #keepClientAlive(): void {
-    this.#unreadMs = this.#stream.isPaused() && !this.isFull ? this.#unreadMs + tickMs : 0;
-    if (this.#timeoutMs === 0 || this.#unreadMs < this.#timeoutMs / 3) return;
+    this.#unreadMs = this.#wire.isPaused && !this.isFull ? this.#unreadMs + tickMs : 0;
+    if (this.#wire.timeoutMs === 0 || this.#unreadMs < this.#wire.timeoutMs / 3) return;
     this.#unreadMs = 0;
     this.#respond(pingResponse);
   }
 
   #report(problem: Problem): void {
-    this.#set.logger.debug({ client: this.remoteAddress, ...problem }, 'closing an MQTT connection');
+    this.#wire.logger.debug({ client: this.remoteAddress, ...problem }, 'closing an MQTT connection');
     const packet = (this.#state === 'open' ? encodeDisconnect : encodeRefusal)(this.#peer, problem);
-    if (packet !== undefined && packet.length <= this.#peer.maximumPacketBytes) this.#output.append(packet);
+    if (packet !== undefined && packet.length <= this.#peer.maximumPacketBytes) this.#wire.write(packet);
   }
 
   /** Returns false, and closes the link, if the client cannot receive a packet of this size. */
@@ -218,23 +182,14 @@ export class StreamLink implements Link, PortConnection {
       this.close({ code: reason.packetTooLarge, text });
       return false;
     }
-    this.#output.append(packet);
-    this.#queued(packet.length);
+    this.#wire.output.append(packet);
+    this.#queuedResponse(packet.length);
     return true;
   }
 
-  #queued(responseBytes: number): void {
-    if (this.isFull) {
-      this.#owesDrain = true;
-      this.#responseBytes += responseBytes;
-    }
-    this.#flushSoon();
-  }
-
-  #flushSoon(): void {
-    if (this.#isFlushScheduled) return;
-    this.#isFlushScheduled = true;
-    this.#set.flushSoon(this);
+  #queuedResponse(bytes: number): void {
+    this.#wire.queued();
+    if (this.isFull) this.#responseBytes += bytes;
   }
 
   /** Defers processing, so that the listener is never called from within one of its own calls to the link. */
@@ -258,9 +213,9 @@ export class StreamLink implements Link, PortConnection {
     }
     this.#isProcessing = false;
     if (this.#isHeld) {
-      if (this.#framer.bufferedBytes >= limits.readAheadBytes) this.#stream.pause();
+      if (this.#framer.bufferedBytes >= limits.readAheadBytes) this.#wire.pause();
     } else if (this.#hasInputEnded) this.close();
-    else this.#stream.resume();
+    else this.#wire.resume();
   }
 
   /** Finds the buffered packets that must not wait for `resume`. */
@@ -308,15 +263,15 @@ export class StreamLink implements Link, PortConnection {
     this.#peer = peer;
     this.#decoder = new Decoder(peer.version);
     this.#state = 'connecting';
-    this.#timeoutMs = connect.keepAliveSeconds * 1500;
-    this.#waitedMs = 0;
+    this.#wire.timeoutMs = connect.keepAliveSeconds * 1500;
+    this.#wire.endHandshake();
     this.#listener = this.#onConnect(this, connect);
     return true;
   }
 
   #fail(error: unknown): void {
     if (error instanceof PacketError) return this.close(error.problem);
-    this.#set.logger.error({ err: error, client: this.remoteAddress }, 'failed to process an MQTT packet');
+    this.#wire.logger.error({ err: error, client: this.remoteAddress }, 'failed to process an MQTT packet');
     this.close({ code: reason.unspecifiedError, text: 'the broker failed to process a packet; see its log' });
   }
 }

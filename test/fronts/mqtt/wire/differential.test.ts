@@ -97,7 +97,7 @@ class Packets {
 
 async function decodeWithLink(bytes: Buffer, version: Version): Promise<Connect | ClientPacket | undefined> {
   const memory = bytes[0] === 0x10 ? new MemoryLink() : await MemoryLink.open(version);
-  memory.link.receive(bytes);
+  memory.wire.receive(bytes);
   return memory.packets[0];
 }
 

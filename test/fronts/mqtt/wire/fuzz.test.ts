@@ -49,7 +49,7 @@ async function play(bytes: Buffer, cuts: readonly number[]) {
   const memory = new MemoryLink();
   let start = 0;
   for (const end of [...cuts, bytes.length]) {
-    memory.link.receive(Buffer.from(bytes.subarray(start, end)));
+    memory.wire.receive(Buffer.from(bytes.subarray(start, end)));
     memory.link.accept(acceptance);
     start = end;
   }

@@ -280,6 +280,18 @@ test('trickling bytes does not extend the time for CONNECT', async (t) => {
   t.true(memory.stream.destroyed);
 });
 
+test('no timeout applies between CONNECT and its response', async (t) => {
+  const memory = new MemoryLink();
+  await memory.send(connectPacket(5, { keepalive: 1 }));
+  t.false(memory.wire.isNew, 'a port that stops accepting keeps the connection');
+  await memory.wait(2 * limits.connectMs);
+  memory.link.accept(acceptance);
+  await memory.wait(1500);
+  t.deepEqual(memory.closes, []);
+  await memory.wait(500);
+  t.like(memory.closes, [{ code: reason.keepAliveTimeout }]);
+});
+
 test('a paused link responds to each PINGREQ once, ahead of the packets that wait', async (t) => {
   const memory = await MemoryLink.open(5);
   memory.link.pause();

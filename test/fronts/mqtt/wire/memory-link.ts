@@ -3,6 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import { generate, parser, type IConnectPacket, type Packet } from 'mqtt-packet';
 import { pino } from 'pino';
 import { ConnectionSet, tickMs } from '../../../../src/fronts/transport/connection-set.ts';
+import { Wire } from '../../../../src/fronts/transport/wire.ts';
 import type { OnConnect } from '../../../../src/fronts/mqtt/wire/link.ts';
 import type { ClientPacket, Connect, Problem, Version } from '../../../../src/fronts/mqtt/wire/packets.ts';
 import { StreamLink } from '../../../../src/fronts/mqtt/wire/stream-link.ts';
@@ -36,6 +37,7 @@ const silent = pino({ level: 'silent' });
 /** A link on an in-memory stream, with a record of everything that it reports and writes. */
 export class MemoryLink {
   readonly link: StreamLink;
+  readonly wire: Wire;
   readonly stream: Duplex;
   readonly packets: (Connect | ClientPacket)[] = [];
   readonly closes: (Problem | undefined)[] = [];
@@ -62,11 +64,14 @@ export class MemoryLink {
         else this.#finishWrite = done;
       },
     });
-    this.link = new StreamLink(
+    let link: StreamLink | undefined;
+    this.wire = new Wire(
       { stream: this.stream, remoteAddress: 'memory', transport: 'tcp', waitedMs: 0 },
       this.#set,
-      onConnect,
+      (wire) => (link = new StreamLink(wire, onConnect)),
     );
+    if (link === undefined) throw new Error('the wire did not create its listener');
+    this.link = link;
   }
 
   /** Returns an accepted link, and forgets its CONNECT and CONNACK. */
