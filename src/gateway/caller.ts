@@ -17,7 +17,7 @@ import { ClusterAdmin, type ClusterQueries } from './admin/cluster-admin.ts';
 import { GroupAdmin, type GroupQueries } from './admin/group-admin.ts';
 import { MqttAdmin, type MqttQueries } from './admin/mqtt-admin.ts';
 import { TopicAdmin, type TopicQueries } from './admin/topic-admin.ts';
-import { Changes } from './audit/changes.ts';
+import { Changes } from './admin/changes.ts';
 import type { Origin } from './audit/records.ts';
 import type { CallLimits } from './call-limits.ts';
 import type { TrackedClient } from './clients/client-registry.ts';

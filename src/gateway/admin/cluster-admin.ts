@@ -7,7 +7,7 @@ import type { Diagnostics } from '../../model/diagnostics.ts';
 import type { MessageImport } from '../../model/message-import.ts';
 import type { BrokerGroupRemains } from '../../model/remains.ts';
 import { changesMqttRule, type AccessChange } from '../../store/settings/access-codec.ts';
-import { listAuditRecords } from '../audit/list-records.ts';
+import { listAuditRecords } from './list-audit-records.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
 import { changeAccess, readAccess } from '../operations/access.ts';
@@ -18,7 +18,8 @@ import { noReplica, type LocalReplica } from './local-replica.ts';
 import type { MemberService } from './members.ts';
 import { changeMode } from './mode-changes.ts';
 import type { Parts } from './parts.ts';
-import { everyGroupHas, knownGroup, onceReady } from './wanted-groups.ts';
+import { onceReady } from '../view/once-ready.ts';
+import { everyGroupHas, knownGroup } from './wanted-groups.ts';
 
 type SetUser = Extract<AccessChange, { readonly kind: 'setUser' }>;
 

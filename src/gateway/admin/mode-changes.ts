@@ -3,7 +3,8 @@ import { hasOtherOpen } from '../../model/cluster.ts';
 import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
 import { setBrokerGroupMode } from '../operations/settings-sync.ts';
-import { onceReady, wantedMode } from './wanted-groups.ts';
+import { onceReady } from '../view/once-ready.ts';
+import { wantedMode } from './wanted-groups.ts';
 
 /**
  * Sets a broker group's mode, such as `draining`. A leader refuses to drain the last open broker group, but may be unaware of a

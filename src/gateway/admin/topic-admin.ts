@@ -13,7 +13,8 @@ import { validated } from '../validate/rejected.ts';
 import { groupsWith } from '../view/topics.ts';
 import { askParts, sentTo, type Parts } from './parts.ts';
 import { changeTopic } from './topic-changes.ts';
-import { onceReady, readyForSettings, wantedPlacement, wantedSpread } from './wanted-groups.ts';
+import { onceReady } from '../view/once-ready.ts';
+import { readyForSettings, wantedPlacement, wantedSpread } from './wanted-groups.ts';
 
 interface Spread {
   readonly name: string;

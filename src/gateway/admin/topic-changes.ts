@@ -4,7 +4,8 @@ import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
 import { growTopic } from '../operations/placements.ts';
 import { updateTopic } from '../operations/topics.ts';
-import { onceReady, readyToGrow } from './wanted-groups.ts';
+import { onceReady } from '../view/once-ready.ts';
+import { readyToGrow } from './wanted-groups.ts';
 
 /**
  * Changes a topic's settings in all of its broker groups. If the update adds queues to a multi-group FIFO topic, the topic's home

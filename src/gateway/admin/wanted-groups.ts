@@ -1,5 +1,3 @@
-import { performance } from 'node:perf_hooks';
-import { setTimeout } from 'node:timers/promises';
 import { done, refused, type Outcome } from '../../errors/outcome.ts';
 import {
   brokerGroupModes,
@@ -14,35 +12,12 @@ import { dataFormats, formatToShare } from '../../model/data-formats.ts';
 import type { BrokerGroupRecord } from '../../store/settings/broker-groups.ts';
 import { unversioned } from '../../store/settings/version.ts';
 import type { SpreadRequest } from '../../store/leader/placements/placements.ts';
-import type { CallLimits } from '../call-limits.ts';
 import { hasLeader } from '../forward/every-group.ts';
 import { formatGap } from '../view/formats.ts';
 import { topicInView } from '../view/topics.ts';
 
 /** The topic settings that determine how the topic can be spread across broker groups. */
 type Shared = Pick<TopicConfig, 'name' | 'type' | 'queues'>;
-
-const retryForMs = 3000;
-const checkIntervalMs = 50;
-
-/**
- * Calls `attempt` repeatedly, for up to `retryForMs`, until it returns something other than CHANGE_PENDING. During this time,
- * elections can finish and newly started broker groups can report their data format.
- */
-export async function onceReady<T>(
-  attempt: (isLast: boolean) => Outcome<T> | Promise<Outcome<T>>,
-  { deadlineMs, signal }: CallLimits,
-): Promise<Outcome<T>> {
-  const nowMs = performance.now();
-  const untilMs = nowMs + Math.min(retryForMs, (deadlineMs - nowMs) / 2);
-  for (;;) {
-    const isLast = signal.aborted || performance.now() >= untilMs;
-    const outcome = await attempt(isLast);
-    const isPending = outcome.kind === 'refused' && outcome.code === 'CHANGE_PENDING';
-    if (!isPending || isLast) return outcome;
-    await setTimeout(checkIntervalMs);
-  }
-}
 
 /**
  * Checks whether a topic can get these settings now. Every broker group must support MIXED and the index `levels`, even one that

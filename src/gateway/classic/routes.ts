@@ -6,7 +6,7 @@ import { groupOfRetries } from '../../model/resource-key.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 import { systemClock } from '../../runtime/clock.ts';
 import type { Rights } from '../access/rights.ts';
-import { onceReady } from '../admin/wanted-groups.ts';
+import { onceReady } from '../view/once-ready.ts';
 import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
 import { findTopic } from '../gateway-state.ts';

@@ -11,7 +11,7 @@ import { endTransaction } from '../operations/transactions.ts';
 import { checkPack } from '../validate/check-pack.ts';
 import { messagesTag, prepareRequest, type Prepared, type PreparedMessages } from '../validate/prepare.ts';
 import { Rejected, validated } from '../validate/rejected.ts';
-import { parseMessageHandle } from './message-handle.ts';
+import { parseMessageHandle } from '../message-handle.ts';
 import { sendApart } from './send-apart.ts';
 
 interface SendOptions {

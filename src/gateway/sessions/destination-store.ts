@@ -8,7 +8,8 @@ import type { ReadMessagesRequest, ReadMessagesResult } from '../../store/api.ts
 import { deadLetterTopicConfig } from '../../store/messages/dead-letter.ts';
 import { hostedPrefix } from '../../store/consumers/lease-limits.ts';
 import { sentTo } from '../admin/parts.ts';
-import { everyGroupHas, onceReady } from '../admin/wanted-groups.ts';
+import { onceReady } from '../view/once-ready.ts';
+import { everyGroupHas } from '../admin/wanted-groups.ts';
 import type { CallLimits } from '../call-limits.ts';
 import { findTopic, type GatewayState } from '../gateway-state.ts';
 import { changeClaim, findClaim, sweepClaims } from '../operations/claims.ts';

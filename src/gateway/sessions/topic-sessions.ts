@@ -5,7 +5,7 @@ import type { FilterExpression } from '../../model/filter/message-filter.ts';
 import { literalPrefix } from '../../model/mqtt/names.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 import { sessionTopicProblem } from '../../store/leader/sessions/topic-check.ts';
-import { onceReady } from '../admin/wanted-groups.ts';
+import { onceReady } from '../view/once-ready.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
 import { openSessions, readSessionMessages, step, watchSessions } from '../operations/sessions.ts';

@@ -1,6 +1,6 @@
 import test from 'ava';
+import { onceReady } from '../../../src/gateway/view/once-ready.ts';
 import {
-  onceReady,
   readyToGrow,
   wantedMode,
   wantedPlacement,

@@ -3,7 +3,7 @@ import test from 'ava';
 import { done, refused, unknown, type Outcome } from '../../../src/errors/outcome.ts';
 import { AuditLog } from '../../../src/gateway/audit/audit-log.ts';
 import { backlogMax } from '../../../src/gateway/audit/audit-writer.ts';
-import { listAuditRecords } from '../../../src/gateway/audit/list-records.ts';
+import { listAuditRecords } from '../../../src/gateway/admin/list-audit-records.ts';
 import type { Actor } from '../../../src/gateway/audit/records.ts';
 import { throttleWindowMs } from '../../../src/gateway/audit/throttle.ts';
 import { detachedLimits } from '../../../src/gateway/call-limits.ts';

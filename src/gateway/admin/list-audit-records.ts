@@ -9,7 +9,7 @@ import {
 } from '../../model/audit.ts';
 import { isComplete, type BrokerGroupInfo } from '../../model/cluster.ts';
 import { dataFormats } from '../../model/data-formats.ts';
-import { askParts, type Parts } from '../admin/parts.ts';
+import { askParts, type Parts } from './parts.ts';
 import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
 import { groupsUnknown } from '../forward/topic-places.ts';

@@ -4,7 +4,7 @@ import type { GroupReset, ResetQueue } from '../../model/groups.ts';
 import { groupOfDeadLetters } from '../../model/resource-key.ts';
 import type { Placed } from '../operations/operation.ts';
 import type { Change } from './changes.ts';
-import type { Details } from './records.ts';
+import type { Details } from '../audit/records.ts';
 
 export function resetChange({ group, topic, positions, dryRun }: GroupReset): Change<readonly ResetQueue[]> {
   return {

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { messageRecord, messageView } from '../../model/message/message-record.ts';
+import { messageRecord, messageView } from '../model/message/message-record.ts';
 
 /** The decoded contents of a recall handle or a transaction id. Both identify a stored message by its topic and message id. */
 interface MessageHandle {

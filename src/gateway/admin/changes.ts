@@ -2,13 +2,13 @@ import type { Outcome, Refusal } from '../../errors/outcome.ts';
 import type { AuditAction } from '../../model/audit.ts';
 import type { DeleteResult, RowName } from '../../model/sessions/listing.ts';
 import { authorize, authorizeAdministrator, type Rights } from '../access/rights.ts';
-import { ClusterAdmin } from '../admin/cluster-admin.ts';
-import { GroupAdmin } from '../admin/group-admin.ts';
-import { MqttAdmin } from '../admin/mqtt-admin.ts';
-import { TopicAdmin } from '../admin/topic-admin.ts';
+import { ClusterAdmin } from './cluster-admin.ts';
+import { GroupAdmin } from './group-admin.ts';
+import { MqttAdmin } from './mqtt-admin.ts';
+import { TopicAdmin } from './topic-admin.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
-import type { Details, Origin } from './records.ts';
+import type { Details, Origin } from '../audit/records.ts';
 
 /** Describes an administrative change for the audit log. */
 export interface Change<T> {
