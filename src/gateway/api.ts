@@ -4,18 +4,19 @@
  */
 export type { AckEntry, AckRequest, AckResult, Delivery, Resolution, SendResult } from '../store/api.ts';
 export { passwordCredentials, type Credentials } from './access/authenticator.ts';
+export type { MqttRights } from './access/mqtt-rights.ts';
+export type { ClusterChange } from './admin/changes.ts';
 export type { ClusterQueries } from './admin/cluster-admin.ts';
 export type { GroupAdmin } from './admin/group-admin.ts';
+export { offsetDetails, redriveChange, redriveOneChange, resetChange } from './admin/group-changes.ts';
 export type { MemberService } from './admin/members.ts';
 export type { Parts } from './admin/parts.ts';
 export type { TopicAdmin } from './admin/topic-admin.ts';
-export type { ClusterChange } from './admin/changes.ts';
-export { offsetDetails, redriveChange, redriveOneChange, resetChange } from './admin/group-changes.ts';
 export type { Details, Origin } from './audit/records.ts';
 export { detachedLimits, operationLimits, type CallLimits, type Cancellation } from './call-limits.ts';
-export type { Caller, Commit, MqttRights } from './caller.ts';
+export type { Caller } from './caller.ts';
 export { CancelSignal } from './cancel-signal.ts';
-export type { ClassicCaller } from './classic/classic-caller.ts';
+export type { ClassicBrokerGroup } from './classic/classic-caller.ts';
 export type { ClientPeer } from './classic/client-reporter.ts';
 export type { ClassicMembers } from './classic/members.ts';
 export {
@@ -28,18 +29,20 @@ export {
 export type { ClassicSend } from './classic/prepare.ts';
 export type { QueueSent } from './classic/producer.ts';
 export type { RetryFate } from './classic/retries.ts';
-export { classicGroups, type RoutePart } from './classic/routes.ts';
+export type { RoutePart } from './classic/routes.ts';
 export type { TrackedClient } from './clients/client-registry.ts';
 export type { TransactionQuery } from './clients/publishers.ts';
 export type { ClientStream } from './clients/sessions.ts';
 export type { UnreadBytes } from './clients/unread-bytes.ts';
 export type { Gateway } from './gateway.ts';
 export type { GatewayLogger } from './logger.ts';
+export { messageHandles } from './message-handle.ts';
 export type { Batch, Feed, FeedHost, FeedOptions } from './receive/feed.ts';
 export type { PollCall } from './receive/long-poll.ts';
 export type { Subscription } from './receive/subscription.ts';
-export { messageHandles } from './message-handle.ts';
-export { forRetry, type DestinationStore, type HostedConsumer } from './sessions/destination-store.ts';
+export type { Commit } from './send/commit.ts';
+export { forRetry, type Sender } from './send/sender.ts';
+export type { DestinationStore, HostedConsumer } from './sessions/destination-store.ts';
 export type { SessionRead, SessionStore } from './sessions/session-store.ts';
 export type { LeasedMessage, SharedConsumer } from './sessions/shared-consumer.ts';
 export { limits } from './validate/limits.ts';

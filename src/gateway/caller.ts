@@ -1,6 +1,4 @@
 import { ClassicCaller } from './classic/classic-caller.ts';
-import { Requests } from './classic/requests.ts';
-import { routeOf, type RoutePart } from './classic/routes.ts';
 import { done, type Outcome, type Refusal, type Checked } from '../errors/outcome.ts';
 import { actions, type Action, type ResourceKind } from '../model/access.ts';
 import type { ClientIdentity } from '../model/clients.ts';
@@ -28,11 +26,17 @@ import { MessageReader } from './read/message-reader.ts';
 import { Subscription } from './receive/subscription.ts';
 import { commitAs, type Commit } from './send/commit.ts';
 import { Sender } from './send/sender.ts';
+import { JmsCaller } from './sessions/jms-caller.ts';
 import { checkFilter } from './validate/filter.ts';
 import { groupKey, topicKey, type ResourceName } from './validate/names.ts';
 import { validated } from './validate/rejected.ts';
 
-export type { Commit, MqttRights };
+interface MqttCaller {
+  /** Returns the rights of an MQTT client that has authenticated as this user. */
+  rights(clientId: string): MqttRights;
+  /** Lists sessions and retained messages. */
+  readonly stored: MqttQueries;
+}
 
 /**
  * An authenticated client's access to the cluster. Every request is checked against the user's current rights, so revoking a
@@ -49,6 +53,11 @@ export class Caller {
     this.#state = state;
     this.#rights = rights;
     this.#origin = origin;
+  }
+
+  /** Implements `TrustedAccess.allowSends`. It is static so that fronts, which import this class only as a type, cannot call it. */
+  static withPublicTopic(caller: Caller, topic: string): Caller {
+    return new Caller(caller.#state, withPublicTopic(caller.#rights, topic), caller.#origin);
   }
 
   /**
@@ -100,39 +109,31 @@ export class Caller {
     return commitAs(this.#state, this.#rights, request, limits);
   }
 
-  /** Sends requests and replies. */
-  get requests(): Requests {
-    return new Requests(this.#state, this.#rights);
-  }
-
   /** Reads, searches and traces messages without a consumer group. */
   get reader(): MessageReader {
     return new MessageReader(this.#state, this.#rights);
   }
 
-  /** Serves the requests of classic RocketMQ clients to one broker group. */
-  classic(brokerGroup: string): ClassicCaller {
-    return new ClassicCaller(this.#state, this.#rights, brokerGroup, this.#origin);
+  /** Serves the features of classic RocketMQ clients. */
+  get classic(): ClassicCaller {
+    return new ClassicCaller(this.#state, this.#rights, this.#origin);
+  }
+
+  get mqtt(): MqttCaller {
+    return {
+      rights: (clientId) => new MqttRights(this.#rights, clientId),
+      stored: new MqttAdmin(this.#state.backend, this.#rights),
+    };
+  }
+
+  /** Creates the topics and consumer groups that JMS destinations need on first use. */
+  get jms(): JmsCaller {
+    return new JmsCaller(this.#state.backend, this.#rights);
   }
 
   /** The user's access key, or '' if authentication is disabled. */
   get user(): string {
     return this.#rights.user;
-  }
-
-  /** Returns a caller that may also send to a topic of the front itself. The front must not let clients name that topic. */
-  withPublicTopic(topic: string): Caller {
-    return new Caller(this.#state, withPublicTopic(this.#rights, topic), this.#origin);
-  }
-
-  /** Returns the rights of an MQTT client that has authenticated as this user. */
-  mqtt(clientId: string): MqttRights {
-    return new MqttRights(this.#rights, clientId);
-  }
-
-  /** Returns a topic's queues in each broker group, for classic clients. The user must have at least one right on the topic. */
-  route(key: string, limits: CallLimits): Promise<Outcome<readonly RoutePart[]>> {
-    return routeOf(this.#state.backend, this.#rights, key, limits);
   }
 
   /** Makes administrative changes, and records them in the audit log. */
@@ -142,11 +143,6 @@ export class Caller {
 
   get topics(): TopicQueries {
     return new TopicAdmin(this.#state.backend, this.#rights);
-  }
-
-  /** Lists MQTT sessions and retained messages. */
-  get mqttState(): MqttQueries {
-    return new MqttAdmin(this.#state.backend, this.#rights);
   }
 
   get groups(): GroupQueries {

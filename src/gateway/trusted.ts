@@ -1,3 +1,4 @@
+import { Caller } from './caller.ts';
 import type { GatewayState } from './gateway-state.ts';
 import { DestinationStore } from './sessions/destination-store.ts';
 import type { SessionStore } from './sessions/session-store.ts';
@@ -21,6 +22,11 @@ export class TrustedAccess {
     this.#topic = topic;
     this.sessions = new TopicSessions(state, topic);
     this.destinations = new DestinationStore(state, topic);
+  }
+
+  /** Returns a caller that may also send to the front's topic while its user is enabled. Clients must not be able to name the topic. */
+  allowSends(caller: Caller): Caller {
+    return Caller.withPublicTopic(caller, this.#topic);
   }
 
   /** Returns a new consumer for the MQTT filter `$share/NAME/FILTER`. */

@@ -11,6 +11,7 @@ import {
   type PollCall,
 } from '../../src/gateway/api.ts';
 import { MessageFields } from '../../src/model/message/decode-message.ts';
+import { encodeMessage } from '../../src/model/message/encode-message.ts';
 import { messageView } from '../../src/model/message/message-record.ts';
 
 /**
@@ -66,9 +67,8 @@ async function handle(
   if (verb === 'AUTH') return done('');
   if (verb === 'SEND') {
     const { sender } = caller;
-    const prepared = sender.prepareMessages([
-      { topic, id: randomUUID(), body: rest.join(' '), bornMs: Date.now() },
-    ]);
+    const message = encodeMessage({ topic, id: randomUUID(), body: rest.join(' '), bornMs: Date.now() });
+    const prepared = sender.prepareEncoded({ message }, { allowsEmptyBody: false });
     if (prepared.kind !== 'done') return prepared;
     return mapDone(await sender.send(prepared.value, operationLimits(call)), ({ queueOffsets }) =>
       queueOffsets.join(),

@@ -72,7 +72,7 @@ export class ConnectedClient implements Client {
       claims,
       reads,
       clientId,
-      caller: caller.withPublicTopic(context.store.topic),
+      caller: context.allowSends(caller),
       connectionId: randomBytes(9).toString('base64url'),
       tracked: caller.track(identity),
       fail: (failure) => this.fail(failure),

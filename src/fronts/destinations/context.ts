@@ -11,6 +11,8 @@ import type { Dropped } from './contracts.ts';
 /** What all connections of a broker share. */
 export interface BrokerContext {
   readonly store: DestinationStore;
+  /** Lets a user send to temporary destinations, whose messages are stored in the front's own topic. */
+  readonly allowSends: (caller: Caller) => Caller;
   readonly createTopicsOnUse: boolean;
   readonly logger: GatewayLogger;
   readonly dropped: Dropped;

@@ -97,8 +97,10 @@ function createContext(
   { createTopicsOnUse, logger }: DestinationsOptions,
   signal: AbortSignal,
 ): BrokerContext {
+  const trusted = gateway.trusted(ownTopic);
   return {
-    store: gateway.trusted(ownTopic).destinations,
+    store: trusted.destinations,
+    allowSends: (caller) => trusted.allowSends(caller),
     createTopicsOnUse,
     logger,
     dropped: { expired: 0, undeliverable: 0 },

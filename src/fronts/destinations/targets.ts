@@ -98,11 +98,11 @@ async function create(
   topic: string,
   kind: Destination['kind'],
 ): Promise<Outcome<TopicConfig>> {
-  const { store, retry, createTopicsOnUse } = context;
+  const { caller, retry, createTopicsOnUse } = context;
   const owner = splitKey(groupOfDeadLetters(topic) ?? '');
   if (owner.name.startsWith(queuePrefix)) {
     const queue = resourceKey({ ...owner, name: owner.name.slice(queuePrefix.length) });
-    return retry((limits) => store.createDeadLetterTopic(topic, queue, limits));
+    return retry((limits) => caller.jms.createDeadLetterTopic(topic, queue, limits));
   }
   if (isPerBrokerGroup(topic))
     return refused(
@@ -117,7 +117,7 @@ async function create(
   const created = await retry((limits) => createTopic(context, topic, limits));
   if (created.kind !== 'done' || kind === 'topic') return created;
   return mapDone(
-    await retry((limits) => store.beginGroup(topic, queueGroup(topic), limits)),
+    await retry((limits) => caller.jms.beginGroup(topic, queueGroup(topic), limits)),
     () => created.value,
   );
 }

@@ -133,10 +133,10 @@ export class OpenTransaction implements Transaction {
   }
 
   async #store(): Promise<Outcome<null>> {
-    const { caller, store, retry } = this.#context;
+    const { caller, retry } = this.#context;
     const sends: PreparedMessages[] = [];
     for (const encoder of this.#encoders.values())
-      for (const { prepared } of takeBatches(encoder, store)) {
+      for (const { prepared } of takeBatches(encoder, caller.sender)) {
         if (prepared.kind === 'refused') return prepared;
         sends.push(prepared.value);
       }

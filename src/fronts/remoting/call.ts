@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import type { ClassicSettings } from '../../config/classic-config.ts';
-import { detachedLimits, type Caller, type CallLimits, type ClassicCaller } from '../../gateway/api.ts';
+import { detachedLimits, type Caller, type CallLimits, type ClassicBrokerGroup } from '../../gateway/api.ts';
 import type { Command } from '../../proto/remoting/command.ts';
 import { parseFastjson } from '../../proto/remoting/fastjson.ts';
 import { RemotingFormatError } from '../../proto/remoting/format-error.ts';
@@ -32,7 +32,7 @@ export interface Call {
 export interface BrokerCall extends Call {
   readonly brokerName: string;
   readonly brokerGroup: string;
-  readonly classic: ClassicCaller;
+  readonly classic: ClassicBrokerGroup;
 }
 
 /** Serves one request code. A handler that resolves to undefined sends no response, so that the client's request times out. */

@@ -134,7 +134,7 @@ export class RemotingFront implements Front {
         front,
         brokerName,
         brokerGroup,
-        classic: caller.classic(brokerGroup),
+        classic: caller.classic.brokerGroup(brokerGroup),
       })
     );
   }

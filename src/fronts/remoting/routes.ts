@@ -1,4 +1,4 @@
-import { classicGroups, classicTopicKey, validated, type RoutePart } from '../../gateway/api.ts';
+import { classicTopicKey, validated, type RoutePart } from '../../gateway/api.ts';
 import { isOpen, type BrokerGroupInfo } from '../../model/cluster.ts';
 import { isPerBrokerGroup, splitKey } from '../../model/resource-key.ts';
 import { permissions, responseCodes } from '../../proto/remoting/codes.ts';
@@ -23,7 +23,7 @@ export async function getRoute(call: Call): Promise<Response> {
   const name = requiredText(call.command.fields, 'topic');
   const { clusterName } = caller.view;
   const limits = callLimits();
-  const groups = unwrap(await classicGroups(caller, limits));
+  const groups = unwrap(await caller.classic.listBrokerGroups(limits));
   if (name === templateTopic) {
     const open = groups.filter(isOpen);
     const group = open.find(({ leader }) => leader !== undefined) ?? open[0];
@@ -43,7 +43,7 @@ export async function getRoute(call: Call): Promise<Response> {
       'topic',
     );
   const key = validated(() => classicTopicKey(name));
-  const route = key.kind === 'done' ? await caller.route(key.value, limits) : key;
+  const route = key.kind === 'done' ? await caller.classic.route(key.value, limits) : key;
   if (route.kind === 'done')
     return routeResponse(call, route.value, isPerBrokerGroup(unwrap(key)) ? 'plain' : 'topic');
   // Tools find the brokers of a cluster or a broker group by asking for the route of its name.
@@ -152,7 +152,7 @@ async function brokerData({ caller, front }: Call, group: BrokerGroupInfo): Prom
  */
 export async function getClusterInfo(call: Call): Promise<Response> {
   const { view } = call.caller;
-  const groups = unwrap(await classicGroups(call.caller, callLimits())).filter(
+  const groups = unwrap(await call.caller.classic.listBrokerGroups(callLimits())).filter(
     ({ brokers }) => brokers.length > 0,
   );
   const brokers = await Promise.all(

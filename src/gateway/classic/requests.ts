@@ -1,4 +1,3 @@
-import { Writer } from '../../bytes/bytes.ts';
 import { done, mapDone, refused, type Outcome } from '../../errors/outcome.ts';
 import { classicContent } from '../../model/classic/content.ts';
 import { asRequest, requestNames, type ReturnAddress } from '../../model/classic/requests.ts';
@@ -8,7 +7,7 @@ import { authorize, type Rights } from '../access/rights.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
 import { Sender } from '../send/sender.ts';
-import { messagesTag, type PreparedMessages } from '../validate/prepare.ts';
+import type { PreparedMessages } from '../validate/prepare.ts';
 import { ClassicMembers } from './members.ts';
 import { classicGroups } from './routes.ts';
 
@@ -74,11 +73,9 @@ export class Requests {
   }
 
   #prepare(message: Buffer): Outcome<PreparedMessages> {
-    const request = new Writer({ capacity: message.length + 8 }).u8(messagesTag).bytes(message).finish();
-    const prepared = this.#sender.prepare(request, '');
-    if (!prepared.ok) return prepared.rejected;
-    return (prepared.types & heldBack) === 0
-      ? done(prepared)
+    const prepared = this.#sender.prepareEncoded({ message }, { allowsEmptyBody: false });
+    return prepared.kind === 'refused' || (prepared.value.types & heldBack) === 0
+      ? prepared
       : refused('INVALID_ARGUMENT', 'a request or reply cannot be delayed or transactional');
   }
 

@@ -1,15 +1,15 @@
-import { Writer } from '../../bytes/bytes.ts';
-import { done, mapDone, refused, type Outcome, type Refusal } from '../../errors/outcome.ts';
-import { encodeMessage, type OutgoingMessage } from '../../model/message/encode-message.ts';
+import { done, mapDone, refused, type Checked, type Outcome, type Refusal } from '../../errors/outcome.ts';
+import type { EncodedMessages } from '../../model/message/record-encoder.ts';
 import type { Resolution, SendResult } from '../../store/api.ts';
 import { authorize, type Rights } from '../access/rights.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { ClientStream } from '../clients/sessions.ts';
 import type { GatewayState } from '../gateway-state.ts';
+import { unassigned } from '../operations/records.ts';
 import { recall, send } from '../operations/send.ts';
 import { endTransaction } from '../operations/transactions.ts';
-import { checkPack } from '../validate/check-pack.ts';
-import { messagesTag, prepareRequest, type Prepared, type PreparedMessages } from '../validate/prepare.ts';
+import { prepareEncoded } from '../validate/prepare-encoded.ts';
+import { prepareRequest, type Prepared, type PreparedMessages } from '../validate/prepare.ts';
 import { Rejected, validated } from '../validate/rejected.ts';
 import { parseMessageHandle } from '../message-handle.ts';
 import { sendApart } from './send-apart.ts';
@@ -36,6 +36,11 @@ interface TransactionEnd {
 /** A response can return recall handles and transaction ids only for all messages of a request, or for none. */
 const severalTypes = refused('TOPIC_TYPE_MISMATCH', 'all messages of a batch must have the same type');
 
+/** Returns a copy of messages that were already passed to `Sender.send`, so that the send can be retried. */
+export function forRetry(messages: PreparedMessages): PreparedMessages {
+  return { ...messages, records: unassigned(messages.records) };
+}
+
 /** Serves a producer's requests. Each request requires the right `pub` on its topic. */
 export class Sender {
   readonly #state: GatewayState;
@@ -48,26 +53,21 @@ export class Sender {
 
   /**
    * Validates a serialized SendMessageRequest without decoding it, and converts its messages to records for `send`. `namespace`
-   * is the default for topic names that do not include a namespace.
+   * is the default for topic names that do not include a namespace. A refusal includes the message count, because RocketMQ's
+   * response has an entry for each message.
    */
   prepare(request: Buffer, namespace: string): Prepared {
     const { delayMsMax, wallMs } = this.#state;
     return prepareRequest(request, { namespace, nowMs: wallMs(), delayMsMax });
   }
 
-  /**
-   * Validates messages of one topic and converts them to records for `send`. This method is for fronts whose protocol does not
-   * use RocketMQ's message encoding.
-   */
-  prepareMessages(messages: readonly OutgoingMessage[]): Outcome<PreparedMessages> {
-    const request = new Writer();
-    for (const message of messages) request.u8(messagesTag).bytes(encodeMessage(message));
-    const prepared = this.prepare(request.finish(), '');
-    return prepared.ok ? done(prepared) : prepared.rejected;
-  }
-
-  preparePack(pack: Buffer): Outcome<PreparedMessages> {
-    return validated(() => checkPack(pack, this.#state.wallMs()));
+  /** Validates a pack or one encoded message, and converts it to records for `send`. */
+  prepareEncoded(
+    encoded: EncodedMessages,
+    { allowsEmptyBody }: { readonly allowsEmptyBody: boolean },
+  ): Checked<PreparedMessages> {
+    const { delayMsMax, wallMs } = this.#state;
+    return validated(() => prepareEncoded(encoded, wallMs(), { delayMsMax, allowsEmptyBody }));
   }
 
   /** Stores the messages on a majority of the replicas. Takes ownership of `records`, so the caller must not read them afterwards. */

@@ -1,26 +1,17 @@
 import { randomUUID } from 'node:crypto';
-import { done, type Checked, type Outcome } from '../../errors/outcome.ts';
+import { done, type Outcome } from '../../errors/outcome.ts';
 import { dataFormats } from '../../model/data-formats.ts';
-import type { EncodedMessages } from '../../model/message/record-encoder.ts';
 import { endedPrefix, type Claim, type ClaimChange, type ClaimResult } from '../../model/sessions/claims.ts';
-import type { TopicConfig, TopicStatus } from '../../model/topics.ts';
+import type { TopicConfig } from '../../model/topics.ts';
 import type { ReadMessagesRequest, ReadMessagesResult } from '../../store/api.ts';
-import { deadLetterTopicConfig } from '../../store/messages/dead-letter.ts';
 import { hostedPrefix } from '../../store/consumers/lease-limits.ts';
-import { sentTo } from '../admin/parts.ts';
 import { onceReady } from '../view/once-ready.ts';
 import { everyGroupHas } from '../admin/wanted-groups.ts';
 import type { CallLimits } from '../call-limits.ts';
-import { findTopic, type GatewayState } from '../gateway-state.ts';
+import type { GatewayState } from '../gateway-state.ts';
 import { changeClaim, findClaim, sweepClaims } from '../operations/claims.ts';
 import { changeGroup } from '../operations/consumer-groups.ts';
 import { readMessages } from '../operations/read.ts';
-import { unassigned } from '../operations/records.ts';
-import { beginGroup } from '../operations/shared-groups.ts';
-import { createTopic, describeTopic } from '../operations/topics.ts';
-import { prepareEncoded } from '../validate/prepare-encoded.ts';
-import type { PreparedMessages } from '../validate/prepare.ts';
-import { validated } from '../validate/rejected.ts';
 import { groupsWith, topicInView } from '../view/topics.ts';
 import type { SessionStore } from './session-store.ts';
 import { TopicSessions } from './topic-sessions.ts';
@@ -32,12 +23,7 @@ export interface HostedConsumer {
   leave(): void;
 }
 
-/** Returns a copy of messages that were already passed to `Sender.send`, so that the send can be retried. */
-export function forRetry(messages: PreparedMessages): PreparedMessages {
-  return { ...messages, records: unassigned(messages.records) };
-}
-
-/** The requests that JMS destinations need beyond a `Caller`. They have no user, so the front must authorize each client's actions. */
+/** The part of `TrustedAccess` that serves JMS destinations. */
 export class DestinationStore {
   /** The topic that holds the claims and the messages of temporary destinations. */
   readonly topic: string;
@@ -71,32 +57,9 @@ export class DestinationStore {
     return groupsWith(topic, this.#state.backend.view.groups)[0]?.name;
   }
 
-  /** Creates a dead-letter topic before its first dead letter, if the topic `origin` exists. */
-  async createDeadLetterTopic(
-    name: string,
-    origin: string,
-    limits: CallLimits,
-  ): Promise<Outcome<TopicConfig>> {
-    const { backend } = this.#state;
-    const found = await findTopic(backend, origin, limits);
-    if (found.kind !== 'done') return found;
-    return backend.call(sentTo(createTopic, this.hostOf(origin)), deadLetterTopicConfig(name), limits);
-  }
-
-  prepare(encoded: EncodedMessages): Checked<PreparedMessages> {
-    return validated(() => prepareEncoded(encoded, this.#state.wallMs(), this.#state.delayMsMax));
-  }
-
-  describe(topic: string, limits: CallLimits): Promise<Outcome<TopicStatus>> {
-    return this.#state.backend.call(describeTopic, topic, limits);
-  }
-
+  /** Reads any topic for all of its non-durable subscribers. */
   read(request: ReadMessagesRequest, limits: CallLimits): Promise<Outcome<ReadMessagesResult>> {
     return this.#state.backend.call(readMessages, request, limits);
-  }
-
-  beginGroup(topic: string, group: string, limits: CallLimits): Promise<Outcome<null>> {
-    return this.#state.backend.call(beginGroup, { topic, group }, limits);
   }
 
   /** @param name identifies the client in `flotilla group describe` */

@@ -1,4 +1,5 @@
-import type { Outcome } from '../../errors/outcome.ts';
+import type { Checked, Outcome } from '../../errors/outcome.ts';
+import type { EncodedMessages } from '../../model/message/record-encoder.ts';
 import type {
   OpenSessionsRequest,
   OpenSessionsResult,
@@ -23,16 +24,13 @@ export interface SessionRead {
 
 export type { SessionMessages };
 
-/**
- * The sessions, retained messages and messages of one topic. One request serves many clients, so no request has a user: the front
- * must authorize each client's actions with that client's `Caller`.
- */
+/** The part of `TrustedAccess` that serves the sessions, retained messages and messages of one topic. */
 export interface SessionStore {
   readonly topic: string;
   /** Creates the topic if it is missing. Refuses if the topic or its broker group's data format cannot hold sessions. */
   ensureTopic(limits: CallLimits): Promise<Outcome<null>>;
-  /** Validates a pack or a single encoded protobuf `Message` of this topic. Unlike a producer's message, it may have an empty body. */
-  prepare(encoded: { readonly pack: Buffer } | { readonly message: Buffer }): Outcome<PreparedMessages>;
+  /** Like `Sender.prepareEncoded`, for a pack that combines the messages of many clients. It allows empty bodies. */
+  prepare(encoded: EncodedMessages): Checked<PreparedMessages>;
   open(request: Omit<OpenSessionsRequest, 'topic'>, limits: CallLimits): Promise<Outcome<OpenSessionsResult>>;
   step(request: Omit<StepRequest, 'topic'>, limits: CallLimits): Promise<Outcome<StepResult>>;
   watch(

@@ -2,21 +2,24 @@ import { Writer } from '../../bytes/bytes.ts';
 import type { EncodedMessages } from '../../model/message/record-encoder.ts';
 import { checkPack } from './check-pack.ts';
 import { limits } from './limits.ts';
-import { messagesTag, prepareRequest, type PreparedMessages } from './prepare.ts';
+import { messagesTag, prepareRequest, type PreparedMessages, type PrepareOptions } from './prepare.ts';
 
 /**
- * Validates messages that a front has encoded. Unlike a producer's messages, they may have empty bodies.
+ * Validates a pack or one encoded message. Empty bodies are allowed by default, as in MQTT and JMS.
  * @throws Rejected
  */
 export function prepareEncoded(
   encoded: EncodedMessages,
   nowMs: number,
-  delayMsMax: number = limits.delayMs,
+  {
+    delayMsMax = limits.delayMs,
+    allowsEmptyBody = true,
+  }: Pick<PrepareOptions, 'delayMsMax' | 'allowsEmptyBody'> = {},
 ): PreparedMessages {
-  if ('pack' in encoded) return checkPack(encoded.pack, nowMs, { allowsEmptyBody: true });
+  if ('pack' in encoded) return checkPack(encoded.pack, nowMs, { allowsEmptyBody });
   const { message } = encoded;
   const request = new Writer({ capacity: message.length + 16 }).u8(messagesTag).bytes(message).finish();
-  const prepared = prepareRequest(request, { namespace: '', nowMs, delayMsMax, allowsEmptyBody: true });
+  const prepared = prepareRequest(request, { namespace: '', nowMs, delayMsMax, allowsEmptyBody });
   if (!prepared.ok) throw prepared.rejected;
   return prepared;
 }

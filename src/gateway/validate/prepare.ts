@@ -37,7 +37,7 @@ interface RefusedMessages {
 }
 export type Prepared = PreparedMessages | RefusedMessages;
 
-interface PrepareOptions {
+export interface PrepareOptions {
   /** The default namespace for messages whose topic name does not include one, or '' if there is no default. */
   readonly namespace: string;
   /** The current time in ms since 1970, against which delivery timestamps are checked. */

@@ -5,7 +5,7 @@ import { versionOf } from '../../../model/placement.ts';
 import type { TopicConfig } from '../../../model/topics.ts';
 import type { QueuePosition } from '../../../proto/read-wire.ts';
 import { delay, systemClock } from '../../../runtime/clock.ts';
-import type { BrokerContext } from '../context.ts';
+import type { BrokerContext, ClientContext } from '../context.ts';
 import { readStored, type StoredMessage } from '../stored/decode.ts';
 import { pageLimits, type SharedReads } from './shared-reads.ts';
 
@@ -25,14 +25,14 @@ interface Selection {
 
 /** Follows a topic from its end. */
 export class TopicCursor implements Cursor {
-  readonly #context: BrokerContext;
+  readonly #context: ClientContext;
   readonly #reads: SharedReads;
   readonly #selection: Selection;
   /** The next offset by queue id, in the order in which the queues are read. */
   readonly #offsets = new Map<number, number>();
   #layout = '';
 
-  constructor(context: BrokerContext, reads: SharedReads, selection: Selection) {
+  constructor(context: ClientContext, reads: SharedReads, selection: Selection) {
     this.#context = context;
     this.#reads = reads;
     this.#selection = selection;
@@ -73,10 +73,10 @@ export class TopicCursor implements Cursor {
 
   /** Also adds the queues that the topic has gained, starting at their first message. */
   async #findEnds(): Promise<Outcome<QueuePosition[]>> {
-    const { store, retry } = this.#context;
+    const { caller, retry } = this.#context;
     return mapDone(
-      await retry((limits) => store.describe(this.#selection.topic, limits)),
-      ({ config, queues }) => {
+      await retry((limits) => caller.topics.describe(this.#selection.topic, false, limits)),
+      ({ value: { config, queues } }) => {
         this.#layout = layoutOf(config);
         for (const { queueId, minOffset } of queues)
           if (!this.#offsets.has(queueId)) this.#offsets.set(queueId, minOffset);

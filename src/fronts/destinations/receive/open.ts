@@ -126,7 +126,7 @@ async function openSubscription(
   if (joined.kind !== 'done') return joined;
   const claim = joined.value;
   const group = claim.subscription?.group ?? '';
-  const begun = await scope.retry((limits) => scope.store.beginGroup(topic, group, limits));
+  const begun = await scope.retry((limits) => scope.caller.jms.beginGroup(topic, group, limits));
   const subscribed =
     begun.kind === 'done' ? scope.caller.subscribe(writtenName(topic), writtenName(group), '') : begun;
   const started =

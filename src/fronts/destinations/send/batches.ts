@@ -1,5 +1,5 @@
 import { done, type Checked } from '../../../errors/outcome.ts';
-import { limits, type DestinationStore, type PreparedMessages } from '../../../gateway/api.ts';
+import { limits, type PreparedMessages, type Sender } from '../../../gateway/api.ts';
 import { packLimits, packRecord } from '../../../model/message/pack/layout.ts';
 import type { RecordEncoder } from '../../../model/message/record-encoder.ts';
 
@@ -10,7 +10,7 @@ export interface Batch {
 }
 
 /** Takes and validates an encoder's messages. Consecutive messages of one type share a batch, even if they cannot be packed. */
-export function takeBatches(encoder: RecordEncoder, store: Pick<DestinationStore, 'prepare'>): Batch[] {
+export function takeBatches(encoder: RecordEncoder, sender: Pick<Sender, 'prepareEncoded'>): Batch[] {
   const batches: Batch[] = [];
   let singles: PreparedMessages[] = [];
   let bytes = 0;
@@ -24,7 +24,7 @@ export function takeBatches(encoder: RecordEncoder, store: Pick<DestinationStore
     bytes = 0;
   };
   for (const encoded of encoder.take()) {
-    const prepared = store.prepare(encoded);
+    const prepared = sender.prepareEncoded(encoded, { allowsEmptyBody: true });
     if ('pack' in encoded || prepared.kind === 'refused') {
       joinSingles();
       batches.push({ count: 'pack' in encoded ? encoded.pack.readUInt32LE(packRecord.count) : 1, prepared });

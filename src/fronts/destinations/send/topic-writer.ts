@@ -42,7 +42,7 @@ export class TopicWriter {
     while (this.#callbacks.length > 0) {
       const callbacks = this.#callbacks;
       this.#callbacks = [];
-      for (const { count, prepared } of takeBatches(this.#encoder, this.#context.store)) {
+      for (const { count, prepared } of takeBatches(this.#encoder, this.#context.caller.sender)) {
         const outcome =
           prepared.kind === 'done' ? (this.#outage ?? (await this.#send(prepared.value))) : prepared;
         for (const then of callbacks.splice(0, count)) then(outcome);

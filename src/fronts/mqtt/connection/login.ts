@@ -32,7 +32,7 @@ export function logIn(context: FrontContext, link: Link, connect: Connect): Logi
   const text = clientIdProblem(connect);
   if (text !== undefined) return { code: reason.clientIdNotValid, text };
   const clientId = connect.clientId === '' ? `auto-${randomBytes(12).toString('hex')}` : connect.clientId;
-  const login = { caller, rights: caller.mqtt(clientId), clientId, will: undefined };
+  const login = { caller, rights: caller.mqtt.rights(clientId), clientId, will: undefined };
   const { will } = connect;
   if (will === undefined) return login;
   if (Buffer.byteLength(will.name) + will.payload.length + will.properties.length > willBytesMax)

@@ -22,7 +22,6 @@ export class SendEncoder {
     let first = 0;
     for (const encoded of this.#records.take()) {
       const prepared = this.#store.prepare(encoded);
-      if (prepared.kind === 'unknown') throw new Error(prepared.message);
       if (prepared.kind === 'refused') return prepared;
       const { topic, records, count } = prepared.value;
       const retain: (Retention & { index: number })[] = [];

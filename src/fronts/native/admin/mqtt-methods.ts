@@ -8,11 +8,11 @@ import { unaryMethod } from '../unary-method.ts';
 
 export function mqttMethods(gateway: Gateway): UntypedServiceImplementation {
   return {
-    ListSessions: unaryMethod(gateway, ({ mqttState }, request: ListSessionsRequest__Output, limits) =>
-      mqttState.sessions(request, limits),
+    ListSessions: unaryMethod(gateway, ({ mqtt }, request: ListSessionsRequest__Output, limits) =>
+      mqtt.stored.sessions(request, limits),
     ),
-    DescribeSession: unaryMethod(gateway, async ({ mqttState }, request: RowName, limits) =>
-      mapDone(await mqttState.session(request, limits), (details) => {
+    DescribeSession: unaryMethod(gateway, async ({ mqtt }, request: RowName, limits) =>
+      mapDone(await mqtt.stored.session(request, limits), (details) => {
         if (details === null) return {};
         const { subscriptions, will, ...session } = details;
         return { session, subscriptions, will };
@@ -21,8 +21,8 @@ export function mqttMethods(gateway: Gateway): UntypedServiceImplementation {
     DeleteSession: unaryMethod(gateway, ({ change }, request: RowName, limits) =>
       change.mqtt('session', request, limits, (admin) => admin.deleteSession(request, limits)),
     ),
-    ListRetained: unaryMethod(gateway, ({ mqttState }, request: ListRetainedRequest__Output, limits) =>
-      mqttState.retained(request, limits),
+    ListRetained: unaryMethod(gateway, ({ mqtt }, request: ListRetainedRequest__Output, limits) =>
+      mqtt.stored.retained(request, limits),
     ),
     DeleteRetained: unaryMethod(gateway, ({ change }, request: RowName, limits) =>
       change.mqtt('retained', request, limits, (admin) => admin.deleteRetained(request, limits)),

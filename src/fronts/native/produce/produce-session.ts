@@ -163,7 +163,7 @@ export class ProduceSession {
   }
 
   async #storePack(pack: Buffer, limits: CallLimits): Promise<Outcome<Places>> {
-    const prepared = this.#deps.caller.sender.preparePack(pack);
+    const prepared = this.#deps.caller.sender.prepareEncoded({ pack }, { allowsEmptyBody: false });
     if (prepared.kind !== 'done') return prepared;
     const stored = await this.#store(prepared.value, false, limits);
     if (stored.kind !== 'done') return stored;

@@ -32,7 +32,7 @@ export function createRequestService(gateway: Gateway): FrontService {
       if (timeoutMs < 1 || timeoutMs > timeoutMsMax) return badTimeout;
       if (unread.isFull(connection)) return notReading;
       const deadlineMs = Math.min(limits.deadlineMs, performance.now() + timeoutMs);
-      const reply = await caller.requests.request(message, { deadlineMs, signal: limits.signal });
+      const reply = await caller.classic.requests.request(message, { deadlineMs, signal: limits.signal });
       const outcome = mapDone(reply, encodeRequestResponse);
       // grpc-js emits `cancelled` at the end of every call, even a successful one.
       if (outcome.kind === 'done' && !call.cancelled)
@@ -41,8 +41,8 @@ export function createRequestService(gateway: Gateway): FrontService {
     });
     serve(call, callback);
   };
-  const reply = unaryMethod(gateway, async ({ requests }, call: ReplyCall, limits) =>
-    mapDone(await requests.reply(call.message, call, limits), encodeReplyResponse),
+  const reply = unaryMethod(gateway, async ({ classic }, call: ReplyCall, limits) =>
+    mapDone(await classic.requests.reply(call.message, call, limits), encodeReplyResponse),
   );
   const definition = passUndecodable({
     Request: { ...requestMethod, requestDeserialize: decodeRequestCall },

@@ -19,7 +19,7 @@ const assignmentBody = z.object({
 export async function queryAssignment({ command, caller, classic }: BrokerCall): Promise<Response> {
   const { topic, consumerGroup, clientId, strategyName, messageModel } = parseBody(command, assignmentBody);
   const limits = callLimits();
-  const parts = unwrap(await caller.route(classicTopicKey(topic), limits)).filter(
+  const parts = unwrap(await caller.classic.route(classicTopicKey(topic), limits)).filter(
     ({ isReadable }) => isReadable,
   );
   let queues = parts.flatMap(({ group, queues: length }) =>

@@ -2,7 +2,6 @@
 import { z } from 'zod';
 import type { Outcome } from '../../../errors/outcome.ts';
 import {
-  classicGroups,
   classicTopicKey,
   type Caller,
   type CallLimits,
@@ -100,7 +99,8 @@ async function createOrUpdate(
   const settings = { name, queues, permission: permissionOf(perm) };
   let known = unwrapUnless(found, 'TOPIC_NOT_FOUND');
   if (known === undefined) {
-    const brokerGroups = unwrap(await classicGroups(caller, limits)).filter(isOpen).length > 1 ? ['all'] : [];
+    const brokerGroups =
+      unwrap(await caller.classic.listBrokerGroups(limits)).filter(isOpen).length > 1 ? ['all'] : [];
     const created = await topics.create({ ...settings, type: classicType(wanted) }, brokerGroups, limits);
     if (unwrapUnless(created, 'TOPIC_EXISTS') !== undefined) return undefined;
     known = unwrap(await topics.describe(name, false, limits));

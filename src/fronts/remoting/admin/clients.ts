@@ -41,7 +41,7 @@ async function membersOf(
   const members = await Promise.all(
     [own, ...others.map(({ name }) => name)].map(async (brokerGroup) => ({
       brokerGroup,
-      outcome: await caller.classic(brokerGroup).members.list(query, limits),
+      outcome: await caller.classic.brokerGroup(brokerGroup).members.list(query, limits),
     })),
   );
   const isAnyKnown = members.some(({ outcome }) => outcome.kind === 'done' && outcome.value.length > 0);
@@ -158,8 +158,8 @@ async function passOn(call: BrokerCall, values: FieldValues, body: Buffer): Prom
     members.find(({ clients }) => clients.some(({ clientId }) => clientId === target.clientId)) ?? call;
   const fields = toFields({ ...values, consumerGroup, clientId: target.clientId });
   const frame = unwrap(
-    await caller
-      .classic(brokerGroup)
+    await caller.classic
+      .brokerGroup(brokerGroup)
       .members.callConsumer(
         target,
         asFrame({ ...command, fields, body }),

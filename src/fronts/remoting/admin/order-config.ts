@@ -20,7 +20,7 @@ export async function getKvConfig({ command: { fields }, caller }: Call): Promis
   if (status === undefined) return notFound;
   // The route may still have the previous number of queues.
   const { queues } = status.value.config;
-  const parts = unwrap(await caller.route(topic, callLimits()));
+  const parts = unwrap(await caller.classic.route(topic, callLimits()));
   return { fields: { value: parts.map(({ group }) => `${group.name}:${queues}`).join(';') } };
 }
 
