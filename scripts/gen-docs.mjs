@@ -5,13 +5,13 @@ import { fileURLToPath } from 'node:url';
 import { format, resolveConfig } from 'prettier';
 import { boardFiles } from './boards.mjs';
 import { chartSchema } from './chart-schema.mjs';
+import { limitTables } from './limits/tables.mjs';
 import { buildChaosProgram } from '../dist/chaos/cli/program.js';
 import { exitCodeRows } from '../dist/src/cli/shared/exit-codes.js';
 import { buildProgram } from '../dist/src/cli/program.js';
 import { errorRows } from '../dist/src/cli/errors/run.js';
 import { brokerKeys, namesrvKeys } from '../dist/src/config/keys.js';
 import { envName } from '../dist/src/config/layers.js';
-import { limits } from '../dist/src/gateway/validate/limits.js';
 import * as metrics from '../dist/src/metrics/catalog.js';
 import { OpenFiles, openFilesWanted } from '../dist/src/runtime/open-files.js';
 
@@ -123,42 +123,6 @@ function errorsPage() {
   ];
 }
 
-const limitNotes = {
-  bodyBytes: 'maximum size of a message body (bytes)',
-  userProperties: 'maximum number of user properties per message',
-  propertyBytes: 'maximum combined size of the user properties, tag and keys (bytes)',
-  systemPropertyBytes: "maximum size of a message's system properties (bytes)",
-  messageGroupBytes: 'a message group name must be shorter than this (bytes)',
-  delayMs: 'maximum delay of a delayed message (ms)',
-  recoveryMs: 'maximum delay before the first check of a transaction (ms)',
-  messagesPerRequest: 'maximum number of messages per send request or produce frame',
-  requestBytes: 'maximum total size of the messages in one request (bytes)',
-  receiveBatch: 'maximum number of messages per receive; larger requests are capped',
-  ackEntries: 'maximum number of entries per AckMessage request',
-  invisibleMinMs: 'minimum invisible time of a receive (ms)',
-  invisibleMaxMs: 'maximum invisible time (ms)',
-  clientAliveMs:
-    "time after a client's last request or heartbeat at which its auto-renewed leases expire (ms)",
-  autoRenewMaxMs: 'maximum duration of an auto-renewed lease (ms)',
-  afterGoodbyeMs: 'time after a client announces its shutdown at which its auto-renewed leases expire (ms)',
-  lostResponsesMs:
-    'leases granted within this time before the loss of the leader, or of the broker or NameServer that the client uses, are not renewed (ms)',
-  lostResponsesAfterConnectionMs:
-    "leases granted within this time before a client's Telemetry stream breaks are not renewed (ms)",
-  clientsWithLeases: 'maximum number of clients whose leases a leader renews',
-  groupAttempts: 'maximum number of delivery attempts that a consumer group can configure',
-  groupRetryDelays: 'maximum number of delays in a retry policy',
-  groupRetryDelayMs: 'maximum delay in a retry policy (ms)',
-  pollMs: 'maximum long-polling time (ms)',
-  clientIdChars: 'maximum length of a client id (characters)',
-  attemptIdChars: 'maximum length of a receive attempt id (characters)',
-  filterChars: 'maximum length of a filter expression (characters)',
-  filterTerms: 'maximum number of properties, values and NULL tests in an SQL filter',
-  filterDepth: 'maximum nesting depth of parentheses, NOT and signs in an SQL filter',
-  filterPatternChars: 'maximum total length of the LIKE patterns in an SQL filter (characters)',
-  selectorWindow: 'maximum number of undelivered messages per queue that a JMS selector searches',
-};
-
 function openFileRows() {
   return [256, 1024, openFilesWanted, 65_536].map((limit) => {
     const files = new OpenFiles(() => limit);
@@ -169,18 +133,17 @@ function openFileRows() {
 }
 
 function limitsPage() {
-  const rows = Object.entries(limits).map(([name, value]) => {
-    if (limitNotes[name] === undefined)
-      throw new Error(`scripts/gen-docs.mjs has no description for the limit ${name}`);
-    return [limitNotes[name], value.toLocaleString('en-US')];
-  });
   return [
     '# Limits',
     generated,
-    'These limits apply to the client API. A request that exceeds a limit is refused, and nothing is stored.',
-    table(['limit', 'value'], rows),
+    'Each value is a maximum, and Flotilla refuses a request that exceeds it, unless the row says otherwise. A refused request stores nothing.',
+    ...limitTables().flatMap(({ title, note, rows }) => [
+      `## ${title}`,
+      note,
+      table(['limit', 'value'], rows),
+    ]),
     '## Connections',
-    'Each call can have 1 MiB in flight, so a large message needs few round trips on a high-latency link. The server buffers up to ' +
+    'Each gRPC call can have 1 MiB in flight, so a large message needs few round trips on a high-latency link. The server buffers up to ' +
       '1 MiB of unread data per call, in addition to the message that is being received. A connection can have 10,000 open calls. ' +
       'Flotilla connects to its brokers and NameServers directly and ignores `http_proxy` and similar variables.',
     '## Slow links',

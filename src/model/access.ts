@@ -62,7 +62,8 @@ export function isResource(text: string): text is ResourceKind {
   return resources.some((resource) => resource === text);
 }
 
-export const userPattern = /^[a-zA-Z0-9._-]{1,64}$/;
+export const userCharsMax = 64;
+export const userPattern = new RegExp(`^[a-zA-Z0-9._-]{1,${userCharsMax}}$`);
 
 export interface Accounts {
   readonly users: readonly UserInfo[];

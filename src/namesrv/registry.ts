@@ -21,6 +21,8 @@ interface RegistryOptions {
   readonly maxBrokers?: number;
 }
 
+export const defaultMaxBrokers = 1024;
+
 /** A broker's entry in the registry. It becomes invalid when the broker leaves, is replaced or times out. */
 export interface Registration {
   readonly identity: BrokerIdentityMessage;
@@ -74,7 +76,7 @@ export class Registry {
     this.#now = options.now ?? (() => performance.now());
     this.#silenceMs = options.silenceMs ?? 1500;
     this.#memoryMs = options.memoryMs ?? 30_000;
-    this.#maxBrokers = options.maxBrokers ?? 1024;
+    this.#maxBrokers = options.maxBrokers ?? defaultMaxBrokers;
     this.#view$ = new BehaviorSubject(emptyView(options.clusterName));
     this.#lastSweepMs = this.#now();
   }

@@ -25,7 +25,7 @@ import { dataFormats } from '../../model/data-formats.ts';
  * The maximum number of members, counting voters and learners. A broker group has 1, 3 or 5 voters, but needs extra members
  * during a membership change.
  */
-const membersMax = 9;
+export const membersMax = 9;
 
 export type MemberAdminDeps = MemberSources &
   RecoveryDeps & {

@@ -1,6 +1,6 @@
 import { limits as gatewayLimits } from '../../gateway/api.ts';
 
-/** The limits of the AMQP front. docs/jms.md lists them for users. */
+/** The limits of the AMQP front. docs/reference/limits.md lists them for users. */
 export const limits = {
   frameBytes: 64 << 10,
   /** The smallest maximum frame size that the standard lets a peer announce. */

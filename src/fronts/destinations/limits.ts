@@ -2,7 +2,7 @@ import { commitLimits } from '../../model/commit-limits.ts';
 
 const MiB = 1024 * 1024;
 
-/** The limits of JMS destinations, which apply to AMQP and STOMP clients alike (docs/jms.md). */
+/** The limits of JMS destinations, which apply to AMQP and STOMP clients alike (docs/reference/limits.md). */
 export const destinationLimits = {
   /** The length of a client id or a subscription name. */
   nameChars: 256,

@@ -50,7 +50,7 @@ export function callLimits(): CallLimits {
 }
 
 /** The maximum size of a JSON body. It leaves room for a heartbeat with thousands of subscriptions. */
-const jsonBytesMax = 1024 * 1024;
+export const jsonBytesMax = 1024 * 1024;
 
 /** @throws RemotingFormatError if the request's body is not JSON of the expected shape */
 export function parseBody<T>({ body }: Command, schema: z.ZodType<T>): T {

@@ -13,7 +13,7 @@ export interface Handshake {
 
 const heartbeat = Buffer.from('\n');
 /** The number of heartbeat intervals after which a silent client is disconnected. */
-const silentIntervals = 2;
+export const silentIntervals = 2;
 
 /** @throws FrameError */
 export function negotiate({ headers }: Head): Handshake {

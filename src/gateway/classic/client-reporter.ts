@@ -34,7 +34,7 @@ const timeoutMs = 2000;
 const pauseMs = 250;
 /** The maximum size of one report, and of the descriptions of all clients of this gateway, in characters. */
 const reportCharsMax = 2 * 1024 * 1024;
-const charsMax = 64 * 1024 * 1024;
+export const charsMax = 64 * 1024 * 1024;
 
 /**
  * Reports this gateway's classic clients to the leader of one broker group, and relays the leader's notices to them. A new leader

@@ -10,7 +10,7 @@ import type { CallLimits } from '../call-limits.ts';
 import type { ClientPeer, ClientReporter } from './client-reporter.ts';
 
 /** The maximum number of requests that wait for a reply in one gateway, and of delivered replies that it remembers. */
-const pendingMax = 50_000;
+export const pendingMax = 50_000;
 const accepted: Buffer = Buffer.alloc(0);
 const stopping = 'the server is stopping';
 

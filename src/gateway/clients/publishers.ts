@@ -1,5 +1,5 @@
 /** The maximum number of topics for which one producer stream receives transaction checks. Real clients list only a few topics. */
-const topicsPerStreamMax = 1000;
+export const topicsPerStreamMax = 1000;
 
 /** A leader's request to a producer for the outcome of a transaction. */
 export interface TransactionQuery {

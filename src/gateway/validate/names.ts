@@ -3,8 +3,8 @@ import { deadLetterKey, resourceKey, splitKey } from '../../model/resource-key.t
 import { Rejected } from './rejected.ts';
 
 const namePattern = /^[%|a-zA-Z0-9_-]+$/;
-const topicCharsMax = 127;
-const groupCharsMax = 120;
+export const topicCharsMax = 127;
+export const groupCharsMax = 120;
 
 /** The topic names that RocketMQ reserves for internal use. Like RocketMQ, the gateway does not let applications use them. */
 const systemTopics: ReadonlySet<string> = new Set([

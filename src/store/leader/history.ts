@@ -21,7 +21,7 @@ import { Trace } from '../history/trace.ts';
 import type { SessionContext } from './context.ts';
 
 /** The maximum number of concurrent message searches and traces. Each of them may read a large part of the log from disk. */
-const inFlightMax = 16;
+export const inFlightMax = 16;
 const busy = refused('OVERLOADED', `the leader is already running ${inFlightMax} searches; retry later`);
 
 const resigned = new FlotillaError('NOT_LEADER', 'this broker no longer leads its group');

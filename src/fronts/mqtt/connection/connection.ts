@@ -26,8 +26,8 @@ import { beforeConnack, isViolation, problems } from './problems.ts';
 import { workBytes, type Save, type Submitter, type Work } from './work.ts';
 
 /** A connection is paused while this much of its work is waiting to be stored. */
-const pendingMax = 256;
-const pendingBytesMax = 1024 * 1024;
+export const pendingMax = 256;
+export const pendingBytesMax = 1024 * 1024;
 
 interface ConnectionOptions {
   readonly context: FrontContext;

@@ -10,9 +10,9 @@ import type { FrontContext } from './context.ts';
 import { connectProblem, problems } from './problems.ts';
 import { retentionOf, withSender } from './sends.ts';
 
-const clientIdBytesMax = 256;
+export const clientIdBytesMax = 256;
 /** The size of a will's name, payload and properties together. A will is stored in its session. */
-const willBytesMax = 16 * 1024;
+export const willBytesMax = 16 * 1024;
 
 /** A client whose CONNECT is valid and authorized. */
 export interface Login {

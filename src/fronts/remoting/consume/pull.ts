@@ -13,8 +13,8 @@ import { versionOf } from './membership.ts';
 import { readGroupQueue } from './offsets.ts';
 
 /** The approximate size limit of a response. A response always holds at least one message. */
-const responseBytes = 256 * 1024;
-const messagesMax = 1024;
+export const responseBytes = 256 * 1024;
+export const messagesMax = 1024;
 /** A consumer that is this far behind on a queue is sent to a follower. */
 const backlogBytes = 4 * 1024 * 1024;
 const everything: FilterExpression = { kind: 'tag', expression: '*' };

@@ -57,7 +57,7 @@ const shortNames = {
 } as const;
 
 /** The maximum number of messages in one batch. Clients limit only a batch's size, to 4 MiB. */
-const batchMessagesMax = 65_536;
+export const batchMessagesMax = 65_536;
 
 /** The properties that describe one request or one delivery. A consumer that forwards a message sends them back. */
 export const transient = [

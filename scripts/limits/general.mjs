@@ -1,0 +1,197 @@
+// The sections of the limits page that are not about one protocol. tables.mjs explains their form.
+import { membersMax } from '../../dist/src/broker/members/member-admin.js';
+import { fileNameBytesMax } from '../../dist/src/commitlog/format/paths.js';
+import { relayedCallsMax } from '../../dist/src/fronts/native/admin/relay.js';
+import { pendingMax as pendingRequests } from '../../dist/src/gateway/classic/pending-requests.js';
+import { topicsPerStreamMax } from '../../dist/src/gateway/clients/publishers.js';
+import { limits } from '../../dist/src/gateway/validate/limits.js';
+import { groupCharsMax, topicCharsMax } from '../../dist/src/gateway/validate/names.js';
+import { userCharsMax } from '../../dist/src/model/access.js';
+import { auditPageMax } from '../../dist/src/model/audit.js';
+import { commitLimits } from '../../dist/src/model/commit-limits.js';
+import { deadLetterLimits } from '../../dist/src/model/dead-letters.js';
+import { groupLimits } from '../../dist/src/model/groups.js';
+import { searchLimits } from '../../dist/src/model/message-search.js';
+import { traceLimits } from '../../dist/src/model/message-trace.js';
+import { packLimits } from '../../dist/src/model/message/pack/layout.js';
+import { sliceCount, topicQueuesMax } from '../../dist/src/model/placement.js';
+import { listedRowsMax } from '../../dist/src/model/sessions/listing.js';
+import { defaultMaxBrokers } from '../../dist/src/namesrv/registry.js';
+import { inFlightMax as searches } from '../../dist/src/store/leader/history.js';
+import { defaultLimits as store } from '../../dist/src/store/limits.js';
+import { growthsMax } from '../../dist/src/store/topics/growth.js';
+
+export const generalSections = [
+  {
+    title: 'Messages',
+    note: 'These limits apply to the SDK and to RocketMQ gRPC clients. The other protocols have their own sections below.',
+    parts: [
+      [
+        limits,
+        {
+          bodyBytes: 'Message body, after any compression',
+          userProperties: 'User properties per message',
+          propertyBytes: 'User properties, tag and keys together',
+          systemPropertyBytes: 'System properties',
+          messageGroupBytes: 'A message group name must be shorter than',
+          delayMs: 'Delivery delay, unless you change `messages.maxDelay`',
+          messagesPerRequest: 'Messages per send request or produce frame',
+          requestBytes: 'All messages of one request together',
+        },
+      ],
+      [packLimits, { messages: 'Messages per pack (producer batch)', bytes: 'Size of a pack' }],
+      [{ pendingRequests }, { pendingRequests: 'Requests that await a reply, per server' }],
+    ],
+  },
+  {
+    title: 'Names',
+    note: 'The names of topics and consumer groups consist of ASCII letters, digits, `_`, `-`, `%` and `|`. A namespace cannot contain `%`.',
+    parts: [
+      [
+        { topicCharsMax, groupCharsMax, fileNameBytesMax, userCharsMax },
+        {
+          topicCharsMax: 'Topic name or namespace',
+          groupCharsMax: 'Consumer group name',
+          fileNameBytesMax:
+            'Topic or dead-letter topic name with its namespace, where `%` and `|` count as three bytes',
+          userCharsMax: 'User name',
+        },
+      ],
+      [limits, { clientIdChars: 'Client id', attemptIdChars: 'Receive attempt id' }],
+    ],
+  },
+  {
+    title: 'Cluster',
+    note: '[Flow control](../flow-control.md) lists the limits on requests in flight, which cause temporary refusals under load.',
+    parts: [
+      [
+        store,
+        {
+          maxUsers: 'Users',
+          maxRulesPerUser: 'Access rules per user',
+          maxConfiguredGroups: 'Consumer groups with their own settings',
+          maxTopics: 'Topics per broker group',
+          maxPendingDelays: 'Pending delayed messages per broker group',
+          dedupWindow: 'Recent message ids that a broker group remembers for deduplication',
+          maxPendingBytes: "Requests that wait for a leader's log",
+          maxParkedPolls: 'Receives that wait at a leader',
+          maxWaitingReads: 'Reads that wait for a leader to confirm its leadership',
+        },
+      ],
+      [
+        { topicQueuesMax, growthsMax, sliceCount, membersMax, defaultMaxBrokers },
+        {
+          topicQueuesMax: 'Queues per topic and broker group',
+          growthsMax: "Increases of a FIFO topic's queue count, until retention deletes the earlier messages",
+          sliceCount: 'Slices (hash slots) that the broker groups of a multi-group topic share',
+          membersMax: 'Members per broker group, including learners',
+          defaultMaxBrokers: 'Brokers that can register with a NameServer',
+        },
+      ],
+    ],
+  },
+  {
+    title: 'Consumers',
+    note: '[Consumer groups](../consumer-groups.md) explains leases and retry policies.',
+    parts: [
+      [
+        store,
+        {
+          maxLeasesPerQueue: 'Unacknowledged messages per consumer group and queue',
+          maxWaitingPerQueue: 'Blocked FIFO messages per consumer group and queue, at which delivery pauses',
+        },
+      ],
+      [
+        limits,
+        {
+          receiveBatch: 'Messages per receive; larger requests are capped',
+          pollMs: 'Long poll; longer requests are capped',
+          ackEntries: 'Entries per AckMessage request',
+          invisibleMinMs: 'Minimum invisible time of a receive',
+          invisibleMaxMs: 'Invisible time',
+          autoRenewMaxMs: 'Duration of an auto-renewed lease',
+          clientAliveMs:
+            "Time from a client's last request or heartbeat until its auto-renewed leases expire",
+          afterGoodbyeMs: "Time from a client's announced shutdown until its auto-renewed leases expire",
+          lostResponsesMs:
+            "Leases are not renewed if granted within this time before the loss of the leader or the client's server",
+          lostResponsesAfterConnectionMs:
+            "Leases are not renewed if granted within this time before the client's Telemetry stream breaks",
+          clientsWithLeases: 'Clients whose leases a leader renews',
+          groupAttempts: 'Delivery attempts that a consumer group can configure',
+          groupRetryDelays: 'Delays in a retry policy',
+          groupRetryDelayMs: 'One delay in a retry policy',
+        },
+      ],
+      [groupLimits, { multiplier: 'Multiplier of an exponential retry policy' }],
+    ],
+  },
+  {
+    title: 'Filters',
+    note: 'These limits apply to [filters and JMS selectors](../filters.md).',
+    parts: [
+      [
+        limits,
+        {
+          filterChars: 'Filter expression',
+          filterTerms: 'Properties, values and NULL tests in an SQL filter',
+          filterDepth: 'Nesting depth of parentheses, NOT and signs',
+          filterPatternChars: 'All LIKE patterns of a filter together',
+          selectorWindow: 'Undelivered messages per queue that a JMS selector searches',
+        },
+      ],
+    ],
+  },
+  {
+    title: 'Transactions',
+    note: 'For JMS and STOMP transactions, see [destinations](#destinations).',
+    parts: [
+      [
+        store,
+        {
+          maxOpenTransactions: 'Open transactions per broker group',
+          maxChecks: 'Checks before a transaction expires',
+          maxTransactionAgeMs: 'Age at which a transaction expires, unless you change `transactions.maxAge`',
+        },
+      ],
+      [limits, { recoveryMs: 'Delay that a producer can request before the first check' }],
+      [{ topicsPerStreamMax }, { topicsPerStreamMax: 'Topics for which one gRPC producer receives checks' }],
+      [
+        commitLimits,
+        {
+          messages: 'Sends, and separately acknowledgements, per `ackAndSend`',
+          bytes: 'All messages of one `ackAndSend` together',
+        },
+      ],
+    ],
+  },
+  {
+    title: 'Administration',
+    note: 'The [audit log](../audit-log.md#storage-and-retention), the [dashboard](../dashboard.md#limits) and the [list of clients](../operations/inspect.md#limits) also limit how much they keep.',
+    parts: [
+      [
+        searchLimits,
+        {
+          messages: 'Messages per search response',
+          textBytes: 'Text to find in message bodies',
+          lookedAt: 'Messages that a search examines before it returns a cursor',
+          readBytes: 'Log that a search reads before it returns a cursor',
+        },
+      ],
+      [
+        traceLimits,
+        { copies: 'Copies of a message that a trace follows', steps: 'Steps that a trace shows' },
+      ],
+      [deadLetterLimits, { pageLetters: 'Dead letters per response' }],
+      [
+        { auditPageMax, listedRowsMax, searches, relayedCallsMax },
+        {
+          auditPageMax: 'Audit records per response',
+          listedRowsMax: 'Sessions or retained messages per response',
+          searches: 'Concurrent searches per leader',
+          relayedCallsMax: 'Concurrent admin calls that a server relays',
+        },
+      ],
+    ],
+  },
+];
