@@ -1,4 +1,5 @@
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { splitAddress } from '../../src/net/address.ts';
 
 /** Transforms a chunk in transit. Return an empty buffer to drop it. */
@@ -14,6 +15,8 @@ export class Proxy implements AsyncDisposable {
   alter: Alter = (chunk) => chunk;
   /** The bandwidth limit for each direction of each connection. */
   bytesPerMs = Infinity;
+  /** Waits for the time that a chunk takes at the bandwidth limit. */
+  transmit: (ms: number) => Promise<void> = sleep;
 
   private constructor(target: string) {
     this.#server = createServer((client) => {
@@ -66,7 +69,7 @@ export class Proxy implements AsyncDisposable {
       to.write(this.alter(chunk, side));
       if (this.bytesPerMs === Infinity) return;
       from.pause();
-      setTimeout(() => this.#frozen || from.resume(), chunk.length / this.bytesPerMs);
+      void this.transmit(chunk.length / this.bytesPerMs).then(() => this.#frozen || from.resume());
     });
     from.on('error', () => {});
     from.on('close', () => {

@@ -9,6 +9,7 @@ import { GrpcTransport } from '../../../src/raft/driver/transport/grpc-transport
 import { PeerLink } from '../../../src/raft/driver/transport/peer-link.ts';
 import type { TransportEvents } from '../../../src/raft/driver/transport/transport.ts';
 import { encodeRaftMessage } from '../../../src/raft/driver/transport/wire.ts';
+import type { Clock } from '../../../src/runtime/clock.ts';
 import { Proxy } from '../../support/proxy.ts';
 
 /** Longer with the Huffman code of HTTP/2 than without, hence readable on the wire. */
@@ -122,6 +123,7 @@ export function linkTo(
   t: ExecutionContext,
   { proxy }: Wire,
   bufferedBytesMax: number,
+  clock?: Clock,
 ): { link: PeerLink; broken: () => number } {
   let broken = 0;
   const options = {
@@ -132,7 +134,7 @@ export function linkTo(
     format: () => 1,
   } as const;
   const events = { opened: () => true, broken: () => broken++, refused: () => undefined };
-  const link = new PeerLink({ ...options, ...peerAt(proxy) }, events);
+  const link = new PeerLink({ ...options, ...peerAt(proxy) }, events, clock);
   t.teardown(() => link.close());
   return { link, broken: () => broken };
 }

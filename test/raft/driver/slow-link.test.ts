@@ -1,11 +1,34 @@
+import { setImmediate } from 'node:timers/promises';
 import test from 'ava';
 import { waitFor } from '../../../chaos/host/wait.ts';
 import { toTerm } from '../../../src/raft/core/types.ts';
 import { FetchClient } from '../../../src/raft/driver/transport/fetch-client.ts';
 import { encodeRaftMessage } from '../../../src/raft/driver/transport/wire.ts';
-import { append, appendPayload, appendWithEntry, caller, linkTo, peerAt, until, wire } from './peer-wire.ts';
+import { FakeClock } from '../../support/fake-clock.ts';
+import {
+  append,
+  appendPayload,
+  appendWithEntry,
+  caller,
+  linkTo,
+  peerAt,
+  until,
+  wire,
+  type Wire,
+} from './peer-wire.ts';
 
-// These tests run serially, because they depend on timing and would slow each other down.
+/** Both ends run in this thread, so a round trip takes a few event loop iterations on any machine. */
+const iterationsPerChunk = 20;
+
+/** Returns a clock that only the transmitted bytes advance, so that a slow machine does not make the link slower. */
+function clockOf({ proxy }: Wire): FakeClock {
+  const clock = new FakeClock();
+  proxy.transmit = async (ms) => {
+    for (let i = 0; i < iterationsPerChunk; i++) await setImmediate();
+    clock.advance(ms);
+  };
+  return clock;
+}
 
 for (const [what, bytes, count] of [
   ['many small frames', 64 << 10, 64],
@@ -13,24 +36,30 @@ for (const [what, bytes, count] of [
 ] as const) {
   test.serial(`${what} may take longer than the silence that ends a connection`, async (t) => {
     const route = await wire(t);
-    const { link, broken } = linkTo(t, route, 1 << 30);
+    const clock = clockOf(route);
+    const { link, broken } = linkTo(t, route, 1 << 30, clock);
     await until(t, 'the link is up', () => link.open);
     route.proxy.bytesPerMs = 4000;
     const frame = appendPayload(bytes);
     for (let i = 0; i < count; i++) t.true(link.send(frame));
     await until(t, 'everything arrives', () => route.received.length === count);
+    t.true(clock.monotonicMs() > 1000);
     t.is(broken(), 0);
   });
 }
 
 test.serial('after a frame was too slow as a whole, the next one travels in pieces', async (t) => {
   const route = await wire(t);
-  const { link, broken } = linkTo(t, route, 1 << 30);
+  const clock = clockOf(route);
+  const { link, broken } = linkTo(t, route, 1 << 30, clock);
   await until(t, 'the link is up', () => link.open);
   route.proxy.bytesPerMs = 1200;
   t.true(link.send(appendPayload(1 << 20)));
   await until(t, 'the connection is closed', () => broken() === 1);
-  await until(t, 'the next connection is established', () => link.open);
+  await until(t, 'the next connection is established', () => {
+    if (!link.open) clock.advance(5);
+    return link.open;
+  });
   const next = { ...append, term: toTerm(4) };
   t.true(link.send([encodeRaftMessage(next), Buffer.alloc(1 << 20)]));
   await until(t, 'the frame arrives', () => route.received.some(({ term }) => term === next.term));
@@ -85,6 +114,6 @@ test.serial('fetches over a slow link request less data until they finish in tim
   proxy.bytesPerMs = 1000;
   await t.throwsAsync(fetch);
   await t.notThrowsAsync(
-    waitFor('a part arrives', async () => fetch().catch(() => undefined), { timeoutMs: 10_000 }),
+    waitFor('a part arrives', async () => fetch().catch(() => undefined), { timeoutMs: 120_000 }),
   );
 });

@@ -13,7 +13,7 @@ import { failureCause, openClient } from '../../../net/channel.ts';
 import { sizeOf, writeParts } from '../../../net/message-parts.ts';
 import { encodeFrame, frameHeader, identity } from '../../../proto/frame.ts';
 import { piecesOf, takesPieces, wholeBytesMax as slowWholeBytesMax } from '../../../proto/pieces.ts';
-import { systemClock, type Scheduled } from '../../../runtime/clock.ts';
+import { systemClock, type Clock, type Scheduled } from '../../../runtime/clock.ts';
 import { Search } from './search.ts';
 import {
   type Responder,
@@ -100,6 +100,7 @@ export interface PeerLinkOptions {
 export class PeerLink {
   readonly #options: PeerLinkOptions;
   readonly #events: LinkEvents;
+  readonly #clock: Clock;
   readonly #search: Search;
   /** The host:port at which the peer was last reached. */
   #foundAt: string | undefined;
@@ -133,9 +134,10 @@ export class PeerLink {
   /** The number of bytes in the stream's write buffer. The link counts them itself, because the gRPC stream counts only messages. */
   #bufferedBytes = 0;
 
-  constructor(options: PeerLinkOptions, events: LinkEvents) {
+  constructor(options: PeerLinkOptions, events: LinkEvents, clock: Clock = systemClock) {
     this.#options = options;
     this.#events = events;
+    this.#clock = clock;
     this.#search = new Search(options.places);
     this.#dial(this.#search.next());
   }
@@ -228,7 +230,7 @@ export class PeerLink {
     this.#echoesRequested = 0;
     this.#echoesReceived = 0;
     this.#lastPieceEcho = 0;
-    this.#timer = systemClock.every(this.#options.echoEveryMs, () => this.#checkLiveness(stream));
+    this.#timer = this.#clock.every(this.#options.echoEveryMs, () => this.#checkLiveness(stream));
     stream.on('metadata', (response: Metadata) => {
       if (this.#closed || stream !== this.#stream) return;
       const responder = readResponse(response);
@@ -309,7 +311,7 @@ export class PeerLink {
    * and all succeed when the host returns.
    */
   #reopen(): void {
-    const dialAt = performance.now() + this.#reopenMs;
+    const dialAt = this.#clock.monotonicMs() + this.#reopenMs;
     this.#reopenMs = Math.min(this.#reopenMs * 2, reopenMsMax);
     const address = this.#search.next();
     void probe(address).then((port) => {
@@ -317,7 +319,7 @@ export class PeerLink {
       if (port.state !== 'open') this.#options.connections?.failed(this.#connection, port.cause);
       if (port.state === 'refused' && address === this.#foundAt) this.#events.refused();
       const next = (): void => (port.state === 'open' ? this.#dial(address) : this.#reopen());
-      this.#timer = systemClock.after(Math.max(0, dialAt - performance.now()), next);
+      this.#timer = this.#clock.after(Math.max(0, dialAt - this.#clock.monotonicMs()), next);
     });
   }
 }
