@@ -3,13 +3,16 @@ import { inspect } from 'node:util';
 import test from 'ava';
 import type { Delivery } from '../../../src/client/index.ts';
 import { fakeFlotilla } from '../../../src/testing/index.ts';
-import { until } from '../../gateway/forward/harness.ts';
+import { within } from '../../support/wait.ts';
 import { brokerWith, fill, firstDeadLetter, numbers } from '../support.ts';
 
 const fifo = { name: 'accounts', type: 'FIFO', queues: 1 } as const;
 const never = new Promise<never>(() => undefined);
+const until = (event: () => boolean, what: string): Promise<void> => within(120_000, event, what);
 
-test('closing a consumer does not use up the attempts of prefetched messages', async (t) => {
+// The tests run serially, because all fake brokers share one thread. Starting them at once can exceed the SDK's timeouts.
+
+test.serial('closing a consumer does not use up the attempts of prefetched messages', async (t) => {
   const { flotilla } = await brokerWith(t, 'jobs');
   await flotilla.admin.updateGroup({ name: 'workers', maxAttempts: 1 });
   await fill(flotilla, 'jobs', 20);
@@ -26,7 +29,7 @@ test('closing a consumer does not use up the attempts of prefetched messages', a
   );
 });
 
-test('failing message groups wait for the retry policy without holding up others', async (t) => {
+test.serial('failing message groups wait for the retry policy without holding up others', async (t) => {
   const { flotilla } = await brokerWith(t, fifo);
   await flotilla.admin.updateGroup({ name: 'ledger', retry: ['10ms', '1h'] });
   for (const group of numbers(5)) await fill(flotilla, 'accounts', 3, `locked-${group}`);
@@ -43,7 +46,7 @@ test('failing message groups wait for the retry policy without holding up others
   t.deepEqual([...new Set(calls)].toSorted(), ['locked 0 1', 'locked 0 2', 'others 0 1', 'others 1 1']);
 });
 
-test('a dead letter records the attempts and the error, and a redrive removes both', async (t) => {
+test.serial('a dead letter records the attempts and the error, and a redrive removes both', async (t) => {
   const { flotilla } = await brokerWith(t, fifo);
   await flotilla.admin.updateGroup({ name: 'ledger', maxAttempts: 3, retry: [10] });
   await flotilla.send('accounts', 'pay', { messageGroup: 'a', properties: { region: 'eu' } });
@@ -61,7 +64,7 @@ test('a dead letter records the attempts and the error, and a redrive removes bo
   t.deepEqual(again?.properties, { region: 'eu' });
 });
 
-test('nack after receive follows the retry policy, and reject records its reason', async (t) => {
+test.serial('nack after receive follows the retry policy, and reject records its reason', async (t) => {
   const { flotilla } = await brokerWith(t, 'jobs');
   await flotilla.admin.updateGroup({ name: 'workers', retry: ['1h'] });
   await fill(flotilla, 'jobs', 1);
@@ -73,7 +76,7 @@ test('nack after receive follows the retry policy, and reject records its reason
   t.like(await firstDeadLetter(flotilla, 'workers'), { properties: { DLQ_ERROR: 'out of stock' } });
 });
 
-test('a consumer whose handlers hang returns its prefetched messages to another one', async (t) => {
+test.serial('a consumer whose handlers hang returns its prefetched messages to another one', async (t) => {
   const { flotilla } = await brokerWith(t, 'jobs');
   const counts = { fast: 0, hung: 0, second: 0 };
   void flotilla.consumer('jobs', { group: 'workers', concurrency: 2 }).run(() => {
@@ -89,37 +92,43 @@ test('a consumer whose handlers hang returns its prefetched messages to another 
   t.is(counts.second, 98);
 });
 
-test('no skipped message starts after a reset has returned, and running handlers are aborted', async (t) => {
-  const { flotilla } = await brokerWith(t, 'jobs');
-  await fill(flotilla, 'jobs', 50);
-  const started: Delivery[] = [];
-  void flotilla.consumer('jobs', { group: 'workers', concurrency: 1, prefetch: 50 }).run((message) => {
-    started.push(message);
-    return new Promise((resolve) => message.signal.addEventListener('abort', resolve));
-  });
-  await until(() => started.length === 1, 'the first handler runs');
-  await flotilla.admin.resetGroup({ group: 'workers', topic: 'jobs', to: 'latest' });
-  await flotilla.send('jobs', 'new');
-  await until(() => started.length === 2, 'the next handler runs');
-  t.is(started[1]?.value.toString(), 'new');
-});
+test.serial(
+  'no skipped message starts after a reset has returned, and running handlers are aborted',
+  async (t) => {
+    const { flotilla } = await brokerWith(t, 'jobs');
+    await fill(flotilla, 'jobs', 50);
+    const started: Delivery[] = [];
+    void flotilla.consumer('jobs', { group: 'workers', concurrency: 1, prefetch: 50 }).run((message) => {
+      started.push(message);
+      return new Promise((resolve) => message.signal.addEventListener('abort', resolve));
+    });
+    await until(() => started.length === 1, 'the first handler runs');
+    await flotilla.admin.resetGroup({ group: 'workers', topic: 'jobs', to: 'latest' });
+    await flotilla.send('jobs', 'new');
+    await until(() => started.length === 2, 'the next handler runs');
+    t.is(started[1]?.value.toString(), 'new');
+  },
+);
 
-test('runBatch gets batches, and retries all unsettled messages of one that fails', async (t) => {
+test.serial('runBatch gets batches, and retries all unsettled messages of one that fails', async (t) => {
   const { flotilla } = await brokerWith(t, 'jobs');
   await flotilla.admin.updateGroup({ name: 'workers', retry: [10] });
   await fill(flotilla, 'jobs', 10);
   const batches: number[][] = [];
   const consumer = flotilla.consumer('jobs', { group: 'workers' });
   const handle = async (messages: readonly Delivery[]): Promise<void> => {
-    if (batches.push(messages.map(({ attempt }) => attempt)) > 1) return void consumer.close();
+    if (batches.push(messages.map(({ attempt }) => attempt).sort((a, b) => a - b)) > 1)
+      return void consumer.close();
     await messages[0]?.ack();
+    // This message completes the second batch, so that no timeout decides its size.
+    await fill(flotilla, 'jobs', 1);
     throw new Error('not now');
   };
-  await consumer.runBatch(handle, { max: 10, waitMs: 2000 });
-  t.deepEqual(batches, [numbers(10).map(() => 1), numbers(9).map(() => 2)]);
+  await consumer.runBatch(handle, { max: 10, waitMs: 60_000 });
+  t.deepEqual(batches, [numbers(10).map(() => 1), [1, ...numbers(9).map(() => 2)]]);
 });
 
-test('a paused consumer starts nothing until it resumes', async (t) => {
+test.serial('a paused consumer starts nothing until it resumes', async (t) => {
   const { flotilla } = await brokerWith(t, fifo);
   await fill(flotilla, 'accounts', 3, 'a');
   const calls: string[] = [];
@@ -135,7 +144,7 @@ test('a paused consumer starts nothing until it resumes', async (t) => {
   t.deepEqual(calls, ['0 1', '1 1', '2 1']);
 });
 
-test('pausing does not disconnect the client', async (t) => {
+test.serial('pausing does not disconnect the client', async (t) => {
   const reasons: string[] = [];
   await using flotilla = await fakeFlotilla({
     topics: ['jobs'],
@@ -153,7 +162,7 @@ test('pausing does not disconnect the client', async (t) => {
   t.deepEqual(reasons, []);
 });
 
-test('one consumer reads several topics, with one limit on its handlers', async (t) => {
+test.serial('one consumer reads several topics, with one limit on its handlers', async (t) => {
   const { flotilla } = await brokerWith(t, 'a', 'b');
   await Promise.all([fill(flotilla, 'a', 5), fill(flotilla, 'b', 5)]);
   const topics: string[] = [];
@@ -171,7 +180,7 @@ test('one consumer reads several topics, with one limit on its handlers', async 
   t.throws(() => flotilla.consumer(['a', 'a'], { group: 'workers' }), { code: 'INVALID_ARGUMENT' });
 });
 
-test('messages are plain data, and their functions can be destructured', async (t) => {
+test.serial('messages are plain data, and their functions can be destructured', async (t) => {
   const { flotilla } = await brokerWith(t, 'jobs');
   const { messageId: id } = await flotilla.send('jobs', 'x', { tag: 'new' });
   const [delivery = t.fail()] = await flotilla.consumer('jobs', { group: 'workers' }).receive();
@@ -184,7 +193,7 @@ test('messages are plain data, and their functions can be destructured', async (
   await t.notThrowsAsync(ack());
 });
 
-test('a message is acknowledged although its handler did not await extend', async (t) => {
+test.serial('a message is acknowledged although its handler did not await extend', async (t) => {
   const { flotilla } = await brokerWith(t, 'jobs');
   await fill(flotilla, 'jobs', 1);
   const consumer = flotilla.consumer('jobs', { group: 'workers', leaseMs: 10_000 });
@@ -195,23 +204,26 @@ test('a message is acknowledged although its handler did not await extend', asyn
   t.is((await flotilla.admin.groups())[0]?.lag, 0);
 });
 
-test('a group that starts at the latest message gets the first one if it asked before the topic existed', async (t) => {
-  const { flotilla } = await brokerWith(t);
-  for (const name of ['polls', 'streams', 'late'])
-    await flotilla.admin.updateGroup({ name, consumeFrom: 'latest' });
-  const missing = { code: 'TOPIC_NOT_FOUND' };
-  await t.throwsAsync(flotilla.consumer('jobs', { group: 'polls' }).receive(), missing);
-  await t.throwsAsync(
-    flotilla.consumer('jobs', { group: 'streams' }).run(() => undefined),
-    missing,
-  );
-  await flotilla.admin.createTopic({ name: 'jobs' });
-  await fill(flotilla, 'jobs', 1);
-  t.is((await flotilla.consumer('jobs', { group: 'polls' }).receive()).length, 1);
-  const streaming = flotilla.consumer('jobs', { group: 'streams' });
-  await streaming.run(() => void streaming.close());
-  t.deepEqual(await flotilla.consumer('jobs', { group: 'late' }).receive({ waitMs: 200 }), []);
-});
+test.serial(
+  'a group that starts at the latest message gets the first one if it asked before the topic existed',
+  async (t) => {
+    const { flotilla } = await brokerWith(t);
+    for (const name of ['polls', 'streams', 'late'])
+      await flotilla.admin.updateGroup({ name, consumeFrom: 'latest' });
+    const missing = { code: 'TOPIC_NOT_FOUND' };
+    await t.throwsAsync(flotilla.consumer('jobs', { group: 'polls' }).receive(), missing);
+    await t.throwsAsync(
+      flotilla.consumer('jobs', { group: 'streams' }).run(() => undefined),
+      missing,
+    );
+    await flotilla.admin.createTopic({ name: 'jobs' });
+    await fill(flotilla, 'jobs', 1);
+    t.is((await flotilla.consumer('jobs', { group: 'polls' }).receive()).length, 1);
+    const streaming = flotilla.consumer('jobs', { group: 'streams' });
+    await streaming.run(() => void streaming.close());
+    t.deepEqual(await flotilla.consumer('jobs', { group: 'late' }).receive({ waitMs: 200 }), []);
+  },
+);
 
 for (const where of ['before', 'after'] as const)
   test.serial(
