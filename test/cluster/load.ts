@@ -10,10 +10,7 @@ import type { LocalBroker, LocalCluster } from '../../src/local-cluster/local-cl
 import { statusCode } from '../../src/fronts/rocketmq5/status.ts';
 
 const attemptMs = 3000;
-/** The pause between a worker's sends while a test waits for more messages. */
-const shortPauseMs = 4;
-/** The pause at other times, which leaves CPU time for the operation under test. */
-const longPauseMs = 40;
+const pauseMs = 4;
 const workers = 8;
 
 export interface LoadOptions {
@@ -43,8 +40,6 @@ export class Load {
   readonly #clients = new Map<string, MessagingClient>();
   #brokers: readonly string[] = [];
   #next = 0;
-  /** The number of acknowledged sends that `more` waits for. */
-  #target = 0;
   #running: readonly Promise<void>[] = [];
   #stopped = false;
 
@@ -79,7 +74,6 @@ export class Load {
   /** Resolves when `count` more sends are acknowledged. @throws if no send is acknowledged for a minute */
   async more(count: number): Promise<void> {
     const target = this.acked.size + count;
-    this.#target = Math.max(this.#target, target);
     while (this.acked.size < target) {
       const before = this.acked.size;
       await within(60_000, () => this.acked.size > before, `another one to ${this.#topic}`);
@@ -97,7 +91,7 @@ export class Load {
   async #work(): Promise<void> {
     while (!this.#stopped) {
       await this.#send(this.#next++);
-      await sleep(this.acked.size < this.#target ? shortPauseMs : longPauseMs);
+      await sleep(pauseMs);
     }
   }
 
