@@ -1,30 +1,35 @@
-// Runs the quick test files, or the long ones with --long, in the stages that test/support/test-files.ts defines.
-// Any other arguments are passed to ava instead. The last line is `N passed, N failed`.
+// Usage: test.mjs [--suites=NAME,...] [AVA ARGUMENT...]
+// Runs the suites that test/support/test-files.ts defines, by default the core suite. With ava arguments, runs only what they
+// select. The last line is `N passed, N failed, N skipped`.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { constants, cpus, setPriority, tmpdir } from 'node:os';
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { constants, cpus, setPriority } from 'node:os';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { findTestFiles, stagesOf } from '../dist/test/support/test-files.js';
+import { readDurations } from '../dist/test/runner/durations.js';
+import { shareThreads, withoutEntryName } from '../dist/test/runner/threads.js';
+import { stagesOf, suites } from '../dist/test/support/test-files.js';
 import { FailedTests, textOf } from './failed-tests.mjs';
 import { bundlePackages, bundleProgram } from './test-bundles.mjs';
 
-const isLong = process.argv[2] === '--long';
-const suite = isLong ? 'long' : 'quick';
-const forAva = process.argv.slice(isLong ? 3 : 2);
+const named = /^--suites=(.*)/.exec(process.argv[2] ?? '')?.[1].split(',');
+const forAva = process.argv.slice(named === undefined ? 2 : 3);
 const root = fileURLToPath(new URL('..', import.meta.url));
 const ava = join(root, 'node_modules/ava/entrypoints/cli.mjs');
 const progressEveryMs = 30_000;
 const slowFileMs = 20_000;
 /** How long ava may stay silent after it has reported a timeout. It waits forever for a test thread that cannot be terminated. */
 const afterTimeoutMs = 16 * 60_000;
-const folder = mkdtempSync(join(tmpdir(), 'flotilla-tests-'));
+mkdirSync(join(root, '.build'), { recursive: true });
+const folder = mkdtempSync(join(root, '.build/tests-'));
 process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
 const notes = join(folder, 'times');
 
 let passed = 0;
 let failed = 0;
+/** The titles of the skipped tests. */
+const skipped = [];
 /** The failures of each ava run. They are repeated at the end, where they are easy to find. */
 const failures = [];
 
@@ -32,7 +37,8 @@ const failures = [];
 function count(line) {
   const text = textOf(line);
   if (text.startsWith('✔ ')) passed += 1;
-  const match = /^(\d+) (tests? failed|uncaught exceptions?|unhandled rejections?)$/.exec(text);
+  if (text.startsWith('- [skip] ')) skipped.push(text.slice('- [skip] '.length));
+  const match = /^(\d+) ((?:test|hook)s? failed|uncaught exceptions?|unhandled rejections?)$/.exec(text);
   return match === null ? 0 : Number(match[1]);
 }
 
@@ -44,14 +50,15 @@ const env = {
   NODE_EXTRA_CA_CERTS: undefined,
 };
 
-async function run(args, priority) {
-  const child = spawn(process.execPath, [ava, ...args], { env, stdio: ['inherit', 'pipe', 'inherit'] });
+async function run(args, { priority, node = process.execPath } = {}) {
+  const child = spawn(node, [ava, ...args], { env, stdio: ['inherit', 'pipe', 'inherit'] });
   if (priority !== undefined) setPriority(child.pid, priority);
   let failedHere = 0;
   const failedTests = new FailedTests();
   let rest = '';
   let watchdog;
-  const read = (line) => {
+  const read = (original) => {
+    const line = withoutEntryName(original);
     console.log(line);
     watchdog?.refresh();
     if (textOf(line).endsWith('Timed out while running tests'))
@@ -66,19 +73,11 @@ async function run(args, priority) {
     for (const line of lines) read(line);
   });
   const [code, signal] = await once(child, 'close');
+  clearTimeout(watchdog);
   if (rest !== '') read(rest);
   failed += Math.max(failedHere, code === 0 ? 0 : 1);
   if (code !== 0) failures.push(failedTests);
   if (signal !== null) console.error(`ava ended with ${signal}`);
-}
-
-/** Returns the finished files with their durations. */
-function ended() {
-  if (!existsSync(notes)) return [];
-  return readFileSync(notes, 'utf8')
-    .trimEnd()
-    .split('\n')
-    .map((line) => JSON.parse(line));
 }
 
 /** The CPU time that the whole machine has used. */
@@ -89,55 +88,85 @@ function busyMs() {
 const inMinutes = (ms) => (ms / 60_000).toFixed(1).padStart(5);
 const stageTimes = [];
 
-async function runStage({ name, files, concurrency }) {
+async function runStage(suite, { name, files, concurrency, sharesThreads }) {
   const [startedMs, busyBeforeMs] = [performance.now(), busyMs()];
-  const args = ['--concurrency', String(concurrency), ...files];
+  const threads = sharesThreads
+    ? shareThreads(root, files, relative(root, join(folder, suite, name)))
+    : files;
+  const args = ['--concurrency', String(concurrency), ...threads];
   // A background test may get almost no CPU time for many minutes.
-  if (name === 'background') await run(['--timeout', '90m', ...args], constants.priority.PRIORITY_LOW);
+  if (name === 'background')
+    await run(['--timeout', '90m', ...args], { priority: constants.priority.PRIORITY_LOW });
   else await run(args);
   const tookMs = performance.now() - startedMs;
   const percent = Math.round((100 * (busyMs() - busyBeforeMs)) / (tookMs * cpus().length));
   const from = inMinutes(startedMs).trim();
   stageTimes.push(
-    `${inMinutes(tookMs)} min  ${name}: ${files.length} files from minute ${from}, machine ${percent}% busy`,
+    `${inMinutes(tookMs)} min  ${suite}, ${name}: ${files.length} files from minute ${from}, machine ${percent}% busy`,
   );
 }
 
-async function runStages(stages) {
+async function runSuite(suite) {
+  if (!suites.includes(suite))
+    throw new Error(`unknown suite "${suite}"; use ${suites.join(', ')} or newest-node`);
+  const bundles = join(root, '.build/test-bundles', suite);
+  rmSync(bundles, { recursive: true, force: true });
+  await bundlePackages(bundles);
+  env.FLOTILLA_TEST_BUNDLES = bundles;
+  // The core suite starts few brokers, and runs their modules as they are shipped.
+  if (suite !== 'core') await bundleProgram(join(root, 'dist/src/cli/main.js'), bundles, env);
+
+  const stages = stagesOf(suite);
   const total = stages.reduce((sum, { files }) => sum + files.length, 0);
+  const earlier = readDurations(notes).length;
   const progress = setInterval(() => {
+    const done = readDurations(notes).length - earlier;
     console.log(
-      `  [${ended().length} of ${total} ${suite} test files done after ${inMinutes(performance.now()).trim()} minutes]`,
+      `  [${done} of ${total} ${suite} test files done after ${inMinutes(performance.now()).trim()} minutes]`,
     );
   }, progressEveryMs);
-  const named = (...names) => Promise.all(stages.filter(({ name }) => names.includes(name)).map(runStage));
-  const background = named('background');
-  await named('exclusive');
-  await named('shared', 'serial');
+  const together = (...names) =>
+    Promise.all(stages.filter(({ name }) => names.includes(name)).map((stage) => runStage(suite, stage)));
+  const background = together('background');
+  await together('exclusive');
+  await together('shared', 'serial');
   await background;
   clearInterval(progress);
-  console.log([`Stages of the ${suite} tests:`, ...stageTimes].join('\n'));
+  env.FLOTILLA_TEST_BUNDLES = undefined;
 }
 
-if (isLong || forAva.length === 0) {
-  const outdir = join(root, '.build/test-bundles', suite);
-  rmSync(outdir, { recursive: true, force: true });
-  await bundlePackages(outdir);
-  env.FLOTILLA_TEST_BUNDLES = outdir;
-  if (isLong) await bundleProgram(join(root, 'dist/src/cli/main.js'), outdir, env);
+/** Runs the demo and a TLS cluster on the program that NEWEST_NODE names, or on the one that .ci/install has installed. */
+async function runOnNewestNode() {
+  const installed = join(root, '.build/deploy/newest-node/bin/node');
+  const node = process.env.NEWEST_NODE ?? (existsSync(installed) ? installed : undefined);
+  if (node === undefined)
+    skipped.push('the tests on the newest Node.js (run .ci/install, or set NEWEST_NODE to its path)');
+  else await run(['test/cluster/process-warnings.test.ts', 'test/net/tls.test.ts'], { node });
 }
+
+function printList(heading, lines) {
+  if (lines.length > 0) console.log([heading, ...lines].join('\n'));
+}
+
 if (forAva.length > 0) await run(forAva);
-else await runStages(stagesOf(suite, findTestFiles(root)));
+else
+  for (const suite of named ?? ['core'])
+    await (suite === 'newest-node' ? runOnNewestNode() : runSuite(suite));
 
-const slowest = ended()
-  .sort((one, other) => other.ms - one.ms)
-  .filter(({ ms }, rank) => rank < 10 || ms >= slowFileMs);
-if (slowest.length > 0) console.log('Slowest test files:');
-for (const { file, ms } of slowest) {
-  const path = relative(process.cwd(), fileURLToPath(file));
-  console.log(`${(ms / 1000).toFixed(1).padStart(7)} s  ${path}`);
+const durations = readDurations(notes);
+const rowOf = ({ file, ms }) => `${(ms / 1000).toFixed(1).padStart(7)} s  ${file}`;
+printList('Stages:', stageTimes);
+printList(
+  'Slowest test files:',
+  durations.filter(({ ms }, rank) => rank < 10 || ms >= slowFileMs).map(rowOf),
+);
+if (forAva.length === 0) {
+  const list = `.build/durations-${named?.join('-') ?? 'core'}.txt`;
+  writeFileSync(join(root, list), `${durations.map(rowOf).join('\n')}\n`);
+  console.log(`${list} has the duration of every file.`);
 }
+for (const title of skipped) console.log(`skipped: ${title}`);
 if (failures.length > 0) console.log(['Failed:', ...failures.flatMap(({ names }) => names)].join('\n'));
 for (const { report } of failures) console.log(report.join('\n'));
-console.log(`${passed} passed, ${failed} failed`);
+console.log(`${passed} passed, ${failed} failed, ${skipped.length} skipped`);
 process.exitCode = failed === 0 ? 0 : 1;

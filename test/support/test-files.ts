@@ -1,22 +1,40 @@
 import { readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { uses } from '../runner/threads.ts';
 
-/** `npm test` runs the quick files, and `npm run test:all` runs the long ones. */
-type Suite = 'quick' | 'long';
+const root = fileURLToPath(new URL('../../../', import.meta.url));
+
+/** `npm test` runs the core suite, and `npm run test:NAME` runs each of the others. */
+export const suites = ['core', 'integration', 'smoke', 'system'] as const;
+type Suite = (typeof suites)[number];
 
 /** Test files that one ava process runs. The exclusive stage runs first, then the shared and serial stages run together. The background stage runs beside all others. */
 interface Stage {
   readonly name: 'exclusive' | 'shared' | 'serial' | 'background';
   readonly files: readonly string[];
-  /** The number of files that run at the same time. */
+  /** The number of threads that run at the same time. */
   readonly concurrency: number;
+  /** Whether its files share threads where they can. Files that run for a long time gain little from that. */
+  readonly sharesThreads: boolean;
 }
 
-/** The folders whose tests start processes, or real or simulated clusters. */
-const longFolders = ['chaos', 'cli', 'cluster', 'conformance'];
+/** The first pattern that matches a file decides its suite. */
+const patterns: readonly (readonly [Suite, RegExp])[] = [
+  ['smoke', /^test\/conformance\//],
+  ['smoke', /^test\/cluster\/(secure|two-groups|upgrade|upgrade-from-format-\d+)\.test/],
+  ['smoke', /^test\/(cli\/tutorial|chaos\/(runs|sim)\/smoke)\.test/],
+  ['system', /\.long\.test\.ts$|^test\/(cluster|deploy|chaos\/(host|runs|sim)|cli\/(local|service))\//],
+  ['integration', /^test\/raft\/search\//],
+  ['core', /^test\/(raft|commitlog|store|gateway\/forward|broker|namesrv|contracts|scenarios|failover)\//],
+  ['core', /^test\/(bytes|config|errors|metrics|model|net|proto|runtime|tidy)\//],
+];
+
+const startsProcesses = /'node:child_process'|\bLocalCluster\.start\b|\bLocalDeployment\b/;
+const needsBrowser = /from 'playwright-core'/;
 
 /** Simulations depend on no real clock, so they run at the lowest priority and use the CPU time that other tests leave idle. */
-const background = /^test\/chaos\/sim\//;
+const background = /^test\/(chaos\/sim|raft\/search)\//;
 
 /** These tests judge outage times, or need both cores to keep a loaded cluster responsive. */
 const exclusive =
@@ -27,21 +45,22 @@ const serial = [
   // These change the host or use default ports, so they must not overlap each other.
   /^test\/(chaos\/host\/|cli\/(doctor|installed|local\/|service\/)|cluster\/(deploy|external-access|process-warnings))/,
   // These wait a minute or more for a cooldown or a lease.
-  /^test\/(cluster\/(decommission|drain-group|upgrade-to-groups)|client\/consumer\/leases\.long)/,
+  /^test\/(cluster\/(decommission|drain-group|upgrade-to-groups|upgrade-from-format-5)|client\/consumer\/leases\.long)/,
 ];
 
-/** Returns all test files as sorted paths relative to `root`. */
-export function findTestFiles(root: string): readonly string[] {
+/** Returns all test files as sorted paths relative to the repository root. */
+export function findTestFiles(): readonly string[] {
   return readdirSync(join(root, 'test'), { withFileTypes: true, recursive: true })
     .filter((entry) => entry.isFile() && entry.name.endsWith('.test.ts'))
     .map((entry) => relative(root, join(entry.parentPath, entry.name)).replaceAll('\\', '/'))
     .sort();
 }
 
-/** A file is long if it is in one of the long folders or ends in `.long.test.ts`. */
 export function suiteOf(file: string): Suite {
-  const folder = file.split('/')[1] ?? '';
-  return longFolders.includes(folder) || file.endsWith('.long.test.ts') ? 'long' : 'quick';
+  const [suite] = patterns.find(([, pattern]) => pattern.test(file)) ?? [];
+  if (suite !== undefined) return suite;
+  const slow = /^test\/(chaos|cli)\//.test(file) ? startsProcesses : needsBrowser;
+  return uses(root, file, [slow]) ? 'system' : 'integration';
 }
 
 function stageOf(file: string): Stage['name'] {
@@ -51,13 +70,19 @@ function stageOf(file: string): Stage['name'] {
 }
 
 /** Assigns each file of a suite to exactly one stage. */
-export function stagesOf(suite: Suite, files: readonly string[]): readonly Stage[] {
+export function stagesOf(suite: Suite): readonly Stage[] {
+  const files = findTestFiles().filter((file) => suiteOf(file) === suite);
+  const isInProcess = suite === 'core' || suite === 'integration';
   const stage = (name: Stage['name'], concurrency: number): Stage => ({
     name,
     concurrency,
-    files: files.filter((file) => suiteOf(file) === suite && stageOf(file) === name),
+    sharesThreads: isInProcess || name === 'background',
+    files: files.filter((file) => stageOf(file) === name),
   });
-  return [stage('exclusive', 1), stage('shared', 2), stage('serial', 1), stage('background', 1)].filter(
-    (one) => one.files.length > 0,
-  );
+  return [
+    stage('exclusive', 1),
+    stage('shared', isInProcess ? 3 : 2),
+    stage('serial', 1),
+    stage('background', 1),
+  ].filter((one) => one.files.length > 0);
 }

@@ -141,5 +141,5 @@ function recipeTests(): void {
 }
 
 if (process.env['FLOTILLA_RECIPES'] === undefined)
-  test.skip('the recipes of docs/sdk-recipes.md: FLOTILLA_RECIPES is not set', () => undefined);
+  test.skip('the recipes of docs/sdk-recipes.md (opt-in: npm run test:recipes)', () => undefined);
 else recipeTests();

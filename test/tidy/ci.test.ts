@@ -1,58 +1,74 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
+import { tempDir } from '../support/temp-dir.ts';
 import { root } from './sources.ts';
 
-const newestNode = `'run test:newest-node') echo '0 passed, 0 failed';;`;
+const passing = `test) echo '30 passed, 0 failed, 0 skipped';;
+'run test:integration') echo '200 passed, 0 failed, 0 skipped';;
+'run test:smoke') echo '1000 passed, 0 failed, 0 skipped';;
+'run test:system') echo '4 passed, 0 failed, 0 skipped';;`;
 
-/** Runs `.ci/run` with a stub npm that only reports each command's result. */
-function spawnCi(t: ExecutionContext, cases: string): { status: number | null; stdout: string } {
-  const folder = mkdtempSync(join(tmpdir(), 'flotilla-ci-'));
-  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
-  writeFileSync(join(folder, 'npm'), `#!/bin/sh\ncase "$*" in\n${cases}\n${newestNode}\nesac\n`, {
+/** Runs a copy of `.ci/run` with a stub npm that only reports each command's result. `cases` override the passing results. */
+function runCi(
+  t: ExecutionContext,
+  cases: string,
+  ...parts: readonly string[]
+): { status: number | null; stdout: string; lastLine: string | undefined } {
+  const folder = tempDir(t);
+  cpSync(join(root, '.ci'), join(folder, '.ci'), { recursive: true });
+  writeFileSync(join(folder, '.ci', 'install'), '#!/bin/sh\nnpm install-programs\n');
+  writeFileSync(join(folder, 'npm'), `#!/bin/sh\ncase "$*" in\n${cases}\n${passing}\nesac\n`, {
     mode: 0o755,
   });
-  // Without a helm in PATH, the script would download one.
-  writeFileSync(join(folder, 'helm'), '#!/bin/sh\n', { mode: 0o755 });
   const env = { ...process.env, PATH: `${folder}${delimiter}${process.env['PATH'] ?? ''}` };
-  return spawnSync(join(root, '.ci', 'run'), { encoding: 'utf8', env });
+  const { status, stdout } = spawnSync(join(folder, '.ci', 'run'), parts, { encoding: 'utf8', env });
+  return { status, stdout, lastLine: stdout.trimEnd().split('\n').at(-1) };
 }
 
-function runCi(t: ExecutionContext, cases: string): { status: number | null; lastLine: string | undefined } {
-  const { status, stdout } = spawnCi(t, cases);
-  return { status, lastLine: stdout.trimEnd().split('\n').at(-1) };
-}
+const system = (commands: string): string => `'run test:system') ${commands};;`;
 
-const quick = `test) echo '30 passed, 0 failed';;`;
-const long = `'run test:all') echo '4 passed, 0 failed';;`;
-
-test('.ci/run adds up what both test commands count', (t) => {
-  t.deepEqual(runCi(t, quick + long), { status: 0, lastLine: '34 passed, 0 failed' });
-  const failing = `'run test:all') echo '2 passed, 3 failed'; exit 1;;`;
-  t.deepEqual(runCi(t, quick + failing), { status: 1, lastLine: '32 passed, 3 failed' });
+test('.ci/run adds up the counts of all suites', (t) => {
+  t.like(runCi(t, ''), { status: 0, lastLine: '1234 passed, 0 failed, 0 skipped' });
+  const failing = system(`echo '2 passed, 3 failed, 0 skipped'; exit 1`);
+  t.like(runCi(t, failing), { status: 1, lastLine: '1232 passed, 3 failed, 0 skipped' });
 });
 
-test('.ci/run counts the failures on the newest Node.js', (t) => {
-  const failing = `'run test:newest-node') echo '1 passed, 1 failed'; exit 1;;`;
-  t.deepEqual(runCi(t, quick + long + failing), { status: 1, lastLine: '35 passed, 1 failed' });
+test('.ci/run runs only the named parts, and refuses an unknown one', (t) => {
+  t.like(runCi(t, '', 'core', 'system'), { status: 0, lastLine: '34 passed, 0 failed, 0 skipped' });
+  t.like(runCi(t, '', 'core', 'sytem'), { status: 2, stdout: '' });
 });
 
 test('.ci/run: a step that fails or crashes counts as a failure', (t) => {
-  const lint = `'run --silent lint') exit 1;;`;
-  t.deepEqual(runCi(t, lint + quick + long), { status: 1, lastLine: '34 passed, 1 failed' });
-  for (const crash of [
-    `'run test:all') echo 'does not compile'; exit 2;;`,
-    `'run test:all') kill -9 $$;;`,
-    `'run test:all') echo '9 passed, 0 failed'; echo 'killed amid the tests';;`,
+  for (const failing of [
+    `'run --silent lint') exit 1;;`,
+    'install-programs) exit 1;;',
+    system(`echo '4 passed, 0 failed, 0 skipped'; exit 1`),
   ])
-    t.deepEqual(runCi(t, quick + crash), { status: 1, lastLine: '30 passed, 1 failed' }, crash);
-  const lateCrash = `'run test:all') echo '4 passed, 0 failed'; exit 1;;`;
-  t.deepEqual(runCi(t, quick + lateCrash), { status: 1, lastLine: '34 passed, 1 failed' });
+    t.like(runCi(t, failing), { status: 1, lastLine: '1234 passed, 1 failed, 0 skipped' }, failing);
+  for (const crash of [
+    `echo 'does not compile'; exit 2`,
+    'kill -9 $$',
+    `echo '9 passed, 0 failed, 0 skipped'; echo 'killed amid the tests'`,
+  ])
+    t.like(runCi(t, system(crash)), { status: 1, lastLine: '1230 passed, 1 failed, 0 skipped' }, crash);
+});
+
+test('.ci/run fails on a skipped test unless it is opt-in', (t) => {
+  const skipping = (title: string): string =>
+    system(`echo 'skipped: ${title}'; echo '4 passed, 0 failed, 1 skipped'`);
+  t.like(runCi(t, skipping('a peer (opt-in: set X=1)')), {
+    status: 0,
+    lastLine: '1234 passed, 0 failed, 1 skipped',
+  });
+  t.like(runCi(t, skipping('a browser')), { status: 1, lastLine: '1234 passed, 1 failed, 1 skipped' });
 });
 
 test('.ci/run repeats the failures of an early command at the end', (t) => {
-  const failing = `test) echo 'Failed:'; echo 'a quick test'; echo '2 passed, 1 failed'; exit 1;;`;
-  t.regex(spawnCi(t, failing + long).stdout, /Failed:\na quick test\n== finished .*\n6 passed, 1 failed\n$/);
+  const failing = `test) echo 'Failed:'; echo 'a quick test'; echo '2 passed, 1 failed, 0 skipped'; exit 1;;`;
+  t.regex(
+    runCi(t, failing).stdout,
+    /Failed:\na quick test\n== finished .*\n1206 passed, 1 failed, 0 skipped\n$/,
+  );
 });

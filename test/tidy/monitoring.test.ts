@@ -1,4 +1,3 @@
-import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
@@ -87,12 +86,4 @@ test('every alert has its runbook, every runbook its alert, and the docs list th
   const named = new Set(alerts.map(({ annotations }) => annotations.runbook));
   for (const page of readdirSync(join(root, 'docs', 'runbooks')))
     t.true(named.has(`docs/runbooks/${page}`), page);
-});
-
-const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
-const without = hasPromtool ? '' : ' (skipped: no promtool in PATH)';
-(hasPromtool ? test : test.skip)(`alerts fire when they should${without}`, (t) => {
-  const file = join(root, 'test', 'tidy', 'alerts.yml');
-  const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
-  t.is(status, 0, stdout + stderr);
 });

@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { findTestFiles, stagesOf, suiteOf } from '../support/test-files.ts';
+import { findTestFiles, stagesOf, suiteOf, suites } from '../support/test-files.ts';
 import { readSources, root } from './sources.ts';
 
 const sources = readSources('test');
 
-test('every file with tests is run by exactly one of `npm test` and `npm run test:all`', (t) => {
-  const run = (['quick', 'long'] as const).flatMap((suite) => stagesOf(suite, findTestFiles(root)));
+test('every file with tests belongs to exactly one suite', (t) => {
+  const run = suites.flatMap(stagesOf);
   const files = run.flatMap((stage) => stage.files);
   t.deepEqual(files.toSorted(), [...new Set(files)].sort(), 'run twice');
 
@@ -27,18 +27,33 @@ test('every file with tests is run by exactly one of `npm test` and `npm run tes
   );
 });
 
-test('a new test file is assigned to a suite by its folder or its name', (t) => {
-  t.is(suiteOf('test/store/new.test.ts'), 'quick');
-  t.is(suiteOf('test/new-folder/new.test.ts'), 'quick');
-  t.is(suiteOf('test/store/new.long.test.ts'), 'long');
-  for (const folder of ['chaos/sim', 'cli', 'cluster', 'conformance'])
-    t.is(suiteOf(`test/${folder}/new.test.ts`), 'long');
+test('a test file is assigned to a suite by its folder, its name or the programs that it starts', (t) => {
+  const expected = {
+    'store/new': 'core',
+    'store/new.long': 'system',
+    'conformance/new': 'smoke',
+    'cluster/upgrade-from-format-9': 'smoke',
+    'cluster/new': 'system',
+    'chaos/sim/new': 'system',
+    'client/consumer/handlers': 'integration',
+    'cli/cluster/plan': 'integration',
+    'cli/usage': 'system',
+    'dashboard/users': 'system',
+  };
+  for (const [name, suite] of Object.entries(expected))
+    t.is<string, string>(suiteOf(`test/${name}.test.ts`), suite, name);
+});
+
+test('the gate and the GitHub workflow run every suite', (t) => {
+  const parts = ['lint', ...suites];
+  t.true(readFileSync(join(root, '.ci/run'), 'utf8').includes(`all=(${parts.join(' ')})`));
+  t.true(
+    readFileSync(join(root, '.github/workflows/ci.yml'), 'utf8').includes(`part: [${parts.join(', ')}]`),
+  );
 });
 
 test('`npm test` kills the leader of one real cluster', (t) => {
-  const quick = findTestFiles(root).filter((file) => suiteOf(file) === 'quick');
-  const killing = quick.filter((file) =>
-    /cluster\.kill\(leader/.test(readFileSync(join(root, file), 'utf8')),
-  );
+  const core = findTestFiles().filter((file) => suiteOf(file) === 'core');
+  const killing = core.filter((file) => /cluster\.kill\(leader/.test(readFileSync(join(root, file), 'utf8')));
   t.deepEqual(killing, ['test/failover/leader-killed.test.ts']);
 });

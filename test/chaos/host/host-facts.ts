@@ -52,8 +52,14 @@ const kernelHas: Readonly<Record<Need, () => boolean>> = {
   'shifted-clock': () => works('find /usr -name libfaketimeMT.so.1 | grep -q .'),
 };
 
+const known: Partial<Record<Need, boolean>> = {};
+
 /** Checks whether this host meets the requirement, without using the code under test. */
 export function hostHas(need: Need): boolean {
+  return (known[need] ??= check(need));
+}
+
+function check(need: Need): boolean {
   const { root, tools } = proofs[need];
   if (root && !isAdministrator()) return false;
   return tools.every((tool) => works(`command -v ${tool}`)) && kernelHas[need]();

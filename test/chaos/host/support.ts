@@ -6,8 +6,9 @@ import { hostHas } from './host-facts.ts';
 import type { Fault, InjectedFault } from '../../../chaos/host/fault.ts';
 
 export const brokers = ['b0', 'b1', 'b2'];
+const inCgroupV1: ReadonlySet<Need> = new Set(['io-limit', 'cpu-limit', 'memory-limit']);
 
-/** Runs a test where the host supports its faults. Elsewhere asserts that the harness names what is missing. */
+/** Runs a test where the host supports its faults. Elsewhere skips it, and asserts that the harness names what is missing. */
 export function hostTest(
   title: string,
   faults: readonly FaultName[],
@@ -22,7 +23,12 @@ export function needsTest(
   { wanted, faults = [] }: { readonly wanted: readonly Need[]; readonly faults?: readonly FaultName[] },
   body: (t: ExecutionContext) => Promise<void>,
 ): void {
-  test.serial(title, async (t) => {
+  const absent = [...new Set(wanted)].filter((need) => !hostHas(need));
+  const note = absent.every((need) => inCgroupV1.has(need))
+    ? 'opt-in: run as root with cgroup v1'
+    : `this host lacks ${absent.join(', ')}`;
+  if (absent.length > 0) test.skip(`${title} (${note})`, body); // The title has the reason.
+  test.serial(absent.length === 0 ? title : `the harness names what is missing for: ${title}`, async (t) => {
     t.timeout(60_000);
     const lacking = await lackingOnce(wanted);
     if (lacking.size === 0) return body(t);

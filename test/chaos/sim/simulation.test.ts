@@ -1,42 +1,16 @@
 import { spawnSync } from 'node:child_process';
-import { readdirSync } from 'node:fs';
-import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
 import { drawPlan, type SimPlan } from '../../../chaos/sim/plan.ts';
-import { runJobs, type SeedJob } from '../../../chaos/sim/runs/pool.ts';
-import { readPlan } from '../../../chaos/sim/plan-file.ts';
 import { Shrinker } from '../../../chaos/sim/runs/shrink.ts';
-import { Simulation, type SimResult } from '../../../chaos/sim/simulation.ts';
+import { Simulation } from '../../../chaos/sim/simulation.ts';
 import { grpcSabotageKinds } from '../../../src/config/sabotage.ts';
 import type { Sabotage } from '../../../src/config/types.ts';
 import { root } from '../../tidy/sources.ts';
+import { run, testSeeds } from './seeds.ts';
 
-const seeds = 80;
-const regressions = join(root, 'chaos', 'sim', 'regressions');
-
-async function run(plan: SimPlan): Promise<SimResult> {
-  return new Simulation(plan, { keepLines: 0 }).run();
-}
-
-test.serial('brokers on simulated disks, clocks and networks keep their guarantees', async (t) => {
-  function* orders(): Generator<SeedJob, undefined> {
-    for (let seed = 1; seed <= seeds; seed++) yield { seed, sabotage: [], twice: false };
-  }
-  let runs = 0;
-  await runJobs(orders(), availableParallelism(), ({ seed, result }) => {
-    t.is(result.failure, undefined, `npm run sim -- --seed ${seed}`);
-    runs++;
-  });
-  t.is(runs, seeds);
-});
-
-for (const name of readdirSync(regressions)) {
-  const plan = readPlan(join(regressions, name));
-  test.serial(`regression: ${name}: ${plan.note}`, async (t) => {
-    t.is((await run(plan)).failure, undefined);
-  });
-}
+// smoke.test.ts runs the first seeds.
+testSeeds(21, 80);
 
 test.serial('equal plans give equal traces, whatever the size of the heap', async (t) => {
   const main = join(root, 'dist', 'chaos', 'sim', 'main.js');

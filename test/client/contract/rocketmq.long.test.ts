@@ -4,7 +4,7 @@ import { rocketmqFault, RocketmqServer } from './rocketmq/rocketmq-server.ts';
 import { contract } from './suite.ts';
 
 const fault =
-  process.env['FLOTILLA_ROCKETMQ'] === undefined ? 'FLOTILLA_ROCKETMQ is not set' : rocketmqFault();
+  process.env['FLOTILLA_ROCKETMQ'] === undefined ? 'opt-in: set FLOTILLA_ROCKETMQ=1' : rocketmqFault();
 /** RocketMQ requires these consumer groups to exist. */
 const groups = ['ledger', 'mail', 'billing', 'counting', 'one-way', 'repeats'];
 let server: RocketmqServer | undefined;
@@ -19,7 +19,7 @@ if (fault === undefined) {
   };
   contract(start, { isFlotilla: false });
   ownTests();
-} else test.skip(`the contract at a RocketMQ 5 proxy: ${fault}`, () => undefined); // Opt-in: it needs Java.
+} else test.skip(`the contract at a RocketMQ 5 proxy (${fault})`, () => undefined); // Opt-in: it needs Java.
 
 function ownTests(): void {
   test.serial('RocketMQ: a failed message is redelivered, and a rejected one is not', async (t) => {

@@ -3,13 +3,14 @@ import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { root } from './sources.ts';
+import { root } from '../tidy/sources.ts';
 
 function runTests(
   args: readonly string[],
   cwd = root,
+  settings: NodeJS.ProcessEnv = {},
 ): { status: number | null; lastLine: string | undefined; stdout: string } {
-  const env = { ...process.env, NODE_OPTIONS: '' };
+  const env = { ...process.env, NODE_OPTIONS: '', ...settings };
   const script = join(root, 'scripts', 'test.mjs');
   const { status, stdout } = spawnSync(process.execPath, [script, ...args], {
     encoding: 'utf8',
@@ -20,7 +21,7 @@ function runTests(
 }
 
 test('the test command ends with its counts', (t) => {
-  t.like(runTests(['test/config/units.test.ts']), { status: 0, lastLine: '3 passed, 0 failed' });
+  t.like(runTests(['test/config/units.test.ts']), { status: 0, lastLine: '3 passed, 0 failed, 0 skipped' });
 });
 
 test('the test command lists the slowest files', (t) => {
@@ -40,7 +41,22 @@ test('the test command lists the slowest files', (t) => {
 });
 
 test('no tests at all is a failure', (t) => {
-  t.like(runTests(['test/config/no-such.test.ts']), { status: 1, lastLine: '0 passed, 1 failed' });
+  t.like(runTests(['test/config/no-such.test.ts']), { status: 1, lastLine: '0 passed, 1 failed, 0 skipped' });
+});
+
+test('skipped tests are counted and named', (t) => {
+  const { stdout, ...result } = runTests(['test/testing/recipes.long.test.ts'], root, {
+    FLOTILLA_RECIPES: undefined,
+  });
+  t.deepEqual(result, { status: 0, lastLine: '0 passed, 0 failed, 1 skipped' });
+  t.regex(stdout, /^skipped: the recipes .*\(opt-in: /m);
+});
+
+test('failures on the newest Node.js are counted', (t) => {
+  t.like(runTests(['--suites=newest-node'], root, { NEWEST_NODE: 'false' }), {
+    status: 1,
+    lastLine: '0 passed, 1 failed, 0 skipped',
+  });
 });
 
 /** Runs a separate project with these test bodies, named 0, 1, ... */
@@ -56,7 +72,7 @@ function runBodies(t: ExecutionContext, bodies: readonly string[]): ReturnType<t
 
 test('passed tests are counted alongside a failed one, which is reported again at the end', (t) => {
   const { stdout, ...result } = runBodies(t, ['t.pass()', 't.pass()', 't.fail()']);
-  t.deepEqual(result, { status: 1, lastLine: '2 passed, 1 failed' });
+  t.deepEqual(result, { status: 1, lastLine: '2 passed, 1 failed, 0 skipped' });
   t.regex(stdout.split('\nFailed:\n')[1] ?? '', /some\.test\.js:4[^]*1 test failed/);
 });
 
