@@ -3,6 +3,8 @@ import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { shareThreads, withoutEntryName } from '../../test/runner/threads.ts';
+import type { Mutant } from './mutant.ts';
 
 /** Describes how a mutant was detected. */
 export interface Kill {
@@ -15,8 +17,8 @@ export interface Kill {
 /** A level of testing that can detect mutants. */
 export interface Layer {
   readonly name: string;
-  /** Tests the build in `dir`, in which `file`, if given, is mutated. Returns undefined if everything passes. */
-  hunt(dir: string, file: string | undefined): Promise<Kill | undefined>;
+  /** Tests the build in `dir`, which contains the mutant, if one is given. Returns undefined if everything passes. */
+  hunt(dir: string, mutant: Mutant | undefined): Promise<Kill | undefined>;
 }
 
 /** The tests of each module and its dependents. Other tests would add time without detecting more. */
@@ -36,39 +38,48 @@ const unitSuites: readonly (readonly [module: string, suites: readonly string[]]
 /** A mutant can cause a hang. A healthy run never reaches this timeout. */
 const deadlineMs = 600_000;
 const testTimeout = '2m';
+/** The number of test files that run before the others are loaded. */
+const likeliestFiles = 5;
 
 /** L1: unit tests. */
 export const unitLayer: Layer = {
   name: 'unit',
-  async hunt(dir, file) {
-    const modules = unitSuites.filter(([module]) => file === undefined || file.startsWith(module));
+  async hunt(dir, mutant) {
+    const modules = unitSuites.filter(([module]) => mutant === undefined || mutant.file.startsWith(module));
     const suites = [...new Set(modules.flatMap(([, names]) => names))];
-    const nearest = file === undefined ? [] : suites.flatMap((suite) => importersOf(dir, { file, suite }));
-    const runs = [nearest, ...suites.map((suite) => [`${suite}/**`])].filter((tests) => tests.length > 0);
-    for (const tests of runs) {
-      const kill = await runTests(dir, tests);
+    const all = suites.flatMap((suite) => testsOf(dir, suite));
+    const tests = mutant === undefined ? all : likeliestFirst(dir, all, mutant);
+    for (const files of [tests.slice(0, likeliestFiles), tests.slice(likeliestFiles)]) {
+      if (files.length === 0) continue;
+      const kill = await runTests(dir, shareThreads(dir, files, '.build'));
       if (kill !== undefined) return kill;
     }
     return undefined;
   },
 };
 
-/** Returns the tests that import a file. They detect most of its mutants much sooner than a whole suite does. */
-function importersOf(
-  dir: string,
-  { file, suite }: { readonly file: string; readonly suite: string },
-): string[] {
+function testsOf(dir: string, suite: string): string[] {
   return readdirSync(join(dir, suite), { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.test.ts'))
-    .map((name) => `${suite}/${name}`)
-    .filter((name) => readFileSync(join(dir, name), 'utf8').includes(`../${file}'`));
+    .map((name) => `${suite}/${name}`);
+}
+
+/** Sorts test files by the terms that they share with a mutant. A term counts more if fewer files contain it. */
+function likeliestFirst(dir: string, files: readonly string[], mutant: Mutant): string[] {
+  const { bug, rule, name, file, old } = mutant;
+  const tests = files.map((path) => ({ path, text: path + readFileSync(join(dir, path), 'utf8'), score: 0 }));
+  for (const term of new Set([bug, rule, file, ...`${name} ${file} ${old}`.split(/\W+/)])) {
+    const containing = tests.filter(({ text }) => text.includes(term));
+    for (const test of containing) test.score += Math.log(tests.length / containing.length);
+  }
+  return tests.sort((one, other) => other.score - one.score).map(({ path }) => path);
 }
 
 /** L2: the exhaustive search of small histories. It only detects mutants in the Raft core. */
 export const searchLayer: Layer = {
   name: 'search',
-  async hunt(dir, file) {
-    const isInCore = file === undefined || file.startsWith('src/raft/core/');
+  async hunt(dir, mutant) {
+    const isInCore = mutant === undefined || mutant.file.startsWith('src/raft/core/');
     return isInCore ? runTests(dir, ['test/raft/search/**']) : undefined;
   },
 };
@@ -85,9 +96,9 @@ const sessionCode = /\/(sessions|session-rows|commits)\b/;
 export function simLayer({ from, to }: SeedRange): Layer {
   return {
     name: 'sim',
-    async hunt(dir, file) {
+    async hunt(dir, mutant) {
       const args = ['--enable-source-maps', 'dist/chaos/sim/main.js', '--seeds', `${from}..${to}`];
-      if (file !== undefined && sessionCode.test(file)) args.push('--sessions');
+      if (mutant !== undefined && sessionCode.test(mutant.file)) args.push('--sessions');
       const { matched, ok, how } = await runUntil(dir, args, /^seed (\d+): (?!held)(?:BROKEN )?(.*)$/);
       if (matched !== undefined) return { by: matched[2] ?? '', seeds: Number(matched[1]) - from + 1 };
       return ok ? undefined : { by: `the simulator ended with ${how}`, seeds: undefined };
@@ -97,9 +108,18 @@ export function simLayer({ from, to }: SeedRange): Layer {
 
 async function runTests(dir: string, tests: readonly string[]): Promise<Kill | undefined> {
   const ava = 'node_modules/ava/entrypoints/cli.mjs';
-  const args = [ava, '--tap', '--fail-fast', '--timeout', testTimeout, ...tests];
+  const args = [
+    '--require',
+    './scripts/fast-start.cjs',
+    ava,
+    '--tap',
+    '--fail-fast',
+    '--timeout',
+    testTimeout,
+    ...tests,
+  ];
   const { matched, ok, how } = await runUntil(dir, args, /^not ok \d+ - (.*)$/);
-  if (matched !== undefined) return { by: matched[1] ?? '', seeds: undefined };
+  if (matched !== undefined) return { by: withoutEntryName(matched[1] ?? ''), seeds: undefined };
   return ok ? undefined : { by: `${tests.join(' ')} ended with ${how}`, seeds: undefined };
 }
 

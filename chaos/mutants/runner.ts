@@ -43,7 +43,7 @@ async function tryMutant(mutant: Mutant, workshop: Workshop, options: RunOptions
     await workshop.plant(mutant);
     for (const layer of options.layers) {
       const startedAt = performance.now();
-      const kill = await layer.hunt(workshop.dir, mutant.file);
+      const kill = await layer.hunt(workshop.dir, mutant);
       const seconds = Math.round((performance.now() - startedAt) / 1000);
       if (kill !== undefined) kills.push({ ...kill, layer: layer.name, seconds });
       if (kills.length > 0 && !options.allLayers) break;

@@ -27,6 +27,9 @@ export interface Workshop {
 export class ScratchCopy implements Workshop, Disposable {
   readonly dir: string = mkdtempSync(join(tmpdir(), 'flotilla-mutants-'));
 
+  /** The reverted files whose build is still mutated. */
+  readonly #stale = new Set<string>();
+
   constructor() {
     for (const name of copied) cpSync(join(root, name), join(this.dir, name), { recursive: true });
     symlinkSync(join(root, 'node_modules'), join(this.dir, 'node_modules'));
@@ -34,18 +37,27 @@ export class ScratchCopy implements Workshop, Disposable {
 
   async plant(mutant: Mutant): Promise<void> {
     writeFileSync(join(this.dir, mutant.file), mutate(mutant, readFileSync(join(root, mutant.file), 'utf8')));
-    await this.build();
+    // Compiling only the changed files and their imports is several times faster than an incremental build of the project.
+    const project = {
+      extends: './tsconfig.json',
+      compilerOptions: { composite: false, declaration: false, skipLibCheck: true },
+      include: [mutant.file, ...this.#stale],
+    };
+    writeFileSync(join(this.dir, 'mutant.json'), JSON.stringify(project));
+    await this.build(['-p', 'mutant.json']);
+    this.#stale.clear();
   }
 
   restore({ file }: Mutant): void {
     cpSync(join(root, file), join(this.dir, file));
+    this.#stale.add(file);
   }
 
   /** @throws Error with the compiler's output */
-  async build(): Promise<void> {
+  async build(args: readonly string[] = ['-b']): Promise<void> {
     const tsc = join(this.dir, 'node_modules', 'typescript', 'bin', 'tsc');
     try {
-      await promisify(execFile)(process.execPath, [tsc, '-b'], { cwd: this.dir });
+      await promisify(execFile)(process.execPath, [tsc, ...args], { cwd: this.dir });
     } catch (error) {
       const compilerOutput =
         error instanceof Error && 'stdout' in error ? String(error.stdout).trim() : String(error);

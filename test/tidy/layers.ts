@@ -43,6 +43,8 @@ export const layers: ReadonlyMap<string, readonly string[]> = new Map([
   ['src/cli', cli],
   ['src/testing', cli],
   ['chaos', [...cli, 'src/cli']],
+  ['chaos/mutants', ['test/runner']],
+  ['test/runner', []],
   ['bench', [...cli, 'src/cli', 'chaos']],
 ]);
 
