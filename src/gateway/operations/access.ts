@@ -7,7 +7,7 @@ import {
   type User,
 } from '../../store/settings/access-codec.ts';
 import type { AccessSnapshot } from '../../store/api.ts';
-import { asLogged, listOf, maybe, text } from './codecs.ts';
+import { asLogged, listOf, optional, optionalTail, struct, text } from './codecs.ts';
 import type { Operation } from './operation.ts';
 
 const accessChange = asLogged(writeAccessChange, readAccessChange);
@@ -19,17 +19,14 @@ export const changeAccess: Operation<AccessChange, AccessChange | null> = {
   route: { to: 'every', forOthers: (change) => change },
   changes: true,
   request: accessChange,
-  result: maybe(accessChange),
+  result: optionalTail(accessChange, null),
   run: ({ access }, change, reply) => access.change(change, reply),
 };
 
-const userList = listOf<User>(
-  {
-    write: (writer, user) => void writer.bytes(encodeUser(user)),
-    read: (reader) => decodeUser(reader.bytes()),
-  },
-  1,
-);
+const userList = listOf<User>({
+  write: (writer, user) => void writer.bytes(encodeUser(user)),
+  read: (reader) => decodeUser(reader.bytes()),
+});
 
 /**
  * Returns the cluster's users, unless the caller's copy is up to date. The request is the digest of the caller's copy, or '' if
@@ -41,15 +38,6 @@ export const readAccess: Operation<string, AccessSnapshot> = {
   route: { to: 'any' },
   changes: false,
   request: text,
-  result: {
-    write(writer, { digest, users }) {
-      writer.string(digest).u8(users === undefined ? 0 : 1);
-      if (users !== undefined) userList.write(writer, users);
-    },
-    read(reader, brokerGroup) {
-      const digest = reader.string();
-      return { digest, users: reader.u8() === 0 ? undefined : userList.read(reader, brokerGroup) };
-    },
-  },
+  result: struct({ digest: text, users: optional(userList) }),
   run: ({ access }, knownDigest, reply) => access.read(knownDigest, reply),
 };

@@ -1,10 +1,10 @@
 import type { AuditQuery, AuditRecord } from '../../model/audit.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { readAuditRecord, writeAuditRecord } from '../../store/audit/audit-codec.ts';
-import { listOf, nothing } from './codecs.ts';
+import { leaderGroup, listOf, nothing, struct, text, varint } from './codecs.ts';
 import type { Operation, Placed } from './operation.ts';
 
-const recordList = listOf<AuditRecord>({ write: writeAuditRecord, read: readAuditRecord }, 14);
+const recordList = listOf<AuditRecord>({ write: writeAuditRecord, read: readAuditRecord });
 
 /** Stores audit records in one broker group. A retry is harmless, because the broker group ignores duplicates. */
 export const appendAudit: Operation<Placed<{ readonly records: readonly AuditRecord[] }>, null> = {
@@ -13,10 +13,7 @@ export const appendAudit: Operation<Placed<{ readonly records: readonly AuditRec
   since: dataFormats.audit,
   route: { to: 'broker group', brokerGroup: ({ brokerGroup }) => brokerGroup },
   changes: true,
-  request: {
-    write: (writer, { records }) => recordList.write(writer, records),
-    read: (reader, brokerGroup) => ({ brokerGroup, records: recordList.read(reader, brokerGroup) }),
-  },
+  request: struct({ brokerGroup: leaderGroup, records: recordList }),
   result: nothing,
   run: ({ audit }, { records }, reply) => audit.append(records, reply),
 };
@@ -28,23 +25,17 @@ export const listAudit: Operation<Placed<AuditQuery>, readonly AuditRecord[]> = 
   since: dataFormats.audit,
   route: { to: 'broker group', brokerGroup: ({ brokerGroup }) => brokerGroup },
   changes: false,
-  request: {
-    write(writer, query) {
-      writer.string(query.user).string(query.action).string(query.resource).string(query.outcome);
-      writer.varint(query.sinceMs).varint(query.untilMs).string(query.before).varint(query.limit);
-    },
-    read: (reader, brokerGroup) => ({
-      brokerGroup,
-      user: reader.string(),
-      action: reader.string(),
-      resource: reader.string(),
-      outcome: reader.string(),
-      sinceMs: reader.varint(),
-      untilMs: reader.varint(),
-      before: reader.string(),
-      limit: reader.varint(),
-    }),
-  },
+  request: struct({
+    brokerGroup: leaderGroup,
+    user: text,
+    action: text,
+    resource: text,
+    outcome: text,
+    sinceMs: varint,
+    untilMs: varint,
+    before: text,
+    limit: varint,
+  }),
   result: recordList,
   run: ({ audit }, query, reply) => audit.list(query, reply),
 };

@@ -1,4 +1,3 @@
-import { pick } from '../../bytes/bytes.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import {
   claimActions,
@@ -10,10 +9,10 @@ import {
   type ClaimResult,
 } from '../../model/sessions/claims.ts';
 import type { RowName } from '../../model/sessions/listing.ts';
-import { listOf, maybe, text } from './codecs.ts';
+import { enumOf, optionalTail, struct, text, texts, varint } from './codecs.ts';
 import type { Operation } from './operation.ts';
 
-const groups = listOf(text, 1);
+const subscriptionCodec = { write: writeSubscription, read: readSubscription };
 
 export const findClaim: Operation<RowName, Claim | null> = {
   name: 'findClaim',
@@ -21,14 +20,8 @@ export const findClaim: Operation<RowName, Claim | null> = {
   since: dataFormats.sessions,
   route: { to: 'topic', topic: ({ topic }) => topic },
   changes: false,
-  request: {
-    write: (writer, { topic, name }) => void writer.string(topic).string(name),
-    read: (reader) => ({ topic: reader.string(), name: reader.string() }),
-  },
-  result: maybe<Claim>({
-    write: (writer, { subscription }) => void writeSubscription(writer, subscription),
-    read: (reader) => ({ subscription: readSubscription(reader) }),
-  }),
+  request: struct({ topic: text, name: text }),
+  result: optionalTail(struct<Claim>({ subscription: subscriptionCodec }), null),
   run: ({ sessions }, key, reply) => sessions.claims.find(key, reply),
 };
 
@@ -38,36 +31,23 @@ export const changeClaim: Operation<ClaimChange, ClaimResult> = {
   since: dataFormats.sessions,
   route: { to: 'topic', topic: ({ topic }) => topic },
   changes: true,
-  request: {
-    write(writer, { action, topic, name, user, holder, number, expectedGroup, subscription }) {
-      writer.u8(claimActions.indexOf(action)).string(topic).string(name).string(user).string(holder);
-      writeSubscription(writer.varint(number).string(expectedGroup), subscription);
-    },
-    read: (reader) => ({
-      action: pick(claimActions, reader.u8()),
-      topic: reader.string(),
-      name: reader.string(),
-      user: reader.string(),
-      holder: reader.string(),
-      number: reader.varint(),
-      expectedGroup: reader.string(),
-      subscription: readSubscription(reader),
-    }),
-  },
-  result: {
-    write(writer, { state, epoch, holderRequests, ended, subscription }) {
-      writer.u8(claimStates.indexOf(state)).varint(epoch).varint(holderRequests);
-      groups.write(writer, ended);
-      writeSubscription(writer, subscription);
-    },
-    read: (reader, brokerGroup) => ({
-      state: pick(claimStates, reader.u8()),
-      epoch: reader.varint(),
-      holderRequests: reader.varint(),
-      ended: groups.read(reader, brokerGroup),
-      subscription: readSubscription(reader),
-    }),
-  },
+  request: struct({
+    action: enumOf(claimActions),
+    topic: text,
+    name: text,
+    user: text,
+    holder: text,
+    number: varint,
+    expectedGroup: text,
+    subscription: subscriptionCodec,
+  }),
+  result: struct({
+    state: enumOf(claimStates),
+    epoch: varint,
+    holderRequests: varint,
+    ended: texts,
+    subscription: subscriptionCodec,
+  }),
   extraBytes: ({ subscription }) => subscription?.selector.length ?? 0,
   run: ({ sessions }, change, reply) => sessions.claims.change(change, reply),
 };
@@ -79,6 +59,6 @@ export const sweepClaims: Operation<string, readonly string[]> = {
   route: { to: 'topic', topic: (topic) => topic },
   changes: true,
   request: text,
-  result: groups,
+  result: texts,
   run: ({ sessions }, topic, reply) => sessions.claims.sweep(topic, reply),
 };

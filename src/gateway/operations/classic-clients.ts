@@ -1,4 +1,3 @@
-import { pick } from '../../bytes/bytes.ts';
 import { done } from '../../errors/outcome.ts';
 import {
   classicStarts,
@@ -12,8 +11,23 @@ import {
   type Notice,
 } from '../../model/classic/clients.ts';
 import { dataFormats } from '../../model/data-formats.ts';
-import { bytes, filterCodec, flag, listOf, maybe, nothing, text, whole } from './codecs.ts';
-import type { Codec, Operation, Placed } from './operation.ts';
+import {
+  bytes,
+  enumOf,
+  filterCodec,
+  flag,
+  leaderGroup,
+  listOf,
+  nothing,
+  optional,
+  optionalTail,
+  struct,
+  text,
+  texts,
+  varint,
+  whole,
+} from './codecs.ts';
+import type { Operation, Placed } from './operation.ts';
 
 const ofGroup = {
   since: dataFormats.classic,
@@ -21,67 +35,21 @@ const ofGroup = {
 } as const;
 
 const subscriptions = listOf<ClassicSubscription>(
-  {
-    write: (writer, { topic, version, filter }) =>
-      filterCodec.write(writer.string(topic).varint(version), filter),
-    read: (reader, brokerGroup) => ({
-      topic: reader.string(),
-      version: reader.varint(),
-      filter: filterCodec.read(reader, brokerGroup),
-    }),
-  },
-  4,
+  struct({ topic: text, version: varint, filter: filterCodec }),
 );
 
 const consumers = listOf<ClassicConsumer>(
-  {
-    write(writer, consumer) {
-      flag.write(writer.string(consumer.group).u8(classicStarts.indexOf(consumer.start)), consumer.isPush);
-      flag.write(writer, consumer.isBroadcasting);
-      subscriptions.write(writer, consumer.subscriptions);
-    },
-    read: (reader, brokerGroup) => ({
-      group: reader.string(),
-      start: pick(classicStarts, reader.u8()),
-      isPush: flag.read(reader, brokerGroup),
-      isBroadcasting: flag.read(reader, brokerGroup),
-      subscriptions: subscriptions.read(reader, brokerGroup),
-    }),
-  },
-  5,
+  struct({ group: text, start: enumOf(classicStarts), isPush: flag, isBroadcasting: flag, subscriptions }),
 );
 
-const names = listOf(text, 1);
-
-const classicClient: Codec<ClassicClient> = {
-  write(writer, client) {
-    writer.string(client.clientId).string(client.address).string(client.language).varint(client.version);
-    names.write(writer, client.producerGroups);
-    consumers.write(writer, client.consumers);
-  },
-  read: (reader, brokerGroup) => ({
-    clientId: reader.string(),
-    address: reader.string(),
-    language: reader.string(),
-    version: reader.varint(),
-    producerGroups: names.read(reader, brokerGroup),
-    consumers: consumers.read(reader, brokerGroup),
-  }),
-};
-
-const changes = listOf<ClientReport['changes'][number]>(
-  {
-    write(writer, { connection, client }) {
-      flag.write(writer.varint(connection), client !== undefined);
-      if (client !== undefined) classicClient.write(writer, client);
-    },
-    read: (reader, brokerGroup) => ({
-      connection: reader.varint(),
-      client: flag.read(reader, brokerGroup) ? classicClient.read(reader, brokerGroup) : undefined,
-    }),
-  },
-  2,
-);
+const classicClient = struct<ClassicClient>({
+  clientId: text,
+  address: text,
+  language: text,
+  version: varint,
+  producerGroups: texts,
+  consumers,
+});
 
 /** Reports a gateway's classic clients. The result is false if the gateway must report all of them again. */
 export const reportClients: Operation<Placed<ClientReport>, boolean> = {
@@ -89,19 +57,13 @@ export const reportClients: Operation<Placed<ClientReport>, boolean> = {
   name: 'reportClients',
   code: 57,
   changes: false,
-  request: {
-    write(writer, report) {
-      flag.write(writer.string(report.reporter).varint(report.sequence), report.isRestart);
-      changes.write(writer, report.changes);
-    },
-    read: (reader, brokerGroup) => ({
-      brokerGroup,
-      reporter: reader.string(),
-      sequence: reader.varint(),
-      isRestart: flag.read(reader, brokerGroup),
-      changes: changes.read(reader, brokerGroup),
-    }),
-  },
+  request: struct({
+    brokerGroup: leaderGroup,
+    reporter: text,
+    sequence: varint,
+    isRestart: flag,
+    changes: listOf(struct({ connection: varint, client: optional(classicClient) })),
+  }),
   result: flag,
   run: ({ classic }, report, reply) => classic.clients.report(report, reply),
 };
@@ -112,10 +74,7 @@ export const signOff: Operation<Placed<{ readonly group: string; readonly client
   name: 'signOff',
   code: 58,
   changes: false,
-  request: {
-    write: (writer, { group, clientId }) => void writer.string(group).string(clientId),
-    read: (reader, brokerGroup) => ({ brokerGroup, group: reader.string(), clientId: reader.string() }),
-  },
+  request: struct({ brokerGroup: leaderGroup, group: text, clientId: text }),
   result: nothing,
   run({ classic }, consumer, reply) {
     classic.clients.signOff(consumer);
@@ -123,34 +82,17 @@ export const signOff: Operation<Placed<{ readonly group: string; readonly client
   },
 };
 
-const roles = ['consumer', 'producer'] as const;
-
 export const listClients: Operation<Placed<ClientQuery>, readonly ClassicClient[]> = {
   ...ofGroup,
   name: 'listClients',
   code: 59,
   changes: false,
-  request: {
-    write: (writer, { role, group }) => void writer.u8(roles.indexOf(role)).string(group),
-    read: (reader, brokerGroup) => ({ brokerGroup, role: pick(roles, reader.u8()), group: reader.string() }),
-  },
-  result: listOf(classicClient, 6),
+  request: struct({ brokerGroup: leaderGroup, role: enumOf(['consumer', 'producer']), group: text }),
+  result: listOf(classicClient),
   run: ({ classic }, query, reply) => classic.clients.list(query, reply),
 };
 
-const notices = listOf<Notice>(
-  {
-    write: (writer, { kind, to, id, payload }) =>
-      void writer.u8(noticeKinds.indexOf(kind)).string(to).varint(id).bytes(payload),
-    read: (reader) => ({
-      kind: pick(noticeKinds, reader.u8()),
-      to: reader.string(),
-      id: reader.varint(),
-      payload: reader.bytes(),
-    }),
-  },
-  4,
-);
+const notices = listOf<Notice>(struct({ kind: enumOf(noticeKinds), to: text, id: varint, payload: bytes }));
 
 /** Long-polls for the notices to a gateway's clients. The result is null if the gateway must report all its clients again. */
 export const pollNotices: Operation<
@@ -162,17 +104,13 @@ export const pollNotices: Operation<
   code: 60,
   changes: false,
   parks: true,
-  request: {
-    write: (writer, { reporter, pollMs }) => void writer.string(reporter).varint(pollMs),
-    read: (reader, brokerGroup) => ({ brokerGroup, reporter: reader.string(), pollMs: reader.varint() }),
-  },
-  result: maybe(notices),
+  request: struct({ brokerGroup: leaderGroup, reporter: text, pollMs: varint }),
+  result: optionalTail(notices, null),
   again: (request, elapsedMs) => ({ ...request, pollMs: whole(request.pollMs - elapsedMs) }),
   run: ({ classic }, request, reply) => classic.clients.poll(request, reply),
 };
 
-const callKinds = ['reply', 'call'] as const;
-const response = maybe(bytes);
+const response = optionalTail(bytes, null);
 
 /** Sends a request to one client. The result is the client's response, or null if the client is not connected. */
 export const callClient: Operation<Placed<ClientCall>, Buffer | null> = {
@@ -180,16 +118,7 @@ export const callClient: Operation<Placed<ClientCall>, Buffer | null> = {
   name: 'callClient',
   code: 61,
   changes: true,
-  request: {
-    write: (writer, { kind, to, payload }) =>
-      void writer.u8(callKinds.indexOf(kind)).string(to).bytes(payload),
-    read: (reader, brokerGroup) => ({
-      brokerGroup,
-      kind: pick(callKinds, reader.u8()),
-      to: reader.string(),
-      payload: reader.bytes(),
-    }),
-  },
+  request: struct({ brokerGroup: leaderGroup, kind: enumOf(['reply', 'call']), to: text, payload: bytes }),
   result: response,
   extraBytes: ({ payload }) => payload.length,
   run: ({ classic }, call, reply) => classic.clients.call(call, reply),
@@ -204,14 +133,7 @@ export const respondToCall: Operation<
   name: 'respondToCall',
   code: 62,
   changes: false,
-  request: {
-    write: (writer, { id, payload }) => response.write(writer.varint(id), payload),
-    read: (reader, brokerGroup) => ({
-      brokerGroup,
-      id: reader.varint(),
-      payload: response.read(reader, brokerGroup),
-    }),
-  },
+  request: struct({ brokerGroup: leaderGroup, id: varint, payload: response }),
   result: nothing,
   extraBytes: ({ payload }) => payload?.length ?? 0,
   run({ classic }, { id, payload }, reply) {

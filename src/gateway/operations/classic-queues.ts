@@ -1,4 +1,3 @@
-import { pick, type Reader, type Writer } from '../../bytes/bytes.ts';
 import {
   pullStatuses,
   type GroupQueue,
@@ -8,7 +7,6 @@ import {
   type PullRequest,
   type PullResult,
   type QueueFacts,
-  type QueueName,
   type QueueQuery,
   type QueueSendResult,
   type StoredOffset,
@@ -18,15 +16,23 @@ import type { QueueSendRequest } from '../../store/leader/classic/queue-sends.ts
 import type { RetryRequest } from '../../store/leader/classic/retries.ts';
 import {
   bytes,
+  enumOf,
   filterCodec,
   flag,
+  leaderGroup,
   listOf,
-  maybe,
   maybeNumber,
   nothing,
   numbers,
+  optionalTail,
+  struct,
   text,
+  texts,
+  trailingBytes,
+  validated,
+  varint,
   whole,
+  withDefault,
 } from './codecs.ts';
 import type { Operation, Placed } from './operation.ts';
 import { checkRecords, unassigned } from './records.ts';
@@ -41,52 +47,34 @@ const ofTopic = {
   route: { ...ofGroup.route, topic: ({ topic }: { readonly topic: string }) => topic },
 } as const;
 
-function writeQueue(writer: Writer, { group, topic, queue }: GroupQueue): Writer {
-  return writer.string(group).string(topic).varint(queue);
-}
-
-function readQueue(reader: Reader): GroupQueue {
-  return { group: reader.string(), topic: reader.string(), queue: reader.varint() };
-}
+const groupQueueFields = { group: text, topic: text, queue: varint };
 
 export const sendToQueue: Operation<Placed<QueueSendRequest>, QueueSendResult> = {
   ...ofTopic,
   name: 'sendToQueue',
   code: 48,
   changes: true,
-  request: {
-    write(writer, { topic, queue, count, records }) {
-      maybeNumber.write(writer.string(topic), queue);
-      writer.varint(count).raw(records);
-    },
-    read(reader, brokerGroup) {
-      const [topic, queue, count] = [reader.string(), maybeNumber.read(reader, brokerGroup), reader.varint()];
-      const records = reader.raw(reader.remaining);
-      checkRecords(records, count);
-      return { brokerGroup, topic, queue, count, records };
-    },
-  },
-  result: {
-    write: (writer, { queue, queueOffset, physicalOffsets }) =>
-      numbers.write(writer.varint(queue).varint(queueOffset), physicalOffsets),
-    read: (reader, brokerGroup) => ({
-      queue: reader.varint(),
-      queueOffset: reader.varint(),
-      physicalOffsets: numbers.read(reader, brokerGroup),
+  request: validated(
+    struct({
+      brokerGroup: leaderGroup,
+      topic: text,
+      queue: maybeNumber,
+      count: varint,
+      records: trailingBytes,
     }),
-  },
+    ({ records, count }) => checkRecords(records, count),
+  ),
+  result: struct({ queue: varint, queueOffset: varint, physicalOffsets: numbers }),
   extraBytes: ({ records }) => records.length,
   again: (request) => ({ ...request, records: unassigned(request.records) }),
   run: ({ classic }, request, reply) => classic.sends.send(request, reply),
 };
 
-const locatedRecords = listOf<LocatedRecord>(
-  {
-    write: (writer, { record, physicalOffset }) => void writer.bytes(record).varint(physicalOffset),
-    read: (reader) => ({ record: reader.bytes(), physicalOffset: reader.varint() }),
-  },
-  2,
-);
+/** This codec is written by hand, because it runs for every pulled message. */
+const locatedRecords = listOf<LocatedRecord>({
+  write: (writer, { record, physicalOffset }) => void writer.bytes(record).varint(physicalOffset),
+  read: (reader) => ({ record: reader.bytes(), physicalOffset: reader.varint() }),
+});
 
 export const pull: Operation<Placed<PullRequest>, PullResult> = {
   ...ofTopic,
@@ -94,49 +82,26 @@ export const pull: Operation<Placed<PullRequest>, PullResult> = {
   code: 49,
   changes: false,
   parks: true,
-  request: {
-    write(writer, request) {
-      const { offset, maxMessages, maxBytes, pollMs, filter } = request;
-      writeQueue(writer, request).varint(offset).varint(maxMessages).varint(maxBytes).varint(pollMs);
-      filterCodec.write(writer, filter);
-    },
-    read: (reader, brokerGroup) => ({
-      brokerGroup,
-      group: reader.string(),
-      topic: reader.string(),
-      queue: reader.varint(),
-      offset: reader.varint(),
-      maxMessages: reader.varint(),
-      maxBytes: reader.varint(),
-      pollMs: reader.varint(),
-      filter: filterCodec.read(reader, brokerGroup),
-    }),
-  },
-  result: {
-    write(writer, { status, next, minOffset, maxOffset, records }) {
-      writer.u8(pullStatuses.indexOf(status)).varint(next).varint(minOffset).varint(maxOffset);
-      locatedRecords.write(writer, records);
-    },
-    read: (reader, brokerGroup) => ({
-      status: pick(pullStatuses, reader.u8()),
-      next: reader.varint(),
-      minOffset: reader.varint(),
-      maxOffset: reader.varint(),
-      records: locatedRecords.read(reader, brokerGroup),
-    }),
-  },
+  request: struct({
+    brokerGroup: leaderGroup,
+    ...groupQueueFields,
+    offset: varint,
+    maxMessages: varint,
+    maxBytes: varint,
+    pollMs: varint,
+    filter: filterCodec,
+  }),
+  result: struct({
+    status: enumOf(pullStatuses),
+    next: varint,
+    minOffset: varint,
+    maxOffset: varint,
+    records: locatedRecords,
+  }),
   extraBytes: ({ filter }) => filter.expression.length,
   again: (request, elapsedMs) => ({ ...request, pollMs: whole(request.pollMs - elapsedMs) }),
   run: ({ classic }, request, reply) => classic.pulls.pull(request, reply),
 };
-
-const offsetCommits = listOf<OffsetCommit>(
-  {
-    write: (writer, commit) => void writeQueue(writer, commit).varint(commit.offset),
-    read: (reader) => ({ ...readQueue(reader), offset: reader.varint() }),
-  },
-  4,
-);
 
 /** Stores offsets. The result has the reason for which each one was ignored, or '' if it was stored. */
 export const commitOffsets: Operation<
@@ -147,35 +112,22 @@ export const commitOffsets: Operation<
   name: 'commitOffsets',
   code: 50,
   changes: true,
-  request: {
-    write: (writer, { commits }) => offsetCommits.write(writer, commits),
-    read: (reader, brokerGroup) => ({ brokerGroup, commits: offsetCommits.read(reader, brokerGroup) }),
-  },
-  result: listOf(text, 1),
+  request: struct({
+    brokerGroup: leaderGroup,
+    commits: listOf(struct({ ...groupQueueFields, offset: varint })),
+  }),
+  result: texts,
   extraBytes: ({ commits }) => commits.length * 128,
   run: ({ classic }, { commits }, reply) => classic.offsets.commit(commits, reply),
 };
-
-const novelties = ['no', 'fromLast', 'unknown'] as const;
 
 export const queryOffset: Operation<Placed<GroupQueue>, StoredOffset> = {
   ...ofTopic,
   name: 'queryOffset',
   code: 51,
   changes: false,
-  request: {
-    write: (writer, queue) => void writeQueue(writer, queue),
-    read: (reader, brokerGroup) => ({ brokerGroup, ...readQueue(reader) }),
-  },
-  result: {
-    write: (writer, { offset, minOffset, isNew }) =>
-      maybeNumber.write(writer.varint(minOffset).u8(novelties.indexOf(isNew)), offset),
-    read: (reader, brokerGroup) => ({
-      minOffset: reader.varint(),
-      isNew: pick(novelties, reader.u8()),
-      offset: maybeNumber.read(reader, brokerGroup),
-    }),
-  },
+  request: struct({ brokerGroup: leaderGroup, ...groupQueueFields }),
+  result: struct({ minOffset: varint, isNew: enumOf(['no', 'fromLast', 'unknown']), offset: maybeNumber }),
   run: ({ classic }, { group, topic, queue }, reply) => classic.offsets.query({ group, topic, queue }, reply),
 };
 
@@ -185,21 +137,10 @@ export const beginOffsets: Operation<Placed<Pick<GroupQueue, 'group' | 'topic'>>
   name: 'beginOffsets',
   code: 52,
   changes: true,
-  request: {
-    write: (writer, { group, topic }) => void writer.string(group).string(topic),
-    read: (reader, brokerGroup) => ({ brokerGroup, group: reader.string(), topic: reader.string() }),
-  },
+  request: struct({ brokerGroup: leaderGroup, group: text, topic: text }),
   result: nothing,
   run: ({ classic }, request, reply) => classic.offsets.begin(request, reply),
 };
-
-const queueNames = listOf<QueueName>(
-  {
-    write: (writer, { topic, queue }) => void writer.string(topic).varint(queue),
-    read: (reader) => ({ topic: reader.string(), queue: reader.varint() }),
-  },
-  2,
-);
 
 /** Locks or unlocks queues. The result has the indexes of the request's queues that the client holds afterwards. */
 export const lockQueues: Operation<Placed<LockRequest>, readonly number[]> = {
@@ -207,19 +148,13 @@ export const lockQueues: Operation<Placed<LockRequest>, readonly number[]> = {
   name: 'lockQueues',
   code: 53,
   changes: true,
-  request: {
-    write(writer, { group, clientId, isRelease, queues }) {
-      flag.write(writer.string(group).string(clientId), isRelease);
-      queueNames.write(writer, queues);
-    },
-    read: (reader, brokerGroup) => ({
-      brokerGroup,
-      group: reader.string(),
-      clientId: reader.string(),
-      isRelease: flag.read(reader, brokerGroup),
-      queues: queueNames.read(reader, brokerGroup),
-    }),
-  },
+  request: struct({
+    brokerGroup: leaderGroup,
+    group: text,
+    clientId: text,
+    isRelease: flag,
+    queues: listOf(struct({ topic: text, queue: varint })),
+  }),
   result: numbers,
   extraBytes: ({ queues }) => queues.length * 128,
   run: ({ classic }, request, reply) => classic.locks.lock(request, reply),
@@ -230,18 +165,13 @@ export const storeRetry: Operation<Placed<RetryRequest>, null> = {
   name: 'storeRetry',
   code: 54,
   changes: true,
-  request: {
-    write(writer, { group, topic, isDeadLetter, record }) {
-      flag.write(writer.string(group).string(topic), isDeadLetter);
-      writer.raw(record);
-    },
-    read(reader, brokerGroup) {
-      const [group, topic, isDeadLetter] = [reader.string(), reader.string(), flag.read(reader, brokerGroup)];
-      const record = reader.raw(reader.remaining);
-      checkRecords(record, 1);
-      return { brokerGroup, group, topic, isDeadLetter, record };
-    },
-  },
+  request: struct({
+    brokerGroup: leaderGroup,
+    group: text,
+    topic: text,
+    isDeadLetter: flag,
+    record: validated(trailingBytes, (record) => checkRecords(record, 1)),
+  }),
   result: nothing,
   extraBytes: ({ record }) => record.length,
   again: (request) => ({ ...request, record: unassigned(request.record) }),
@@ -254,11 +184,8 @@ export const readAt: Operation<Placed<{ readonly physicalOffset: number }>, Buff
   name: 'readAt',
   code: 55,
   changes: false,
-  request: {
-    write: (writer, { physicalOffset }) => void writer.varint(physicalOffset),
-    read: (reader, brokerGroup) => ({ brokerGroup, physicalOffset: reader.varint() }),
-  },
-  result: maybe(bytes),
+  request: struct({ brokerGroup: leaderGroup, physicalOffset: varint }),
+  result: optionalTail(bytes, null),
   run: ({ classic }, { physicalOffset }, reply) => classic.lookups.readAt(physicalOffset, reply),
 };
 
@@ -267,45 +194,26 @@ export const describeQueues: Operation<Placed<QueueQuery>, readonly QueueFacts[]
   name: 'describeQueues',
   code: 56,
   changes: false,
-  request: {
-    write(writer, { topic, group = '', hasTimes = false, queue, atMs }) {
-      flag.write(writer.string(topic).string(group), hasTimes);
-      maybeNumber.write(writer, queue);
-      maybeNumber.write(writer, atMs);
-    },
-    read: (reader, brokerGroup) => ({
-      brokerGroup,
-      topic: reader.string(),
-      group: reader.string(),
-      hasTimes: flag.read(reader, brokerGroup),
-      queue: maybeNumber.read(reader, brokerGroup),
-      atMs: maybeNumber.read(reader, brokerGroup),
+  request: struct({
+    brokerGroup: leaderGroup,
+    topic: text,
+    group: withDefault(text, ''),
+    hasTimes: withDefault(flag, false),
+    queue: maybeNumber,
+    atMs: maybeNumber,
+  }),
+  result: listOf(
+    struct({
+      queue: varint,
+      queueId: varint,
+      minOffset: varint,
+      maxOffset: varint,
+      offsetAtTime: varint,
+      firstMs: varint,
+      lastMs: varint,
+      committedMs: varint,
+      committed: maybeNumber,
     }),
-  },
-  result: listOf<QueueFacts>(
-    {
-      write(writer, facts) {
-        writer.varint(facts.queue).varint(facts.queueId).varint(facts.minOffset).varint(facts.maxOffset);
-        writer
-          .varint(facts.offsetAtTime)
-          .varint(facts.firstMs)
-          .varint(facts.lastMs)
-          .varint(facts.committedMs);
-        maybeNumber.write(writer, facts.committed);
-      },
-      read: (reader, brokerGroup) => ({
-        queue: reader.varint(),
-        queueId: reader.varint(),
-        minOffset: reader.varint(),
-        maxOffset: reader.varint(),
-        offsetAtTime: reader.varint(),
-        firstMs: reader.varint(),
-        lastMs: reader.varint(),
-        committedMs: reader.varint(),
-        committed: maybeNumber.read(reader, brokerGroup),
-      }),
-    },
-    9,
   ),
   run: ({ classic }, query, reply) => classic.lookups.describe(query, reply),
 };
@@ -315,10 +223,7 @@ export const groupsOfTopic: Operation<Placed<{ readonly topic: string }>, readon
   name: 'groupsOfTopic',
   code: 66,
   changes: false,
-  request: {
-    write: (writer, { topic }) => void writer.string(topic),
-    read: (reader, brokerGroup) => ({ brokerGroup, topic: reader.string() }),
-  },
-  result: listOf(text, 1),
+  request: struct({ brokerGroup: leaderGroup, topic: text }),
+  result: texts,
   run: ({ classic }, { topic }, reply) => classic.lookups.groupsOf(topic, reply),
 };

@@ -1,19 +1,28 @@
+// The building blocks from which operations declare their encoding. A codec is written by hand only if it runs for every
+// message, depends on the leader's data format, or is not a plain sequence of fields.
 import { DecodeError, pick, Writer, type Reader } from '../../bytes/bytes.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { FilterExpression } from '../../model/filter/message-filter.ts';
 import type { QueuePosition } from '../../proto/read-wire.ts';
 import type { Codec } from './operation.ts';
 
-export const nothing: Codec<null> = { write: () => undefined, read: () => null };
+export const nothing: Codec<null> = constant(null);
 
-export const numbers: Codec<readonly number[]> = listOf(
-  { write: (writer, value) => void writer.varint(value), read: (reader) => reader.varint() },
-  1,
-);
+/** The name of the leader's broker group. It takes no bytes, because both ends of the stream know it. */
+export const leaderGroup: Codec<string> = {
+  write: () => undefined,
+  read: (_reader, brokerGroup) => brokerGroup,
+};
 
-export const text: Codec<string> = {
-  write: (writer, value) => void writer.string(value),
-  read: (reader) => reader.string(),
+export const varint: Codec<number> = {
+  write: (writer, value) => void writer.varint(value),
+  read: (reader) => reader.varint(),
+};
+
+/** A varint for a value that may be fractional or negative, such as the time left in a long poll. See `whole`. */
+export const wholeNumber: Codec<number> = {
+  write: (writer, value) => void writer.varint(whole(value)),
+  read: (reader) => reader.varint(),
 };
 
 /** Encodes undefined as 0, and a number `n` as `n + 1`. */
@@ -25,9 +34,24 @@ export const maybeNumber: Codec<number | undefined> = {
   },
 };
 
+export const u32: Codec<number> = {
+  write: (writer, value) => void writer.u32(value),
+  read: (reader) => reader.u32(),
+};
+
+export const u64: Codec<number> = {
+  write: (writer, value) => void writer.u64(value),
+  read: (reader) => reader.u64(),
+};
+
 export const flag: Codec<boolean> = {
   write: (writer, value) => void writer.u8(value ? 1 : 0),
   read: (reader) => reader.u8() !== 0,
+};
+
+export const text: Codec<string> = {
+  write: (writer, value) => void writer.string(value),
+  read: (reader) => reader.string(),
 };
 
 export const bytes: Codec<Buffer> = {
@@ -35,40 +59,27 @@ export const bytes: Codec<Buffer> = {
   read: (reader) => reader.bytes(),
 };
 
+/** Bytes without a length prefix. They must be the last field of a request or result. */
+export const trailingBytes: Codec<Buffer> = {
+  write: (writer, value) => void writer.raw(value),
+  read: (reader) => reader.raw(reader.remaining),
+};
+
+export const numbers = listOf(varint);
+export const texts = listOf(text);
+export const buffers = listOf(bytes);
+
 /** The codec for the 16-byte hash of a message id, as stored in the message's record. */
-export const idHash: Codec<Buffer> = {
-  write: (writer, value) => void writer.bytes(value),
-  read(reader) {
-    const value = reader.bytes();
-    if (value.length !== 16) throw new DecodeError('an id hash must be 16 bytes long');
-    return value;
-  },
-};
+export const idHash = validated(bytes, ({ length }) => {
+  if (length !== 16) throw new DecodeError('an id hash must be 16 bytes long');
+});
 
-/**
- * Returns a codec for a list, encoded as a count followed by the items. `itemBytes` is the minimum encoded size of one item,
- * which lets the reader reject an impossible count.
- */
-export function listOf<T>(item: Codec<T>, itemBytes: number): Codec<readonly T[]> {
-  return {
-    write(writer, items) {
-      writer.varint(items.length);
-      for (const value of items) item.write(writer, value);
-    },
-    read(reader, brokerGroup) {
-      const items: T[] = [];
-      for (let remaining = reader.count(itemBytes); remaining > 0; remaining -= 1)
-        items.push(item.read(reader, brokerGroup));
-      return items;
-    },
-  };
-}
+export const queuePositions = listOf<QueuePosition>(struct({ queueId: varint, queueOffset: varint }));
 
-const filterKinds = ['tag', 'sql', 'mqtt', 'jms'] as const;
-export const filterCodec: Codec<FilterExpression> = {
-  write: (writer, { kind, expression }) => void writer.u8(filterKinds.indexOf(kind)).string(expression),
-  read: (reader) => ({ kind: pick(filterKinds, reader.u8()), expression: reader.string() }),
-};
+export const filterCodec = struct<FilterExpression>({
+  kind: enumOf(['tag', 'sql', 'mqtt', 'jms']),
+  expression: text,
+});
 
 /** Returns the data format that a leader must support to interpret a request's filter correctly. */
 export function formatOfFilter(request: {
@@ -80,13 +91,104 @@ export function formatOfFilter(request: {
     : dataFormats.first;
 }
 
-export const queuePositions = listOf<QueuePosition>(
-  {
-    write: (writer, { queueId, queueOffset }) => void writer.varint(queueId).varint(queueOffset),
-    read: (reader) => ({ queueId: reader.varint(), queueOffset: reader.varint() }),
-  },
-  2,
-);
+/** A `Codec` with properties instead of methods, so that the compiler rejects one that cannot write every value of `T`. */
+interface Field<T> {
+  readonly write: (writer: Writer, value: T) => void;
+  readonly read: (reader: Reader, brokerGroup: string) => T;
+}
+
+/** One codec for each field of `T`, including its optional fields. */
+type Fields<T> = { readonly [K in keyof T & string]: Field<T[K]> };
+
+/** Returns a codec that encodes an object's fields without their names. The order of `fields` is the order on the wire. */
+export function struct<T>(fields: NoInfer<Fields<T>>): Codec<T>;
+export function struct(fields: Readonly<Record<string, Codec<unknown>>>): Codec<Record<string, unknown>> {
+  const layout = Object.entries(fields).map(([name, codec]) => ({ name, codec }));
+  return {
+    write(writer, value) {
+      for (const { name, codec } of layout) codec.write(writer, value[name]);
+    },
+    read(reader, brokerGroup) {
+      const value: Record<string, unknown> = {};
+      for (const { name, codec } of layout) value[name] = codec.read(reader, brokerGroup);
+      return value;
+    },
+  };
+}
+
+/** Returns a codec for a list, encoded as a count followed by the items. Each item must take at least one byte. */
+export function listOf<T>(item: Codec<T>): Codec<readonly T[]> {
+  return {
+    write(writer, items) {
+      writer.varint(items.length);
+      for (const value of items) item.write(writer, value);
+    },
+    read(reader, brokerGroup) {
+      const items: T[] = [];
+      for (let remaining = reader.count(1); remaining > 0; remaining -= 1)
+        items.push(item.read(reader, brokerGroup));
+      return items;
+    },
+  };
+}
+
+/** Returns a codec that encodes a value as one byte, its index in `values`. New values must therefore be appended. */
+export function enumOf<const Values extends readonly string[]>(values: Values): Codec<Values[number]> {
+  return {
+    write: (writer, value) => void writer.u8(values.indexOf(value)),
+    read: (reader) => pick(values, reader.u8()),
+  };
+}
+
+/** Returns a codec for an optional value, encoded as a flag and then the value if it is present. */
+export function optional<T>(codec: Codec<T>): Codec<T | undefined> {
+  return {
+    write(writer, value) {
+      flag.write(writer, value !== undefined);
+      if (value !== undefined) codec.write(writer, value);
+    },
+    read: (reader, brokerGroup) =>
+      flag.read(reader, brokerGroup) ? codec.read(reader, brokerGroup) : undefined,
+  };
+}
+
+/**
+ * Returns a codec for an optional value at the end of a request or result, such as a field that older brokers do not send. It
+ * writes nothing for null or undefined, and reads `absent` if no bytes remain.
+ */
+export function optionalTail<T, Absent extends T | null | undefined>(
+  codec: Codec<T>,
+  absent: Absent,
+): Codec<T | Absent> {
+  return {
+    write(writer, value: T | null | undefined) {
+      if (value !== null && value !== undefined) codec.write(writer, value);
+    },
+    read: (reader, brokerGroup) => (reader.remaining === 0 ? absent : codec.read(reader, brokerGroup)),
+  };
+}
+
+/** Returns a codec that writes `fallback` in place of undefined. */
+export function withDefault<T>(codec: Codec<T>, fallback: T): Codec<T | undefined> {
+  return { ...codec, write: (writer, value = fallback) => codec.write(writer, value) };
+}
+
+/** Returns a codec that writes nothing and always reads `value`. */
+export function constant<T>(value: T): Codec<T> {
+  return { write: () => undefined, read: () => value };
+}
+
+/** Returns a codec that passes each decoded value to `validate`, which throws `DecodeError` if the value is malformed. */
+export function validated<T>(codec: Codec<T>, validate: (value: T) => void): Codec<T> {
+  return {
+    ...codec,
+    read(reader, brokerGroup) {
+      const value = codec.read(reader, brokerGroup);
+      validate(value);
+      return value;
+    },
+  };
+}
 
 /** Returns a codec that reuses a value's CommitLog encoding (`write` and `read`), and prefixes the bytes with their length. */
 export function asLogged<T>(
@@ -100,17 +202,6 @@ export function asLogged<T>(
       writer.bytes(logged.finish());
     },
     read: (reader) => read(reader.sub(reader.varint())),
-  };
-}
-
-/**
- * Returns a codec for an optional field at the end of a request or result. Older brokers neither send nor expect the field, and
- * an absent field is read as null.
- */
-export function maybe<T>(value: Codec<T>): Codec<T | null> {
-  return {
-    write: (writer, present) => void (present !== null && value.write(writer, present)),
-    read: (reader, brokerGroup) => (reader.remaining === 0 ? null : value.read(reader, brokerGroup)),
   };
 }
 

@@ -1,41 +1,32 @@
 import { dataFormats } from '../../model/data-formats.ts';
 import type { AckEntry, AckRequest, CommitRequest, SendRequest } from '../../store/api.ts';
 import { commitBytes, firstTopicOf } from '../../store/leader/commits/commits.ts';
-import { idHash, listOf, nothing } from './codecs.ts';
+import {
+  bytes,
+  constant,
+  idHash,
+  listOf,
+  nothing,
+  struct,
+  text,
+  validated,
+  varint,
+  withDefault,
+} from './codecs.ts';
 import type { Operation } from './operation.ts';
 import { checkRecords, unassigned } from './records.ts';
 
-const sends = listOf<SendRequest>(
-  {
-    write: (writer, { topic, count, records }) => void writer.string(topic).varint(count).bytes(records),
-    read(reader) {
-      const send = { topic: reader.string(), count: reader.varint(), records: reader.bytes() };
-      checkRecords(send.records, send.count);
-      return send;
-    },
-  },
-  3,
+const sends = listOf<Pick<SendRequest, 'topic' | 'count' | 'records'>>(
+  validated(struct({ topic: text, count: varint, records: bytes }), ({ records, count }) =>
+    checkRecords(records, count),
+  ),
 );
 
 const runs = listOf<AckEntry>(
-  {
-    write: (writer, { handle, count = 1 }) => void writer.string(handle).varint(count),
-    read: (reader) => ({ handle: reader.string(), count: reader.varint(), messageId: '' }),
-  },
-  2,
+  struct({ handle: text, count: withDefault(varint, 1), messageId: constant('') }),
 );
 
-const acks = listOf<AckRequest>(
-  {
-    write: (writer, { group, topic, entries }) => runs.write(writer.string(group).string(topic), entries),
-    read: (reader, brokerGroup) => ({
-      group: reader.string(),
-      topic: reader.string(),
-      entries: runs.read(reader, brokerGroup),
-    }),
-  },
-  3,
-);
+const acks = listOf<AckRequest>(struct({ group: text, topic: text, entries: runs }));
 
 /** Stores messages and acknowledgements atomically. */
 export const commit: Operation<CommitRequest, null> = {
@@ -48,18 +39,7 @@ export const commit: Operation<CommitRequest, null> = {
     handles: (request) => request.acks[0]?.entries.map(({ handle }) => handle) ?? [],
   },
   changes: true,
-  request: {
-    write(writer, request) {
-      idHash.write(writer, request.key);
-      sends.write(writer, request.sends);
-      acks.write(writer, request.acks);
-    },
-    read: (reader, brokerGroup) => ({
-      key: idHash.read(reader, brokerGroup),
-      sends: sends.read(reader, brokerGroup),
-      acks: acks.read(reader, brokerGroup),
-    }),
-  },
+  request: struct({ key: idHash, sends, acks }),
   result: nothing,
   extraBytes: commitBytes,
   // A local leader writes into the records, so every attempt gets a copy.

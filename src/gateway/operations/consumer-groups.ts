@@ -6,7 +6,22 @@ import {
   writeSettings,
   type GroupChange,
 } from '../../store/settings/group-settings.ts';
-import { asLogged, listOf, maybe, maybeNumber, nothing, queuePositions, text, whole } from './codecs.ts';
+import {
+  asLogged,
+  flag,
+  listOf,
+  maybeNumber,
+  nothing,
+  optionalTail,
+  queuePositions,
+  struct,
+  text,
+  texts,
+  u32,
+  u64,
+  varint,
+  whole,
+} from './codecs.ts';
 import type { Operation } from './operation.ts';
 import { positionsOfPart } from '../../model/placement.ts';
 import { dataFormats } from '../../model/data-formats.ts';
@@ -43,58 +58,29 @@ export const changeGroup: Operation<GroupChange, GroupChange | null> = {
   route: { to: 'every', forOthers: (change) => change },
   changes: true,
   request: groupChange,
-  result: maybe(groupChange),
+  result: optionalTail(groupChange, null),
   run: ({ consumerGroups }, change, reply) => consumerGroups.change(change, reply),
 };
 
 const groupQueues = listOf<Omit<GroupStatus['queues'][number], 'lag'>>(
-  {
-    write(writer, { topic, queueId, committedOffset, maxOffset, leased }) {
-      writer.string(topic).u32(queueId).u64(committedOffset).u64(maxOffset).u32(leased);
-    },
-    read: (reader) => ({
-      topic: reader.string(),
-      queueId: reader.u32(),
-      committedOffset: reader.u64(),
-      maxOffset: reader.u64(),
-      leased: reader.u32(),
-    }),
-  },
-  25,
+  struct({ topic: text, queueId: u32, committedOffset: u64, maxOffset: u64, leased: u32 }),
 );
-const groupSubscriptions = listOf<Subscription>(
-  {
-    write: (writer, { topic, filter, clientId }) => void writer.string(topic).string(filter).string(clientId),
-    read: (reader) => ({ topic: reader.string(), filter: reader.string(), clientId: reader.string() }),
-  },
-  3,
-);
+const groupSubscriptions = listOf<Subscription>(struct({ topic: text, filter: text, clientId: text }));
 
-const queueStalls = maybe(
-  listOf<QueueStall>(
-    {
-      write(writer, stall) {
-        writer.string(stall.topic).varint(stall.queueId).varint(stall.retrying).varint(stall.overdue);
-        writer.varint(stall.blocked).string(stall.error).varint(stall.offset).varint(stall.attempt);
-        maybeNumber.write(writer.string(stall.clientId).varint(stall.ageMs), stall.retryInMs);
-      },
-      read: (reader, brokerGroup) => ({
-        topic: reader.string(),
-        queueId: reader.varint(),
-        retrying: reader.varint(),
-        overdue: reader.varint(),
-        blocked: reader.varint(),
-        error: reader.string(),
-        offset: reader.varint(),
-        attempt: reader.varint(),
-        clientId: reader.string(),
-        ageMs: reader.varint(),
-        retryInMs: maybeNumber.read(reader, brokerGroup),
-      }),
-    },
-    11,
-  ),
-);
+const queueStall = struct<QueueStall>({
+  topic: text,
+  queueId: varint,
+  retrying: varint,
+  overdue: varint,
+  blocked: varint,
+  error: text,
+  offset: varint,
+  attempt: varint,
+  clientId: text,
+  ageMs: varint,
+  retryInMs: maybeNumber,
+});
+const queueStalls = optionalTail(listOf(queueStall), null);
 
 export const describeGroup: Operation<string, GroupStatus> = {
   name: 'describeGroup',
@@ -142,22 +128,8 @@ export const describeGroup: Operation<string, GroupStatus> = {
   run: ({ consumerGroups }, group, reply) => consumerGroups.describe(group, reply),
 };
 
-const names = listOf(text, 1);
 const groupParts = listOf<Omit<GroupPart, 'shared' | 'lagMs'>>(
-  {
-    write(writer, { group, configured, topics, lag, leased }) {
-      writer.string(group).u8(configured ? 1 : 0);
-      writer.varint(topics).varint(lag).varint(leased);
-    },
-    read: (reader) => ({
-      group: reader.string(),
-      configured: reader.u8() !== 0,
-      topics: reader.varint(),
-      lag: reader.varint(),
-      leased: reader.varint(),
-    }),
-  },
-  5,
+  struct({ group: text, configured: flag, topics: varint, lag: varint, leased: varint }),
 );
 
 export const listGroups: Operation<null, readonly GroupPart[]> = {
@@ -187,7 +159,7 @@ export const listGroups: Operation<null, readonly GroupPart[]> = {
       groupParts.write(writer, parts);
       for (const { lagMs } of parts) writer.varint(lagMs === undefined ? 0 : 1 + whole(lagMs));
       for (const [at, { shared = [] }] of parts.entries())
-        if (shared.length > 0) names.write(writer.varint(at), shared);
+        if (shared.length > 0) texts.write(writer.varint(at), shared);
     },
     read(reader, brokerGroup) {
       const parts = groupParts.read(reader, brokerGroup).map((part): GroupPart => {
@@ -195,7 +167,7 @@ export const listGroups: Operation<null, readonly GroupPart[]> = {
         return time === 0 ? part : { ...part, lagMs: time - 1 };
       });
       const shared = new Map<number, readonly string[]>();
-      while (reader.remaining > 0) shared.set(reader.varint(), names.read(reader, brokerGroup));
+      while (reader.remaining > 0) shared.set(reader.varint(), texts.read(reader, brokerGroup));
       return parts.map((part, at) => {
         const topics = shared.get(at);
         return topics === undefined ? part : { ...part, shared: topics };
@@ -222,28 +194,8 @@ export const resetGroup: Operation<GroupReset, readonly ResetQueue[]> = {
     },
   },
   changes: true,
-  request: {
-    write(writer, { group, topic, positions, dryRun }) {
-      queuePositions.write(
-        writer
-          .string(group)
-          .string(topic)
-          .u8(dryRun ? 1 : 0),
-        positions,
-      );
-    },
-    read(reader, brokerGroup) {
-      const [group, topic, dryRun] = [reader.string(), reader.string(), reader.u8() !== 0];
-      return { group, topic, dryRun, positions: queuePositions.read(reader, brokerGroup) };
-    },
-  },
-  result: listOf(
-    {
-      write: (writer, { queueId, before, after }) => void writer.varint(queueId).varint(before).varint(after),
-      read: (reader) => ({ queueId: reader.varint(), before: reader.varint(), after: reader.varint() }),
-    },
-    3,
-  ),
+  request: struct({ group: text, topic: text, dryRun: flag, positions: queuePositions }),
+  result: listOf(struct({ queueId: varint, before: varint, after: varint })),
   run: ({ resets }, request, reply) => resets.reset(request, reply),
 };
 

@@ -1,6 +1,6 @@
 import { done } from '../../errors/outcome.ts';
 import { dataFormats } from '../../model/data-formats.ts';
-import { bytes, flag, listOf, nothing, whole } from './codecs.ts';
+import { buffers, flag, leaderGroup, listOf, nothing, struct, text, varint, wholeNumber } from './codecs.ts';
 import type { Operation, Placed } from './operation.ts';
 import type {
   DeadLetterPage,
@@ -19,21 +19,15 @@ export const listDeadLetters: Operation<null, readonly DeadLetterQueue[]> = {
   changes: false,
   request: nothing,
   result: listOf(
-    {
-      write(writer, { group, topic, queueId, from, end, left }) {
-        writer.string(group).string(topic).varint(queueId).varint(from).varint(end).varint(left);
-      },
-      read: (reader, brokerGroup) => ({
-        brokerGroup,
-        group: reader.string(),
-        topic: reader.string(),
-        queueId: reader.varint(),
-        from: reader.varint(),
-        end: reader.varint(),
-        left: reader.varint(),
-      }),
-    },
-    6,
+    struct({
+      brokerGroup: leaderGroup,
+      group: text,
+      topic: text,
+      queueId: varint,
+      from: varint,
+      end: varint,
+      left: varint,
+    }),
   ),
   run: ({ redrives }, _nothing, reply) => redrives.list(reply),
 };
@@ -43,34 +37,17 @@ export const redrive: Operation<Placed<RedriveRequest>, RedriveResult> = {
   code: 25,
   route: { to: 'broker group', brokerGroup: ({ brokerGroup }) => brokerGroup },
   changes: true,
-  request: {
-    write(writer, { topic, queueId, from, until, max, to, dryRun }) {
-      writer.string(topic).varint(whole(queueId)).varint(whole(from)).varint(whole(until));
-      writer.varint(whole(max)).string(to);
-      writer.u8(dryRun ? 1 : 0);
-    },
-    read: (reader, brokerGroup) => ({
-      brokerGroup,
-      topic: reader.string(),
-      queueId: reader.varint(),
-      from: reader.varint(),
-      until: reader.varint(),
-      max: reader.varint(),
-      to: reader.string(),
-      dryRun: reader.u8() !== 0,
-    }),
-  },
-  result: {
-    write(writer, { moved, skipped, next, problem }) {
-      writer.varint(moved).varint(skipped).varint(next).string(problem);
-    },
-    read: (reader) => ({
-      moved: reader.varint(),
-      skipped: reader.varint(),
-      next: reader.varint(),
-      problem: reader.string(),
-    }),
-  },
+  request: struct({
+    brokerGroup: leaderGroup,
+    topic: text,
+    queueId: wholeNumber,
+    from: wholeNumber,
+    until: wholeNumber,
+    max: wholeNumber,
+    to: text,
+    dryRun: flag,
+  }),
+  result: struct({ moved: varint, skipped: varint, next: varint, problem: text }),
   run: ({ redrives }, request, reply) => redrives.redrive(request, reply),
 };
 
@@ -81,24 +58,17 @@ export const redriveOne: Operation<Placed<RedriveOneRequest>, null> = {
   since: dataFormats.singleDeadLetters,
   route: { to: 'broker group', brokerGroup: ({ brokerGroup }) => brokerGroup },
   changes: true,
-  request: {
-    write(writer, { topic, queueId, offset, to, dryRun }) {
-      flag.write(writer.string(topic).varint(queueId).varint(offset).string(to), dryRun);
-    },
-    read: (reader, brokerGroup) => ({
-      brokerGroup,
-      topic: reader.string(),
-      queueId: reader.varint(),
-      offset: reader.varint(),
-      to: reader.string(),
-      dryRun: flag.read(reader, brokerGroup),
-    }),
-  },
+  request: struct({
+    brokerGroup: leaderGroup,
+    topic: text,
+    queueId: varint,
+    offset: varint,
+    to: text,
+    dryRun: flag,
+  }),
   result: nothing,
   run: ({ redrives }, request, reply) => redrives.redriveOne(request, reply),
 };
-
-const records = listOf(bytes, 1);
 
 export const readDeadLetters: Operation<Placed<DeadLetterPageRequest>, DeadLetterPage> = {
   name: 'readDeadLetters',
@@ -106,29 +76,15 @@ export const readDeadLetters: Operation<Placed<DeadLetterPageRequest>, DeadLette
   since: dataFormats.singleDeadLetters,
   route: { to: 'broker group', brokerGroup: ({ brokerGroup }) => brokerGroup },
   changes: false,
-  request: {
-    write(writer, { topic, queueId, from, until, max, isNewestFirst }) {
-      flag.write(writer.string(topic).varint(queueId).varint(from).varint(until).varint(max), isNewestFirst);
-    },
-    read: (reader, brokerGroup) => ({
-      brokerGroup,
-      topic: reader.string(),
-      queueId: reader.varint(),
-      from: reader.varint(),
-      until: reader.varint(),
-      max: reader.varint(),
-      isNewestFirst: flag.read(reader, brokerGroup),
-    }),
-  },
-  result: {
-    write(writer, page) {
-      records.write(writer, page.records);
-      flag.write(writer, page.hasMore);
-    },
-    read: (reader, brokerGroup) => ({
-      records: records.read(reader, brokerGroup),
-      hasMore: flag.read(reader, brokerGroup),
-    }),
-  },
+  request: struct({
+    brokerGroup: leaderGroup,
+    topic: text,
+    queueId: varint,
+    from: varint,
+    until: varint,
+    max: varint,
+    isNewestFirst: flag,
+  }),
+  result: struct({ records: buffers, hasMore: flag }),
   run: ({ pendingDeadLetters }, request, reply) => pendingDeadLetters.read(request, reply),
 };

@@ -1,7 +1,7 @@
-import { pick } from '../../bytes/bytes.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { importModes } from '../../model/message-import.ts';
 import type { QueueImport } from '../../store/leader/classic/imports.ts';
+import { enumOf, leaderGroup, struct, text, trailingBytes, validated, varint } from './codecs.ts';
 import type { Operation, Placed } from './operation.ts';
 import { checkRecords, unassigned } from './records.ts';
 
@@ -12,20 +12,22 @@ export const importToQueue: Operation<Placed<QueueImport>, number> = {
   since: dataFormats.classic,
   route: { to: 'broker group', brokerGroup: ({ brokerGroup }) => brokerGroup, topic: ({ topic }) => topic },
   changes: true,
-  request: {
-    write(writer, { topic, queue, mode, offset, previousId, count, records }) {
-      writer.string(topic).varint(queue).u8(importModes.indexOf(mode)).varint(offset).string(previousId);
-      writer.varint(count).raw(records);
-    },
-    read(reader, brokerGroup) {
-      const [topic, queue, mode] = [reader.string(), reader.varint(), pick(importModes, reader.u8())];
-      const [offset, previousId, count] = [reader.varint(), reader.string(), reader.varint()];
-      const records = reader.raw(reader.remaining);
+  request: validated(
+    struct({
+      brokerGroup: leaderGroup,
+      topic: text,
+      queue: varint,
+      mode: enumOf(importModes),
+      offset: varint,
+      previousId: text,
+      count: varint,
+      records: trailingBytes,
+    }),
+    ({ records, count }) => {
       if (count > 0) checkRecords(records, count);
-      return { brokerGroup, topic, queue, mode, offset, previousId, count, records };
     },
-  },
-  result: { write: (writer, end) => void writer.varint(end), read: (reader) => reader.varint() },
+  ),
+  result: varint,
   extraBytes: ({ records }) => records.length,
   again: (request) => ({ ...request, records: unassigned(request.records) }),
   run: ({ classic }, request, reply) => classic.imports.import(request, reply),

@@ -2,12 +2,11 @@ import { dataFormats } from '../../model/data-formats.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 import type { PlacedTopic, SpreadRequest, TopicGrowth } from '../../store/leader/placements/placements.ts';
 import { readLastTopic, writeLastTopic } from '../../store/codecs/topics.ts';
-import { asLogged, listOf, nothing, text } from './codecs.ts';
+import { asLogged, leaderGroup, nothing, struct, text, texts, varint } from './codecs.ts';
 import type { Codec, Operation, Placed } from './operation.ts';
 
 const topicConfig: Codec<TopicConfig> = { write: writeLastTopic, read: readLastTopic };
 const nestedTopic = asLogged(writeLastTopic, readLastTopic);
-const names = listOf(text, 1);
 
 /** Asks a topic's home to redistribute the topic's slices among broker groups. */
 export const spreadTopic: Operation<SpreadRequest, TopicConfig> = {
@@ -19,16 +18,16 @@ export const spreadTopic: Operation<SpreadRequest, TopicConfig> = {
   request: {
     /** `goal` (the user's choice of broker groups) is optional and comes last, because older versions neither send nor expect it. */
     write(writer, { topic, candidates, count, dryRun, goal }, format = dataFormats.first) {
-      names.write(writer.string(topic), candidates);
+      texts.write(writer.string(topic), candidates);
       writer.varint(count).u8(dryRun ? 1 : 0);
-      if (format >= dataFormats.moves) names.write(writer, goal);
+      if (format >= dataFormats.moves) texts.write(writer, goal);
     },
     read: (reader, brokerGroup) => ({
       topic: reader.string(),
-      candidates: names.read(reader, brokerGroup),
+      candidates: texts.read(reader, brokerGroup),
       count: reader.varint(),
       dryRun: reader.u8() === 1,
-      goal: reader.remaining > 0 ? names.read(reader, brokerGroup) : [],
+      goal: reader.remaining > 0 ? texts.read(reader, brokerGroup) : [],
     }),
   },
   result: topicConfig,
@@ -42,10 +41,7 @@ export const growTopic: Operation<TopicGrowth, TopicConfig> = {
   since: dataFormats.growth,
   route: { to: 'topic', topic: ({ name }) => name, shared: { to: 'home' } },
   changes: true,
-  request: {
-    write: (writer, { name, queues }) => void writer.string(name).varint(queues),
-    read: (reader) => ({ name: reader.string(), queues: reader.varint() }),
-  },
+  request: struct({ name: text, queues: varint }),
   result: topicConfig,
   run: ({ placements }, request, reply) => placements.grow(request, reply),
 };
@@ -57,17 +53,7 @@ export const takePlacement: Operation<Placed<PlacedTopic>, null> = {
   since: dataFormats.spread,
   route: { to: 'broker group', brokerGroup: ({ brokerGroup }) => brokerGroup },
   changes: true,
-  request: {
-    write(writer, { config, consumers }) {
-      nestedTopic.write(writer, config);
-      names.write(writer, consumers);
-    },
-    read: (reader, brokerGroup) => ({
-      brokerGroup,
-      config: nestedTopic.read(reader, brokerGroup),
-      consumers: names.read(reader, brokerGroup),
-    }),
-  },
+  request: struct({ brokerGroup: leaderGroup, config: nestedTopic, consumers: texts }),
   result: nothing,
   run: ({ placements }, placed, reply) => placements.take(placed, reply),
 };

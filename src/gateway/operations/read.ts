@@ -1,10 +1,20 @@
 import { partOfQueue, positionsOfPart } from '../../model/placement.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { ReadMessagesRequest, ReadMessagesResult } from '../../store/api.ts';
-import { bytes, filterCodec, formatOfFilter, listOf, numbers, queuePositions, whole } from './codecs.ts';
+import {
+  buffers,
+  filterCodec,
+  formatOfFilter,
+  numbers,
+  optionalTail,
+  queuePositions,
+  struct,
+  text,
+  varint,
+  whole,
+  wholeNumber,
+} from './codecs.ts';
 import type { Operation } from './operation.ts';
-
-const records = listOf(bytes, 1);
 
 /** Reads messages without a consumer group. */
 export const readMessages: Operation<ReadMessagesRequest, ReadMessagesResult> = {
@@ -20,36 +30,21 @@ export const readMessages: Operation<ReadMessagesRequest, ReadMessagesResult> = 
   },
   changes: false,
   parks: true,
-  request: {
-    write(writer, { topic, filter, positions, maxMessages, maxBytes, pollMs, unacknowledgedBy }, format) {
-      filterCodec.write(writer.string(topic), filter);
-      writer.varint(whole(maxMessages)).varint(whole(maxBytes)).varint(whole(pollMs));
-      queuePositions.write(writer, positions, format);
-      if (unacknowledgedBy !== undefined) writer.string(unacknowledgedBy);
-    },
-    read: (reader, brokerGroup) => ({
-      topic: reader.string(),
-      filter: filterCodec.read(reader, brokerGroup),
-      maxMessages: reader.varint(),
-      maxBytes: reader.varint(),
-      pollMs: reader.varint(),
-      positions: queuePositions.read(reader, brokerGroup),
-      ...(reader.remaining > 0 && { unacknowledgedBy: reader.string() }),
-    }),
-  },
-  result: {
-    write(writer, result) {
-      records.write(writer, result.records);
-      queuePositions.write(writer, result.positions);
-      numbers.write(writer.varint(result.queues), result.histories);
-    },
-    read: (reader, brokerGroup) => ({
-      records: records.read(reader, brokerGroup),
-      positions: queuePositions.read(reader, brokerGroup),
-      queues: reader.varint(),
-      histories: reader.remaining > 0 ? numbers.read(reader, brokerGroup) : [],
-    }),
-  },
+  request: struct({
+    topic: text,
+    filter: filterCodec,
+    maxMessages: wholeNumber,
+    maxBytes: wholeNumber,
+    pollMs: wholeNumber,
+    positions: queuePositions,
+    unacknowledgedBy: optionalTail(text, undefined),
+  }),
+  result: struct({
+    records: buffers,
+    positions: queuePositions,
+    queues: varint,
+    histories: optionalTail(numbers, []),
+  }),
   extraBytes: ({ filter, positions }) => filter.expression.length + positions.length * 64,
   again: (request, elapsedMs) => ({ ...request, pollMs: whole(request.pollMs - elapsedMs) }),
   run: ({ messageReads }, request, reply) => messageReads.read(request, reply),

@@ -14,12 +14,25 @@ import type {
 } from '../../store/api.ts';
 import { leaseLimits } from '../../store/consumers/lease-limits.ts';
 import { messagesIn } from '../../store/messages/runs.ts';
-import { DecodeError, pick, type Reader } from '../../bytes/bytes.ts';
+import { DecodeError, type Reader } from '../../bytes/bytes.ts';
 import { laterHandle } from '../../proto/consume/method.ts';
 import { hasCause } from '../../proto/consume/requests.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { packLimits } from '../../model/message/pack/layout.ts';
-import { filterCodec, formatOfFilter, listOf, nothing, numbers, text, whole } from './codecs.ts';
+import {
+  enumOf,
+  filterCodec,
+  formatOfFilter,
+  listOf,
+  nothing,
+  numbers,
+  struct,
+  text,
+  texts,
+  varint,
+  whole,
+  wholeNumber,
+} from './codecs.ts';
 import { smallRequestBytes, type Operation } from './operation.ts';
 
 /**
@@ -89,20 +102,17 @@ export const receive: Operation<ReceiveRequest, readonly Delivery[]> = {
       return reader.remaining > 0 ? { ...request, runBytes: reader.varint() } : request;
     },
   },
-  result: listOf(
-    {
-      write(writer, { record, attempt, handle, invisibleMs }) {
-        writer.bytes(record).varint(attempt).string(handle).varint(whole(invisibleMs));
-      },
-      read: (reader) => ({
-        record: reader.bytes(),
-        attempt: reader.varint(),
-        handle: reader.string(),
-        invisibleMs: reader.varint(),
-      }),
+  result: listOf({
+    write(writer, { record, attempt, handle, invisibleMs }) {
+      writer.bytes(record).varint(attempt).string(handle).varint(whole(invisibleMs));
     },
-    4,
-  ),
+    read: (reader) => ({
+      record: reader.bytes(),
+      attempt: reader.varint(),
+      handle: reader.string(),
+      invisibleMs: reader.varint(),
+    }),
+  }),
   extraBytes: ({ filter }) => filter.expression.length,
   giveBack: ({ group, topic }, deliveries) =>
     deliveries.map(({ handle, record }) => ({
@@ -118,28 +128,16 @@ export const receive: Operation<ReceiveRequest, readonly Delivery[]> = {
   run: ({ receives }, request, reply) => receives.receive(request, reply),
 };
 
-const texts = listOf(text, 1);
-
 export const endReceives: Operation<EndReceivesRequest, null> = {
   name: 'endReceives',
   code: 150,
   since: dataFormats.selectors,
   route: { to: 'topic', topic: ({ topic }) => topic, shared: { to: 'parts', join: () => null } },
   changes: false,
-  request: {
-    write: (writer, { group, topic, attemptIds }) =>
-      texts.write(writer.string(group).string(topic), attemptIds),
-    read: (reader, brokerGroup) => ({
-      group: reader.string(),
-      topic: reader.string(),
-      attemptIds: texts.read(reader, brokerGroup),
-    }),
-  },
+  request: struct({ group: text, topic: text, attemptIds: texts }),
   result: nothing,
   run: ({ receives }, request, reply) => receives.endReceives(request, reply),
 };
-
-const peekFindings: readonly PeekResult['has'][] = ['nothing', 'messages', 'attempt'];
 
 /** Asks a leader whether a receive call would return messages, without leasing any. */
 export const peek: Operation<PeekRequest, PeekResult> = {
@@ -160,22 +158,16 @@ export const peek: Operation<PeekRequest, PeekResult> = {
       return { ...request, hasBegunElsewhere: reader.remaining > 0 && reader.u8() === 1 };
     },
   },
-  result: {
-    write: (writer, { has, queueId }) => void writer.u8(peekFindings.indexOf(has)).varint(queueId),
-    read: (reader) => ({ has: pick(peekFindings, reader.u8()), queueId: reader.varint() }),
-  },
+  result: struct({ has: enumOf(['nothing', 'messages', 'attempt']), queueId: varint }),
   extraBytes: ({ filter }) => filter.expression.length,
   again: (request, elapsedMs) => ({ ...request, pollMs: whole(request.pollMs - elapsedMs) }),
   run: ({ receives }, request, reply) => receives.peek(request, reply),
 };
 
-const ackEntries = listOf<AckEntry>(
-  {
-    write: (writer, { handle, messageId }) => void writer.string(handle).string(messageId),
-    read: (reader) => ({ handle: reader.string(), messageId: reader.string() }),
-  },
-  2,
-);
+const ackEntries = listOf<AckEntry>({
+  write: (writer, { handle, messageId }) => void writer.string(handle).string(messageId),
+  read: (reader) => ({ handle: reader.string(), messageId: reader.string() }),
+});
 
 function isRun({ count = 1 }: AckEntry): boolean {
   return count > 1;
@@ -223,13 +215,10 @@ export const ack: Operation<AckRequest, AckResult> = {
       };
     },
   },
-  result: listOf(
-    {
-      write: (writer, result) => void writer.u8(result === 'ok' ? 1 : 0),
-      read: (reader) => (reader.u8() === 1 ? 'ok' : 'invalid'),
-    },
-    1,
-  ),
+  result: listOf({
+    write: (writer, result) => void writer.u8(result === 'ok' ? 1 : 0),
+    read: (reader) => (reader.u8() === 1 ? 'ok' : 'invalid'),
+  }),
   extraBytes: ({ entries }) => entries.length * smallRequestBytes,
   run: ({ acks }, request, reply) => acks.ack(request, reply),
 };
@@ -255,18 +244,7 @@ export const changeInvisible: Operation<ChangeInvisibleRequest, string> = {
   code: 5,
   route: ofHandle,
   changes: true,
-  request: {
-    write(writer, { group, topic, handle, invisibleMs, operationId }) {
-      writer.string(group).string(topic).string(handle).varint(whole(invisibleMs)).string(operationId);
-    },
-    read: (reader) => ({
-      group: reader.string(),
-      topic: reader.string(),
-      handle: reader.string(),
-      invisibleMs: reader.varint(),
-      operationId: reader.string(),
-    }),
-  },
+  request: struct({ group: text, topic: text, handle: text, invisibleMs: wholeNumber, operationId: text }),
   result: text,
   run: ({ acks }, request, reply) => acks.changeInvisible(request, reply),
 };

@@ -1,5 +1,5 @@
 import type { RecallRequest, SendRequest, SendResult } from '../../store/api.ts';
-import { idHash, nothing, numbers } from './codecs.ts';
+import { idHash, nothing, numbers, struct, text } from './codecs.ts';
 import type { Operation, Placed } from './operation.ts';
 import { sliceOf } from '../../model/placement.ts';
 import { dataFormats } from '../../model/data-formats.ts';
@@ -139,10 +139,7 @@ export const recall: Operation<RecallRequest, null> = {
     shared: { to: 'holder', slice: (request) => sliceOf(request.idHash, 0), denial: 'RECALL_INVALID' },
   },
   changes: true,
-  request: {
-    write: (writer, request) => idHash.write(writer.string(request.topic), request.idHash),
-    read: (reader, brokerGroup) => ({ topic: reader.string(), idHash: idHash.read(reader, brokerGroup) }),
-  },
+  request: struct({ topic: text, idHash }),
   result: nothing,
   run: ({ recalls }, request, reply) => recalls.recall(request, reply),
 };

@@ -15,6 +15,7 @@ import type {
   WatchSessionsRequest,
   WatchSessionsResult,
 } from '../../model/sessions/requests.ts';
+import type { Session } from '../../model/sessions/session.ts';
 import type { SessionReadRequest } from '../../store/leader/sessions/sessions.ts';
 import { bytesOf } from '../../store/leader/sessions/steps.ts';
 import { readSessionUpdate, writeSessionUpdate } from '../../store/commands/sessions.ts';
@@ -25,121 +26,96 @@ import {
   writeRetention,
   writeWill,
 } from '../../store/codecs/session-rows.ts';
-import { bytes, filterCodec, flag, idHash, listOf, maybeNumber, numbers, whole } from './codecs.ts';
-import type { Codec, Operation } from './operation.ts';
+import {
+  buffers,
+  bytes,
+  enumOf,
+  filterCodec,
+  flag,
+  idHash,
+  listOf,
+  maybeNumber,
+  numbers,
+  struct,
+  text,
+  validated,
+  varint,
+  whole,
+  wholeNumber,
+} from './codecs.ts';
+import type { Operation } from './operation.ts';
 import { checkRecords, unassigned } from './records.ts';
 
 const route = { to: 'topic', topic: ({ topic }: { readonly topic: string }): string => topic } as const;
 const closes = [null, 'publishWill', 'discardWill'] as const;
-const causes = ['takeover', 'deleted'] as const;
-const buffers = listOf(bytes, 1);
 
-const ref: Codec<SessionRef> = {
-  write: (writer, { name, epoch }) => void writer.string(name).varint(epoch),
-  read: (reader) => ({ name: reader.string(), epoch: reader.varint() }),
-};
-const refs = listOf(ref, 2);
+const ref = struct<SessionRef>({ name: text, epoch: varint });
+const refs = listOf(ref);
 
 const opens = listOf<SessionOpen>(
-  {
-    write(writer, open) {
-      writer.string(open.name).string(open.user).varint(open.connection).varint(open.expiryMs);
-      flag.write(writer, open.isClean);
-      writeWill(writer, open.will);
-    },
-    read: (reader, brokerGroup) => ({
-      name: reader.string(),
-      user: reader.string(),
-      connection: reader.varint(),
-      expiryMs: reader.varint(),
-      isClean: flag.read(reader, brokerGroup),
-      will: readWill(reader),
-    }),
-  },
-  6,
+  struct({
+    name: text,
+    user: text,
+    connection: varint,
+    expiryMs: varint,
+    isClean: flag,
+    will: { write: writeWill, read: readWill },
+  }),
 );
+
+const openedSession = struct<Session>({
+  name: text,
+  epoch: varint,
+  user: text,
+  holder: text,
+  expiryMs: varint,
+  position: maybeNumber,
+  fields: buffers,
+});
 
 /** Each element starts with an error code, which is empty if the session was opened. */
-const opened = listOf<OpenSessionsResult[number]>(
-  {
-    write(writer, result) {
-      if (result.kind === 'refused') return void writer.string(result.code).string(result.message);
-      const { session } = result;
-      ref.write(writer.string(''), session);
-      writer.string(session.user).string(session.holder).varint(session.expiryMs);
-      maybeNumber.write(writer, session.position);
-      buffers.write(writer, session.fields);
-      return flag.write(writer, result.isResumed);
-    },
-    read(reader, brokerGroup) {
-      const code = reader.string();
-      if (isErrorCode(code)) return refused(code, reader.string());
-      if (code !== '') throw new DecodeError(`unknown error code ${code}`);
-      const session = {
-        ...ref.read(reader, brokerGroup),
-        user: reader.string(),
-        holder: reader.string(),
-        expiryMs: reader.varint(),
-        position: maybeNumber.read(reader, brokerGroup),
-        fields: buffers.read(reader, brokerGroup),
-      };
-      return { kind: 'opened', session, isResumed: flag.read(reader, brokerGroup) };
-    },
+const opened = listOf<OpenSessionsResult[number]>({
+  write(writer, result) {
+    if (result.kind === 'refused') return void writer.string(result.code).string(result.message);
+    openedSession.write(writer.string(''), result.session);
+    return flag.write(writer, result.isResumed);
   },
-  2,
-);
+  read(reader, brokerGroup) {
+    const code = reader.string();
+    if (isErrorCode(code)) return refused(code, reader.string());
+    if (code !== '') throw new DecodeError(`unknown error code ${code}`);
+    const session = openedSession.read(reader, brokerGroup);
+    return { kind: 'opened', session, isResumed: flag.read(reader, brokerGroup) };
+  },
+});
 
-const retentions = listOf<StepSend['retain'][number]>(
-  {
-    write: (writer, retention) => writeRetention(writer.varint(retention.index), retention),
-    read: (reader) => ({ index: reader.varint(), ...readRetention(reader) }),
-  },
-  4,
-);
+const retentions = listOf<StepSend['retain'][number]>({
+  write: (writer, retention) => writeRetention(writer.varint(retention.index), retention),
+  read: (reader) => ({ index: reader.varint(), ...readRetention(reader) }),
+});
 
 const sends = listOf<StepSend>(
-  {
-    write: (writer, { topic, count, records, retain }) =>
-      retentions.write(writer.string(topic).varint(count).bytes(records), retain),
-    read(reader, brokerGroup) {
-      const send = { topic: reader.string(), count: reader.varint(), records: reader.bytes() };
-      checkRecords(send.records, send.count);
-      return { ...send, retain: retentions.read(reader, brokerGroup) };
-    },
-  },
-  4,
+  validated(
+    struct({ topic: text, count: varint, records: bytes, retain: retentions }),
+    ({ records, count }) => checkRecords(records, count),
+  ),
 );
 
-const changes = listOf<SessionChange>(
-  {
-    write(writer, change) {
-      ref.write(writer, change);
-      writeSessionUpdate(writer, change);
-      writer.u8(closes.indexOf(change.close ?? null));
-    },
-    read(reader, brokerGroup) {
-      const change = { ...ref.read(reader, brokerGroup), ...readSessionUpdate(reader) };
-      const close = pick(closes, reader.u8());
-      return close === null ? change : { ...change, close };
-    },
+const changes = listOf<SessionChange>({
+  write(writer, change) {
+    ref.write(writer, change);
+    writeSessionUpdate(writer, change);
+    writer.u8(closes.indexOf(change.close ?? null));
   },
-  7,
-);
-
-const oversizedRetained = listOf<StepResult['oversizedRetained'][number]>(
-  {
-    write: (writer, { send, index }) => void writer.varint(send).varint(index),
-    read: (reader) => ({ send: reader.varint(), index: reader.varint() }),
+  read(reader, brokerGroup) {
+    const change = { ...ref.read(reader, brokerGroup), ...readSessionUpdate(reader) };
+    const close = pick(closes, reader.u8());
+    return close === null ? change : { ...change, close };
   },
-  2,
-);
+});
 
 const revocations = listOf<WatchSessionsResult['revoked'][number]>(
-  {
-    write: (writer, revoked) => ref.write(writer.u8(causes.indexOf(revoked.cause)), revoked),
-    read: (reader, brokerGroup) => ({ cause: pick(causes, reader.u8()), ...ref.read(reader, brokerGroup) }),
-  },
-  3,
+  struct({ cause: enumOf(['takeover', 'deleted']), name: text, epoch: varint }),
 );
 
 /** Opens sessions. A retry gets the sessions that the first attempt opened. */
@@ -149,15 +125,7 @@ export const openSessions: Operation<OpenSessionsRequest, OpenSessionsResult> = 
   since: dataFormats.sessions,
   route,
   changes: true,
-  request: {
-    write: (writer, request) =>
-      opens.write(writer.string(request.topic).string(request.holder), request.opens),
-    read: (reader, brokerGroup) => ({
-      topic: reader.string(),
-      holder: reader.string(),
-      opens: opens.read(reader, brokerGroup),
-    }),
-  },
+  request: struct({ topic: text, holder: text, opens }),
   result: opened,
   extraBytes: (request) =>
     request.opens.reduce((sum, { name, will }) => sum + 128 + name.length + willBytes(will), 0),
@@ -171,36 +139,20 @@ export const step: Operation<StepRequest, StepResult> = {
   since: dataFormats.sessions,
   route,
   changes: true,
-  request: {
-    write(writer, request) {
-      idHash.write(writer.string(request.topic).string(request.holder), request.key);
-      refs.write(writer, request.conditions);
-      sends.write(writer, request.sends);
-      changes.write(writer, request.changes);
-      maybeNumber.write(writer, request.mark);
-    },
-    read: (reader, brokerGroup) => ({
-      topic: reader.string(),
-      holder: reader.string(),
-      key: idHash.read(reader, brokerGroup),
-      conditions: refs.read(reader, brokerGroup),
-      sends: sends.read(reader, brokerGroup),
-      changes: changes.read(reader, brokerGroup),
-      mark: maybeNumber.read(reader, brokerGroup),
-    }),
-  },
-  result: {
-    write(writer, result) {
-      refs.write(writer, result.stale);
-      numbers.write(writer, result.oversizedChanges);
-      oversizedRetained.write(writer, result.oversizedRetained);
-    },
-    read: (reader, brokerGroup) => ({
-      stale: refs.read(reader, brokerGroup),
-      oversizedChanges: numbers.read(reader, brokerGroup),
-      oversizedRetained: oversizedRetained.read(reader, brokerGroup),
-    }),
-  },
+  request: struct({
+    topic: text,
+    holder: text,
+    key: idHash,
+    conditions: refs,
+    sends,
+    changes,
+    mark: maybeNumber,
+  }),
+  result: struct({
+    stale: refs,
+    oversizedChanges: numbers,
+    oversizedRetained: listOf(struct({ send: varint, index: varint })),
+  }),
   extraBytes: bytesOf,
   // A local leader writes into the records and keeps them in its log, so every attempt gets a copy. The front can then send the
   // same records again.
@@ -218,16 +170,7 @@ export const watchSessions: Operation<WatchSessionsRequest, WatchSessionsResult>
   route,
   changes: false,
   parks: true,
-  request: {
-    write: (writer, { topic, holder, cursor, pollMs }) =>
-      void writer.string(topic).string(holder).string(cursor).varint(whole(pollMs)),
-    read: (reader) => ({
-      topic: reader.string(),
-      holder: reader.string(),
-      cursor: reader.string(),
-      pollMs: reader.varint(),
-    }),
-  },
+  request: struct({ topic: text, holder: text, cursor: text, pollMs: wholeNumber }),
   result: {
     write(writer, { cursor, revoked, held }) {
       revocations.write(writer.string(cursor), revoked);
@@ -248,34 +191,21 @@ export const watchSessions: Operation<WatchSessionsRequest, WatchSessionsResult>
 };
 
 /** Reads the messages of a topic that holds sessions. */
-export const readSessionMessages: Operation<SessionReadRequest, SessionMessages> = {
+export const readSessionMessages: Operation<Omit<SessionReadRequest, 'unacknowledgedBy'>, SessionMessages> = {
   name: 'readSessionMessages',
   code: 113,
   since: dataFormats.sessions,
   route,
   changes: false,
   parks: true,
-  request: {
-    write(writer, { topic, filter, from, maxBytes, pollMs }) {
-      filterCodec.write(writer.string(topic), filter);
-      writer.varint(from).varint(whole(maxBytes)).varint(whole(pollMs));
-    },
-    read: (reader, brokerGroup) => ({
-      topic: reader.string(),
-      filter: filterCodec.read(reader, brokerGroup),
-      from: reader.varint(),
-      maxBytes: reader.varint(),
-      pollMs: reader.varint(),
-    }),
-  },
-  result: {
-    write: (writer, { records, next, first }) => buffers.write(writer.varint(next).varint(first), records),
-    read: (reader, brokerGroup) => ({
-      next: reader.varint(),
-      first: reader.varint(),
-      records: buffers.read(reader, brokerGroup),
-    }),
-  },
+  request: struct({
+    topic: text,
+    filter: filterCodec,
+    from: varint,
+    maxBytes: wholeNumber,
+    pollMs: wholeNumber,
+  }),
+  result: struct({ next: varint, first: varint, records: buffers }),
   extraBytes: ({ filter }) => filter.expression.length,
   again: (request, elapsedMs) => ({ ...request, pollMs: whole(request.pollMs - elapsedMs) }),
   run: ({ sessions, messageReads }, request, reply) => sessions.read(messageReads, request, reply),

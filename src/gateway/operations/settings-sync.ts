@@ -7,16 +7,21 @@ import {
 import { readAccessChange, writeAccessChange } from '../../store/settings/access-codec.ts';
 import { readGroupChange, writeGroupChange } from '../../store/settings/group-settings.ts';
 import type { RecordResponse, RecordQuery } from '../../store/leader/settings-sync.ts';
-import { asLogged, listOf, nothing, text } from './codecs.ts';
+import { asLogged, listOf, nothing, struct, text } from './codecs.ts';
 import type { Codec, Operation, Placed } from './operation.ts';
 
-const userChanges = listOf(asLogged(writeAccessChange, readAccessChange), 4);
-const groupChanges = listOf(asLogged(writeGroupChange, readGroupChange), 3);
+const userChanges = listOf(asLogged(writeAccessChange, readAccessChange));
+const groupChanges = listOf(asLogged(writeGroupChange, readGroupChange));
 const brokerGroupRecord: Codec<BrokerGroupRecord> = {
   write: (writer, record) => void writer.bytes(encodeBrokerGroup(record)),
   read: (reader) => decodeBrokerGroup(reader.bytes()),
 };
-const brokerGroupRecords = listOf(brokerGroupRecord, 5);
+
+/** The hash bucket at which a comparison continues is never 0. A 0 therefore encodes a finished comparison. */
+const nextPart: Codec<number | undefined> = {
+  write: (writer, part = 0) => void writer.varint(part),
+  read: (reader) => reader.varint() || undefined,
+};
 
 /**
  * Compares the calling leader's cluster-wide settings (users, consumer group settings and broker group modes) with another broker
@@ -42,21 +47,12 @@ export const compareRecords: Operation<Placed<RecordQuery>, RecordResponse> = {
       ...(reader.remaining > 0 && { hasMqttRules: reader.u8() === 1 }),
     }),
   },
-  result: {
-    /** `nextPart`, the hash bucket at which the comparison continues, is never 0. A 0 therefore encodes a finished comparison. */
-    write(writer, { users, groups, nextPart = 0, brokerGroups }) {
-      userChanges.write(writer, users);
-      groupChanges.write(writer, groups);
-      writer.varint(nextPart);
-      brokerGroupRecords.write(writer, brokerGroups);
-    },
-    read: (reader, brokerGroup) => ({
-      users: userChanges.read(reader, brokerGroup),
-      groups: groupChanges.read(reader, brokerGroup),
-      nextPart: reader.varint() || undefined,
-      brokerGroups: brokerGroupRecords.read(reader, brokerGroup),
-    }),
-  },
+  result: struct({
+    users: userChanges,
+    groups: groupChanges,
+    nextPart,
+    brokerGroups: listOf(brokerGroupRecord),
+  }),
   run: ({ settingsSync }, query, reply) => settingsSync.compare(query, reply),
 };
 

@@ -1,10 +1,7 @@
-import { pick } from '../../bytes/bytes.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { ShareChange } from '../../model/mqtt/shared-groups.ts';
-import { nothing } from './codecs.ts';
+import { enumOf, nothing, struct, text } from './codecs.ts';
 import type { Operation } from './operation.ts';
-
-const actions = ['join', 'leave'] as const;
 
 /** Commits a new consumer group's start offsets. It has no effect if the consumer group already consumes the topic. */
 export const beginGroup: Operation<{ readonly topic: string; readonly group: string }, null> = {
@@ -13,10 +10,7 @@ export const beginGroup: Operation<{ readonly topic: string; readonly group: str
   since: dataFormats.sessions,
   route: { to: 'topic', topic: ({ topic }) => topic, shared: { to: 'parts', join: () => null } },
   changes: true,
-  request: {
-    write: (writer, { topic, group }) => void writer.string(topic).string(group),
-    read: (reader) => ({ topic: reader.string(), group: reader.string() }),
-  },
+  request: struct({ topic: text, group: text }),
   result: nothing,
   run: ({ sharedGroups }, request, reply) => sharedGroups.begin(request, reply),
 };
@@ -28,17 +22,7 @@ export const changeShare: Operation<ShareChange, null> = {
   since: dataFormats.sessions,
   route: { to: 'topic', topic: ({ topic }) => topic },
   changes: true,
-  request: {
-    write(writer, { topic, filter, consumer, action }) {
-      writer.string(topic).string(filter).string(consumer).u8(actions.indexOf(action));
-    },
-    read: (reader) => ({
-      topic: reader.string(),
-      filter: reader.string(),
-      consumer: reader.string(),
-      action: pick(actions, reader.u8()),
-    }),
-  },
+  request: struct({ topic: text, filter: text, consumer: text, action: enumOf(['join', 'leave']) }),
   result: nothing,
   run: ({ sharedGroups }, change, reply) => sharedGroups.change(change, reply),
 };

@@ -15,7 +15,7 @@ import {
 } from '../../store/codecs/topics.ts';
 import { readPlacement, versionOf, writePlacement, type Placement } from '../../model/placement.ts';
 import { dataFormats } from '../../model/data-formats.ts';
-import { asLogged, listOf, nothing, text } from './codecs.ts';
+import { asLogged, listOf, nothing, struct, text, u32, u64, varint } from './codecs.ts';
 import type { Codec, Operation } from './operation.ts';
 import {
   changedTopic,
@@ -78,11 +78,7 @@ export const deleteTopic: Operation<string, null> = {
 };
 
 const queueEnds = listOf<TopicStatus['queues'][number]>(
-  {
-    write: (writer, queue) => void writer.u32(queue.queueId).u64(queue.minOffset).u64(queue.maxOffset),
-    read: (reader) => ({ queueId: reader.u32(), minOffset: reader.u64(), maxOffset: reader.u64() }),
-  },
-  20,
+  struct({ queueId: u32, minOffset: u64, maxOffset: u64 }),
 );
 
 export const describeTopic: Operation<string, TopicStatus> = {
@@ -123,7 +119,7 @@ function joinedStatus(parts: readonly TopicStatus[], name: string): TopicStatus 
   };
 }
 
-const topicList = listOf<TopicConfig>({ write: writeTopic, read: readTopic }, 4);
+const topicList = listOf<TopicConfig>({ write: writeTopic, read: readTopic });
 
 export const listTopics: Operation<null, readonly TopicConfig[]> = {
   name: 'listTopics',
@@ -163,13 +159,7 @@ export const listTopics: Operation<null, readonly TopicConfig[]> = {
   run: ({ topics }, _nothing, reply) => topics.list(reply),
 };
 
-const groupLags = listOf<TopicTotal['groups'][number]>(
-  {
-    write: (writer, { group, lag }) => void writer.string(group).varint(lag),
-    read: (reader) => ({ group: reader.string(), lag: reader.varint() }),
-  },
-  2,
-);
+const groupLags = listOf<TopicTotal['groups'][number]>(struct({ group: text, lag: varint }));
 
 export const topicTotals: Operation<string, readonly TopicTotal[]> = {
   name: 'topicTotals',
@@ -178,17 +168,6 @@ export const topicTotals: Operation<string, readonly TopicTotal[]> = {
   route: { to: 'broker group', brokerGroup: (group) => group },
   changes: false,
   request: text,
-  result: listOf(
-    {
-      write(writer, { name, sent, stored, groups }) {
-        groupLags.write(writer.string(name).varint(sent).varint(stored), groups);
-      },
-      read(reader, brokerGroup) {
-        const [name, sent, stored] = [reader.string(), reader.varint(), reader.varint()];
-        return { name, sent, stored, groups: groupLags.read(reader, brokerGroup) };
-      },
-    },
-    4,
-  ),
+  result: listOf(struct({ name: text, sent: varint, stored: varint, groups: groupLags })),
   run: ({ topics }, _group, reply) => topics.totals(reply),
 };
