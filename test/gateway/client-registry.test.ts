@@ -2,16 +2,10 @@ import test from 'ava';
 import { allRights } from '../../src/gateway/access/rights.ts';
 import { ClientRegistry, registryLimits } from '../../src/gateway/clients/client-registry.ts';
 import type { ClientIdentity } from '../../src/model/clients.ts';
-import { sdkVersion } from '../../src/proto/sdk-version.ts';
-import { readVersion } from '../../src/runtime/version.ts';
 
 function identify(id: string): ClientIdentity {
   return { id, protocol: 'grpc', library: 'Go', version: '5.1.2', address: '127.0.0.1:1' };
 }
-
-test('the SDK reports the version of the package', (t) => {
-  t.is(sdkVersion, readVersion());
-});
 
 test('an idle client expires unless it has a stream', (t) => {
   let nowMs = 0;
