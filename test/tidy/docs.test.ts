@@ -49,6 +49,16 @@ test('links between documents lead to files and headings that exist', (t) => {
   }
 });
 
+test('the index lists every page', (t) => {
+  const index = join('docs', 'README.md');
+  const entries = readFileSync(join(root, index), 'utf8').matchAll(/^- \[.+?\]\((.+?)\)/gm);
+  const listed = new Set([index, ...Array.from(entries, ([, file = '']) => join('docs', file))]);
+  t.deepEqual(
+    markdown().filter((page) => dirname(page) !== '.' && !listed.has(page)),
+    [],
+  );
+});
+
 test('every command, error code and configuration key is named in the tests', (t) => {
   const tests = readSources('test')
     .filter(({ path }) => !path.startsWith('test/tidy/'))

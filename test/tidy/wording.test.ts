@@ -18,7 +18,7 @@ const retired: readonly (readonly [RegExp, string])[] = [
   [/Desk\b|\bdesks?\b/, 'processor'],
 ];
 
-const pages = ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md']
+const pages = ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md']
   .concat(
     readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' }).map((name) => `docs/${name}`),
   )
