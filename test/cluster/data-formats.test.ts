@@ -2,6 +2,9 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
+import { messageIdOf } from '../../chaos/client/messages.ts';
+import { ClassicClient } from '../../src/classic-client/client.ts';
+import { queryOffset } from '../../src/classic-client/requests/consume.ts';
 import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { AdminClient } from '../../src/client/admin/admin-client.ts';
 import { connect } from '../../src/client/index.ts';
@@ -10,14 +13,16 @@ import { dataFormats } from '../../src/model/data-formats.ts';
 import { plainDialer, signingDialer } from '../../src/net/dialer.ts';
 import { repoRoot } from '../../src/proto/loader.ts';
 import { systemDisk } from '../../src/runtime/disk.ts';
+import { connectClient } from '../fronts/mqtt/connection/clients.ts';
+import { StompClient } from '../fronts/stomp/client.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { within } from '../support/wait.ts';
 
 const root = { accessKey: 'root', secretKey: 'secret-of-the-root-user' };
 
 /**
- * Starts single-broker groups on data written by the last release of an older data format. The data has messages (some
- * acknowledged), consumer group settings, a user and a rule.
+ * Starts single-broker groups on data written by an earlier build in the given data format. The data has messages (some
+ * acknowledged), a user and a rule.
  */
 async function start(t: ExecutionContext, format: number, groups: number) {
   const dataDir = tempDir(t);
@@ -32,6 +37,8 @@ async function start(t: ExecutionContext, format: number, groups: number) {
     groups,
     dataDir,
     segmentBytes: 1 << 20,
+    mqtt: format >= dataFormats.sessions,
+    stomp: format >= dataFormats.sessions,
     sets: [
       'auth.enabled=true',
       `auth.adminFile=${file('admin.key', `${root.accessKey}:${root.secretKey}`)}`,
@@ -49,12 +56,28 @@ async function start(t: ExecutionContext, format: number, groups: number) {
   };
   const formats = (): readonly number[] =>
     cluster.brokers.map(({ dataDir: dir }) => readIdentity({ disk: systemDisk, dir }).format);
-  return { addresses, flotilla, read, formats };
+  return { brokers: cluster.brokers, addresses, flotilla, read, formats };
 }
 
 function numbered(word: string, count: number): readonly string[] {
   return Array.from({ length: count }, (_, at) => `${word} ${at}`);
 }
+
+/** Release 0.1.0 stored five messages, of which a consumer group acknowledged two. */
+test('format 1 data opens intact, and keeps its format until the upgrade is finalized', async (t) => {
+  const { flotilla, read, formats } = await start(t, dataFormats.first, 1);
+  const { admin } = flotilla;
+  t.deepEqual(
+    await read('orders'),
+    [0, 1, 2, 3, 4].map((at) => messageIdOf('order', at)),
+  );
+  t.like(await admin.group('billing'), { queues: [{ committedOffset: 2, lag: 3 }] });
+  t.like(await admin.users.list(), [{ name: 'alice', rules: [{ name: 'orders', actions: ['pub'] }] }]);
+
+  t.deepEqual(formats(), [dataFormats.first]);
+  await admin.members.finalizeUpgrade(dataFormats.newest);
+  t.deepEqual(formats(), [dataFormats.newest]);
+});
 
 /** Messages of all types, single ones and packs, and dead letters. */
 test('format 2 data opens intact, and the older release can open it until the upgrade is finalized', async (t) => {
@@ -203,4 +226,36 @@ test('format 5 data opens intact, even in the middle of a cooldown', async (t) =
       got.filter((text) => text.startsWith(account)),
       numbered(account, 5).slice(1),
     );
+});
+
+/**
+ * Release 0.3.0 stored classic messages and an offset, audit records, a retained message, and a backlog for an MQTT session, a shared
+ * subscription and a durable subscription. A selector consumed the second of three tasks. The sessions expire after 100 years.
+ */
+test('format 6 data opens intact, with the state of classic, MQTT and STOMP clients', async (t) => {
+  const { brokers, flotilla, read, formats } = await start(t, dataFormats.sessions, 1);
+  const { clientAddress = '', mqttAddress = '', stompAddress = '' } = brokers[0] ?? {};
+  const { admin } = flotilla;
+  t.deepEqual(formats(), [dataFormats.sessions]);
+  t.deepEqual(await read('orders'), numbered('order', 5));
+  t.like(await admin.users.list(), [{ name: 'alice', rules: [{ name: 'orders', actions: ['pub'] }] }]);
+  t.like((await admin.auditLog({ action: 'user' })).records, [{ user: 'root', outcome: 'done' }]);
+
+  using classic = new ClassicClient({ credentials: root, timeoutMs: 60_000 });
+  t.is(await classic.call(clientAddress, queryOffset('billing', { topic: 'orders', queueId: 0 })), 2);
+
+  const session = { username: root.accessKey, password: root.secretKey, clean: false };
+  const app = await connectClient(t, mqttAddress, { clientId: 'app', ...session });
+  t.deepEqual(await app.take(1), ['status online']);
+  await app.mqtt.subscribeAsync('config', { qos: 1 });
+  t.deepEqual(await app.take(1), ['config v1']);
+  const worker = await connectClient(t, mqttAddress, { clientId: 'worker', ...session });
+  t.deepEqual(await worker.take(1), ['jobs resize']);
+
+  const login = { login: root.accessKey, passcode: root.secretKey, 'client-id': 'shop' };
+  const stomp = await StompClient.connect(t, stompAddress, login);
+  stomp.send('SUBSCRIBE', { id: 1, destination: '/topic/prices', 'durable-subscription-name': 'all' });
+  t.deepEqual(await stomp.bodies(1), ['price 0']);
+  stomp.send('SUBSCRIBE', { id: 2, destination: '/queue/tasks' });
+  t.deepEqual(await stomp.bodies(2), ['red', 'green']);
 });
