@@ -32,6 +32,12 @@ export interface Received {
   readonly delivery: Delivery;
 }
 
+interface ConnectionContext {
+  readonly rhea: AmqpContext['rhea'];
+  readonly recorder: Pick<AmqpContext['recorder'], 'nextProcessId'>;
+  readonly ledger: Pick<AmqpContext['ledger'], 'attemptFailed'>;
+}
+
 /** One rhea connection with one session. It never reconnects, and any error closes it. */
 export class AmqpConnection {
   readonly closed: Promise<void>;
@@ -44,7 +50,11 @@ export class AmqpConnection {
   #coordinator: Sender | undefined;
   #failure: string | undefined;
 
-  constructor({ rhea, recorder, ledger }: AmqpContext, { broker, address }: AmqpEndpoint, clientId?: string) {
+  constructor(
+    { rhea, recorder, ledger }: ConnectionContext,
+    { broker, address }: AmqpEndpoint,
+    clientId?: string,
+  ) {
     const url = new URL(`amqp://${address}`);
     const target = { host: url.hostname, port: Number(url.port) };
     const socket = connect({ ...target, noDelay: true });
