@@ -3,7 +3,8 @@ import type { ClusterBackend } from '../gateway/backend.ts';
 import { passedBarriers, queueEnds } from '../gateway/operations/barriers.ts';
 import { firstQueueOf, topicQueuesMax } from '../model/placement.ts';
 import type { Clock, Scheduled } from '../runtime/clock.ts';
-import { highestEnds, type QueueEnd } from '../store/topics/ordering-barriers.ts';
+import type { QueueEnd } from '../store/codecs/queue-ends.ts';
+import { highestEnds } from '../store/topics/ordering-barriers.ts';
 import type { MovedQueues, Survivors } from '../store/leader/placements/barriers.ts';
 import type { LeaderSession } from '../store/leader/session.ts';
 

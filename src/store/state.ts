@@ -11,23 +11,17 @@ import { applyTopicCommand } from './topics/apply-topic-command.ts';
 import { AuditTable } from './audit/audit-table.ts';
 import { BrokerGroupTable } from './settings/broker-groups.ts';
 import { expiredOffset, notInQueue } from './api.ts';
-import {
-  decodeCommand,
-  isSettingsCommand,
-  isClassic,
-  isPending,
-  type AckCommand,
-  type AdvanceFloorCommand,
-  type SettingsCommand,
-  type ChangeInvisibleCommand,
-  type CheckedCommand,
-  type Command,
-  type FifoLeaseCommand,
-  type LeaseCommand,
-  type PendingCommand,
-  type RollbackCommand,
-  type DoubtLeasesCommand,
-} from './commands/commands.ts';
+import { decodeCommand, hasSubject, type Command } from './commands/commands.ts';
+import type { AdvanceFloorCommand } from './commands/floor.ts';
+import type {
+  AckCommand,
+  ChangeInvisibleCommand,
+  FifoLeaseCommand,
+  LeaseCommand,
+  DoubtLeasesCommand,
+} from './commands/leases.ts';
+import type { CheckedCommand, PendingCommand, RollbackCommand } from './commands/pending.ts';
+import type { SettingsCommand } from './commands/settings.ts';
 import type { GroupChange } from './settings/group-settings.ts';
 import { GroupTable } from './settings/groups.ts';
 import { DedupWindow } from './messages/dedup-window.ts';
@@ -35,7 +29,6 @@ import { messageType } from '../model/message/fields.ts';
 import { OpenTransactions } from './delays-and-transactions/open-transactions.ts';
 import { PendingMessages } from './delays-and-transactions/pending-messages.ts';
 import type { QueueProgress } from './consumers/progress.ts';
-import { isSessionCommand } from './commands/sessions.ts';
 import { RetainedTable } from './sessions/retained-table.ts';
 import { applySessionCommand } from './sessions/session-state.ts';
 import { SessionTable } from './sessions/session-table.ts';
@@ -261,10 +254,10 @@ export class ReplicatedState {
         this.audit.apply(command.record);
         return;
       default:
-        if (isSettingsCommand(command)) this.#applySettings(command);
-        else if (isPending(command)) this.#applyPending(command);
-        else if (isClassic(command)) this.#applyClassic(command);
-        else if (isSessionCommand(command)) applySessionCommand(this, command, batch.storeTimestampMs);
+        if (hasSubject(command, 'settings')) this.#applySettings(command);
+        else if (hasSubject(command, 'pending')) this.#applyPending(command);
+        else if (hasSubject(command, 'classic')) this.#applyClassic(command);
+        else if (hasSubject(command, 'sessions')) applySessionCommand(this, command, batch.storeTimestampMs);
         else this.#changeTopic(command, batch.offset + at);
     }
   }

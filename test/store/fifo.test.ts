@@ -1,6 +1,7 @@
 import test from 'ava';
 import type { AckResult, Delivery, SendResult } from '../../src/store/api.ts';
-import { decodeCommand, encodeCommand, type FifoLeaseCommand } from '../../src/store/commands/commands.ts';
+import { decodeCommand, encodeCommand } from '../../src/store/commands/commands.ts';
+import type { FifoLeaseCommand } from '../../src/store/commands/leases.ts';
 import type { StoreOptions } from '../../src/store/store.ts';
 import { bodyOf, receiveRequest, sendGroup, World } from './support.ts';
 import type { GroupStatus } from '../../src/model/groups.ts';

@@ -1,5 +1,5 @@
 import { dataFormats } from '../../model/data-formats.ts';
-import { readQueueEnds, writeQueueEnds, type QueueEnd } from '../../store/topics/ordering-barriers.ts';
+import { readQueueEnds, writeQueueEnds, type QueueEnd } from '../../store/codecs/queue-ends.ts';
 import type { BarrierResponse, BarrierQuery } from '../../store/leader/waiting-receives/passed-barriers.ts';
 import type { MovedQueues } from '../../store/leader/placements/barriers.ts';
 import { enumOf, leaderGroup, listOf, numbers, struct, text, varint } from './codecs.ts';

@@ -1,12 +1,6 @@
 import { pick, type Reader, type Writer } from '../../bytes/bytes.ts';
 import { unreachable } from '../../errors/flotilla-error.ts';
-
-/** Identifies one consumer group's progress on one queue. */
-export interface QueueRef {
-  readonly group: string;
-  readonly topic: string;
-  readonly queueId: number;
-}
+import type { QueueRef } from './leases.ts';
 
 /**
  * Why a consumer group's offset is set:
@@ -50,10 +44,6 @@ export interface LockCommand {
 
 /** The commands that data format 6 adds for classic consumers. */
 export type ClassicCommand = SetOffsetCommand | ReopenCommand | LockCommand;
-
-export function isClassicKind(kind: string): kind is ClassicCommand['kind'] {
-  return kind === 'setOffset' || kind === 'reopen' || kind === 'lock';
-}
 
 export function writeClassicCommand(writer: Writer, command: ClassicCommand): void {
   writer.string(command.group).string(command.topic);

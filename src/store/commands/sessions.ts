@@ -49,28 +49,6 @@ interface RememberKeyCommand {
 
 export type SessionCommand = SessionRowCommand | MarkCommand | RetainedCommand | RememberKeyCommand;
 
-/** The order determines the numbers of the commands in the log. */
-export const sessionKinds = [
-  'openSession',
-  'changeSession',
-  'closeSession',
-  'dropWill',
-  'deleteSession',
-  'markSessions',
-  'retain',
-  'dropRetained',
-  'rememberKey',
-] as const;
-const kindSet: ReadonlySet<string> = new Set(sessionKinds);
-
-export function isSessionKind(kind: string): kind is SessionCommand['kind'] {
-  return kindSet.has(kind);
-}
-
-export function isSessionCommand(command: { readonly kind: string }): command is SessionCommand {
-  return isSessionKind(command.kind);
-}
-
 /** Whether the command pins its topic (see `SessionTable.isPinned`). */
 export function pinsTopic(command: SessionCommand): command is SessionCommand & RowKey {
   return command.kind === 'openSession' || command.kind === 'retain';

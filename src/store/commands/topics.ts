@@ -1,5 +1,6 @@
-import { unreachable } from '../../errors/flotilla-error.ts';
 import type { Reader, Writer } from '../../bytes/bytes.ts';
+import { unreachable } from '../../errors/flotilla-error.ts';
+import type { TopicChange, TopicConfig } from '../../model/topics.ts';
 import {
   readQueueEnds,
   readTakenQueues,
@@ -7,9 +8,8 @@ import {
   writeTakenQueues,
   type QueueEnd,
   type TakenQueue,
-} from '../topics/ordering-barriers.ts';
+} from '../codecs/queue-ends.ts';
 import { readLastTopic, readTopicChange, writeLastTopic, writeTopicChange } from '../codecs/topics.ts';
-import type { TopicChange, TopicConfig } from '../../model/topics.ts';
 
 /** Commands that create, change or delete a topic. */
 export type TopicCommand =

@@ -9,7 +9,7 @@ import type {
   LeaseCommand,
   QueueRef,
   DoubtLeasesCommand,
-} from '../commands/commands.ts';
+} from '../commands/leases.ts';
 import { earliestEndMs } from './lease-limits.ts';
 import { LeaseTable } from './lease-table.ts';
 

@@ -4,13 +4,8 @@ import { forEachRecord } from '../../commitlog/format/record.ts';
 import type { TraceStep } from '../../model/message-trace.ts';
 import { hasNumber } from '../../model/number-ranges.ts';
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
-import {
-  decodeCommand,
-  type Command,
-  type FifoLeaseCommand,
-  type LeaseCommand,
-  type QueueRef,
-} from '../commands/commands.ts';
+import { decodeCommand, type Command } from '../commands/commands.ts';
+import type { FifoLeaseCommand, LeaseCommand, QueueRef } from '../commands/leases.ts';
 
 /** One step in a message's trace, such as a delivery or an ack, as derived from a command in the log. */
 export type CommandStep = Pick<TraceStep, 'step' | 'group'> &

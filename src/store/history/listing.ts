@@ -3,7 +3,8 @@ import { messageRecord, messageView } from '../../model/message/message-record.t
 import { packRecord } from '../../model/message/pack/layout.ts';
 import type { TopicIndex } from '../../model/topics.ts';
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
-import { decodeCommand, type Command, type QueueRef } from '../commands/commands.ts';
+import { decodeCommand, type Command } from '../commands/commands.ts';
+import type { QueueRef } from '../commands/leases.ts';
 import {
   hashesOfRun,
   idHash,

@@ -1,6 +1,7 @@
 import { done, refused } from '../../errors/outcome.ts';
 import type { Reply } from '../api.ts';
-import { encodeCommand, type AdvanceFloorCommand } from '../commands/commands.ts';
+import { encodeCommand } from '../commands/commands.ts';
+import type { AdvanceFloorCommand } from '../commands/floor.ts';
 import type { RetryProcessor } from './classic/retries.ts';
 import { addRecord } from './command-work.ts';
 import type { SessionContext } from './context.ts';

@@ -1,15 +1,5 @@
 import type { Reader, Writer } from '../../bytes/bytes.ts';
-
-/** The end offset of a FIFO queue in its former broker group, taken when the queue moved to another broker group. */
-export interface QueueEnd {
-  /**
-   * The queue's id in its former broker group. Each broker group uses its own range of queue ids, so the id also identifies the
-   * broker group.
-   */
-  readonly queueId: number;
-  /** The offset after the last message. */
-  readonly end: number;
-}
+import type { QueueEnd, TakenQueue } from '../codecs/queue-ends.ts';
 
 /**
  * Holds back messages in a local queue until earlier messages in another broker group are consumed. The barrier applies to local
@@ -22,15 +12,6 @@ export interface OrderingBarrier extends QueueEnd {
    * those in the other broker group. If they were held back too, the two broker groups could wait for each other indefinitely.
    */
   readonly from: number;
-}
-
-/**
- * A FIFO queue that has moved to this broker group and is being opened for writes. `ends` lists the offset at which the queue
- * ended in each broker group that owned it before.
- */
-export interface TakenQueue {
-  readonly queueId: number;
-  readonly ends: readonly QueueEnd[];
 }
 
 const noBarriers: readonly OrderingBarrier[] = [];
@@ -119,25 +100,4 @@ export function highestEnds(ends: readonly QueueEnd[]): readonly QueueEnd[] {
   const highest = new Map<number, number>();
   for (const { queueId, end } of ends) highest.set(queueId, Math.max(end, highest.get(queueId) ?? 0));
   return [...highest].map(([queueId, end]) => ({ queueId, end }));
-}
-
-export function writeQueueEnds(writer: Writer, ends: readonly QueueEnd[]): void {
-  writer.varint(ends.length);
-  for (const { queueId, end } of ends) writer.varint(queueId).varint(end);
-}
-
-export function readQueueEnds(reader: Reader): readonly QueueEnd[] {
-  return Array.from({ length: reader.count(2) }, () => ({ queueId: reader.varint(), end: reader.varint() }));
-}
-
-export function writeTakenQueues(writer: Writer, queues: readonly TakenQueue[]): void {
-  writer.varint(queues.length);
-  for (const { queueId, ends } of queues) writeQueueEnds(writer.varint(queueId), ends);
-}
-
-export function readTakenQueues(reader: Reader): readonly TakenQueue[] {
-  return Array.from({ length: reader.count(2) }, () => ({
-    queueId: reader.varint(),
-    ends: readQueueEnds(reader),
-  }));
 }

@@ -2,8 +2,8 @@ import { assert } from '../../errors/flotilla-error.ts';
 import { versionOf } from '../../model/placement.ts';
 import type { TopicChange, TopicConfig, TopicIndex } from '../../model/topics.ts';
 import { groupOfDeadLetters } from '../../model/resource-key.ts';
-import type { QueueRef } from '../commands/commands.ts';
-import type { QueueEnd, TakenQueue } from './ordering-barriers.ts';
+import type { QueueEnd, TakenQueue } from '../codecs/queue-ends.ts';
+import type { QueueRef } from '../commands/leases.ts';
 import { QueueProgress } from '../consumers/progress.ts';
 import { TopicState } from './topics.ts';
 

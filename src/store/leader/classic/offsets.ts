@@ -8,7 +8,8 @@ import {
 } from '../../../model/classic/queues.ts';
 import { groupOfRetries, isPerBrokerGroup } from '../../../model/resource-key.ts';
 import type { Reply } from '../../api.ts';
-import type { QueueRef, SetOffsetCommand } from '../../commands/classic.ts';
+import type { SetOffsetCommand } from '../../commands/classic.ts';
+import type { QueueRef } from '../../commands/leases.ts';
 import type { QueueProgress } from '../../consumers/progress.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';

@@ -3,7 +3,7 @@ import { messageView } from '../../../model/message/message-record.ts';
 import { isPack } from '../../../model/message/pack/layout.ts';
 import { ownersOf, versionOf } from '../../../model/placement.ts';
 import type { AckRequest, CommitRequest, Reply, SendRequest } from '../../api.ts';
-import type { QueueRef } from '../../commands/commands.ts';
+import type { QueueRef } from '../../commands/leases.ts';
 import type { ReceiptHandle } from '../../consumers/handle.ts';
 import { copyRoomBytes } from '../../limits.ts';
 import type { TopicState } from '../../topics/topics.ts';

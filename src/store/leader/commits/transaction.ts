@@ -4,7 +4,8 @@ import { isPack } from '../../../model/message/pack/layout.ts';
 import type { StepSend } from '../../../model/sessions/requests.ts';
 import type { Retention } from '../../../model/sessions/session.ts';
 import type { Reply, SendRequest, SendResult } from '../../api.ts';
-import { encodeCommand, type AckCommand, type QueueRef } from '../../commands/commands.ts';
+import { encodeCommand } from '../../commands/commands.ts';
+import type { AckCommand, QueueRef } from '../../commands/leases.ts';
 import { PackedRecords } from '../../messages/packed-records.ts';
 import {
   pinsTopic,

@@ -1,6 +1,7 @@
 import { done, refused, type Outcome } from '../../../errors/outcome.ts';
 import type { Reply, SendResult } from '../../api.ts';
-import { encodeCommand, type QueueRef } from '../../commands/commands.ts';
+import { encodeCommand } from '../../commands/commands.ts';
+import type { QueueRef } from '../../commands/leases.ts';
 import type { Lease, QueueProgress } from '../../consumers/progress.ts';
 import { addRecord } from '../command-work.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';

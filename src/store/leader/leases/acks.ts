@@ -1,6 +1,7 @@
 import { done, refused, unknown, type Outcome } from '../../../errors/outcome.ts';
 import type { AckEntry, AckResult, Reply } from '../../api.ts';
-import { encodeCommand, type QueueRef } from '../../commands/commands.ts';
+import { encodeCommand } from '../../commands/commands.ts';
+import type { QueueRef } from '../../commands/leases.ts';
 import { formatHandle, parseHandle, type ReceiptHandle } from '../../consumers/handle.ts';
 import { leaseLimits } from '../../consumers/lease-limits.ts';
 import type { Lease, QueueProgress } from '../../consumers/progress.ts';

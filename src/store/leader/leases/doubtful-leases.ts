@@ -1,4 +1,5 @@
-import { encodeCommand, type DoubtLeasesCommand } from '../../commands/commands.ts';
+import { encodeCommand } from '../../commands/commands.ts';
+import type { DoubtLeasesCommand } from '../../commands/leases.ts';
 import type { Lease, QueueProgress } from '../../consumers/progress.ts';
 import { commandWork } from '../command-work.ts';
 import type { SessionContext } from '../context.ts';

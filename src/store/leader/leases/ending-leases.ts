@@ -1,5 +1,6 @@
 import { recordKind, recordPrefix } from '../../../commitlog/format/layout.ts';
-import { decodeCommand, type Command, type QueueRef } from '../../commands/commands.ts';
+import { decodeCommand, type Command } from '../../commands/commands.ts';
+import type { QueueRef } from '../../commands/leases.ts';
 import type { DraftBuilder, WorkQueue } from '../work-queue.ts';
 
 /** The leases of one queue that one log entry ends or replaces. */

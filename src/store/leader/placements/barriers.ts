@@ -1,7 +1,8 @@
 import { done } from '../../../errors/outcome.ts';
 import { groupOfQueue, versionOf } from '../../../model/placement.ts';
 import type { Reply } from '../../api.ts';
-import { highestEnds, type QueueEnd } from '../../topics/ordering-barriers.ts';
+import type { QueueEnd } from '../../codecs/queue-ends.ts';
+import { highestEnds } from '../../topics/ordering-barriers.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { logTopicCommand } from './log-topic-command.ts';

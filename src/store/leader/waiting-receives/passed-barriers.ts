@@ -1,6 +1,7 @@
 import { mark } from '../../../marks/marks.ts';
 import { groupOfQueue } from '../../../model/placement.ts';
-import type { OrderingBarrier, QueueEnd } from '../../topics/ordering-barriers.ts';
+import type { QueueEnd } from '../../codecs/queue-ends.ts';
+import type { OrderingBarrier } from '../../topics/ordering-barriers.ts';
 import type { Growth } from '../../topics/growth.ts';
 import type { QueueProgress } from '../../consumers/progress.ts';
 import type { ReplicatedState } from '../../state.ts';

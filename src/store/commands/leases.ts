@@ -1,0 +1,159 @@
+import type { Reader, Writer } from '../../bytes/bytes.ts';
+import { unreachable } from '../../errors/flotilla-error.ts';
+
+/** Identifies one consumer group's progress on one queue. */
+export interface QueueRef {
+  readonly group: string;
+  readonly topic: string;
+  readonly queueId: number;
+}
+
+/** Leases messages of one queue to one client, and advances the offset from which the consumer group receives new messages. */
+export interface LeaseCommand extends QueueRef {
+  readonly kind: 'lease';
+  /**
+   * The offset at which the leader expects the consumer group's new messages to start. If the actual offset differs when the
+   * command is applied, the fields `fresh` and `next` are ignored, so that no message gets two first deliveries.
+   */
+  readonly fromNext: number;
+  readonly next: number;
+  readonly deadlineMs: number;
+  readonly autoRenew: boolean;
+  readonly clientId: string;
+  readonly attemptId: string;
+  /**
+   * The messages that are delivered for the first time, as a flat array of (first offset, count) pairs. The offset ranges are in
+   * ascending order and lie within [fromNext, next).
+   */
+  readonly fresh: readonly number[];
+  /**
+   * The messages to redeliver, as a flat array of three numbers per message: its offset, the generation of its previous lease,
+   * and its new attempt number.
+   */
+  readonly again: readonly number[];
+  /** The new messages that a selective receive leaves for other consumers, in the format of `fresh`. */
+  readonly skipped?: readonly number[] | undefined;
+}
+
+/** The lease command for FIFO topics, in which a new message may have to wait for earlier messages of its message group. */
+export interface FifoLeaseCommand extends Omit<LeaseCommand, 'kind' | 'fresh'> {
+  readonly kind: 'leaseFifo';
+  /**
+   * The new messages, as a flat array of (offset, message group hash, flag) triples. The flag is 1 if the message is leased, and
+   * 0 if it waits for an earlier message. The offsets are in ascending order and lie within [fromNext, next).
+   */
+  readonly fresh: readonly number[];
+}
+
+export interface AckCommand extends QueueRef {
+  readonly kind: 'ack';
+  /** The leases to acknowledge, as a flat array of (queue offset, lease generation) pairs. */
+  readonly entries: readonly number[];
+}
+
+/** Stops the automatic renewal of some leases, because their messages may never have reached the client. */
+export interface DoubtLeasesCommand extends QueueRef {
+  readonly kind: 'doubtLeases';
+  /** The leases that are no longer renewed, as a flat array of (queue offset, lease generation) pairs. */
+  readonly entries: readonly number[];
+}
+
+export interface ChangeInvisibleCommand extends QueueRef {
+  readonly kind: 'changeInvisible';
+  readonly offset: number;
+  readonly generation: number;
+  readonly deadlineMs: number;
+  readonly operationId: string;
+}
+
+/** The commands that grant, change or end leases. */
+export type LeasingCommand =
+  LeaseCommand | FifoLeaseCommand | AckCommand | DoubtLeasesCommand | ChangeInvisibleCommand;
+
+export function writeLeasingCommand(writer: Writer, command: LeasingCommand): void {
+  switch (command.kind) {
+    case 'lease':
+    case 'leaseFifo':
+      writeLease(writer, command);
+      break;
+    case 'ack':
+    case 'doubtLeases':
+      writeRef(writer, command);
+      writeNumbers(writer, command.entries);
+      break;
+    case 'changeInvisible':
+      writeRef(writer, command);
+      writer.varint(command.offset).varint(command.generation).varint(command.deadlineMs);
+      writer.string(command.operationId);
+      break;
+    default:
+      unreachable(command);
+  }
+}
+
+export function readLeasingCommand(kind: LeasingCommand['kind'], reader: Reader): LeasingCommand {
+  switch (kind) {
+    case 'lease':
+    case 'leaseFifo':
+      return readLease(kind, reader);
+    case 'ack':
+    case 'doubtLeases':
+      return { kind, ...readRef(reader), entries: readNumbers(reader) };
+    case 'changeInvisible':
+      return {
+        kind,
+        ...readRef(reader),
+        offset: reader.varint(),
+        generation: reader.varint(),
+        deadlineMs: reader.varint(),
+        operationId: reader.string(),
+      };
+    default:
+      return unreachable(kind);
+  }
+}
+
+function writeRef(writer: Writer, ref: QueueRef): void {
+  writer.string(ref.group).string(ref.topic).varint(ref.queueId);
+}
+
+function readRef(reader: Reader): QueueRef {
+  return { group: reader.string(), topic: reader.string(), queueId: reader.varint() };
+}
+
+function writeNumbers(writer: Writer, numbers: readonly number[]): void {
+  writer.varint(numbers.length).varints(numbers);
+}
+
+function readNumbers(reader: Reader): number[] {
+  const numbers: number[] = [];
+  numbers.length = reader.count(1);
+  for (let i = 0; i < numbers.length; i++) numbers[i] = reader.varint();
+  return numbers;
+}
+
+function writeLease(writer: Writer, command: LeaseCommand | FifoLeaseCommand): void {
+  writeRef(writer, command);
+  writer.varint(command.fromNext).varint(command.next).varint(command.deadlineMs);
+  writer.u8(command.autoRenew ? 1 : 0);
+  writer.string(command.clientId).string(command.attemptId);
+  writeNumbers(writer, command.fresh);
+  writeNumbers(writer, command.again);
+  if (command.skipped !== undefined) writeNumbers(writer, command.skipped);
+}
+
+function readLease(kind: 'lease' | 'leaseFifo', reader: Reader): LeaseCommand | FifoLeaseCommand {
+  return {
+    kind,
+    ...readRef(reader),
+    fromNext: reader.varint(),
+    next: reader.varint(),
+    deadlineMs: reader.varint(),
+    autoRenew: reader.u8() === 1,
+    clientId: reader.string(),
+    attemptId: reader.string(),
+    fresh: readNumbers(reader),
+    again: readNumbers(reader),
+    ...(reader.remaining > 0 && { skipped: readNumbers(reader) }),
+  };
+}
