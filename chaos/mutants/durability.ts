@@ -166,7 +166,7 @@ export const durabilityMutants: readonly Mutant[] = [
     bug: 'B06',
     name: 'term and vote are two operations',
     rule: 'R4',
-    file: 'src/raft/core/election/election.ts',
+    file: 'src/raft/core/election.ts',
     old: '  s.saveHardState(toTerm(s.term + 1), s.id);\n',
     new: '  s.saveHardState(toTerm(s.term + 1), undefined);\n  s.saveHardState(s.term, s.id);\n',
   },

@@ -46,7 +46,7 @@ export type {
   FoundMessages,
   ListDelayed,
   SearchProgress,
-} from './admin/messages.ts';
+} from './admin/types/messages.ts';
 export type { RetryList } from './admin/retry-list.ts';
 export type { Finding } from './admin/findings.ts';
 export type {

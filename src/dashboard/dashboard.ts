@@ -16,7 +16,7 @@ import { isOwnForm, isOwnHost } from './http/guard.ts';
 import { waitParameter, withoutLateResponses } from './http/incomplete-page.ts';
 import { LiveStreams, type LiveParts } from './http/live.ts';
 import { clientAddressOf, Login, type Identified, type LoginDeps } from './http/login.ts';
-import type { Download } from './pages/download.ts';
+import type { Download } from './download.ts';
 import {
   remainderOf,
   commandsOf,

@@ -1,4 +1,4 @@
-import type { FoundMessage } from '../client/admin/messages.ts';
+import type { FoundMessage } from '../client/admin/types/messages.ts';
 import type { Finding } from '../client/admin/findings.ts';
 import type { Setting } from '../config/types.ts';
 import type { CheckResult } from '../metrics/health.ts';

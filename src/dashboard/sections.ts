@@ -4,7 +4,7 @@ import { messages } from './message-section.ts';
 import { mqtt } from './mqtt-section.ts';
 import { clusterPage } from './pages/cluster-page.ts';
 import { deadLetterWarning } from './pages/dead-letters-page.ts';
-import type { Download } from './pages/download.ts';
+import type { Download } from './download.ts';
 import { clusterCharts, diskChart, topicCharts } from './pages/history.ts';
 import type { Page } from './pages/layout.ts';
 import { nodePage } from './pages/node-page.ts';

@@ -2,7 +2,7 @@ import type { Setting } from '../config/types.ts';
 import type { HealthChecks } from '../metrics/health.ts';
 import type { ClusterEvents } from '../model/cluster-events.ts';
 import type { ClusterView } from '../model/cluster.ts';
-import type { Download } from './pages/download.ts';
+import type { Download } from './download.ts';
 import type { Page } from './pages/layout.ts';
 import type { ClusterLink } from './read/cluster-link.ts';
 import type { GroupMemory } from './read/memory.ts';

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { handOver } from '../../src/broker/replica/hand-over.ts';
+import { handOver } from '../../src/broker/members/hand-over.ts';
 import type { Member } from '../../src/raft/core/types.ts';
 import { FakeClock } from '../support/fake-clock.ts';
 import { FakeNode } from './fake-node.ts';

@@ -7,7 +7,7 @@ import { isDrained } from '../../raft/core/membership/config-stack.ts';
 import type { GroupConfig, Member, NodeId } from '../../raft/core/types.ts';
 import type { RaftNode } from '../../raft/driver/raft-node.ts';
 import { delay, type Clock } from '../../runtime/clock.ts';
-import { handOverTargets } from '../replica/hand-over.ts';
+import { handOverTargets } from './hand-over.ts';
 import { changeRefusals, transferRefusals } from './member-refusals.ts';
 import { groupMembers, type MemberSources } from './member-status.ts';
 import { recoverAlone, survivorOf, type RecoveryDeps } from './recovery.ts';

@@ -26,7 +26,7 @@ import { DiskSpace, makeRoom } from './disk-space.ts';
 import { keepDisksBound } from '../members/disk-binding.ts';
 import { FloorApplier } from '../retention/floor-applier.ts';
 import { StoreStateMachine } from './store-state-machine.ts';
-import { handOver } from './hand-over.ts';
+import { handOver } from '../members/hand-over.ts';
 import type { MemberMode } from '../../model/members.ts';
 import { membershipOf, modeOf, type Membership } from '../members/membership.ts';
 import { raftNodeOptions } from './raft-options.ts';

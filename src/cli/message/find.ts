@@ -1,5 +1,5 @@
 import { connect } from '../../client/connect/connect.ts';
-import type { FoundMessage, FoundMessages } from '../../client/admin/messages.ts';
+import type { FoundMessage, FoundMessages } from '../../client/admin/types/messages.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { clusterConnection } from '../shared/cluster-client.ts';
 import { note, printList, printObject, writeLine, type OutputOptions } from '../shared/format.ts';

@@ -1,5 +1,5 @@
 import type { Admin } from '../../client/admin/admin.ts';
-import type { FindMessages, FoundMessage, FoundMessages } from '../../client/admin/messages.ts';
+import type { FindMessages, FoundMessage, FoundMessages } from '../../client/admin/types/messages.ts';
 import { connect } from '../../client/connect/connect.ts';
 import type { CallOptions } from '../../client/arguments/options.ts';
 import { sleep } from '../../client/wire/aborts.ts';

@@ -30,7 +30,13 @@ import type {
 } from './inspection.ts';
 import type { RetryList } from './retry-list.ts';
 import type { Finding } from './findings.ts';
-import type { DelayedMessages, FindMessages, FoundMessage, FoundMessages, ListDelayed } from './messages.ts';
+import type {
+  DelayedMessages,
+  FindMessages,
+  FoundMessage,
+  FoundMessages,
+  ListDelayed,
+} from './types/messages.ts';
 import type { ClientFilter } from '../../model/clients.ts';
 
 /**

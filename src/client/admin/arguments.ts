@@ -38,7 +38,7 @@ import type {
 } from './admin.ts';
 import type { ReadDeadLetters, RedriveOne } from './inspection.ts';
 import { durationMs } from './retry-list.ts';
-import type { FindMessages, ListDelayed } from './messages.ts';
+import type { FindMessages, ListDelayed } from './types/messages.ts';
 
 /** Validation rules for the arguments of `flotilla.admin`. The cluster, not the client, checks each setting's allowed range. */
 

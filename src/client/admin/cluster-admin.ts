@@ -43,7 +43,13 @@ import type { DeadLetters, ReadDeadLetters, RedriveOne } from './inspection.ts';
 import type { Finding } from './findings.ts';
 import { clusterHistory } from './history.ts';
 import { findMessages, firstWithId, listDelayed, type MessageSource } from './message-search.ts';
-import type { DelayedMessages, FindMessages, FoundMessage, FoundMessages, ListDelayed } from './messages.ts';
+import type {
+  DelayedMessages,
+  FindMessages,
+  FoundMessage,
+  FoundMessages,
+  ListDelayed,
+} from './types/messages.ts';
 import { membersOf } from './members.ts';
 import { mqttOf } from './mqtt.ts';
 import { redriveAll, type RedriveCounts } from './redrive.ts';

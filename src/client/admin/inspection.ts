@@ -5,7 +5,7 @@ import type { ConnectedClient } from '../../model/clients.ts';
 import type { MqttSessionDetails, MqttSessions, RetainedMessages } from '../../model/mqtt/inspection.ts';
 import type { BrokerSettings, SettingDifference } from '../../model/settings.ts';
 import type { CallOptions } from '../arguments/options.ts';
-import type { FoundMessage } from './messages.ts';
+import type { FoundMessage } from './types/messages.ts';
 
 /** A server or broker group whose part of a result is missing. */
 export interface MissingPart {

@@ -6,7 +6,13 @@ import { delayedKind, messageKind, messageRecord } from '../../model/message/mes
 import type { AdminResponse } from '../../proto/admin-codec.ts';
 import { MessageFields } from '../../model/message/decode-message.ts';
 import type { AdminClient } from './admin-client.ts';
-import type { DelayedMessages, FindMessages, FoundMessage, FoundMessages, ListDelayed } from './messages.ts';
+import type {
+  DelayedMessages,
+  FindMessages,
+  FoundMessage,
+  FoundMessages,
+  ListDelayed,
+} from './types/messages.ts';
 
 /** Sends the requests of a message search to the cluster, one page at a time. */
 export interface MessageSource {

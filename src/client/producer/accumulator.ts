@@ -12,7 +12,7 @@ import { PackSeries, SingleContent } from './content.ts';
 import type { Frame, SendCallback } from './frame.ts';
 import { BatchQueue } from './batch-queue.ts';
 import { BufferLimit } from './buffer-limit.ts';
-import { withReason } from './outgoing/wrong-type.ts';
+import { withReason } from '../outgoing/wrong-type.ts';
 
 const checkIntervalMs = 100;
 

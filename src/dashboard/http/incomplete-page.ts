@@ -1,6 +1,6 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Clock } from '../../runtime/clock.ts';
-import type { Download } from '../pages/download.ts';
+import type { Download } from '../download.ts';
 import type { Page } from '../pages/layout.ts';
 import { markup } from '../pages/markup.ts';
 

@@ -2,7 +2,7 @@ import type { ClientList } from '../../client/admin/inspection.ts';
 import { consumedText, type ClientFilter, type ConnectedClient } from '../../model/clients.ts';
 import { count } from '../../model/figures.ts';
 import { paged, sorted, type ListQuery, type SortKeys } from '../read/listing.ts';
-import type { Download } from './download.ts';
+import type { Download } from '../download.ts';
 import type { Page } from './layout.ts';
 import { markup, type Content } from './markup.ts';
 import { missingServers } from './missing-parts.ts';

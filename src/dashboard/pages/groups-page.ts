@@ -3,7 +3,7 @@ import { overdueMs } from '../../model/groups.ts';
 import type { ConsumerGroupList, ConsumerGroupPicture } from '../model.ts';
 import { paged, sorted, type ListQuery, type SortKeys } from '../read/listing.ts';
 import { deadLettersPath } from './dead-letters-page.ts';
-import type { Download } from './download.ts';
+import type { Download } from '../download.ts';
 import type { Page } from './layout.ts';
 import { markup } from './markup.ts';
 import { exported, listTable, type Column } from './table.ts';

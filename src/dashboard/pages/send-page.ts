@@ -1,5 +1,5 @@
 import type { Receipt } from '../../client/messages/message.ts';
-import { newMessageId } from '../../client/producer/outgoing/outgoing.ts';
+import { newMessageId } from '../../client/outgoing/outgoing.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { TopicType } from '../../model/topics.ts';
 import { keysOf, propertyLinesOf, type Draft } from '../read/test-message.ts';

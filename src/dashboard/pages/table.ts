@@ -2,7 +2,7 @@ import { count, several } from '../../model/figures.ts';
 import type { Listing } from '../model.ts';
 import type { ListQuery } from '../read/listing.ts';
 import { csvOf } from './csv.ts';
-import type { Download } from './download.ts';
+import type { Download } from '../download.ts';
 import { markup, type Content, type Markup } from './markup.ts';
 import { atLeast, known } from './words.ts';
 

@@ -3,7 +3,7 @@ import type { QueuePicture, TopicDetails, TopicList, TopicPicture } from '../mod
 import { paged, sorted, type ListQuery, type SortKeys } from '../read/listing.ts';
 import { isMoving } from '../read/placements.ts';
 import { sumOf } from '../read/traffic.ts';
-import type { Download } from './download.ts';
+import type { Download } from '../download.ts';
 import type { HistorySection } from './history.ts';
 import type { Page } from './layout.ts';
 import { markup, type Content, type Markup } from './markup.ts';

@@ -1,6 +1,6 @@
 import { shadowedNotice, type Accounts, type UserInfo } from '../../model/access.ts';
 import { paged, sorted, type ListQuery, type SortKeys } from '../read/listing.ts';
-import type { Download } from './download.ts';
+import type { Download } from '../download.ts';
 import type { Page } from './layout.ts';
 import { markup, type Markup } from './markup.ts';
 import { exported, listTable, type Column } from './table.ts';

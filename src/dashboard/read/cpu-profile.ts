@@ -1,7 +1,7 @@
 import { Session } from 'node:inspector/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import type { Download } from '../pages/download.ts';
+import type { Download } from '../download.ts';
 import type { OwnProcess, Visitor } from '../visit.ts';
 
 /** The maximum duration of a profile. It must be shorter than the idle timeout of the admin port. */

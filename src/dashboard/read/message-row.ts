@@ -1,4 +1,4 @@
-import type { FoundMessage } from '../../client/admin/messages.ts';
+import type { FoundMessage } from '../../client/admin/types/messages.ts';
 
 /** The maximum size of a body that a list shows in full. Of a larger body, the list shows only an excerpt. */
 const rowBodyBytesMax = 8 * 1024;

@@ -1,6 +1,6 @@
 import { performance } from 'node:perf_hooks';
 import { findMessages, listDelayed, type MessageSource } from '../../client/admin/message-search.ts';
-import type { DelayedMessages, FindMessages, FoundMessages } from '../../client/admin/messages.ts';
+import type { DelayedMessages, FindMessages, FoundMessages } from '../../client/admin/types/messages.ts';
 import { parseTime } from '../../config/time.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { SearchOrder } from '../../model/message-search.ts';

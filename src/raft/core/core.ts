@@ -1,7 +1,7 @@
 import { mark } from '../../marks/marks.ts';
 import { unreachable } from '../../errors/flotilla-error.ts';
 import { takeAll } from './effects.ts';
-import * as election from './election/election.ts';
+import * as election from './election.ts';
 import * as follower from './follower/append.ts';
 import * as followerSeed from './follower/seed.ts';
 import { checkState } from './invariants.ts';
@@ -16,7 +16,7 @@ import { announceCommit, onAppendResponse, sendToPeers } from './leader/append.t
 import { advanceCommit } from './leader/commit.ts';
 import { onHeartbeatResponse, sendHeartbeats } from './leader/heartbeat.ts';
 import { onUnreachable, watchPeers } from './leader/peers.ts';
-import { adoptTerm, becomeFollower } from './election/role.ts';
+import { adoptTerm, becomeFollower } from './role.ts';
 import { advanceSeeds, onInstallFloorResponse } from './leader/seeding.ts';
 import { CoreState, type LeaderState } from './state.ts';
 import { statusOf, type CoreStatus } from './status.ts';

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { stepRefusal } from '../../../src/raft/core/membership/config-change.ts';
+import { stepRefusal } from '../../../src/raft/core/leader/config-change.ts';
 import { ConfigStack } from '../../../src/raft/core/membership/config-stack.ts';
 import { toIndex, toMillis, toTerm, type GroupConfig, type Member } from '../../../src/raft/core/types.ts';
 import { responseTo, granted, oldWorld } from './drive.ts';

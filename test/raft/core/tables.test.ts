@@ -1,5 +1,5 @@
 import test from 'ava';
-import { stepRefusal } from '../../../src/raft/core/membership/config-change.ts';
+import { stepRefusal } from '../../../src/raft/core/leader/config-change.ts';
 import { quorumValue, voteResult } from '../../../src/raft/core/membership/quorum.ts';
 import { toIndex, toMillis, toTerm, type GroupConfig, type Role } from '../../../src/raft/core/types.ts';
 import { TermRuns } from '../../../src/raft/core/log/term-runs.ts';

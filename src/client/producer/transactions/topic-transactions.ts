@@ -13,9 +13,9 @@ import { sendMessages } from '../../wire/produce/send-message.ts';
 import { endTransaction, type TransactionEnd } from '../../wire/produce/sent-calls.ts';
 import type { Checker, CheckStream, CheckRequest } from './check-stream.ts';
 import type { OpenTransactions } from './open-transactions.ts';
-import { bodyOf } from '../outgoing/encoder.ts';
-import { newMessageId, outgoingMessage } from '../outgoing/outgoing.ts';
-import { withReason } from '../outgoing/wrong-type.ts';
+import { bodyOf } from '../../outgoing/encoder.ts';
+import { newMessageId, outgoingMessage } from '../../outgoing/outgoing.ts';
+import { withReason } from '../../outgoing/wrong-type.ts';
 import type { Check, HalfMessage, Transactions, Verdict } from './transactions.ts';
 
 const verdict = oneOf('commit', 'rollback', 'unknown');

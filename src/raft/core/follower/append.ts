@@ -3,7 +3,7 @@ import { mark } from '../../../marks/marks.ts';
 import { assert } from '../../../errors/flotilla-error.ts';
 import { detectAmnesia } from './amnesia.ts';
 import { appendReceived, truncateLog } from '../log/journal.ts';
-import { becomeFollower } from '../election/role.ts';
+import { becomeFollower } from '../role.ts';
 import type { CoreState } from '../state.ts';
 import {
   toIndex,

@@ -1,6 +1,6 @@
 import { mark } from '../../../marks/marks.ts';
 import { quorumValue } from '../membership/quorum.ts';
-import { becomeFollower } from '../election/role.ts';
+import { becomeFollower } from '../role.ts';
 import type { CoreState, LeaderState } from '../state.ts';
 import { beginTransfer } from './transfer.ts';
 

@@ -1,6 +1,6 @@
 import { buggify } from '../../../marks/buggify.ts';
 import { mark } from '../../../marks/marks.ts';
-import { configRefusal } from '../membership/config-change.ts';
+import { configRefusal } from './config-change.ts';
 import { leaderAppend } from './commit.ts';
 import { followConfig } from './peers.ts';
 import type { CoreState, LeaderState } from '../state.ts';

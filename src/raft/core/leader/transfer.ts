@@ -1,7 +1,7 @@
 import { mark } from '../../../marks/marks.ts';
 import { isNear } from './progress.ts';
 import { failReads } from './read-index.ts';
-import { endTransfer } from '../election/role.ts';
+import { endTransfer } from '../role.ts';
 import type { CoreState, LeaderState } from '../state.ts';
 import type { NodeId, TransferFailure } from '../types.ts';
 

@@ -1,5 +1,5 @@
 import { mark } from '../../../marks/marks.ts';
-import { becomeFollower } from '../election/role.ts';
+import { becomeFollower } from '../role.ts';
 import type { ConfigProposal } from '../leader/proposal.ts';
 import { appendOwn } from '../log/journal.ts';
 import type { CoreState } from '../state.ts';

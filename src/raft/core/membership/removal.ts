@@ -1,5 +1,5 @@
 import { mark } from '../../../marks/marks.ts';
-import { becomeFollower } from '../election/role.ts';
+import { becomeFollower } from '../role.ts';
 import type { CoreState } from '../state.ts';
 import { toIndex, toTerm, type Index, type NodeId, type Removed } from '../types.ts';
 

@@ -1,6 +1,6 @@
-import { FlotillaError } from '../../../errors/flotilla-error.ts';
-import { shown } from '../../arguments/expect.ts';
-import { nameOf, type Plain, type To } from '../../messages/topic.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { shown } from '../arguments/expect.ts';
+import { nameOf, type Plain, type To } from '../messages/topic.ts';
 
 /** The maximum number of sends that may be waiting for an asynchronous codec. At this limit, `post` returns false. */
 const pendingMax = 1024;

@@ -1,5 +1,5 @@
-import { FlotillaError } from '../../../errors/flotilla-error.ts';
-import type { MessageType } from '../../../model/message/fields.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { MessageType } from '../../model/message/fields.ts';
 
 const useMixed =
   'a MIXED topic accepts normal, delayed and transactional messages (flotilla topic update NAME --type MIXED)';

@@ -1,13 +1,13 @@
-import { mark } from '../../../marks/marks.ts';
-import { assert } from '../../../errors/flotilla-error.ts';
-import { notifyIfRemoved } from '../membership/removal.ts';
+import { mark } from '../../marks/marks.ts';
+import { assert } from '../../errors/flotilla-error.ts';
+import { notifyIfRemoved } from './membership/removal.ts';
 import { becomeFollower, adoptTerm } from './role.ts';
-import { voteResult } from '../membership/quorum.ts';
-import { preferCooldown } from '../leader/preference.ts';
-import { advanceCommit, leaderAppend } from '../leader/commit.ts';
-import { sendHeartbeats } from '../leader/heartbeat.ts';
-import { followConfig } from '../leader/peers.ts';
-import { LeaderState, type CoreState } from '../state.ts';
+import { voteResult } from './membership/quorum.ts';
+import { preferCooldown } from './leader/preference.ts';
+import { advanceCommit, leaderAppend } from './leader/commit.ts';
+import { sendHeartbeats } from './leader/heartbeat.ts';
+import { followConfig } from './leader/peers.ts';
+import { LeaderState, type CoreState } from './state.ts';
 import {
   toIndex,
   toTerm,
@@ -18,7 +18,7 @@ import {
   type TimeoutNow,
   type VoteRequest,
   type VoteResponse,
-} from '../types.ts';
+} from './types.ts';
 
 /** The estimated size in bytes of the entry that a leader appends at the start of its term, including the header. */
 const termStartBytes = 128;

@@ -1,6 +1,6 @@
 import type { CoreState, LeaderState } from '../state.ts';
-import { formatOf, votersChanged } from './config-stack.ts';
-import { isNear } from '../leader/progress.ts';
+import { formatOf, votersChanged } from '../membership/config-stack.ts';
+import { isNear } from './progress.ts';
 import type { ConfigRefusal, GroupConfig, Member, NodeId } from '../types.ts';
 
 /** Returns the reason why this leader cannot append the configuration `after` now (R54), or undefined if it can. */

@@ -1,14 +1,14 @@
 import { randomBytes } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
-import { FlotillaError } from '../../../errors/flotilla-error.ts';
-import { packLimits } from '../../../model/message/pack/layout.ts';
-import { keyIn } from '../../../model/resource-key.ts';
-import { shown } from '../../arguments/expect.ts';
-import { warnOnce } from '../../arguments/warnings.ts';
-import type { Session } from '../../wire/session.ts';
-import type { MessageOptions } from '../../messages/message.ts';
-import { nameOf, type Plain, type To } from '../../messages/topic.ts';
-import type { OutgoingMessage } from '../../../model/message/encode-message.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { packLimits } from '../../model/message/pack/layout.ts';
+import { keyIn } from '../../model/resource-key.ts';
+import { shown } from '../arguments/expect.ts';
+import { warnOnce } from '../arguments/warnings.ts';
+import type { Session } from '../wire/session.ts';
+import type { MessageOptions } from '../messages/message.ts';
+import { nameOf, type Plain, type To } from '../messages/topic.ts';
+import type { OutgoingMessage } from '../../model/message/encode-message.ts';
 
 /**
  * The largest message body, in bytes, that the client sends. The client rejects a larger body itself, because the request would

@@ -1,7 +1,7 @@
-import { mark } from '../../../marks/marks.ts';
-import { failReads } from '../leader/read-index.ts';
-import type { CoreState } from '../state.ts';
-import type { NodeId, Term, TransferFailure } from '../types.ts';
+import { mark } from '../../marks/marks.ts';
+import { failReads } from './leader/read-index.ts';
+import type { CoreState } from './state.ts';
+import type { NodeId, Term, TransferFailure } from './types.ts';
 
 /** Makes this node a follower in the current term. The node keeps its vote, because voting twice could elect two leaders (R3). */
 export function becomeFollower(s: CoreState, leader: NodeId | undefined): void {

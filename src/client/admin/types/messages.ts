@@ -1,5 +1,5 @@
-import type { SearchOrder } from '../../model/message-search.ts';
-import type { Message, Position } from '../messages/message.ts';
+import type { SearchOrder } from '../../../model/message-search.ts';
+import type { Message, Position } from '../../messages/message.ts';
 
 /** Search criteria. A message must match all criteria that are set. */
 export interface FindMessages {
