@@ -19,27 +19,34 @@ export { FlotillaError } from '../errors/flotilla-error.ts';
 export type { ErrorCode } from '../errors/codes.ts';
 export { fileProgress } from './reader/file-progress.ts';
 export type { Progress, PullOptions, Reader, ReaderOptions, Start } from './reader/reader.ts';
+export type { Admin } from './admin/admin.ts';
+export type { AuditFilter } from './admin/types/audit.ts';
 export type {
-  Admin,
-  BalancedTopic,
-  BalanceOptions,
   BrokerGroups,
   DryRunOptions,
-  GroupUpdate,
   HealthOptions,
-  InTopic,
   MemberOptions,
   Members,
-  NewTopic,
+  Finding,
+} from './admin/types/cluster.ts';
+export type { GroupUpdate, ResetGroup, RetryList } from './admin/types/consumer-groups.ts';
+export type {
   Redrive,
   Redriven,
-  ResetGroup,
-  SpreadTopic,
-  UserChange,
-  Users,
-} from './admin/admin.ts';
-export type { PartialOptions } from './arguments/options.ts';
+  DeadLetter,
+  DeadLetters,
+  ReadDeadLetters,
+  RedriveOne,
+} from './admin/types/dead-letters.ts';
 export type {
+  BrokerConfigs,
+  ClientList,
+  MissingPart,
+  TopicSize,
+  TopicSizes,
+} from './admin/types/inventory.ts';
+export type {
+  InTopic,
   DelayedMessages,
   FindMessages,
   FoundMessage,
@@ -47,25 +54,10 @@ export type {
   ListDelayed,
   SearchProgress,
 } from './admin/types/messages.ts';
-export type { RetryList } from './admin/retry-list.ts';
-export type { Finding } from './admin/findings.ts';
-export type {
-  AuditFilter,
-  BrokerConfigs,
-  ClientList,
-  DeadLetter,
-  DeadLetters,
-  MissingPart,
-  MqttAdmin,
-  MqttPage,
-  MqttTarget,
-  ReadDeadLetters,
-  RedriveOne,
-  RetainedFilter,
-  SessionFilter,
-  TopicSize,
-  TopicSizes,
-} from './admin/inspection.ts';
+export type { MqttAdmin, MqttPage, MqttTarget, RetainedFilter, SessionFilter } from './admin/types/mqtt.ts';
+export type { BalancedTopic, BalanceOptions, NewTopic, SpreadTopic } from './admin/types/topics.ts';
+export type { UserChange, Users } from './admin/types/users.ts';
+export type { PartialOptions } from './arguments/options.ts';
 export type { ClientConnection, ClientFilter, ConnectedClient, ConsumedTopic } from '../model/clients.ts';
 export type { BrokerSettings, Setting, SettingDifference } from '../model/settings.ts';
 export type { AccessRule, RuleKey, UserInfo } from '../model/access.ts';

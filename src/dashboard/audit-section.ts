@@ -1,5 +1,5 @@
 import { readAuditLog } from '../client/admin/audit.ts';
-import type { AuditFilter } from '../client/admin/inspection.ts';
+import type { AuditFilter } from '../client/admin/types/audit.ts';
 import { parseTime } from '../config/time.ts';
 import { asFlotillaError, FlotillaError } from '../errors/flotilla-error.ts';
 import { auditOutcomes } from '../model/audit.ts';

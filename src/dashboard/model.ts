@@ -1,5 +1,5 @@
 import type { FoundMessage } from '../client/admin/types/messages.ts';
-import type { Finding } from '../client/admin/findings.ts';
+import type { Finding } from '../client/admin/types/cluster.ts';
 import type { Setting } from '../config/types.ts';
 import type { CheckResult } from '../metrics/health.ts';
 import type { BrokerStatus } from '../model/brokers.ts';

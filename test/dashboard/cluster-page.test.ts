@@ -1,5 +1,5 @@
 import test from 'ava';
-import type { Finding } from '../../src/client/admin/findings.ts';
+import type { Finding } from '../../src/client/admin/types/cluster.ts';
 import type { BrokerGroupPicture, BrokerPicture } from '../../src/dashboard/model.ts';
 import { clusterPage, verdict } from '../../src/dashboard/pages/cluster-page.ts';
 import { markup } from '../../src/dashboard/pages/markup.ts';

@@ -1,5 +1,5 @@
 import { readAuditLog } from '../../client/admin/audit.ts';
-import type { AuditFilter } from '../../client/admin/inspection.ts';
+import type { AuditFilter } from '../../client/admin/types/audit.ts';
 import { auditPageMax, type AuditRecord } from '../../model/audit.ts';
 import { detailsOf, outdatedNotice, sourceOf } from '../../model/audit-text.ts';
 import { withAdmin } from '../shared/cluster-client.ts';

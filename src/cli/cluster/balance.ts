@@ -1,4 +1,4 @@
-import type { BalancedTopic } from '../../client/admin/admin.ts';
+import type { BalancedTopic } from '../../client/admin/types/topics.ts';
 import { balance, waiting } from '../../client/admin/balance.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { withAdmin } from '../shared/cluster-client.ts';

@@ -1,5 +1,5 @@
 import { readBrokerConfigs, settingsOfBroker } from '../../client/admin/broker-configs.ts';
-import type { BrokerConfigs } from '../../client/admin/inspection.ts';
+import type { BrokerConfigs } from '../../client/admin/types/inventory.ts';
 import { missingText } from '../../client/admin/survey.ts';
 import { disagreeing } from '../../model/settings.ts';
 import { withAdmin } from '../shared/cluster-client.ts';

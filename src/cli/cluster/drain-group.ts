@@ -1,5 +1,5 @@
 import { setTimeout } from 'node:timers/promises';
-import type { Finding } from '../../client/admin/findings.ts';
+import type { Finding } from '../../client/admin/types/cluster.ts';
 import { drainBlockers, topicsOf } from '../../client/admin/new-messages.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { modeOf, type BrokerGroupMode, type ClusterView } from '../../model/cluster.ts';

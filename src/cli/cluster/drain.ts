@@ -1,5 +1,5 @@
 import { setTimeout } from 'node:timers/promises';
-import type { Finding } from '../../client/admin/findings.ts';
+import type { Finding } from '../../client/admin/types/cluster.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { note } from '../shared/format.ts';

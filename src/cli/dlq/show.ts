@@ -1,4 +1,4 @@
-import type { DeadLetter } from '../../client/admin/inspection.ts';
+import type { DeadLetter } from '../../client/admin/types/dead-letters.ts';
 import { connect } from '../../client/connect/connect.ts';
 import { bodyText } from '../message/message-printer.ts';
 import { clusterConnection } from '../shared/cluster-client.ts';

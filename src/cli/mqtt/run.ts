@@ -1,4 +1,4 @@
-import type { MqttAdmin, MqttPage, SessionFilter } from '../../client/admin/inspection.ts';
+import type { MqttAdmin, MqttPage, SessionFilter } from '../../client/admin/types/mqtt.ts';
 import { mqttThrough } from '../../client/admin/mqtt.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { bytes, count, span } from '../../model/figures.ts';

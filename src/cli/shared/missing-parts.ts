@@ -1,5 +1,5 @@
 import { missingText } from '../../client/admin/survey.ts';
-import type { MissingPart } from '../../client/admin/inspection.ts';
+import type { MissingPart } from '../../client/admin/types/inventory.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 
 /**

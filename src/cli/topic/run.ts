@@ -1,5 +1,5 @@
 import { formatBytes } from '../../config/units.ts';
-import type { MqttAdmin } from '../../client/admin/inspection.ts';
+import type { MqttAdmin } from '../../client/admin/types/mqtt.ts';
 import { mqttThrough } from '../../client/admin/mqtt.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { readyForSettings, readyToGrow } from '../../gateway/admin/wanted-groups.ts';

@@ -1,5 +1,5 @@
 import { readTopicSizes } from '../../client/admin/topic-sizes.ts';
-import type { TopicSize } from '../../client/admin/inspection.ts';
+import type { TopicSize } from '../../client/admin/types/inventory.ts';
 import { askerOf } from '../cluster/ask-broker.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { printList, type OutputOptions } from '../shared/format.ts';

@@ -1,128 +1,30 @@
-import type { ErrorCode } from '../../errors/codes.ts';
-import type { AccessRule, RuleKey, UserInfo } from '../../model/access.ts';
+// The admin API's public types are in `types`, apart from the functions that implement them. Those functions depend on generated
+// protobuf types, which are not published.
 import type { AuditPage } from '../../model/audit.ts';
 import type { BrokerStatus } from '../../model/brokers.ts';
 import type { ClusterView } from '../../model/cluster.ts';
 import type { DeadLetterQueue } from '../../model/dead-letters.ts';
-import type {
-  GroupSettings,
-  GroupSettingsChange,
-  GroupStatus,
-  GroupSummary,
-  ResetQueue,
-} from '../../model/groups.ts';
-import type { MessageTrace } from '../../model/message-trace.ts';
+import type { GroupSettings, GroupStatus, GroupSummary, ResetQueue } from '../../model/groups.ts';
 import type { History, HistoryQuery } from '../../model/history.ts';
-import type { GroupMembers } from '../../model/members.ts';
-import type { BrokerGroupRemains } from '../../model/remains.ts';
+import type { MessageTrace } from '../../model/message-trace.ts';
 import type { TopicConfig, TopicStatus, TopicUpdate } from '../../model/topics.ts';
 import type { CallOptions, PartialOptions } from '../arguments/options.ts';
-import type { Start } from '../reader/reader.ts';
-import type {
-  AuditFilter,
-  BrokerConfigs,
-  ClientList,
-  DeadLetters,
-  MqttAdmin,
-  ReadDeadLetters,
-  RedriveOne,
-  TopicSizes,
-} from './inspection.ts';
-import type { RetryList } from './retry-list.ts';
-import type { Finding } from './findings.ts';
+import type { Finding, BrokerGroups, HealthOptions, Members } from './types/cluster.ts';
+import type { AuditFilter } from './types/audit.ts';
+import type { GroupUpdate, ResetGroup } from './types/consumer-groups.ts';
+import type { DeadLetters, ReadDeadLetters, Redrive, RedriveOne, Redriven } from './types/dead-letters.ts';
+import type { Inventory } from './types/inventory.ts';
 import type {
   DelayedMessages,
   FindMessages,
   FoundMessage,
   FoundMessages,
+  InTopic,
   ListDelayed,
 } from './types/messages.ts';
-import type { ClientFilter } from '../../model/clients.ts';
-
-/**
- * Settings for a new topic. Only `name` is required.
- * @default type NORMAL, 8 queues, permission READ_WRITE, no quotas
- */
-export interface NewTopic extends TopicUpdate {
-  readonly name: string;
-  /**
-   * The broker groups to spread the topic across: `'all'`, a count, or a list of names.
-   * @default one broker group, chosen by the cluster
-   */
-  readonly brokerGroups?: 'all' | number | readonly string[] | undefined;
-}
-
-export interface SpreadTopic {
-  readonly name: string;
-  /** The broker groups that should receive the topic's new messages: `'all'`, a count, or a list of names. */
-  readonly brokerGroups: 'all' | number | readonly string[];
-  /** If true, the call returns the settings that would result, but does not change the topic. @default false */
-  readonly dryRun?: boolean | undefined;
-}
-
-export interface DryRunOptions extends CallOptions {
-  /** If true, the call reports what it would change, but changes nothing. @default false */
-  readonly dryRun?: boolean | undefined;
-}
-
-export interface BalanceOptions extends DryRunOptions {}
-
-/** The result of rebalancing one topic. */
-export interface BalancedTopic {
-  readonly topic: string;
-  /** The broker groups that received the topic's new messages before `balance` was called. */
-  readonly before: readonly string[];
-  /** The broker groups that receive the topic's new messages after the rebalancing. */
-  readonly after: readonly string[];
-  /** The cluster's reason for refusing to move the topic. Absent if the move was accepted. */
-  readonly refusal?: { readonly code: ErrorCode; readonly message: string };
-}
-
-export interface ResetGroup {
-  readonly group: string;
-  readonly topic: string;
-  /**
-   * Where the consumer group resumes consuming: at the oldest message, after the newest message, at a given time, or at given
-   * offsets in specific queues.
-   */
-  readonly to: Start;
-  /** Creates the consumer group if it does not exist yet. @default false */
-  readonly create?: boolean | undefined;
-  /** If true, the call reports the offsets that would result, but does not reset them. @default false */
-  readonly dryRun?: boolean | undefined;
-}
-
-export interface Redrive {
-  /** The consumer group whose dead letters are redriven. */
-  readonly group: string;
-  /** The destination topic. @default each dead letter's original topic */
-  readonly to?: string | undefined;
-  /** The maximum number of dead letters to redrive. @default all that exist when the call starts */
-  readonly max?: number | undefined;
-  /** The maximum rate in messages per second. @default no limit */
-  readonly perSecond?: number | undefined;
-  /** Counts the dead letters without moving them. @default false */
-  readonly dryRun?: boolean | undefined;
-}
-
-export interface Redriven {
-  readonly moved: number;
-  readonly skipped: number;
-  /** The reason for skipping a dead letter. If several were skipped, this is the last reason. Undefined if none was skipped. */
-  readonly problem: string | undefined;
-  /** The names of the broker groups that had no leader. The dead letters in these broker groups were not redriven. */
-  readonly missing: readonly string[];
-}
-
-export interface InTopic extends CallOptions {
-  /** The topic in which to look for the message. @default all topics */
-  readonly topic?: string | undefined;
-}
-
-/** A change to a consumer group's settings. Pass the consumer group's name in either the `name` or the `group` property. */
-export type GroupUpdate = Omit<GroupSettingsChange, 'retry'> & {
-  readonly retry?: GroupSettingsChange['retry'] | RetryList;
-} & ({ readonly name: string } | { readonly group: string });
+import type { MqttAdmin } from './types/mqtt.ts';
+import type { BalanceOptions, BalancedTopic, NewTopic, SpreadTopic } from './types/topics.ts';
+import type { Users } from './types/users.ts';
 
 /**
  * The admin API, which offers the same operations as the `flotilla` command. A call that changes the cluster is retried until the
@@ -233,137 +135,4 @@ export interface Admin extends Inventory {
   readonly members: Members;
   readonly mqtt: MqttAdmin;
   readonly users: Users;
-}
-
-/** Queries that go to individual servers. They need no leader, and report the servers that failed in the result's `missing`. */
-export interface Inventory {
-  /**
-   * Lists the connected producers and consumers of all protocols. Administrators see all clients. Other users see their own
-   * clients, and those of the topics and consumer groups on which they have the right `admin`.
-   */
-  clients(filter?: ClientFilter, options?: CallOptions): Promise<ClientList>;
-  /**
-   * Returns the number and total size of each topic's retained messages.
-   * @param topic the only topic to measure; by default, all topics on which the user has a right
-   * @throws FlotillaError TOPIC_NOT_FOUND
-   */
-  topicSizes(topic?: string, options?: CallOptions): Promise<TopicSizes>;
-  /**
-   * Returns each broker's effective configuration with secrets hidden, and the keys on which the brokers disagree.
-   * @throws FlotillaError FORBIDDEN unless the user is an administrator
-   */
-  brokerConfigs(options?: CallOptions): Promise<BrokerConfigs>;
-}
-
-/**
- * Operations that take a whole broker group out of service or return it to service. With `dryRun`, an operation only reports the
- * broker group's current state, and does not check whether other broker groups could take over the traffic.
- */
-export interface BrokerGroups {
-  /**
-   * Stops new messages from going to a broker group, by moving its topics to the other broker groups. The drained broker group
-   * keeps delivering the messages that it has already stored. Returns the problems that still block the drain, or an empty list
-   * once the drain is complete. Call `drain` again to check the progress.
-   * @throws FlotillaError CHANGE_REFUSED if no other broker group is open for new messages
-   */
-  drain(name: string, options?: DryRunOptions): Promise<readonly Finding[]>;
-  /**
-   * Empties a broker group and removes it from the cluster. Its topics, delayed messages, open transactions and dead letters move
-   * to the other broker groups, and consumers drain the backlog. Returns whatever still blocks the removal. Call `decommission`
-   * again to check the progress. Once `cluster()` no longer lists the broker group, you can stop its brokers.
-   * @throws FlotillaError CHANGE_REFUSED if no other broker group is open for new messages
-   */
-  decommission(name: string, options?: DryRunOptions): Promise<BrokerGroupRemains>;
-  /** Reopens a broker group, so that it receives its share of new messages again. */
-  undrain(name: string, options?: DryRunOptions): Promise<void>;
-}
-
-export interface MemberOptions extends CallOptions {
-  /** The broker group to operate on. @default the cluster's only broker group */
-  readonly brokerGroup?: string | undefined;
-}
-
-export interface HealthOptions extends CallOptions {
-  /** The broker group to check. @default all broker groups */
-  readonly brokerGroup?: string | undefined;
-  /**
-   * The name of a broker that you plan to stop. If set, `health` reports the problems that would arise if that broker stopped
-   * now.
-   * @default `health` reports the current problems
-   */
-  readonly without?: string | undefined;
-}
-
-/**
- * Manages which brokers are members of a broker group. Each method that changes a member returns the resulting membership.
- * Repeating a change that was already made is not an error.
- */
-export interface Members {
-  list(options?: MemberOptions): Promise<GroupMembers>;
-  /**
-   * Adds a broker as a learner, which replicates all data but does not vote.
-   * @param broker `address` is the broker's peer address, as host:port
-   */
-  add(
-    broker: { readonly name: string; readonly address: string },
-    options?: MemberOptions,
-  ): Promise<GroupMembers>;
-  /**
-   * Promotes a learner to a voter.
-   * @throws FlotillaError CHANGE_PENDING if the learner has not caught up yet
-   */
-  promote(name: string, options?: MemberOptions): Promise<GroupMembers>;
-  /**
-   * Removes a broker from its broker group.
-   * @param options `force` removes the broker even if the broker group could then no longer tolerate a broker failure
-   */
-  remove(
-    name: string,
-    options?: MemberOptions & { readonly force?: boolean | undefined },
-  ): Promise<GroupMembers>;
-  /**
-   * Makes another broker the leader of the broker group, and returns the name of the new leader.
-   * @param options `to` is the broker that should lead; by default, the broker with the most complete log
-   */
-  transferLeader(options?: MemberOptions & { readonly to?: string | undefined }): Promise<string>;
-  /**
-   * Moves clients and leadership off a broker before you stop it. The broker keeps its data and its vote, and still serves
-   * requests. Use `admin.health({ without: name })` to check whether the broker can stop without affecting clients.
-   * @param options `turnAway` makes the broker refuse clients, which then retry at another broker
-   */
-  drain(
-    name: string,
-    options?: MemberOptions & { readonly turnAway?: boolean | undefined },
-  ): Promise<GroupMembers>;
-  /** Reverses `drain`, so that the broker serves clients and may lead again. */
-  undrain(name: string, options?: MemberOptions): Promise<GroupMembers>;
-  /** Switches the broker group to a data format that all of its members support. This cannot be undone. */
-  finalizeUpgrade(format: number, options?: MemberOptions): Promise<GroupMembers>;
-}
-
-export interface UserChange {
-  /** The user name, which is also the access key. */
-  readonly name: string;
-  /** The user's secret key, 16 to 256 characters long. Required for a new user. An existing user keeps the current key by default. */
-  readonly secretKey?: string | undefined;
-  /** Whether the user is an administrator, who has all permissions. @default unchanged; false for a new user */
-  readonly administrator?: boolean | undefined;
-  /** Whether the user may authenticate. @default unchanged; true for a new user */
-  readonly enabled?: boolean | undefined;
-}
-
-/** Manages users and their access rules. */
-export interface Users {
-  list(options?: CallOptions): Promise<readonly UserInfo[]>;
-  /** Creates or updates a user. Existing access rules are kept. */
-  set(user: UserChange, options?: CallOptions): Promise<void>;
-  /** Deletes a user. Also succeeds if the user does not exist. */
-  delete(name: string, options?: CallOptions): Promise<void>;
-  /**
-   * Adds an access rule to a user. If the user already has a rule with the same `effect`, `resource`, `match` and `name`, the new
-   * rule replaces it.
-   */
-  setRule(user: string, rule: AccessRule, options?: CallOptions): Promise<void>;
-  /** Deletes an access rule. Also succeeds if the user has no such rule. */
-  deleteRule(user: string, rule: RuleKey, options?: CallOptions): Promise<void>;
 }

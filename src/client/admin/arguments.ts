@@ -25,20 +25,13 @@ import type { HistoryQuery } from '../../model/history.ts';
 import { deadLetterLimits } from '../../model/dead-letters.ts';
 import { searchLimits, searchOrders } from '../../model/message-search.ts';
 import { permissions, topicIndexes, topicTypes, type TopicUpdate } from '../../model/topics.ts';
-import type {
-  DryRunOptions,
-  HealthOptions,
-  InTopic,
-  MemberOptions,
-  NewTopic,
-  Redrive,
-  ResetGroup,
-  SpreadTopic,
-  UserChange,
-} from './admin.ts';
-import type { ReadDeadLetters, RedriveOne } from './inspection.ts';
+import type { DryRunOptions, HealthOptions, MemberOptions } from './types/cluster.ts';
+import type { ResetGroup } from './types/consumer-groups.ts';
+import type { Redrive, ReadDeadLetters, RedriveOne } from './types/dead-letters.ts';
+import type { InTopic, FindMessages, ListDelayed } from './types/messages.ts';
+import type { NewTopic, SpreadTopic } from './types/topics.ts';
+import type { UserChange } from './types/users.ts';
 import { durationMs } from './retry-list.ts';
-import type { FindMessages, ListDelayed } from './types/messages.ts';
 
 /** Validation rules for the arguments of `flotilla.admin`. The cluster, not the client, checks each setting's allowed range. */
 

@@ -3,7 +3,7 @@ import { auditActionFilters, auditOutcomes, auditPageMax, type AuditPage } from 
 import { date, expect, oneOf, optional, options, text, whole } from '../arguments/expect.ts';
 import type { PartialOptions } from '../arguments/options.ts';
 import type { AdminClient } from './admin-client.ts';
-import type { AuditFilter } from './inspection.ts';
+import type { AuditFilter } from './types/audit.ts';
 
 const filterRule = options<AuditFilter>('auditLog', {
   user: optional(text),

@@ -6,7 +6,7 @@ import { homeOf, inOrderFor, ownersOf } from '../../model/placement.ts';
 import { slicesOf, type TopicConfig } from '../../model/topics.ts';
 import { isPerBrokerGroup } from '../../model/resource-key.ts';
 import { expect } from '../arguments/expect.ts';
-import type { BalancedTopic, BalanceOptions } from './admin.ts';
+import type { BalancedTopic, BalanceOptions } from './types/topics.ts';
 import type { AdminClient, CallAdmin } from './admin-client.ts';
 import { dryRunOptions } from './arguments.ts';
 

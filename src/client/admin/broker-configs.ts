@@ -4,7 +4,7 @@ import type { BrokerGroupInfo } from '../../model/cluster.ts';
 import { differencesOf, settingScopes, type BrokerSettings } from '../../model/settings.ts';
 import type { QueryBroker } from './facts.ts';
 import { missingText, requireGroups, Survey } from './survey.ts';
-import type { BrokerConfigs } from './inspection.ts';
+import type { BrokerConfigs } from './types/inventory.ts';
 
 /** Queries every broker for its configuration. @throws FlotillaError FORBIDDEN unless the caller is an administrator */
 export async function readBrokerConfigs(

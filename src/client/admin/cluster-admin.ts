@@ -15,18 +15,19 @@ import { expect, named, optional } from '../arguments/expect.ts';
 import type { CallOptions, PartialOptions } from '../arguments/options.ts';
 import type { Session } from '../wire/session.ts';
 import { defaultTimeoutMs } from '../wire/retry.ts';
+import type { Admin } from './admin.ts';
+import type { HealthOptions, MemberOptions, Finding } from './types/cluster.ts';
+import type { GroupUpdate, ResetGroup } from './types/consumer-groups.ts';
+import type { Redrive, Redriven, DeadLetters, ReadDeadLetters, RedriveOne } from './types/dead-letters.ts';
 import type {
-  Admin,
-  GroupUpdate,
-  HealthOptions,
   InTopic,
-  MemberOptions,
-  NewTopic,
-  Redrive,
-  Redriven,
-  ResetGroup,
-  SpreadTopic,
-} from './admin.ts';
+  DelayedMessages,
+  FindMessages,
+  FoundMessage,
+  FoundMessages,
+  ListDelayed,
+} from './types/messages.ts';
+import type { NewTopic, SpreadTopic } from './types/topics.ts';
 import type { AdminClient } from './admin-client.ts';
 import { AdminConnections } from './admin-connections.ts';
 import { policyOf } from './retry-list.ts';
@@ -39,17 +40,8 @@ import { balancer } from './balance.ts';
 import { BrokerGroupClient } from './broker-group.ts';
 import { askerOf, healthOf } from './cluster-findings.ts';
 import { readDeadLetters, redriveOne } from './dead-letters.ts';
-import type { DeadLetters, ReadDeadLetters, RedriveOne } from './inspection.ts';
-import type { Finding } from './findings.ts';
 import { clusterHistory } from './history.ts';
 import { findMessages, firstWithId, listDelayed, type MessageSource } from './message-search.ts';
-import type {
-  DelayedMessages,
-  FindMessages,
-  FoundMessage,
-  FoundMessages,
-  ListDelayed,
-} from './types/messages.ts';
 import { membersOf } from './members.ts';
 import { mqttOf } from './mqtt.ts';
 import { redriveAll, type RedriveCounts } from './redrive.ts';

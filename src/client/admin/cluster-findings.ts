@@ -2,10 +2,11 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { didYouMean } from '../../errors/nearest.ts';
 import type { BrokerGroupInfo } from '../../model/cluster.ts';
 import type { CallOptions } from '../arguments/options.ts';
-import type { Admin, HealthOptions } from './admin.ts';
+import type { Admin } from './admin.ts';
+import { brokersOf, findingsOf, isForbidden, type BrokerGroupFacts } from './findings.ts';
+import type { HealthOptions, Finding } from './types/cluster.ts';
 import type { AdminClient } from './admin-client.ts';
 import { factsOf, type QueryBroker } from './facts.ts';
-import { brokersOf, findingsOf, isForbidden, type BrokerGroupFacts, type Finding } from './findings.ts';
 import { findingsWithout } from './without.ts';
 
 /** The timeout for a status request to one broker. */

@@ -9,7 +9,7 @@ import type { BrokerGroupInfo, BrokerInfo } from '../../model/cluster.ts';
 import { groupBy } from '../../model/group-by.ts';
 import type { QueryBroker } from './facts.ts';
 import { requireGroups, Survey } from './survey.ts';
-import type { ClientList, MissingPart } from './inspection.ts';
+import type { ClientList, MissingPart } from './types/inventory.ts';
 
 type ServerRecord = ClientRecord & Pick<ClientConnection, 'server'>;
 

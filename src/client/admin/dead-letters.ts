@@ -12,7 +12,7 @@ import { deadLetterKey } from '../../model/resource-key.ts';
 import { sleep } from '../wire/aborts.ts';
 import type { AdminClient } from './admin-client.ts';
 import { foundMessage } from './message-search.ts';
-import type { DeadLetter, DeadLetters, ReadDeadLetters, RedriveOne } from './inspection.ts';
+import type { DeadLetter, DeadLetters, ReadDeadLetters, RedriveOne } from './types/dead-letters.ts';
 
 type Client = Pick<AdminClient, 'call' | 'listDeadLetters'>;
 

@@ -1,21 +1,10 @@
 import type { FlotillaError } from '../../errors/flotilla-error.ts';
-import { bytes, count } from '../../model/figures.ts';
 import type { BrokerStatus } from '../../model/brokers.ts';
 import { absentMembers, type BrokerGroupInfo } from '../../model/cluster.ts';
+import { bytes, count } from '../../model/figures.ts';
 import type { GroupMember, GroupMembers } from '../../model/members.ts';
 import { mergeProblems, processProblems, registrationAdvice, tlsAdvice } from './process-findings.ts';
-
-/** A problem in a broker group. `what` describes the problem, and `next` says how to fix it. */
-export interface Finding {
-  readonly group: string;
-  /**
-   * The severity. `critical` means that writes fail. `warning` means that writes succeed, but the broker group tolerates fewer
-   * failures than it should.
-   */
-  readonly level: 'critical' | 'warning';
-  readonly what: string;
-  readonly next: string;
-}
+import type { Finding } from './types/cluster.ts';
 
 /** The state that a health check has collected from one broker group. `members` is undefined if no leader responded. */
 export interface BrokerGroupFacts {

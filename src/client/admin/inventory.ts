@@ -3,7 +3,7 @@ import type { BrokerGroupInfo } from '../../model/cluster.ts';
 import { expect, named, optional, shape } from '../arguments/expect.ts';
 import type { CallOptions } from '../arguments/options.ts';
 import { defaultTimeoutMs } from '../wire/retry.ts';
-import type { Inventory } from './admin.ts';
+import type { Inventory } from './types/inventory.ts';
 import { askerOf, type BrokerSource } from './cluster-findings.ts';
 import type { QueryBroker } from './facts.ts';
 import { readBrokerConfigs } from './broker-configs.ts';

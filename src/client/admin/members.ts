@@ -1,5 +1,5 @@
 import { expect, named, whole } from '../arguments/expect.ts';
-import type { MemberOptions, Members } from './admin.ts';
+import type { MemberOptions, Members } from './types/cluster.ts';
 import * as rules from './arguments.ts';
 import type { BrokerGroupClient } from './broker-group.ts';
 

@@ -4,7 +4,7 @@ import { listedRowsMax } from '../../model/sessions/listing.ts';
 import { expect, named, oneOf, optional, options, text, whole } from '../arguments/expect.ts';
 import type { CallOptions } from '../arguments/options.ts';
 import type { AdminClient, CallAdmin } from './admin-client.ts';
-import type { MqttAdmin, MqttTarget, RetainedFilter, SessionFilter } from './inspection.ts';
+import type { MqttAdmin, MqttTarget, RetainedFilter, SessionFilter } from './types/mqtt.ts';
 
 const topic = optional(named('a topic'));
 const page = { topic, after: optional(text), limit: optional(whole(1, listedRowsMax)) };

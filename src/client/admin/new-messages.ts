@@ -2,7 +2,7 @@ import type { BrokerGroupInfo, ClusterView } from '../../model/cluster.ts';
 import { homeOf, ownersOf } from '../../model/placement.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 import { isPerBrokerGroup } from '../../model/resource-key.ts';
-import type { Finding } from './findings.ts';
+import type { Finding } from './types/cluster.ts';
 
 const namesMax = 5;
 

@@ -1,10 +1,5 @@
 import type { RetryPolicy } from '../../model/groups.ts';
-
-/**
- * The delay before each retry, in milliseconds or as a string such as `500ms`, `30s`, `5m` or `2h`. The last delay applies to all
- * further retries.
- */
-export type RetryList = readonly (number | string)[];
+import type { RetryList } from './types/consumer-groups.ts';
 
 const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
 

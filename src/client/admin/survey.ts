@@ -2,7 +2,7 @@ import { asFlotillaError, FlotillaError } from '../../errors/flotilla-error.ts';
 import { absentMembers, type BrokerGroupInfo } from '../../model/cluster.ts';
 import type { AdminClient } from './admin-client.ts';
 import type { QueryBroker } from './facts.ts';
-import type { MissingPart } from './inspection.ts';
+import type { MissingPart } from './types/inventory.ts';
 
 interface Server {
   readonly name: string;

@@ -5,7 +5,7 @@ import type { AdminResponse } from '../../proto/admin-codec.ts';
 import type { AdminClient } from './admin-client.ts';
 import type { QueryBroker } from './facts.ts';
 import { missingText, requireGroups, Survey } from './survey.ts';
-import type { MissingPart, TopicSize, TopicSizes } from './inspection.ts';
+import type { MissingPart, TopicSize, TopicSizes } from './types/inventory.ts';
 
 interface SizeQuery {
   /** The only topic to measure. @default all topics */

@@ -1,7 +1,7 @@
 import type { UserInfo } from '../../model/access.ts';
 import { expect, named } from '../arguments/expect.ts';
 import type { AdminClient, CallAdmin } from './admin-client.ts';
-import type { UserChange, Users } from './admin.ts';
+import type { UserChange, Users } from './types/users.ts';
 import * as rules from './arguments.ts';
 
 /** Implements `admin.users`. */

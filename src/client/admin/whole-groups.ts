@@ -2,7 +2,7 @@ import type { BrokerGroupMode } from '../../model/cluster.ts';
 import { expect, named } from '../arguments/expect.ts';
 import type { CallOptions } from '../arguments/options.ts';
 import type { CallAdmin } from './admin-client.ts';
-import type { BrokerGroups, DryRunOptions } from './admin.ts';
+import type { BrokerGroups, DryRunOptions } from './types/cluster.ts';
 import { dryRunOptions } from './arguments.ts';
 import { drainBlockers } from './new-messages.ts';
 

@@ -1,5 +1,6 @@
 import { routedBrokers } from '../../model/cluster.ts';
-import { finding, leadership, type BrokerGroupFacts, type Finding } from './findings.ts';
+import { finding, leadership, type BrokerGroupFacts } from './findings.ts';
+import type { Finding } from './types/cluster.ts';
 
 /** Returns the problems that would arise if the named broker stopped now, most serious first. */
 export function findingsWithout(facts: BrokerGroupFacts, broker: string): readonly Finding[] {

@@ -1,4 +1,4 @@
-import type { ClientList } from '../../client/admin/inspection.ts';
+import type { ClientList } from '../../client/admin/types/inventory.ts';
 import { consumedText, type ClientFilter, type ConnectedClient } from '../../model/clients.ts';
 import { count } from '../../model/figures.ts';
 import { paged, sorted, type ListQuery, type SortKeys } from '../read/listing.ts';

@@ -1,5 +1,5 @@
 import { settingsOfBroker } from '../../client/admin/broker-configs.ts';
-import type { BrokerConfigs } from '../../client/admin/inspection.ts';
+import type { BrokerConfigs } from '../../client/admin/types/inventory.ts';
 import { count, several } from '../../model/figures.ts';
 import { disagreeing, type SettingDifference } from '../../model/settings.ts';
 import type { Page } from './layout.ts';

@@ -1,4 +1,4 @@
-import type { DeadLetter, DeadLetters } from '../../client/admin/inspection.ts';
+import type { DeadLetter, DeadLetters } from '../../client/admin/types/dead-letters.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { count, several } from '../../model/figures.ts';
 import type { DeadLetterCounts } from '../read/dead-letter-counts.ts';

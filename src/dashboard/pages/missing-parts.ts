@@ -1,5 +1,5 @@
 import { missingText } from '../../client/admin/survey.ts';
-import type { MissingPart } from '../../client/admin/inspection.ts';
+import type { MissingPart } from '../../client/admin/types/inventory.ts';
 import { markup, type Content } from './markup.ts';
 
 /** Renders a warning that names the servers whose data is missing, or nothing if all servers responded. */

@@ -1,4 +1,4 @@
-import type { DeadLetter, RedriveOne } from '../../client/admin/inspection.ts';
+import type { DeadLetter, RedriveOne } from '../../client/admin/types/dead-letters.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { several } from '../../model/figures.ts';
 import type { TimedRedrive } from '../read/redrive.ts';

@@ -1,9 +1,5 @@
-import {
-  findingsOf,
-  publicFindings,
-  unregisteredMembers,
-  type Finding,
-} from '../../client/admin/findings.ts';
+import { findingsOf, publicFindings, unregisteredMembers } from '../../client/admin/findings.ts';
+import type { Finding } from '../../client/admin/types/cluster.ts';
 import { absentMembers, modeOf, type BrokerGroupInfo, type ClusterView } from '../../model/cluster.ts';
 import { span } from '../../model/figures.ts';
 import type { BrokerGroupPicture, ClusterPicture } from '../model.ts';

@@ -1,5 +1,5 @@
 import { readDeadLetters } from '../../client/admin/dead-letters.ts';
-import type { DeadLetter } from '../../client/admin/inspection.ts';
+import type { DeadLetter } from '../../client/admin/types/dead-letters.ts';
 import { lagCauses, type LagCause, type TopicRates } from '../../client/admin/lag-causes.ts';
 import type { BrokerGroupInfo } from '../../model/cluster.ts';
 import type { GroupStatus } from '../../model/groups.ts';

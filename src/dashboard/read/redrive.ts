@@ -1,6 +1,5 @@
-import type { Redriven } from '../../client/admin/admin.ts';
+import type { Redriven, DeadLetter, RedriveOne } from '../../client/admin/types/dead-letters.ts';
 import { readDeadLetter, redriveOne } from '../../client/admin/dead-letters.ts';
-import type { DeadLetter, RedriveOne } from '../../client/admin/inspection.ts';
 import type { ClusterLink } from './cluster-link.ts';
 
 const timeoutMs = 5000;

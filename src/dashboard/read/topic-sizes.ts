@@ -1,5 +1,5 @@
 import { readTopicSizes } from '../../client/admin/topic-sizes.ts';
-import type { TopicSize } from '../../client/admin/inspection.ts';
+import type { TopicSize } from '../../client/admin/types/inventory.ts';
 import type { QueryBroker } from '../../client/admin/facts.ts';
 import { LinkedSignal } from '../../client/wire/aborts.ts';
 import type { BrokerGroupInfo } from '../../model/cluster.ts';

@@ -1,4 +1,5 @@
 import type { SearchOrder } from '../../../model/message-search.ts';
+import type { CallOptions } from '../../arguments/options.ts';
 import type { Message, Position } from '../../messages/message.ts';
 
 /** Search criteria. A message must match all criteria that are set. */
@@ -70,4 +71,9 @@ export interface FoundMessage extends Omit<Message, 'value' | keyof Position> {
   readonly storedAt: Date;
   /** Set to the error text if the compressed body cannot be decompressed. `body` then contains the bytes as they are stored. */
   readonly bodyError?: string;
+}
+
+export interface InTopic extends CallOptions {
+  /** The topic in which to look for the message. @default all topics */
+  readonly topic?: string | undefined;
 }

@@ -1,0 +1,27 @@
+import type { GroupSettingsChange } from '../../../model/groups.ts';
+import type { Start } from '../../reader/reader.ts';
+
+/** A change to a consumer group's settings. Pass the consumer group's name in either the `name` or the `group` property. */
+export type GroupUpdate = Omit<GroupSettingsChange, 'retry'> & {
+  readonly retry?: GroupSettingsChange['retry'] | RetryList;
+} & ({ readonly name: string } | { readonly group: string });
+
+export interface ResetGroup {
+  readonly group: string;
+  readonly topic: string;
+  /**
+   * Where the consumer group resumes consuming: at the oldest message, after the newest message, at a given time, or at given
+   * offsets in specific queues.
+   */
+  readonly to: Start;
+  /** Creates the consumer group if it does not exist yet. @default false */
+  readonly create?: boolean | undefined;
+  /** If true, the call reports the offsets that would result, but does not reset them. @default false */
+  readonly dryRun?: boolean | undefined;
+}
+
+/**
+ * The delay before each retry, in milliseconds or as a string such as `500ms`, `30s`, `5m` or `2h`. The last delay applies to all
+ * further retries.
+ */
+export type RetryList = readonly (number | string)[];

@@ -1,0 +1,29 @@
+import type { AccessRule, RuleKey, UserInfo } from '../../../model/access.ts';
+import type { CallOptions } from '../../arguments/options.ts';
+
+export interface UserChange {
+  /** The user name, which is also the access key. */
+  readonly name: string;
+  /** The user's secret key, 16 to 256 characters long. Required for a new user. An existing user keeps the current key by default. */
+  readonly secretKey?: string | undefined;
+  /** Whether the user is an administrator, who has all permissions. @default unchanged; false for a new user */
+  readonly administrator?: boolean | undefined;
+  /** Whether the user may authenticate. @default unchanged; true for a new user */
+  readonly enabled?: boolean | undefined;
+}
+
+/** Manages users and their access rules. */
+export interface Users {
+  list(options?: CallOptions): Promise<readonly UserInfo[]>;
+  /** Creates or updates a user. Existing access rules are kept. */
+  set(user: UserChange, options?: CallOptions): Promise<void>;
+  /** Deletes a user. Also succeeds if the user does not exist. */
+  delete(name: string, options?: CallOptions): Promise<void>;
+  /**
+   * Adds an access rule to a user. If the user already has a rule with the same `effect`, `resource`, `match` and `name`, the new
+   * rule replaces it.
+   */
+  setRule(user: string, rule: AccessRule, options?: CallOptions): Promise<void>;
+  /** Deletes an access rule. Also succeeds if the user has no such rule. */
+  deleteRule(user: string, rule: RuleKey, options?: CallOptions): Promise<void>;
+}
