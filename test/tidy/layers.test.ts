@@ -1,7 +1,15 @@
 import { spawnSync } from 'node:child_process';
 import { dirname } from 'node:path';
 import test from 'ava';
-import { findCycle, forbiddenArrow, impurities, isSimulated, layerOf, machineUses } from './layers.ts';
+import {
+  findCycle,
+  forbiddenArrow,
+  impurities,
+  isSimulated,
+  layerOf,
+  machineUses,
+  siblingImports,
+} from './layers.ts';
 import { readSources, root } from './sources.ts';
 
 const product = readSources('src', 'web', 'chaos', 'bench');
@@ -19,6 +27,23 @@ test('imports point downwards only', (t) => {
 
 test('there is no import cycle', (t) => {
   t.is(findCycle(new Map(product.map(({ path, imports }) => [path, imports]))), undefined);
+});
+
+test('sibling folders in src import each other in one direction only', (t) => {
+  const files = product.filter(({ path }) => path.startsWith('src/'));
+  t.is(findCycle(siblingImports(new Map(files.map(({ path, imports }) => [path, imports])))), undefined);
+});
+
+test('a cycle of sibling folders is detected even if their files form no cycle', (t) => {
+  const files = new Map([
+    ['src/main.ts', ['src/a/inner/x.ts']],
+    ['src/a/inner/x.ts', ['src/b/x.ts', 'src/shared.ts']],
+    ['src/b/y.ts', ['src/c/x.ts']],
+  ]);
+  t.is(findCycle(siblingImports(files)), undefined);
+  files.set('src/c/y.ts', ['src/a/y.ts']);
+  t.is(findCycle(files), undefined);
+  t.deepEqual(findCycle(siblingImports(files)), ['src/a', 'src/b', 'src/c', 'src/a']);
 });
 
 test('there is no import cycle between the folders of the SDK', (t) => {

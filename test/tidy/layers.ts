@@ -80,6 +80,30 @@ function isClosedToFronts(from: string, to: string): boolean {
   );
 }
 
+/**
+ * Returns the imports between sibling folders, given the imports between files. A folder includes its subfolders. The files directly
+ * in the siblings' parent do not count, because they hold both what the siblings share and what assembles them.
+ */
+export function siblingImports(
+  files: ReadonlyMap<string, readonly string[]>,
+): ReadonlyMap<string, readonly string[]> {
+  const graph = new Map<string, string[]>();
+  for (const [file, imports] of files) {
+    const own = foldersOf(file);
+    for (const other of imports.map(foldersOf)) {
+      const from = own.find((folder) => !other.includes(folder));
+      const to = other.find((folder) => !own.includes(folder));
+      if (from !== undefined && to !== undefined) graph.set(from, [...new Set(graph.get(from)).add(to)]);
+    }
+  }
+  return graph;
+}
+
+/** Returns the folders that contain a file, outermost first. */
+function foldersOf(file: string): readonly string[] {
+  return [...file.matchAll(/\//g)].map(({ index }) => file.slice(0, index));
+}
+
 /** Returns one import cycle as a path that ends where it began, or undefined if there is none. */
 export function findCycle(graph: ReadonlyMap<string, readonly string[]>): readonly string[] | undefined {
   const finished = new Set<string>();

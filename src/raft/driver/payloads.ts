@@ -1,4 +1,4 @@
-import type { ConfigProposal } from '../core/leader/proposal.ts';
+import type { ConfigProposal } from '../core/log/proposals.ts';
 import type { GroupConfig } from '../core/types.ts';
 import type { BatchDraft, BatchInfo } from './raft-log.ts';
 

@@ -1,5 +1,5 @@
 import { RaftCore } from '../../../src/raft/core/core.ts';
-import type { ConfigProposal } from '../../../src/raft/core/leader/proposal.ts';
+import type { ConfigProposal } from '../../../src/raft/core/log/proposals.ts';
 import { stepsToOne, type RecoveryRefusal } from '../../../src/raft/core/membership/recovery.ts';
 import type { CoreStatus } from '../../../src/raft/core/status.ts';
 import {

@@ -1,6 +1,6 @@
 import { assert } from '../../../src/errors/flotilla-error.ts';
 import type { RaftCore } from '../../../src/raft/core/core.ts';
-import type { ConfigProposal } from '../../../src/raft/core/leader/proposal.ts';
+import type { ConfigProposal } from '../../../src/raft/core/log/proposals.ts';
 import {
   toIndex,
   toMillis,

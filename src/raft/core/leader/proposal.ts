@@ -1,25 +1,11 @@
 import { buggify } from '../../../marks/buggify.ts';
 import { mark } from '../../../marks/marks.ts';
-import { configRefusal } from './config-change.ts';
-import { leaderAppend } from './commit.ts';
-import { followConfig } from './peers.ts';
+import type { ConfigProposal, DataProposal } from '../log/proposals.ts';
 import type { CoreState, LeaderState } from '../state.ts';
-import type { ConfigRefusal, GroupConfig, ProposeResult, ProposalRefusal } from '../types.ts';
-
-/** A request to append one entry. `bytes` is the entry's size in the log, which counts towards memory and flow control limits. */
-export interface DataProposal {
-  readonly entryKind: 'data';
-  readonly bytes: number;
-  /** Whether to accept the entry even if the disk is almost full. Retention needs such entries to free space (S16). @default false */
-  readonly essential?: boolean;
-  readonly payload: unknown;
-}
-export interface ConfigProposal {
-  readonly entryKind: 'config';
-  readonly bytes: number;
-  readonly payload: unknown;
-  readonly config: GroupConfig;
-}
+import type { ConfigRefusal, ProposalRefusal, ProposeResult } from '../types.ts';
+import { leaderAppend } from './commit.ts';
+import { configRefusal } from './config-change.ts';
+import { followConfig } from './peers.ts';
 
 /** Appends a data entry if this node is the leader and within its limits. A refusal guarantees that nothing was appended (R21). */
 export function proposeData(

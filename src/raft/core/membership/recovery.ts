@@ -1,6 +1,6 @@
 import { mark } from '../../../marks/marks.ts';
 import { becomeFollower } from '../role.ts';
-import type { ConfigProposal } from '../leader/proposal.ts';
+import type { ConfigProposal } from '../log/proposals.ts';
 import { appendOwn } from '../log/journal.ts';
 import type { CoreState } from '../state.ts';
 import { toIndex, toTerm, type GroupConfig, type Member, type Message, type Term } from '../types.ts';
