@@ -55,7 +55,7 @@ export interface RowName {
 
 export interface SessionDescription extends SessionSummary {
   readonly epoch: number;
-  /** The values that only the front interprets, such as the subscriptions. */
+  /** The session's binary fields, such as the subscriptions. */
   readonly fields: readonly Buffer[];
   /** The will, as a message record or a pack of one message. */
   readonly will: { readonly record: Buffer; readonly delayMs: number } | undefined;

@@ -47,6 +47,9 @@ export interface Session {
   readonly expiryMs: number;
   /** The queue offset below which the session needs no messages, or undefined if it needs none. It holds back retention. */
   readonly position: number | undefined;
-  /** Values that only the front interprets. They are separate so that a front can replace one without sending the others. */
+  /**
+   * Binary values, which are separate so that a front can replace one without sending the others. The leader decodes field 0 as
+   * MQTT subscriptions, and uses fields 1 and 2 in the row of a claim.
+   */
   readonly fields: readonly Buffer[];
 }
