@@ -1,8 +1,9 @@
 import { Caller } from './caller.ts';
 import type { GatewayState } from './gateway-state.ts';
+import { HostedConsumer, type ConsumerHost } from './receive/hosted-consumer.ts';
 import { DestinationStore } from './sessions/destination-store.ts';
 import type { SessionStore } from './sessions/session-store.ts';
-import { SharedConsumer } from './sessions/shared-consumer.ts';
+import { shareRegistration } from './sessions/shared-consumer.ts';
 import { TopicSessions } from './sessions/topic-sessions.ts';
 
 /**
@@ -30,7 +31,7 @@ export class TrustedAccess {
   }
 
   /** Returns a new consumer for the MQTT filter `$share/NAME/FILTER`. */
-  sharedConsumer(filter: string): SharedConsumer {
-    return new SharedConsumer(this.#state.backend, this.#topic, filter);
+  sharedConsumer(filter: string, host: ConsumerHost): HostedConsumer {
+    return new HostedConsumer(shareRegistration(this.#state, this.#topic, filter), host);
   }
 }

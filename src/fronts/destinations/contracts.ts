@@ -1,7 +1,7 @@
 // The interface between the queues, topics and transactions of JMS and the two protocols that expose them, AMQP 1.0 and STOMP.
 // Every request retries through elections by itself. After an unknown outcome, the protocol must close its connection.
 import type { Checked, Failure, Outcome } from '../../errors/outcome.ts';
-import type { Caller } from '../../gateway/api.ts';
+import type { Caller, Settlement } from '../../gateway/api.ts';
 import type { ClientIdentity } from '../../model/clients.ts';
 
 /** A queue delivers each message to one consumer, and a topic delivers it to every subscription. */
@@ -38,8 +38,7 @@ export interface Delivery {
   readonly attempt: number;
 }
 
-/** `failed` and `released` both make the message available again, but only `failed` counts as an attempt and can have a retry delay. */
-export type Settlement = 'accepted' | 'failed' | 'released' | 'rejected';
+export type { Settlement };
 
 /** Identifies a durable or shared subscription to a topic. */
 export interface SubscriptionName {

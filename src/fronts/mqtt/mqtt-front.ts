@@ -47,7 +47,7 @@ export async function startMqtt(gateway: Gateway, options: MqttOptions): Promise
   setMaxListeners(0, stopped.signal);
   const { topic, logger } = options;
   const shares = new Shares(
-    (filter) => gateway.trusted(topic).sharedConsumer(filter),
+    (filter, host) => gateway.trusted(topic).sharedConsumer(filter, host),
     (text) => logger.warn({ topic }, text),
   );
   const context = withSabotage(createContext(gateway, options, shares, stopped.signal), options.sabotage);

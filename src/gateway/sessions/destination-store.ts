@@ -12,15 +12,17 @@ import type { GatewayState } from '../gateway-state.ts';
 import { changeClaim, findClaim, sweepClaims } from '../operations/claims.ts';
 import { changeGroup } from '../operations/consumer-groups.ts';
 import { readMessages } from '../operations/read.ts';
+import type { FeedOptions } from '../receive/feed.ts';
+import { HostedConsumer, type ConsumerHost } from '../receive/hosted-consumer.ts';
+import type { Subscription } from '../receive/subscription.ts';
 import { groupsWith, topicInView } from '../view/topics.ts';
 import type { SessionStore } from './session-store.ts';
 import { TopicSessions } from './topic-sessions.ts';
 
-/** The identity under which a broker leases messages for one consumer. The leases end 10 s after the last `keepAlive`. */
-export interface HostedConsumer {
-  readonly clientId: string;
-  keepAlive(): void;
-  leave(): void;
+interface ConsumerOptions extends Pick<FeedOptions, 'filter' | 'isSelective'> {
+  /** Identifies the client in `flotilla group describe`. */
+  readonly name: string;
+  readonly subscription: Subscription;
 }
 
 /** The part of `TrustedAccess` that serves JMS destinations. */
@@ -62,15 +64,19 @@ export class DestinationStore {
     return this.#state.backend.call(readMessages, request, limits);
   }
 
-  /** @param name identifies the client in `flotilla group describe` */
-  hostConsumer(name: string): HostedConsumer {
+  /** Returns a consumer whose receives and settlements are authorized by its subscription. */
+  hostConsumer({ name, subscription, ...selection }: ConsumerOptions, host: ConsumerHost): HostedConsumer {
     const { backend } = this.#state;
     const clientId = `${hostedPrefix}${name.slice(0, 64)}/${randomUUID().slice(-12)}`;
-    return {
-      clientId,
-      keepAlive: () => backend.clientAlive(clientId),
-      leave: () => backend.clientGone(clientId),
+    const notify = (notice: 'clientAlive' | 'clientGone') => () => {
+      backend[notice](clientId);
+      return Promise.resolve(done(null));
     };
+    const feed = { clientId, isOrdered: true, ...selection };
+    return new HostedConsumer(
+      { subscription, feed, keepAlive: notify('clientAlive'), leave: notify('clientGone') },
+      host,
+    );
   }
 
   findClaim(name: string, limits: CallLimits): Promise<Outcome<Claim | null>> {

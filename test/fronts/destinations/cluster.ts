@@ -55,7 +55,7 @@ function viewOf(groups: BrokerGroups): ClusterView {
 export function startFront(
   t: ExecutionContext,
   groups: BrokerGroups,
-): { front: Front; faults: Faults; backend: Router } {
+): { front: Front; faults: Faults; backend: Router; gateway: Gateway } {
   const faults: Faults = { isCutOff: false, mode: 'open', loses: new Set() };
   const backend = new Router({
     platform: systemPlatform(credentials.createInsecure()),
@@ -77,5 +77,5 @@ export function startFront(
   }
   const gateway = new Gateway({ backend, mode: () => faults.mode });
   t.teardown(() => gateway.drain());
-  return { front: new Front(t, gateway), faults, backend };
+  return { front: new Front(t, gateway), faults, backend, gateway };
 }

@@ -6,14 +6,17 @@ test('a shared subscription repeats a QoS 1 message after a lost lease, but not 
   const acknowledged: string[] = [];
   const offered: number[] = [];
   const dealer = new Dealer(
-    { ack: (handle) => void acknowledged.push(handle), giveBack: () => t.fail() },
+    {
+      settle: ({ handle }, settlement) =>
+        settlement === 'accepted' ? void acknowledged.push(handle) : t.fail(),
+    },
     () => undefined,
   );
   dealer.ready({ hasRoom: true, offer: ({ offset }) => offered.push(offset) > 0 });
   dealer.add([
-    { message: stored({ offset: 0, qos: 0 }), handle: 'repeated at QoS 0', attempt: 2 },
-    { message: stored({ offset: 1, qos: 1 }), handle: 'repeated at QoS 1', attempt: 2 },
-    { message: stored({ offset: 2, qos: 0 }), handle: 'new at QoS 0', attempt: 1 },
+    { message: stored({ offset: 0, qos: 0 }), handle: 'repeated at QoS 0', index: 0, attempt: 2 },
+    { message: stored({ offset: 1, qos: 1 }), handle: 'repeated at QoS 1', index: 0, attempt: 2 },
+    { message: stored({ offset: 2, qos: 0 }), handle: 'new at QoS 0', index: 0, attempt: 1 },
   ]);
   t.deepEqual(offered, [1, 2]);
   t.deepEqual(acknowledged, ['repeated at QoS 0']);

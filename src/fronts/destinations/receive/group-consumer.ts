@@ -1,10 +1,9 @@
 import { done, type Checked, type Failure, type Outcome } from '../../../errors/outcome.ts';
 import { isUnavailable } from '../../../errors/retry-policy.ts';
-import type { Batch, Feed, FeedOptions, HostedConsumer, Subscription } from '../../../gateway/api.ts';
+import type { Batch, FeedOptions, HostedConsumer, Lease, Subscription } from '../../../gateway/api.ts';
 import type { ClientContext } from '../context.ts';
 import type { Consumer, ConsumerListener, Delivery, Settlement, Transaction } from '../contracts.ts';
 import { readStored } from '../stored/decode.ts';
-import { LeaseSettler, type Lease } from './lease-settler.ts';
 import { Ledger } from './ledger.ts';
 
 /** Consumes a queue, or a durable or shared subscription, as a member of its consumer group. */
@@ -13,57 +12,54 @@ export class GroupConsumer implements Consumer {
   readonly #subscription: Subscription;
   readonly #listener: ConsumerListener;
   readonly #hosted: HostedConsumer;
-  readonly #settler: LeaseSettler;
   readonly #ledger: Ledger<Lease>;
-  #feed: Feed | undefined;
-  /** `leaderless` pauses the feed until the next tick. */
-  #state: 'open' | 'leaderless' | 'stopped' | 'closed' = 'open';
+  #isClosed = false;
 
-  constructor(context: ClientContext, subscription: Subscription, listener: ConsumerListener) {
+  constructor(
+    context: ClientContext,
+    subscription: Subscription,
+    selection: Pick<FeedOptions, 'filter' | 'isSelective'>,
+    listener: ConsumerListener,
+  ) {
     this.#context = context;
     this.#subscription = subscription;
     this.#listener = listener;
-    this.#hosted = context.store.hostConsumer(context.clientId);
-    this.#settler = new LeaseSettler(context, subscription, (failure) =>
-      failure === undefined ? this.resume() : this.#fail(failure),
-    );
-    this.#ledger = new Ledger(this.#settler, listener);
-  }
-
-  start(selection: Pick<FeedOptions, 'filter' | 'isSelective'>): Checked<Consumer> {
-    const feed = this.#subscription.feed(
-      { clientId: this.#hosted.clientId, leaseMs: 0, isOrdered: true, ...selection },
+    this.#hosted = context.store.hostConsumer(
+      { name: context.clientId, subscription, ...selection },
       {
-        isFull: () => this.#state !== 'open' || this.#settler.isGivingBack || this.#listener.isFull(),
-        deliver: (batch) => this.#deliver(batch),
-        failed: (failure) => {
+        isFull: () => this.#hosted.settlements.isGivingBack || listener.isFull(),
+        deliver: (deliveries) => this.#deliver(deliveries),
+        onPaused: (failure) => {
           if (!isUnavailable(failure.code)) this.#fail(failure);
-          else if (this.#state === 'open') this.#state = 'leaderless';
         },
-        threw: (error) => {
-          this.#feed?.close();
-          this.#context.onInternalError(error);
-        },
+        failedText: 'the consumer rolled back, reported a failure or lost its connection',
+        run: context.retry,
+        afterFailure: () => 'stop',
+        onSettlementsStopped: (failure) => this.#fail(failure),
+        onInternalError: context.onInternalError,
       },
     );
-    if (feed.kind === 'refused') return feed;
-    this.#feed = feed.value;
-    this.#feed.grant({ messages: 0, bytes: Infinity });
+    this.#ledger = new Ledger(this.#hosted.settlements, listener);
+  }
+
+  start(): Checked<Consumer> {
+    const started = this.#hosted.start({ messages: 0, bytes: Infinity });
+    if (started.kind === 'refused') return started;
     this.#context.tickers.add(this);
     this.#context.tracked.consumes(this.#subscription.topic, this.#subscription.group);
     return done(this);
   }
 
   setCredit(credit: number): void {
-    this.#feed?.setCredit(credit);
+    this.#hosted.feed?.setCredit(credit);
   }
 
   resume(): void {
-    this.#feed?.pump();
+    this.#hosted.resume();
   }
 
   drain(then: () => void): void {
-    this.#feed?.drain(then);
+    this.#hosted.feed?.drain(then);
   }
 
   settle(delivery: Delivery, settlement: Settlement, transaction?: Transaction): void {
@@ -71,61 +67,49 @@ export class GroupConsumer implements Consumer {
   }
 
   flush(): Promise<Outcome<null>> {
-    return this.#settler.flush();
+    return this.#hosted.settlements.flush();
   }
 
   async close(unsettled: 'released' | 'failed'): Promise<Outcome<null>> {
-    this.#state = 'stopped';
     // A receive that is still waiting would lease the messages again as soon as they are given back.
-    await new Promise<void>((resolve) => this.#feed?.close(resolve));
+    await this.#hosted.stop();
     this.#ledger.settleRemaining(unsettled);
-    const outcome = await this.#settler.flush();
-    this.#state = 'closed';
+    const outcome = await this.#hosted.settlements.flush();
+    this.#isClosed = true;
     this.tick();
     return outcome;
   }
 
   /** Renews the leases. A closed consumer continues to do so while an open transaction has settled some of its messages. */
   tick(): void {
-    if (this.#state === 'closed' && !this.#ledger.isInTransaction) {
-      this.#context.tickers.delete(this);
-      return this.#hosted.leave();
-    }
-    this.#hosted.keepAlive();
-    if (this.#state !== 'leaderless') return;
-    this.#state = 'open';
-    this.resume();
+    const isFinished = this.#isClosed && !this.#ledger.isInTransaction;
+    if (isFinished) this.#context.tickers.delete(this);
+    (isFinished ? this.#hosted.leave() : this.#hosted.keepAlive()).catch(this.#context.onInternalError);
   }
 
-  get #hasStopped(): boolean {
-    return this.#state === 'stopped' || this.#state === 'closed';
-  }
-
-  #deliver({ deliveries }: Batch): number {
+  #deliver(deliveries: Batch['deliveries']): void {
     const nowMs = Date.now();
     let unused = 0;
     let isBlocked = false;
     for (const { record, handle, attempt } of deliveries)
       for (const [index, stored] of readStored(record).entries()) {
         if (isBlocked || stored.isExpired(nowMs)) {
-          this.#settler.settle({ handle, index }, isBlocked ? 'released' : 'accepted');
+          this.#hosted.settlements.settle({ handle, index }, isBlocked ? 'released' : 'accepted');
           if (!isBlocked) this.#context.dropped.expired += 1;
           unused += 1;
         } else {
           this.#ledger.add(stored, attempt, { handle, index });
           // The batch's size is bounded only before decompression.
-          isBlocked = stored.fields.isCompressed && (this.#hasStopped || this.#listener.isFull());
+          isBlocked = stored.fields.isCompressed && (this.#hosted.hasStopped || this.#listener.isFull());
         }
       }
-    if (unused > 0) this.#feed?.grant({ messages: unused, bytes: 0 });
+    if (unused > 0) this.#hosted.feed?.grant({ messages: unused, bytes: 0 });
     this.#ledger.deliver();
-    return 0;
   }
 
   #fail(failure: Failure): void {
-    if (this.#hasStopped) return;
-    this.#state = 'stopped';
-    this.#feed?.close();
+    if (this.#hosted.hasStopped) return;
+    void this.#hosted.stop();
     this.#listener.failed(failure);
   }
 }

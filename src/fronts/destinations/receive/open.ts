@@ -94,7 +94,7 @@ async function openQueue(
       `a queue consumer of the FIFO topic ${name} cannot have a selector; use a temporary queue for replies`,
     );
   return mapDone(
-    new GroupConsumer(scope, subscription, listener).start({ filter, isSelective }),
+    new GroupConsumer(scope, subscription, { filter, isSelective }, listener).start(),
     (consumer) => ({ consumer }),
   );
 }
@@ -131,7 +131,7 @@ async function openSubscription(
     begun.kind === 'done' ? scope.caller.subscribe(writtenName(topic), writtenName(group), '') : begun;
   const started =
     subscribed.kind === 'done'
-      ? new GroupConsumer(scope, subscribed.value, listener).start({ filter })
+      ? new GroupConsumer(scope, subscribed.value, { filter }, listener).start()
       : subscribed;
   if (started.kind !== 'done') await claim.release();
   return mapDone(started, (consumer) => ({ consumer, release: () => claim.release() }));

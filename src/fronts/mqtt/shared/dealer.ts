@@ -1,23 +1,17 @@
-import type { LeasedMessage } from '../../../gateway/api.ts';
+import type { LeasedMessage, Settlements } from '../../../gateway/api.ts';
 import type { SharedMember } from '../delivery/contracts.ts';
-import type { Settlements } from './settlements.ts';
-
-const undeliverable = {
-  isByPolicy: true,
-  error: 'the MQTT subscribers may not receive the message, or it exceeds their Maximum Packet Size',
-} as const;
 
 /** Distributes the leased messages of a shared subscription round-robin among this broker's members that have room. */
 export class Dealer {
   /** The member that has waited longest comes first. */
   readonly #members = new Set<SharedMember>();
-  readonly #settlements: Pick<Settlements, 'ack' | 'giveBack'>;
+  readonly #settlements: Pick<Settlements, 'settle'>;
   readonly #onSettled: () => void;
   #waiting: LeasedMessage[] = [];
   #inFlight = 0;
   #hasProgressed = false;
 
-  constructor(settlements: Pick<Settlements, 'ack' | 'giveBack'>, onSettled: () => void) {
+  constructor(settlements: Pick<Settlements, 'settle'>, onSettled: () => void) {
     this.#settlements = settlements;
     this.#onSettled = onSettled;
   }
@@ -46,7 +40,7 @@ export class Dealer {
   add(messages: readonly LeasedMessage[]): void {
     for (const leased of messages) {
       // QoS 0 means at most once, and a broker may have sent the message before it lost the lease.
-      if (leased.message.qos === 0 && leased.attempt > 1) this.#settlements.ack(leased.handle);
+      if (leased.message.qos === 0 && leased.attempt > 1) this.#settlements.settle(leased, 'accepted');
       else this.#waiting.push(leased);
     }
     this.#deal();
@@ -60,7 +54,7 @@ export class Dealer {
   }
 
   #release(): void {
-    for (const { handle } of this.#waiting) this.#settlements.giveBack(handle, { isUntouched: true });
+    for (const leased of this.#waiting) this.#settlements.settle(leased, 'released');
     this.#waiting = [];
   }
 
@@ -82,18 +76,18 @@ export class Dealer {
       return true;
     }
     // The retry policy delays the next attempt, and finally moves the message to the dead-letter topic.
-    if (isRejected) this.#settlements.giveBack(leased.handle, undeliverable);
+    if (isRejected) this.#settlements.settle(leased, 'failed');
     return isRejected;
   }
 
-  #offer(member: SharedMember, { message, handle }: LeasedMessage): 'accepted' | 'rejected' | 'full' {
+  #offer(member: SharedMember, leased: LeasedMessage): 'accepted' | 'rejected' | 'full' {
     const offer = { isOpen: true, isRejected: false };
     this.#inFlight += 1;
-    const isTaken = member.offer(message, (isConsumed) => {
+    const isTaken = member.offer(leased.message, (isConsumed) => {
       this.#inFlight -= 1;
-      if (isConsumed) this.#settlements.ack(handle);
+      if (isConsumed) this.#settlements.settle(leased, 'accepted');
       else if (offer.isOpen) offer.isRejected = true;
-      else this.#settlements.giveBack(handle, { isUntouched: true });
+      else this.#settlements.settle(leased, 'released');
       if (!offer.isOpen) this.#onSettled();
     });
     offer.isOpen = false;

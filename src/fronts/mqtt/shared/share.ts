@@ -1,16 +1,22 @@
 import { toError } from '../../../errors/flotilla-error.ts';
 import type { Outcome } from '../../../errors/outcome.ts';
-import { detachedLimits, type Feed, type SharedConsumer } from '../../../gateway/api.ts';
+import { isRetryable } from '../../../errors/retry-policy.ts';
+import {
+  detachedLimits,
+  leasedMessages,
+  type ConsumerHost,
+  type HostedConsumer,
+} from '../../../gateway/api.ts';
 import { sharedLimits } from '../../../model/mqtt/shared-groups.ts';
-import { sessionTimes } from '../../../model/sessions/session.ts';
 import type { Membership, SharedMember } from '../delivery/contracts.ts';
 import { reason, type Problem } from '../wire/packets.ts';
 import { Dealer } from './dealer.ts';
-import { Settlements } from './settlements.ts';
 
 /** How much a broker leases ahead of its members. */
 const prefetch = { messages: 128, bytes: 4 * 1024 * 1024 } as const;
-const leaveMs = 1000;
+/** The share stops leasing messages while this many settlements are not stored. */
+const backlogMax = 4096;
+const settleMs = 2500;
 
 interface ShareHost {
   readonly onWarning: (text: string) => void;
@@ -20,22 +26,33 @@ interface ShareHost {
 
 /** This broker's part in one shared subscription: one consumer of the consumer group, which serves all local members. */
 export class Share {
-  readonly #consumer: SharedConsumer;
+  readonly #consumer: HostedConsumer;
   readonly #host: ShareHost;
-  readonly #settlements: Settlements;
   readonly #dealer: Dealer;
   readonly #timer = setInterval(() => this.#heartbeat(), sharedLimits.heartbeatMs).unref();
-  readonly #abort = new AbortController();
-  #joining: Promise<Outcome<null>> | undefined;
-  #feed: Feed | undefined;
   /** Includes the members whose join is pending. */
   #members = 0;
 
-  constructor(consumer: SharedConsumer, host: ShareHost) {
-    this.#consumer = consumer;
+  constructor(createConsumer: (host: ConsumerHost) => HostedConsumer, host: ShareHost) {
     this.#host = host;
-    this.#settlements = new Settlements(consumer, () => this.#feed?.pump());
-    this.#dealer = new Dealer(this.#settlements, () => this.#checkIdle());
+    this.#consumer = createConsumer({
+      isFull: () => this.#consumer.settlements.backlog >= backlogMax || !this.#dealer.wantsMessages,
+      deliver: (deliveries) => {
+        const messages = deliveries.flatMap(leasedMessages);
+        this.#dealer.add(messages);
+        this.#consumer.feed?.grant({ messages: messages.length, bytes: 0 });
+      },
+      onPaused: ({ message }) => host.onWarning(message),
+      failedText: 'the MQTT subscribers may not receive the message, or it exceeds their Maximum Packet Size',
+      run: (request) => request(detachedLimits(settleMs)),
+      // Settlements are retried until the share closes, because the leader would otherwise keep renewing their leases.
+      afterFailure: (failure) => {
+        if (!isRetryable(failure)) return 'skip';
+        return this.#consumer.hasStopped ? 'stop' : 'requeue';
+      },
+      onInternalError: (error) => host.onWarning(toError(error).message),
+    });
+    this.#dealer = new Dealer(this.#consumer.settlements, () => this.#checkIdle());
   }
 
   async join(member: SharedMember): Promise<Membership | Problem> {
@@ -50,9 +67,9 @@ export class Share {
     };
     const ready = (): void => {
       if (!hasLeft) this.#dealer.ready(member);
-      this.#feed?.pump();
+      this.#consumer.resume();
     };
-    const joined = this.#feed === undefined ? await this.#join() : undefined;
+    const joined = this.#consumer.isReceiving ? undefined : await this.#join();
     if (joined === undefined || joined.kind === 'done') return { ready, leave };
     leave();
     const code =
@@ -64,12 +81,9 @@ export class Share {
 
   async close(): Promise<void> {
     clearInterval(this.#timer);
-    this.#abort.abort();
-    await this.#joining;
-    await new Promise<void>((resolve) => (this.#feed === undefined ? resolve() : this.#feed.close(resolve)));
-    await this.#settlements.finish();
-    // If the leave fails, the leader notices the missing heartbeats.
-    await this.#consumer.change('leave', detachedLimits(leaveMs));
+    await this.#consumer.stop();
+    await this.#consumer.settlements.settled();
+    await this.#consumer.leave();
   }
 
   #heartbeat(): void {
@@ -77,39 +91,12 @@ export class Share {
     void this.#join();
   }
 
-  #join(): Promise<Outcome<null>> {
-    const { signal } = this.#abort;
-    const limits = { deadlineMs: performance.now() + sessionTimes.isolationMs, signal };
-    return (this.#joining ??= this.#consumer.change('join', limits).then((outcome) => {
-      this.#joining = undefined;
-      if (outcome.kind === 'done' && !signal.aborted) this.#feed ??= this.#openFeed();
-      return outcome;
-    }));
-  }
-
-  /** If the feed fails, the next heartbeat opens a new one. */
-  #openFeed(): Feed {
-    const fail = (text: string): void => {
-      feed.close();
-      if (this.#feed !== feed) return;
-      this.#feed = undefined;
-      this.#host.onWarning(text);
-    };
-    const feed: Feed = this.#consumer.feed({
-      isFull: () => this.#settlements.isFull || !this.#dealer.wantsMessages,
-      deliver: (messages) => {
-        this.#dealer.add(messages);
-        feed.grant({ messages: messages.length, bytes: 0 });
-      },
-      failed: ({ message }) => fail(message),
-      threw: (error) => fail(toError(error).message),
-    });
-    feed.grant(prefetch);
-    return feed;
+  async #join(): Promise<Outcome<null>> {
+    const joined = await this.#consumer.keepAlive();
+    return joined.kind === 'done' ? this.#consumer.start(prefetch) : joined;
   }
 
   #checkIdle(): void {
-    if (this.#members === 0 && this.#dealer.inFlight === 0 && !this.#abort.signal.aborted)
-      this.#host.onIdle();
+    if (this.#members === 0 && this.#dealer.inFlight === 0 && !this.#consumer.hasStopped) this.#host.onIdle();
   }
 }

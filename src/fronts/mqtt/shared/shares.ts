@@ -1,17 +1,19 @@
-import type { SharedConsumer } from '../../../gateway/api.ts';
+import type { ConsumerHost, HostedConsumer } from '../../../gateway/api.ts';
 import type { Membership, SharedMember, SharedSubscriptions } from '../delivery/contracts.ts';
 import { reason, type Problem } from '../wire/packets.ts';
 import { Share } from './share.ts';
 
+type ConsumerFactory = (filter: string, host: ConsumerHost) => HostedConsumer;
+
 /** The shared subscriptions that have members on this broker. */
 export class Shares implements SharedSubscriptions, AsyncDisposable {
-  readonly #consumerOf: (filter: string) => SharedConsumer;
+  readonly #consumerOf: ConsumerFactory;
   readonly #onWarning: (text: string) => void;
   readonly #shares = new Map<string, Share>();
   readonly #closing = new Set<Promise<void>>();
   #isClosed = false;
 
-  constructor(consumerOf: (filter: string) => SharedConsumer, onWarning: (text: string) => void) {
+  constructor(consumerOf: ConsumerFactory, onWarning: (text: string) => void) {
     this.#consumerOf = consumerOf;
     this.#onWarning = onWarning;
   }
@@ -29,7 +31,7 @@ export class Shares implements SharedSubscriptions, AsyncDisposable {
   }
 
   #open(filter: string): Share {
-    const share: Share = new Share(this.#consumerOf(filter), {
+    const share: Share = new Share((host) => this.#consumerOf(filter, host), {
       onWarning: (text) => this.#onWarning(`cannot receive messages for ${filter}; retrying: ${text}`),
       onIdle: () => this.#close(filter, share),
     });
