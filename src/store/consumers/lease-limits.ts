@@ -5,7 +5,7 @@ export const leaseLimits = {
    * long. Clients send a heartbeat every 10 to 30 s. Auto-renewed leases last at least this long.
    */
   clientAliveMs: 60_000,
-  /** Replaces `clientAliveMs` for a hosted consumer, because its broker reports it every second. */
+  /** Replaces `clientAliveMs` for a client id with `hostedPrefix`, because its broker reports it every second. */
   hostedAliveMs: 10_000,
   /** The maximum duration of an auto-renewed lease, even if its client stays connected. */
   autoRenewMaxMs: 3 * 3_600_000,
@@ -33,7 +33,7 @@ export const leaseLimits = {
   clients: 200_000,
 } as const;
 
-/** The start of the client id of a hosted consumer, which a broker runs on behalf of an AMQP or STOMP client. */
+/** The start of the client id of a hosted consumer that serves an AMQP or STOMP client. Those for MQTT do not use it. */
 export const hostedPrefix = '$hosted/';
 
 /** Whether the client's auto-renewed leases end as soon as it no longer counts as connected, even before their deadline. */

@@ -114,7 +114,7 @@ export class GiveBackProcessor {
   }
 }
 
-/** JMS applications expect a rollback to redeliver at once, so hosted consumers follow only a policy that differs from the default. */
+/** JMS applications expect a rollback to redeliver at once, so their consumers follow only a policy that differs from the default. */
 function policyDelayMs(policy: RetryPolicy, attempts: number, lease: Lease | undefined): number {
   const isImmediate =
     isHosted(lease?.clientId ?? '') && isDeepStrictEqual(policy, defaultGroupSettings.retry);
