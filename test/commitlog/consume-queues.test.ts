@@ -5,6 +5,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  statSync,
   truncateSync,
   writeFileSync,
 } from 'node:fs';
@@ -179,12 +180,18 @@ test('what is appended during a flush is written by the next one', async (t) => 
 });
 
 test('thousands of queues hold no files open', async (t) => {
-  const queues = await ConsumeQueues.open({ ...onDisk(tempDir(t)), ...small, skipFsync: true });
-  const before = readdirSync('/dev/fd').length;
+  const dir = tempDir(t);
+  const queues = await ConsumeQueues.open({ ...onDisk(dir), ...small, skipFsync: true });
   for (let i = 0; i < 2000; i++) queues.append(`topic-${i}`, i, message(0, 200), 0);
   await queues.flush();
   for (let i = 0; i < 300; i++) await queues.read(`topic-${i}`, 1, 0, 1);
-  t.true(readdirSync('/dev/fd').length < before + 100);
+  // Count only this test's files, because all test threads share the process's descriptors.
+  const inodesIn = (folder: string, recursive: boolean): (number | undefined)[] =>
+    readdirSync(folder, { recursive, encoding: 'utf8' }).map(
+      (name) => statSync(join(folder, name), { throwIfNoEntry: false })?.ino,
+    );
+  const own = new Set(inodesIn(dir, true));
+  t.true(inodesIn('/dev/fd', false).filter((inode) => own.has(inode)).length < 100);
   await queues.close();
 });
 

@@ -28,9 +28,12 @@ class TestFile {
     this.#path = path;
   }
 
-  /** Prefixes a title with the file's path, as ava does. */
+  /** Prefixes a title with the file's path and normalizes its white space, as ava does. */
   titleOf(title: string): string {
-    return [...this.#path.replaceAll(/^test\/|\.test\.ts$/g, '').split('/'), title].join(' › ');
+    return [
+      ...this.#path.replaceAll(/^test\/|\.test\.ts$/g, '').split('/'),
+      title.trim().replaceAll(/\s+/g, ' '),
+    ].join(' › ');
   }
 
   /** Runs the `before` hooks if this is the file's first test. */

@@ -45,7 +45,7 @@ test('files in one thread run in turn, each with its own hooks and its serial te
       };
       test.after.always(step('after'));
       test('same title', step('a'));
-      test('b', step('b'));
+      test(' b  b ', step('b'));
       test.serial('serial', (t) => t.teardown(() => step('teardown')({ pass() {} })) ?? step('serial')(t));
       test.before(step('before'));`,
     second: `test('same title', (t) => t.is(events.join(''), 'before()serial()teardown()a(b())after()'));`,

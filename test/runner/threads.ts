@@ -11,6 +11,8 @@ const needsOwnThread = [
   /\btest(\.serial)?\.(beforeEach|afterEach|after\(|macro|failing|only|todo)|\btest\.serial\.(before|after)|\bt\.(context|title|snapshot)\b/,
   // It starts a server while it is loaded, which would run during the tests of other files.
   /^(const .* = )?await /m,
+  // It reads the clock while it is loaded, which can be minutes before its turn. A random seed may do that.
+  /^const (?!\w*[sS]eed )\w+ = [^>\n]*\.now\(\)/m,
   // It changes globals permanently.
   /Object\.assign\((globalThis|\w+\.prototype)|process\.env\[.*\] = |^process\.on\(|\.register\(\)/m,
   // It measures the resources of its thread.

@@ -64,7 +64,7 @@ export class Proxy implements AsyncDisposable {
   }
 
   #join(from: Socket, to: Socket, side: 'server' | 'client'): void {
-    this.#sockets.add(from);
+    this.#sockets.add(from.setNoDelay());
     from.on('data', (chunk) => {
       to.write(this.alter(chunk, side));
       if (this.bytesPerMs === Infinity) return;

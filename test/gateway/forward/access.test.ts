@@ -5,7 +5,6 @@ import { FakeLeader } from './fake-leader.ts';
 import { FakeBroker, FakeView, groupInfo, within } from './harness.ts';
 import { changeAccess, readAccess } from '../../../src/gateway/operations/access.ts';
 
-const limits = within(20_000);
 const sealedSecret = Buffer.from('sealed');
 const alice = { user: 'alice', sealedSecret, administrator: true, enabled: false } as const;
 
@@ -24,21 +23,23 @@ async function world(t: ExecutionContext): Promise<{ leaders: FakeLeader[]; rout
 
 test('users and rules cross the stream to the leaders of all groups, and come back from one', async (t) => {
   const { leaders, router } = await world(t);
-  t.like(await router.call(changeAccess, { kind: 'setUser', ...alice }, limits), { kind: 'done' });
+  t.like(await router.call(changeAccess, { kind: 'setUser', ...alice }, within(20_000)), { kind: 'done' });
   const key = { effect: 'deny', resource: 'group', match: 'prefix', name: 'g-' } as const;
   const rule = { ...key, actions: ['sub'] } as const;
-  t.like(await router.call(changeAccess, { kind: 'setRule', user: 'alice', rule }, limits), { kind: 'done' });
+  t.like(await router.call(changeAccess, { kind: 'setRule', user: 'alice', rule }, within(20_000)), {
+    kind: 'done',
+  });
   const { user: name, ...rest } = alice;
   const user = { name, ...rest, rules: [rule] };
   for (const { access } of leaders) t.deepEqual([...access.users.values()], [user]);
-  const read = await router.call(readAccess, '', limits);
+  const read = await router.call(readAccess, '', within(20_000));
   const digest = leaders[0]?.access.digest ?? '';
   t.deepEqual(read, { kind: 'done', value: { digest, users: [user] } });
-  const again = await router.call(readAccess, digest, limits);
+  const again = await router.call(readAccess, digest, within(20_000));
   t.deepEqual(again, { kind: 'done', value: { digest, users: undefined } });
-  await router.call(changeAccess, { kind: 'deleteRule', user: 'alice', rule: key }, limits);
+  await router.call(changeAccess, { kind: 'deleteRule', user: 'alice', rule: key }, within(20_000));
   for (const { access } of leaders) t.deepEqual(access.users.get('alice')?.rules, []);
-  await router.call(changeAccess, { kind: 'deleteUser', user: 'alice' }, limits);
+  await router.call(changeAccess, { kind: 'deleteUser', user: 'alice' }, within(20_000));
   for (const { access } of leaders) t.is(access.users.size, 0);
 });
 
@@ -46,7 +47,10 @@ test('a change that all groups refuse is refused; one that only some refuse is u
   const { leaders, router } = await world(t);
   const rule = { effect: 'allow', resource: 'topic', match: 'exact', name: 'orders', actions: [] } as const;
   const setRule = { kind: 'setRule', user: 'alice', rule } as const;
-  t.like(await router.call(changeAccess, setRule, limits), { kind: 'refused', code: 'USER_NOT_FOUND' });
+  t.like(await router.call(changeAccess, setRule, within(20_000)), {
+    kind: 'refused',
+    code: 'USER_NOT_FOUND',
+  });
   leaders[1]?.access.apply({ kind: 'setUser', ...alice });
-  t.like(await router.call(changeAccess, setRule, limits), { kind: 'unknown' });
+  t.like(await router.call(changeAccess, setRule, within(20_000)), { kind: 'unknown' });
 });

@@ -56,6 +56,8 @@ test.serial('after a frame was too slow as a whole, the next one travels in piec
   route.proxy.bytesPerMs = 1200;
   t.true(link.send(appendPayload(1 << 20)));
   await until(t, 'the connection is closed', () => broken() === 1);
+  // Discard the rest of the frame, which would keep advancing the clock.
+  route.proxy.cut();
   await until(t, 'the next connection is established', () => {
     if (!link.open) clock.advance(5);
     return link.open;
