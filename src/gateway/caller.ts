@@ -126,7 +126,7 @@ export class Caller {
     };
   }
 
-  /** Creates the topics and consumer groups that JMS destinations need on first use. */
+  /** Hosts the consumers of JMS destinations, and creates their consumer groups and dead-letter topics. */
   get jms(): JmsCaller {
     return new JmsCaller(this.#state.backend, this.#rights);
   }

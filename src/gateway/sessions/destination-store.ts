@@ -1,10 +1,8 @@
-import { randomUUID } from 'node:crypto';
 import { done, type Outcome } from '../../errors/outcome.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { endedPrefix, type Claim, type ClaimChange, type ClaimResult } from '../../model/sessions/claims.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 import type { ReadMessagesRequest, ReadMessagesResult } from '../../store/api.ts';
-import { hostedPrefix } from '../../store/consumers/lease-limits.ts';
 import { onceReady } from '../view/once-ready.ts';
 import { everyGroupHas } from '../admin/wanted-groups.ts';
 import type { CallLimits } from '../call-limits.ts';
@@ -12,18 +10,9 @@ import type { GatewayState } from '../gateway-state.ts';
 import { changeClaim, findClaim, sweepClaims } from '../operations/claims.ts';
 import { changeGroup } from '../operations/consumer-groups.ts';
 import { readMessages } from '../operations/read.ts';
-import type { FeedOptions } from '../receive/feed.ts';
-import { HostedConsumer, type ConsumerHost } from '../receive/hosted-consumer.ts';
-import type { Subscription } from '../receive/subscription.ts';
 import { groupsWith, topicInView } from '../view/topics.ts';
 import type { SessionStore } from './session-store.ts';
 import { TopicSessions } from './topic-sessions.ts';
-
-interface ConsumerOptions extends Pick<FeedOptions, 'filter' | 'isSelective'> {
-  /** Identifies the client in `flotilla group describe`. */
-  readonly name: string;
-  readonly subscription: Subscription;
-}
 
 /** The part of `TrustedAccess` that serves JMS destinations. */
 export class DestinationStore {
@@ -62,21 +51,6 @@ export class DestinationStore {
   /** Reads any topic for all of its non-durable subscribers. */
   read(request: ReadMessagesRequest, limits: CallLimits): Promise<Outcome<ReadMessagesResult>> {
     return this.#state.backend.call(readMessages, request, limits);
-  }
-
-  /** Returns a consumer whose receives and settlements are authorized by its subscription. */
-  hostConsumer({ name, subscription, ...selection }: ConsumerOptions, host: ConsumerHost): HostedConsumer {
-    const { backend } = this.#state;
-    const clientId = `${hostedPrefix}${name.slice(0, 64)}/${randomUUID().slice(-12)}`;
-    const notify = (notice: 'clientAlive' | 'clientGone') => () => {
-      backend[notice](clientId);
-      return Promise.resolve(done(null));
-    };
-    const feed = { clientId, isOrdered: true, ...selection };
-    return new HostedConsumer(
-      { subscription, feed, keepAlive: notify('clientAlive'), leave: notify('clientGone') },
-      host,
-    );
   }
 
   findClaim(name: string, limits: CallLimits): Promise<Outcome<Claim | null>> {

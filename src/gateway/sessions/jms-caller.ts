@@ -1,6 +1,8 @@
-import type { Outcome } from '../../errors/outcome.ts';
+import { randomUUID } from 'node:crypto';
+import { done, type Outcome } from '../../errors/outcome.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 import { deadLetterTopicConfig } from '../../store/messages/dead-letter.ts';
+import { hostedPrefix } from '../../store/consumers/lease-limits.ts';
 import { authorize, type Rights } from '../access/rights.ts';
 import { sentTo } from '../admin/parts.ts';
 import type { ClusterBackend } from '../backend.ts';
@@ -8,9 +10,18 @@ import type { CallLimits } from '../call-limits.ts';
 import { findTopic } from '../gateway-state.ts';
 import { beginGroup } from '../operations/shared-groups.ts';
 import { createTopic } from '../operations/topics.ts';
+import type { FeedOptions } from '../receive/feed.ts';
+import { HostedConsumer, type ConsumerHost } from '../receive/hosted-consumer.ts';
+import type { Subscription } from '../receive/subscription.ts';
 import { groupsWith } from '../view/topics.ts';
 
-/** The part of a `Caller` that creates what a JMS destination needs on first use. */
+interface ConsumerOptions extends Pick<FeedOptions, 'filter' | 'isSelective'> {
+  /** Identifies the client in `flotilla group describe`. */
+  readonly name: string;
+  readonly subscription: Subscription;
+}
+
+/** The part of a `Caller` that serves JMS destinations. */
 export class JmsCaller {
   readonly #backend: ClusterBackend;
   readonly #rights: Rights;
@@ -18,6 +29,20 @@ export class JmsCaller {
   constructor(backend: ClusterBackend, rights: Rights) {
     this.#backend = backend;
     this.#rights = rights;
+  }
+
+  /** Returns a consumer whose receives and settlements are authorized by its subscription. */
+  hostConsumer({ name, subscription, ...selection }: ConsumerOptions, host: ConsumerHost): HostedConsumer {
+    const clientId = `${hostedPrefix}${name.slice(0, 64)}/${randomUUID().slice(-12)}`;
+    const notify = (notice: 'clientAlive' | 'clientGone') => () => {
+      this.#backend[notice](clientId);
+      return Promise.resolve(done(null));
+    };
+    const feed = { clientId, isOrdered: true, ...selection };
+    return new HostedConsumer(
+      { subscription, feed, keepAlive: notify('clientAlive'), leave: notify('clientGone') },
+      host,
+    );
   }
 
   /**

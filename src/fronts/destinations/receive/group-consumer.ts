@@ -24,7 +24,7 @@ export class GroupConsumer implements Consumer {
     this.#context = context;
     this.#subscription = subscription;
     this.#listener = listener;
-    this.#hosted = context.store.hostConsumer(
+    this.#hosted = context.caller.jms.hostConsumer(
       { name: context.clientId, subscription, ...selection },
       {
         isFull: () => this.#hosted.settlements.isGivingBack || listener.isFull(),
