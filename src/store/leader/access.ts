@@ -6,9 +6,9 @@ import { changesMqttRule, type AccessChange } from '../settings/access-codec.ts'
 import { adoptionOf, decodeUserRecord, keyOf, newestMs, withoutMqttRules } from '../settings/user-record.ts';
 import type { AccessSnapshot, Reply } from '../api.ts';
 import { encodeCommand } from '../commands/commands.ts';
-import { commandWork } from './command-work.ts';
+import { commandWork, fixedWork } from './command-work.ts';
 import type { SessionContext } from './context.ts';
-import { noFormat, noVersions, notLeader, overloaded } from './refusals.ts';
+import { noFormat, noVersions, notLeader } from './refusals.ts';
 
 const changeBytes = 1024;
 
@@ -60,7 +60,7 @@ export class AccessProcessor {
       },
       failed: reply,
     });
-    if (!this.#context.workQueue.push(work)) reply(overloaded);
+    this.#context.workQueue.submit(work);
   }
 
   #adopt(change: Extract<AccessChange, { kind: 'adoptUser' }>, reply: Reply<null>): void {
@@ -73,14 +73,7 @@ export class AccessProcessor {
     if (!state.access.records.isChangedBy(user)) return reply(done(null));
     const gap = user.rules.some(({ rule }) => rule.resource === 'mqtt') ? this.#mqttGap() : undefined;
     if (gap !== undefined) return reply(gap);
-    const record = encodeCommand({ kind: 'changeAccess', change });
-    const work = commandWork({
-      bytes: record.length,
-      encode: () => record,
-      applied: () => reply(done(null)),
-      failed: reply,
-    });
-    return workQueue.push(work) ? undefined : reply(overloaded);
+    workQueue.submit(fixedWork([{ kind: 'changeAccess', change }], reply));
   }
 
   read(knownDigest: string, reply: Reply<AccessSnapshot>): void {

@@ -6,7 +6,7 @@ import type { Reply } from '../api.ts';
 import { encodeCommand } from '../commands/commands.ts';
 import { commandWork } from './command-work.ts';
 import type { SessionContext } from './context.ts';
-import { lastOpen, noFormat, noVersions, notLeader, overloaded } from './refusals.ts';
+import { lastOpen, noFormat, noVersions, notLeader } from './refusals.ts';
 
 const recordBytes = 256;
 
@@ -118,6 +118,6 @@ export class BrokerGroupProcessor {
       applied: () => reply(done(null)),
       failed: reply,
     });
-    return workQueue.push(work) ? undefined : reply(overloaded);
+    workQueue.submit(work);
   }
 }

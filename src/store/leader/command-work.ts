@@ -1,4 +1,6 @@
-import type { Outcome } from '../../errors/outcome.ts';
+import { done, type Outcome } from '../../errors/outcome.ts';
+import type { Reply } from '../api.ts';
+import { encodeCommand, type Command } from '../commands/commands.ts';
 import type { DraftBuilder, Work } from './work-queue.ts';
 
 /** Adds one command record to the log entry that is being built. */
@@ -28,4 +30,18 @@ export function commandWork(options: {
     return true;
   };
   return { bytes, emit, applied, failed, ...(undo === undefined ? {} : { undo }) };
+}
+
+/** Creates a work queue item for commands that are known in advance. It writes them in one log entry, and replies once they are applied. */
+export function fixedWork(commands: readonly Command[], reply: Reply<null>): Work {
+  const records = commands.map((command) => encodeCommand(command));
+  return {
+    bytes: records.reduce((sum, { length }) => sum + length, 0),
+    emit(draft) {
+      for (const record of records) addRecord(draft, record);
+      return true;
+    },
+    applied: () => reply(done(null)),
+    failed: reply,
+  };
 }

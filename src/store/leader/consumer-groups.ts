@@ -11,7 +11,7 @@ import { groupQueues, subscriptionsOf } from './group-queues.ts';
 import type { ReceiveProcessor } from './waiting-receives/receive-processor.ts';
 import type { Stalls } from './leases/stalls.ts';
 import { migrationGroup } from './decommission/dead-letter-migrator.ts';
-import { noVersions, notLeader, overloaded } from './refusals.ts';
+import { noVersions, notLeader } from './refusals.ts';
 import { type GroupSettings, type GroupStatus, type GroupPart, settingsFault } from '../../model/groups.ts';
 
 const groupPattern = /^[%|a-zA-Z0-9_-]{1,255}$/;
@@ -136,7 +136,7 @@ export class ConsumerGroupProcessor {
       },
       failed: reply,
     });
-    return workQueue.push(work) ? undefined : reply(overloaded);
+    workQueue.submit(work);
   }
 
   #problem(change: GroupChange): Outcome<never> | undefined {

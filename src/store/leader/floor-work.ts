@@ -5,7 +5,6 @@ import type { AdvanceFloorCommand } from '../commands/floor.ts';
 import type { RetryProcessor } from './classic/retries.ts';
 import { addRecord } from './command-work.ts';
 import type { SessionContext } from './context.ts';
-import { overloaded } from './refusals.ts';
 
 const outdated = refused('CHANGE_PENDING', 'a message below the new floor must be delivered again');
 
@@ -17,17 +16,14 @@ export function proposeFloor(
   reply: Reply<null>,
 ): void {
   let isAdmitted = false;
-  const isQueued =
-    !context.closed &&
-    context.workQueue.push({
-      bytes: 64,
-      emit(draft) {
-        isAdmitted = retries.admitsFloor(floor.position);
-        if (isAdmitted) addRecord(draft, encodeCommand({ kind: 'advanceFloor', ...floor }));
-        return true;
-      },
-      applied: () => reply(isAdmitted ? done(null) : outdated),
-      failed: reply,
-    });
-  if (!isQueued) reply(overloaded);
+  context.workQueue.submit({
+    bytes: 64,
+    emit(draft) {
+      isAdmitted = retries.admitsFloor(floor.position);
+      if (isAdmitted) addRecord(draft, encodeCommand({ kind: 'advanceFloor', ...floor }));
+      return true;
+    },
+    applied: () => reply(isAdmitted ? done(null) : outdated),
+    failed: reply,
+  });
 }

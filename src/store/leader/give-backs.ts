@@ -110,7 +110,7 @@ export class GiveBackProcessor {
       },
       failed: reply,
     });
-    if (!this.#context.workQueue.push(work)) reply(overloaded);
+    this.#context.workQueue.submit(work);
   }
 }
 

@@ -124,7 +124,7 @@ export class ResetProcessor {
       applied: () => this.#move(begun),
       failed: (outcome) => this.#end(begun, outcome),
     });
-    if (!this.#context.workQueue.push(last)) this.#end(begun, overloaded);
+    this.#context.workQueue.submit(last);
   }
 
   #move(reset: Reset): void {
@@ -156,7 +156,7 @@ export class ResetProcessor {
       failed: (outcome) => this.#end(reset, outcome),
     };
     if (work.bytes > this.#context.limits.maxEntryBytes / 2) this.#end(reset, tooManyLeases);
-    else if (!this.#context.workQueue.push(work)) this.#end(reset, overloaded);
+    else this.#context.workQueue.submit(work);
   }
 
   /**

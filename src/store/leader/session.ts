@@ -125,9 +125,10 @@ export class LeaderSession implements BrokerGroupLeader {
       return lastMs;
     };
     state.touched.clear();
-    const workQueue = new WorkQueue(limits.maxPendingBytes, { clock, refusals });
-    const clients = new ClientRegistry(clock());
     const { term, confirm, ledUntilMs, format } = options;
+    const { maxPendingBytes } = limits;
+    const workQueue = new WorkQueue({ groupName, maxPendingBytes, format, clock, refusals });
+    const clients = new ClientRegistry(clock());
     const reads = new ReadProcessor({ confirm, clock, refusals, readsMax: limits.maxWaitingReads });
     this.settingsSync = new SettingsSync({ state, groupName, format, clock, reads });
     this.#context = {

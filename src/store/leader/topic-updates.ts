@@ -7,7 +7,7 @@ import { formatProblem, topicProblem } from './topics.ts';
 import { addRecord } from './command-work.ts';
 import type { SessionContext } from './context.ts';
 import type { DraftBuilder, Work } from './work-queue.ts';
-import { noTopic, notLeader, overloaded, pinnedTopic } from './refusals.ts';
+import { noTopic, notLeader, pinnedTopic } from './refusals.ts';
 import type { SendProcessor } from './send/sends.ts';
 import type { Tail } from './send/tail.ts';
 import { versionOf } from '../../model/placement.ts';
@@ -36,7 +36,7 @@ export class TopicUpdateProcessor {
       formatProblem(this.#context, update);
     if (problem !== undefined) return reply(problem);
     const work = new UpdateWork(this.#sends, update, reply);
-    if (!this.#context.workQueue.push(work)) reply(overloaded);
+    this.#context.workQueue.submit(work);
   }
 }
 

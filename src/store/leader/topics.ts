@@ -18,7 +18,7 @@ import { minOffset } from '../sources.ts';
 import type { TopicState } from '../topics/topics.ts';
 import { commandWork } from './command-work.ts';
 import type { SessionContext } from './context.ts';
-import { noFormat, noTopic, notLeader, overloaded } from './refusals.ts';
+import { noFormat, noTopic, notLeader } from './refusals.ts';
 import type { SendProcessor } from './send/sends.ts';
 import {
   accepts,
@@ -67,7 +67,7 @@ export class TopicProcessor {
       },
       failed: reply,
     });
-    if (!this.#context.workQueue.push(work)) reply(overloaded);
+    this.#context.workQueue.submit(work);
   }
 
   #creation(config: TopicConfig): TopicCommand {
@@ -128,7 +128,7 @@ export class TopicProcessor {
       },
       failed: reply,
     });
-    if (!this.#context.workQueue.push(work)) reply(overloaded);
+    this.#context.workQueue.submit(work);
   }
 
   describe(name: string, reply: Reply<TopicStatus>): void {

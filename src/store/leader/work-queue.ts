@@ -5,6 +5,7 @@ import type { Index } from '../../raft/core/types.ts';
 import type { Refusals } from '../../metrics/refusals.ts';
 import type { BatchDraft } from '../../raft/driver/raft-log.ts';
 import { maySpend, type Share } from '../share.ts';
+import { noFormat, notLeader, overloaded } from './refusals.ts';
 
 /** Collects the records of a draft, which is a log entry that has not been proposed yet. */
 export interface DraftBuilder {
@@ -20,12 +21,17 @@ export interface DraftBuilder {
   readonly nowMs: number;
 }
 
-/** A request that must be written to the log. Unless `emit` returns false, exactly one of `applied` and `failed` is called. */
+/**
+ * A request that must be written to the log. Once it is queued, exactly one of `applied` and `failed` is called, unless
+ * `emit` returns false.
+ */
 export interface Work {
   /** The approximate number of bytes that the request adds to the log. These bytes count against `maxPendingBytes`. */
   readonly bytes: number;
   /** Tracks how much of `maxPendingBytes` the request's topic uses. Absent if the request does not store messages. */
   readonly share?: Share;
+  /** The oldest data format that can store the request's records. Absent if every format can, or if the caller has checked. */
+  readonly since?: number;
   /**
    * Adds the request's records to the log entry that is being built. Returns false if the reply has already been sent and
    * nothing needs to be appended. To wait for all earlier log entries without writing anything, add no records and return true.
@@ -37,6 +43,16 @@ export interface Work {
   proposed?(): void;
   applied(): void;
   failed(outcome: Outcome<never>): void;
+  /** If present, this method is called instead of `failed` when `submit` refuses the request. */
+  notQueued?(refusal: Outcome<never>): void;
+}
+
+interface WorkQueueOptions {
+  readonly groupName: string;
+  readonly maxPendingBytes: number;
+  readonly format: () => number;
+  readonly clock: () => number;
+  readonly refusals: Refusals;
 }
 
 /**
@@ -63,14 +79,11 @@ export class WorkQueue {
   readonly #flights: { works: Work[]; index: Index; parts: readonly Buffer[] }[] = [];
   #pendingBytes = 0;
   #waitingBytes = 0;
-  readonly #maxPendingBytes: number;
-  readonly #clock: () => number;
-  readonly #refusals: Refusals;
+  #closed = false;
+  readonly #options: WorkQueueOptions;
 
-  constructor(maxPendingBytes: number, { clock, refusals }: { clock: () => number; refusals: Refusals }) {
-    this.#maxPendingBytes = maxPendingBytes;
-    this.#clock = clock;
-    this.#refusals = refusals;
+  constructor(options: WorkQueueOptions) {
+    this.#options = options;
   }
 
   get pendingBytes(): number {
@@ -88,10 +101,15 @@ export class WorkQueue {
     return this.#head < this.#waiting.length;
   }
 
-  /** Queues a request. Returns false if `maxPendingBytes`, or the topic's share of that limit, would be exceeded. */
-  push(work: Work): boolean {
-    if (!this.#hasRoom(work)) {
-      this.#refusals.count('log');
+  /**
+   * Queues a request for the log, and returns true. Fails the request and returns false if leadership has ended, the data format
+   * is too old, or the request would exceed `maxPendingBytes` or its topic's share of that limit.
+   */
+  submit(work: Work): boolean {
+    const refusal = this.refusal(work.since) ?? this.#overload(work);
+    if (refusal !== undefined) {
+      if (work.notQueued === undefined) work.failed(refusal);
+      else work.notQueued(refusal);
       return false;
     }
     this.#pendingBytes += work.bytes;
@@ -102,9 +120,22 @@ export class WorkQueue {
     return true;
   }
 
+  /** Returns a refusal if leadership has ended, or if the broker group does not use the data format `since` yet. */
+  refusal(since: number | undefined): Outcome<never> | undefined {
+    if (this.#closed) return notLeader;
+    const { format, groupName } = this.#options;
+    return since !== undefined && format() < since ? noFormat(groupName, since) : undefined;
+  }
+
+  #overload(work: Work): Outcome<never> | undefined {
+    if (this.#hasRoom(work)) return undefined;
+    this.#options.refusals.count('log');
+    return overloaded;
+  }
+
   #hasRoom({ bytes, share }: Work): boolean {
     if (this.#pendingBytes === 0) return true;
-    const max = this.#maxPendingBytes;
+    const max = this.#options.maxPendingBytes;
     if (share === undefined) return this.#pendingBytes + bytes <= max;
     return maySpend(share, bytes, max * (1 - reservedPart) - this.#pendingBytes);
   }
@@ -126,7 +157,7 @@ export class WorkQueue {
       recordCount: 0,
       bytes: 0,
       essential: true,
-      nowMs: this.#clock(),
+      nowMs: this.#options.clock(),
     };
     const works: Work[] = [];
     for (let work = this.#peek(); work !== undefined; work = this.#peek()) {
@@ -188,6 +219,7 @@ export class WorkQueue {
    * request that was still waiting is refused.
    */
   resign(): void {
+    this.#closed = true;
     const flights = this.#flights.splice(0);
     const maybe = [...flights.flatMap((flight) => flight.works), ...(this.#gathered?.works ?? [])];
     const waiting = this.#waiting.splice(0).slice(this.#head);
@@ -195,7 +227,7 @@ export class WorkQueue {
     this.#head = 0;
     this.#waitingBytes = 0;
     this.#fail(maybe, unknown('the leader lost its leadership before the request was applied'));
-    this.#fail(waiting, refused('NOT_LEADER', 'this broker no longer leads its group'));
+    this.#fail(waiting, notLeader);
   }
 
   #peek(): Work | undefined {

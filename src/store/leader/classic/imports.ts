@@ -6,7 +6,7 @@ import type { Reply } from '../../api.ts';
 import { encodeCommand } from '../../commands/commands.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { addRecord } from '../command-work.ts';
-import { noTopic, writeQueueFull } from '../refusals.ts';
+import { noTopic, overloaded, writeQueueFull } from '../refusals.ts';
 import { isKnown } from '../send/dedup.ts';
 import { SendWork } from '../send/send-work.ts';
 import type { SendProcessor } from '../send/sends.ts';
@@ -49,8 +49,7 @@ export class ImportProcessor {
     if (problem !== undefined) return reply(problem);
     const write = (checked: Outcome<null>): void => {
       if (checked.kind !== 'done') reply(checked);
-      else if (!context.workQueue.push(this.#work(topic, request, reply)))
-        reply(writeQueueFull(request.topic));
+      else context.workQueue.submit(this.#work(topic, request, reply));
     };
     return request.mode === 'exact' && request.previousId !== ''
       ? this.#lookups.run(write, () => this.#checkPrevious(topic, request))
@@ -92,6 +91,7 @@ export class ImportProcessor {
       undo: () => write.undo?.(),
       applied: () => write.applied(),
       failed: (outcome) => write.failed(outcome),
+      notQueued: (refusal) => reply(refusal === overloaded ? writeQueueFull(request.topic) : refusal),
     };
   }
 

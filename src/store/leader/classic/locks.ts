@@ -5,7 +5,7 @@ import type { Reply } from '../../api.ts';
 import type { LockCommand } from '../../commands/classic.ts';
 import { lockKey } from '../../consumers/queue-locks.ts';
 import type { SessionContext } from '../context.ts';
-import { writeCommands } from './write-commands.ts';
+import { classicWork } from './write-commands.ts';
 
 /** How often the leader removes expired locks, and how many it removes at once. */
 const sweepMs = 10_000;
@@ -38,7 +38,7 @@ export class LockProcessor {
     const { locks } = this.#context.state;
     const held = (): number[] =>
       queues.flatMap((queue, at) => (locks.ownerOf(queue) === clientId ? [at] : []));
-    writeCommands(this.#context, {
+    const work = classicWork({
       count: 2 * queues.length,
       build: () =>
         queues.flatMap((queue) =>
@@ -48,6 +48,7 @@ export class LockProcessor {
       applied: () => this.#context.reads.read(reply, () => done(held())),
       failed: reply,
     });
+    this.#context.workQueue.submit(work);
   }
 
   #acquire(queue: GroupQueue, clientId: string): LockCommand[] {
@@ -92,11 +93,12 @@ export class LockProcessor {
     const build = (): LockCommand[] =>
       expired.flatMap(([key, lock]) => (this.#isExpired(key) ? this.#release(lock, lock.clientId) : []));
     // The next sweep finds any lock that this write fails to remove.
-    writeCommands(this.#context, {
+    const work = classicWork({
       count: 2 * expired.length,
       build,
       applied: () => undefined,
       failed: () => undefined,
     });
+    this.#context.workQueue.submit(work);
   }
 }

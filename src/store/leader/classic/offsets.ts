@@ -16,7 +16,7 @@ import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
 import { noTopic } from '../refusals.ts';
 import type { LookupProcessor } from './lookups.ts';
-import { mayWriteProgress, writeCommands } from './write-commands.ts';
+import { mayWriteProgress, classicWork } from './write-commands.ts';
 
 /** Builds the command that sets a consumer group's offset on one queue. */
 export function setOffset(
@@ -61,7 +61,7 @@ export class OffsetProcessor {
       for (const command of commands) this.#countWriting(command, -1);
       reply(outcome);
     };
-    writeCommands(this.#context, {
+    const work = classicWork({
       count: commits.length,
       build: () => {
         problems = commits.map((commit) => this.#add(commit, commands));
@@ -74,6 +74,7 @@ export class OffsetProcessor {
       },
       failed: end,
     });
+    this.#context.workQueue.submit(work);
   }
 
   #add({ group, topic: name, queue, offset: given }: OffsetCommit, commands: SetOffsetCommand[]): string {
@@ -178,12 +179,13 @@ export class OffsetProcessor {
       mayWriteProgress(this.#context, command.topic, group) && topic.progress(group, queueId) === progress;
     const end = (): void => void this.#unfencing.delete(progress);
     this.#unfencing.add(progress);
-    writeCommands(this.#context, {
+    const work = classicWork({
       count: 1,
       build: () => (isCurrent() ? [command] : []),
       applied: end,
       failed: end,
     });
+    this.#context.workQueue.submit(work);
   }
 
   /** Replies with the offset at which a consumer continues, after all earlier commits have been applied. */
@@ -198,7 +200,7 @@ export class OffsetProcessor {
         return done({ ...outcome.value, offset: isYoung ? outcome.value.minOffset : undefined });
       });
     };
-    writeCommands(this.#context, {
+    const work = classicWork({
       count: 1,
       build: () => this.#beginAtFirst(queue),
       applied: () => {
@@ -207,6 +209,7 @@ export class OffsetProcessor {
       },
       failed: reply,
     });
+    this.#context.workQueue.submit(work);
   }
 
   /**
@@ -269,12 +272,13 @@ export class OffsetProcessor {
           ({ queueId, offset }) => topic.has(queueId) && offset >= topic.baseOffset(queueId),
         );
       const build = (): SetOffsetCommand[] => (isNew() ? outcome.value : []);
-      return writeCommands(this.#context, {
+      const work = classicWork({
         count: ends.length,
         build,
         applied: () => reply(done(null)),
         failed: reply,
       });
+      this.#context.workQueue.submit(work);
     };
     return this.#lookups.run(write, async () => {
       const commands: SetOffsetCommand[] = [];

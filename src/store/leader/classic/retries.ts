@@ -16,7 +16,7 @@ import type { TopicProcessor } from '../topics.ts';
 import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
 import type { LookupProcessor } from './lookups.ts';
 import { setOffset } from './offsets.ts';
-import { classicRefusal, mayWriteProgress, writeCommands } from './write-commands.ts';
+import { classicRefusal, mayWriteProgress, classicWork } from './write-commands.ts';
 
 /** A copy of a message that a classic consumer failed to process. */
 export interface RetryRequest {
@@ -86,8 +86,9 @@ export class RetryProcessor {
         : [setOffset(topic, { group, queueId, offset: topic.baseOffset(queueId) }, 'begin')];
     };
     this.#parts.topics.create(deadLetterTopicConfig(name), (outcome) => {
-      if (outcome.kind !== 'done' && topics.get(name) === undefined) reply(outcome);
-      else writeCommands(this.#context, { count: 1, build, applied: () => reply(done(null)), failed: reply });
+      if (outcome.kind !== 'done' && topics.get(name) === undefined) return reply(outcome);
+      const work = classicWork({ count: 1, build, applied: () => reply(done(null)), failed: reply });
+      this.#context.workQueue.submit(work);
     });
   }
 
@@ -176,12 +177,13 @@ export class RetryProcessor {
       ];
     };
     return new Promise((resolve) => {
-      writeCommands(this.#context, {
+      const work = classicWork({
         count: 2,
         build,
         applied: () => resolve(done(isWritten)),
         failed: resolve,
       });
+      this.#context.workQueue.submit(work);
     });
   }
 

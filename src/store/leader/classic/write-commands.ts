@@ -4,15 +4,14 @@ import type { Reply } from '../../api.ts';
 import { encodeCommand, type Command } from '../../commands/commands.ts';
 import { addRecord } from '../command-work.ts';
 import type { SessionContext } from '../context.ts';
-import { noFormat, notLeader, overloaded } from '../refusals.ts';
+import type { Work } from '../work-queue.ts';
 
 /** The space to reserve in a log entry for one command, which holds a topic name, a group name and up to two client ids. */
 const commandBytes = 512;
 
 /** Returns a refusal unless this broker is the leader and the broker group's data format supports classic clients. */
-export function classicRefusal({ closed, format, groupName }: SessionContext): Outcome<never> | undefined {
-  if (closed) return notLeader;
-  return format() < dataFormats.classic ? noFormat(groupName, dataFormats.classic) : undefined;
+export function classicRefusal({ workQueue }: SessionContext): Outcome<never> | undefined {
+  return workQueue.refusal(dataFormats.classic);
 }
 
 interface CommandWrite {
@@ -24,14 +23,10 @@ interface CommandWrite {
   readonly failed: Reply<never>;
 }
 
-/** Writes commands to the log in one entry, and then calls either `applied` or `failed`. */
-export function writeCommands(
-  context: SessionContext,
-  { count, build, applied, failed }: CommandWrite,
-): void {
-  const refusal = classicRefusal(context);
-  if (refusal !== undefined) return failed(refusal);
-  const isQueued = context.workQueue.push({
+/** Creates a work queue item that writes the commands for a classic client's request in one log entry. */
+export function classicWork({ count, build, applied, failed }: CommandWrite): Work {
+  return {
+    since: dataFormats.classic,
     bytes: Math.max(1, count) * commandBytes,
     emit(draft) {
       for (const command of build()) addRecord(draft, encodeCommand(command));
@@ -39,8 +34,7 @@ export function writeCommands(
     },
     applied,
     failed,
-  });
-  if (!isQueued) failed(overloaded);
+  };
 }
 
 /** Whether commands about the consumer group's progress on the topic may still be added to the log. */

@@ -2,7 +2,7 @@ import { unknown, type Outcome } from '../../../errors/outcome.ts';
 import { dataFormats } from '../../../model/data-formats.ts';
 import type { Reply } from '../../api.ts';
 import type { Share } from '../../share.ts';
-import { noFormat, noTopic, notLeader, overloaded } from '../refusals.ts';
+import { noTopic } from '../refusals.ts';
 import { Transaction, type TransactionDeps } from './transaction.ts';
 
 /** A generous estimate of the log bytes that the commands for one session need, apart from its name, fields and will. */
@@ -24,9 +24,7 @@ interface Plan<T> {
  * first confirms its leadership, because a deposed leader would decide on outdated sessions.
  */
 export function transact<T>(deps: TransactionDeps, plan: Plan<T>, reply: Reply<T>): void {
-  const { closed, format, groupName, workQueue, reads } = deps.context;
-  if (closed) return reply(notLeader);
-  if (format() < dataFormats.sessions) return reply(noFormat(groupName, dataFormats.sessions));
+  const { workQueue, reads } = deps.context;
   let transaction: Transaction | undefined;
   let outcome: Outcome<T> = noTopic(plan.topic);
   const respond: Reply<T> = (result) =>
@@ -35,7 +33,8 @@ export function transact<T>(deps: TransactionDeps, plan: Plan<T>, reply: Reply<T
         ? unknown('an earlier attempt of the request may have succeeded; retry the request unchanged')
         : result,
     );
-  const isQueued = workQueue.push({
+  workQueue.submit({
+    since: dataFormats.sessions,
     bytes: plan.bytes,
     ...(plan.share && { share: plan.share }),
     emit(draft) {
@@ -55,7 +54,6 @@ export function transact<T>(deps: TransactionDeps, plan: Plan<T>, reply: Reply<T
     },
     failed: respond,
   });
-  if (!isQueued) reply(overloaded);
 }
 
 /** Starts `run` for every item, and calls `then` with the outcomes in the order of the items. */

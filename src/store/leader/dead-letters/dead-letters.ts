@@ -19,7 +19,7 @@ import type { TopicProcessor } from '../topics.ts';
 import { addRecord } from '../command-work.ts';
 import type { SessionContext } from '../context.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
-import { notLeader, overloaded } from '../refusals.ts';
+import { notLeader } from '../refusals.ts';
 import { endingLeases } from '../leases/ending-leases.ts';
 import { isAsSeen } from '../leases/seen-progress.ts';
 import { SendWork } from '../send/send-work.ts';
@@ -140,7 +140,7 @@ export class DeadLetterProcessor {
       frees: copy === undefined ? 0 : units.recordOffset(0),
       reply,
     });
-    if (!this.#context.workQueue.push(work)) reply(overloaded);
+    this.#context.workQueue.submit(work);
   }
 }
 

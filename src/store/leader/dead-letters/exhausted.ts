@@ -85,6 +85,6 @@ export class ExhaustedLeases {
       },
       failed: () => end(false),
     });
-    if (!this.#context.workQueue.push(work)) end(false);
+    this.#context.workQueue.submit(work);
   }
 }

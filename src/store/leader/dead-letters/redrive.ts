@@ -14,7 +14,7 @@ import type { SessionContext } from '../context.ts';
 import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
 import { pendingOffsets, type OffsetRange, type PendingDeadLetters } from './pending-dead-letters.ts';
 import { deadLettersInUse, RedriveWork, type DeadLetter, type QueueOwner } from './redrive-work.ts';
-import { noTopic, notLeader, overloaded } from '../refusals.ts';
+import { noTopic, notLeader } from '../refusals.ts';
 import { checkMessages } from '../send/send-checks.ts';
 import type { SendProcessor } from '../send/sends.ts';
 import type {
@@ -164,16 +164,7 @@ export class RedriveProcessor {
       step,
       reply,
     );
-    return this.#log(work, reply);
-  }
-
-  /**
-   * Adds a redrive batch to the work queue. Leadership may have ended while the batch's messages were being sent to other broker
-   * groups. In that case the method replies with NOT_LEADER, because the work queue is no longer processed.
-   */
-  #log(work: RedriveWork, reply: Reply<never>): void {
-    if (this.#context.closed) reply(notLeader);
-    else if (!this.#context.workQueue.push(work)) reply(overloaded);
+    this.#context.workQueue.submit(work);
   }
 
   /** Sends the redriven messages whose queues belong to other broker groups. Storing those messages locally would break FIFO order. */

@@ -5,7 +5,7 @@ import { deadLetterTopicConfig } from '../../messages/dead-letter.ts';
 import { copyRoomBytes } from '../../limits.ts';
 import type { SessionContext } from '../context.ts';
 import type { PendingRecords } from '../delays-and-transactions/pending-records.ts';
-import { noTopic, notLeader, writeQueueFull } from '../refusals.ts';
+import { noTopic, notLeader } from '../refusals.ts';
 import { SendWork } from '../send/send-work.ts';
 import type { SendProcessor } from '../send/sends.ts';
 import type { TopicState } from '../../topics/topics.ts';
@@ -137,13 +137,12 @@ export class MigrationProcessor {
     const { sends } = this.#processors;
     const { share } = sends.tail(topic);
     const work = new SendWork(sends, request, { reply, share, kind: 'carried' });
-    if (!this.#context.workQueue.push(work)) reply(writeQueueFull(request.topic));
+    this.#context.workQueue.submit(work);
   }
 
   #log(kind: 'carry' | 'carried', messages: readonly MigratingMessage[]): Promise<void> {
     return new Promise((resolve) => {
-      if (this.#context.closed || !this.#context.workQueue.push(new MigrationWork(kind, messages, resolve)))
-        resolve();
+      this.#context.workQueue.submit(new MigrationWork(kind, messages, resolve));
     });
   }
 

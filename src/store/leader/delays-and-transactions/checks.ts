@@ -102,7 +102,6 @@ export class CheckProcessor {
 
   note(entries: readonly CheckedEntry[], reply: Reply<null>): void {
     const context = this.#context;
-    if (context.closed) return reply(notLeader);
     const work = commandWork({
       bytes: 64 + entries.length * 32,
       encode: (nowMs) =>
@@ -113,7 +112,7 @@ export class CheckProcessor {
       },
       failed: reply,
     });
-    if (!context.workQueue.push(work)) reply(overloaded);
+    context.workQueue.submit(work);
   }
 
   /**

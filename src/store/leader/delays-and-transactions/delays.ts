@@ -47,12 +47,13 @@ export class DelayProcessor {
     this.#taken.set(waiting.number, waiting);
     this.#takenBytes += waiting.bytes;
     this.pending.read(waiting, (record) => {
-      if (record === undefined || !this.context.workQueue.push(new DeliverWork(this, waiting, record)))
-        this.#pause(waiting);
+      if (record === undefined) this.pause(waiting);
+      else this.context.workQueue.submit(new DeliverWork(this, waiting, record));
     });
   }
 
-  #pause(waiting: Waiting): void {
+  /** Ends an attempt that could not start, and suspends all deliveries for `pauseMs`. */
+  pause(waiting: Waiting): void {
     this.#pausedUntilMs = this.context.clock() + pauseMs;
     this.release(waiting);
   }
@@ -110,6 +111,11 @@ class DeliverWork implements Work {
 
   failed(): void {
     this.#end();
+  }
+
+  /** Leaves the message's in-flight mark alone, because a recall may have set it. */
+  notQueued(): void {
+    this.#processor.pause(this.#waiting);
   }
 
   #end(): void {

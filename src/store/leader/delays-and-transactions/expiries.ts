@@ -70,8 +70,8 @@ export class ExpiryProcessor {
     this.#withTopic(resourceKey(into), (ready) => {
       if (!ready) return this.over(waiting, true);
       this.pending.read(waiting, (record) => {
-        const work = record && new ExpireWork(this, { waiting, record, into, reason });
-        if (work === undefined || !this.context.workQueue.push(work)) this.over(waiting, true);
+        if (record === undefined) this.over(waiting, true);
+        else this.context.workQueue.submit(new ExpireWork(this, { waiting, record, into, reason }));
       });
     });
   }
@@ -166,6 +166,11 @@ class ExpireWork implements Work {
   failed(outcome: Outcome<never>): void {
     this.#copy.failed(outcome);
     this.#end(true);
+  }
+
+  /** Leaves the transaction's in-flight mark alone, because a commit or rollback may have set it. */
+  notQueued(): void {
+    this.#processor.over(this.#waiting, true);
   }
 
   #end(failed: boolean): void {

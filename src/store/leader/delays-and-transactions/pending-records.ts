@@ -128,8 +128,8 @@ export class PendingRecords {
 
   #storeOneAgain(waiting: Waiting, reply: (moved: boolean) => void): void {
     this.read(waiting, (record) => {
-      const work = record === undefined ? undefined : new StoreAgainWork(this, { waiting, record, reply });
-      if (work === undefined || !this.context.workQueue.push(work)) reply(false);
+      if (record === undefined) reply(false);
+      else this.context.workQueue.submit(new StoreAgainWork(this, { waiting, record, reply }));
     });
   }
 }

@@ -5,7 +5,7 @@ import { findInIncarnation } from '../../topics/topic-incarnations.ts';
 import { addRecord } from '../command-work.ts';
 import { EndWork } from './end-work.ts';
 import type { PendingRecords } from './pending-records.ts';
-import { beingMigrated, noTopic, notLeader, overloaded } from '../refusals.ts';
+import { beingMigrated, noTopic, notLeader } from '../refusals.ts';
 
 const recallBytes = 64;
 
@@ -37,7 +37,7 @@ export class RecallProcessor {
       },
       verdict: () => this.#verdict(request),
     });
-    if (!context.workQueue.push(work)) reply(overloaded);
+    context.workQueue.submit(work);
   }
 
   #verdict({ topic: name, idHash }: RecallRequest): Outcome<null> {

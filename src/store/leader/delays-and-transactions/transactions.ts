@@ -13,7 +13,7 @@ import { addRecord } from '../command-work.ts';
 import type { SessionContext } from '../context.ts';
 import { EndWork } from './end-work.ts';
 import { PendingRecords, Placement } from './pending-records.ts';
-import { beingMigrated, noTopic, notLeader, overloaded } from '../refusals.ts';
+import { beingMigrated, noTopic, notLeader } from '../refusals.ts';
 import type { SendProcessor } from '../send/sends.ts';
 
 const rollbackBytes = 64;
@@ -77,7 +77,7 @@ export class TransactionProcessor {
       undo: () => placement?.undo(),
       verdict: () => this.#verdict(request),
     });
-    if (!this.context.workQueue.push(work)) reply(overloaded);
+    this.context.workQueue.submit(work);
   }
 
   #verdict({ topic: name, idHash, resolution }: EndTransactionRequest): Outcome<null> {

@@ -108,7 +108,7 @@ export class AckProcessor {
       if (this.#open.get(key) === batch) this.#open.delete(key);
     };
     const batch = new AckBatch(this.#context, ref, gathered);
-    if (!this.#context.workQueue.push(batch)) return undefined;
+    if (!this.#context.workQueue.submit(batch)) return undefined;
     this.#open.set(key, batch);
     return batch;
   }
@@ -177,7 +177,7 @@ export class AckProcessor {
       },
       failed: reply,
     });
-    if (!this.#context.workQueue.push(work)) reply(overloaded);
+    this.#context.workQueue.submit(work);
   }
 }
 

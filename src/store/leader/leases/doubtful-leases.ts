@@ -69,13 +69,12 @@ export class DoubtfulLeases {
   }
 
   #log(command: DoubtLeasesCommand): void {
-    const again = (): void => void this.#unlogged.push(command);
     const work = commandWork({
       bytes: 64 + command.entries.length * 8,
       encode: () => encodeCommand(command),
       applied: () => undefined,
-      failed: again,
+      failed: () => void this.#unlogged.push(command),
     });
-    if (!this.#context.workQueue.push(work)) again();
+    this.#context.workQueue.submit(work);
   }
 }

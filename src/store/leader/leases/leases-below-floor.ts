@@ -46,7 +46,7 @@ export class LeasesBelowFloor {
       entries.push(offset, generation);
     }
     if (entries.length === 0) return;
-    this.#context.workQueue.push(
+    this.#context.workQueue.submit(
       commandWork({
         bytes: 64 + entries.length * 8,
         encode: () => encodeCommand({ kind: 'ack', ...ref, entries }),

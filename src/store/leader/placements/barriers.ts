@@ -5,12 +5,12 @@ import type { QueueEnd } from '../../codecs/queue-ends.ts';
 import { highestEnds } from '../../topics/ordering-barriers.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
-import { logTopicCommand } from './log-topic-command.ts';
 import type { SessionContext } from '../context.ts';
 import { growthAhead } from '../waiting-receives/growth-ahead.ts';
 import type { BarrierResponse, BarrierQuery } from '../waiting-receives/passed-barriers.ts';
 import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
 import { noTopic, sliceMoved } from '../refusals.ts';
+import { fixedWork } from '../command-work.ts';
 
 /**
  * A request for the end offsets of FIFO queues that have moved. The new owner sends it to the broker group that owned the queues
@@ -155,7 +155,7 @@ export class BarrierProcessor {
       const reported = ends[queueIds.indexOf(former)];
       return reported === undefined ? [] : [{ queueId, ends: reported }];
     });
-    return logTopicCommand(this.#context, { kind: 'takeQueues', name, version, queues }, reply);
+    this.#context.workQueue.submit(fixedWork([{ kind: 'takeQueues', name, version, queues }], reply));
   }
 
   /**
@@ -190,7 +190,8 @@ export class BarrierProcessor {
       if (barriers.isEmpty || placement === undefined) continue;
       const all = highestEnds(queueIds.flatMap((queueId) => barriers.of(queueId)));
       const ends = all.filter(({ queueId }) => brokerGroups.isGone(groupOfQueue(placement, queueId)));
-      if (ends.length > 0) logTopicCommand(this.#context, { kind: 'openGates', name, ends }, () => undefined);
+      if (ends.length > 0)
+        this.#context.workQueue.submit(fixedWork([{ kind: 'openGates', name, ends }], () => undefined));
     }
   }
 
@@ -214,7 +215,9 @@ export class BarrierProcessor {
     const ends = query.ends.filter((_end, at) => responses[at] === 'gone');
     // Remove the barriers whose earlier messages are gone. If the command fails, the next response triggers it again.
     if (ends.length > 0)
-      logTopicCommand(this.#context, { kind: 'openGates', name: query.topic, ends }, () => undefined);
+      this.#context.workQueue.submit(
+        fixedWork([{ kind: 'openGates', name: query.topic, ends }], () => undefined),
+      );
     this.#receives.wake(topic);
   }
 }

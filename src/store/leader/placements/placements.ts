@@ -17,12 +17,12 @@ import { dataFormats, formatToShare } from '../../../model/data-formats.ts';
 import type { Reply } from '../../api.ts';
 import type { SessionContext } from '../context.ts';
 import { BeginWork } from '../waiting-receives/begin-work.ts';
-import { noFormat, noTopic, notLeader, overloaded, pinnedTopic, cooldownRefusal } from '../refusals.ts';
+import { noFormat, noTopic, notLeader, pinnedTopic, cooldownRefusal } from '../refusals.ts';
 import type { SendProcessor } from '../send/sends.ts';
 import { nextPlacement, type Situation } from './dealing.ts';
-import { logTopicCommand } from './log-topic-command.ts';
 import { PlaceWork } from './place-work.ts';
 import { topicProblem, type TopicProcessor } from '../topics.ts';
+import { fixedWork } from '../command-work.ts';
 
 /*
  * Placement. A topic that spans broker groups is divided into slices (hash slots), and its placement assigns each slice to one
@@ -273,7 +273,7 @@ export class PlacementProcessor {
     };
     for (const group of beginners) {
       const work = new BeginWork(this.#context, { topic, group, isKnownElsewhere: true }, end);
-      if (!this.#context.workQueue.push(work)) end(overloaded);
+      this.#context.workQueue.submit(work);
     }
   }
 
@@ -327,7 +327,7 @@ export class PlacementProcessor {
   advanceCooldown(config: TopicConfig, elapsedMs: number): void {
     if (this.#context.format() < dataFormats.cooldown) return;
     const progress = { name: config.name, version: versionOf(config), elapsedMs: Math.floor(elapsedMs) };
-    logTopicCommand(this.#context, { kind: 'advanceCooldown', ...progress }, () => undefined);
+    this.#context.workQueue.submit(fixedWork([{ kind: 'advanceCooldown', ...progress }], () => undefined));
   }
 
   /**
@@ -341,7 +341,7 @@ export class PlacementProcessor {
 
   #log(config: TopicConfig, when: { readonly replaces?: number }, reply: Reply<TopicConfig>): void {
     const work = new PlaceWork(this.#sends, { config, ...when }, reply);
-    if (!this.#context.workQueue.push(work)) reply(overloaded);
+    this.#context.workQueue.submit(work);
   }
 }
 

@@ -7,7 +7,7 @@ import { isPack } from '../../../model/message/pack/layout.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { Share } from '../../share.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
-import { noTopic, sendElsewhere, sliceMoved } from '../refusals.ts';
+import { noTopic, overloaded, sendElsewhere, sliceMoved, writeQueueFull } from '../refusals.ts';
 import { endedId } from './send-checks.ts';
 import { queueOf, type Tail } from './tail.ts';
 import { messageRecord, messageView } from '../../../model/message/message-record.ts';
@@ -31,6 +31,8 @@ export interface SendHost extends DedupState {
    * deliberate bug to prove that they catch it.
    */
   readonly ackEarly: boolean;
+  /** Returns the response for a producer's send that does not fit in the work queue. */
+  readonly onFull: (request: SendRequest) => Outcome<never>;
   /** Returns a refusal if the leader currently accepts no messages. */
   refusal(): Outcome<never> | undefined;
   /**
@@ -316,6 +318,12 @@ export class SendWork implements Work {
             'an earlier attempt to send the message is still in flight and may succeed; retry with the same message id',
           ),
     );
+  }
+
+  notQueued(refusal: Outcome<never>): void {
+    if (refusal !== overloaded) this.#respond(refusal);
+    else if (this.#kind === undefined) this.#respond(this.#processor.onFull(this.#request));
+    else this.#respond(writeQueueFull(this.#request.topic));
   }
 
   #result(): Outcome<SendResult> {

@@ -35,7 +35,6 @@ export class SendProcessor implements SendHost {
   /** The topics with a deletion in flight. None of their messages may follow the deletion in the log. */
   readonly deleting: Set<string>;
   readonly pendingInFlight = { DELAY: 0, TRANSACTION: 0 };
-  /** Returns the response for a send that does not fit in the work queue. */
   onFull: (request: SendRequest) => Outcome<never> = ({ topic }) => writeQueueFull(topic);
   onTopicDeleted: (name: string) => void = () => undefined;
   readonly #tails = new Map<string, Tail>();
@@ -86,9 +85,8 @@ export class SendProcessor implements SendHost {
     if (quota !== undefined && (!isTurn || quota.usedUp(this.context.clock()) !== undefined)) return false;
     const timed = this.context.avoidance.timed(reply);
     const how = { reply: timed, share: tail.share, redirectedBefore };
-    if (this.context.workQueue.push(new SendWork(this, request, how)))
+    if (this.context.workQueue.submit(new SendWork(this, request, how)))
       quota?.take(request.count, request.records.length);
-    else timed(this.onFull(request));
     return true;
   }
 

@@ -7,7 +7,7 @@ import { LeaseWork, type LeaseEnd } from './lease-work.ts';
 import type { Picked, Selected } from './picked.ts';
 import type { Picker } from './picker.ts';
 import type { Poll, PollQueue, PollTable } from './waiting-receives.ts';
-import { overloaded, unreadable } from '../refusals.ts';
+import { unreadable } from '../refusals.ts';
 import type { Traffic } from '../../../metrics/traffic.ts';
 
 /** The maximum number of queues that the leader searches for messages to fill one receive response. */
@@ -119,8 +119,7 @@ export class ReceiveJobs {
         this.#continue(queue, poll, true);
       },
     });
-    if (this.#context.workQueue.push(work)) this.#parts.pump(queue);
-    else this.#fail(job, overloaded);
+    if (this.#context.workQueue.submit(work)) this.#parts.pump(queue);
   }
 
   #lease(job: Job, found: readonly Picked[], ends: Pick<LeaseEnd, 'failed' | 'stale'>): LeaseWork {

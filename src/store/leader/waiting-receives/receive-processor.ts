@@ -19,7 +19,7 @@ import { Picker } from './picker.ts';
 import { isDraining, Poll, PollTable, type PollQueue } from './waiting-receives.ts';
 import { BeginWork } from './begin-work.ts';
 import { ReceiveJobs } from './receive-jobs.ts';
-import { noTopic, notLeader, overloaded } from '../refusals.ts';
+import { noTopic, notLeader } from '../refusals.ts';
 import type { SubscriptionSide } from './subscriptions.ts';
 import type { Subscription } from '../../../model/groups.ts';
 import type { FilterExpression } from '../../../model/filter/message-filter.ts';
@@ -227,6 +227,8 @@ export class ReceiveProcessor {
   #begin(queue: PollQueue): void {
     // A reset in progress sets the start offsets instead.
     if (queue.reserved.size > 0) return;
+    // During resignation, `resign` refuses the receives, after those with a lease in flight have got an unknown outcome.
+    if (this.#context.closed) return;
     queue.beginning = true;
     const end = (outcome: Outcome<never> | undefined): void => {
       queue.beginning = false;
@@ -234,7 +236,7 @@ export class ReceiveProcessor {
       this.pump(queue);
       this.#endLate(queue);
     };
-    if (!this.#context.workQueue.push(new BeginWork(this.#context, queue, end))) end(overloaded);
+    this.#context.workQueue.submit(new BeginWork(this.#context, queue, end));
   }
 
   /** Blocks a consumer group's receives on a queue until the returned function is called. Returns undefined if the queue is in use. */
