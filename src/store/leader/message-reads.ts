@@ -11,14 +11,15 @@ import type { TopicState } from '../topics/topics.ts';
 import type { SessionContext } from './context.ts';
 import { IndexedRead } from './mqtt/indexed-read.ts';
 import { isSequential, ReadScan, type ReadTarget } from './read-scan.ts';
-import { noTopic, notLeader, overloaded, unreadable } from './refusals.ts';
+import { noTopic, notLeader, unreadable } from './refusals.ts';
+import { ParkedRequests, type ParkedRequest } from './parked-requests.ts';
 
 /** For this long after the newest log entry, the leader assumes that more writes will follow. */
 const writingMs = 1000;
 
 /** A reader's request that is still waiting for its response. */
-interface Read extends ReadTarget {
-  readonly untilMs: number;
+interface Read extends ReadTarget, ParkedRequest {
+  readonly key: TopicState;
   readonly reply: Reply<ReadMessagesResult>;
   isBusy: boolean;
   /**
@@ -37,8 +38,7 @@ export class MessageReads {
   readonly #searched: SearchedStore;
   readonly #reader: QueueReader;
   readonly #filters = new FilterCache();
-  readonly #waiting = new Map<TopicState, Set<Read>>();
-  #count = 0;
+  readonly #waiting: ParkedRequests<Read>;
   /** The cache of the scan that finished last. The reader's next request usually starts in the entries that it holds. */
   #spareCache: ScanCache | undefined;
 
@@ -46,6 +46,11 @@ export class MessageReads {
     this.#searched = searched;
     this.#context = context;
     this.#reader = new QueueReader(context);
+    this.#waiting = new ParkedRequests({
+      clock: context.clock,
+      limit: context.limits.maxParkedPolls,
+      onFull: () => context.refusals.count('polls'),
+    });
   }
 
   /** Starts a read, and returns a function that cancels it. */
@@ -64,7 +69,7 @@ export class MessageReads {
 
   /** Resumes the read requests that are waiting on a topic. Called when new messages of the topic have been applied. */
   wake(topic: TopicState): void {
-    for (const read of this.#waiting.get(topic) ?? []) {
+    for (const read of this.#waiting.of(topic)) {
       read.wakes += 1;
       if (!read.isBusy) void this.#serve(read);
     }
@@ -72,16 +77,14 @@ export class MessageReads {
 
   /** Ends the reads that have timed out or whose topic was deleted. */
   tick(): void {
-    const nowMs = this.#context.clock();
-    for (const [topic, reads] of this.#waiting)
-      for (const read of reads) {
-        if (topic.deleted) this.#end(read, noTopic(topic.config.name));
-        else if (read.untilMs <= nowMs && !read.isBusy) this.#end(read, done(this.#resultOf(read, [])));
-      }
+    for (const read of this.#waiting.due(({ topic }) => topic.deleted)) {
+      if (read.topic.deleted) this.#waiting.finish(read, noTopic(read.topic.config.name));
+      else if (!read.isBusy) this.#waiting.finish(read, done(this.#resultOf(read, [])));
+    }
   }
 
   resign(): void {
-    for (const reads of this.#waiting.values()) for (const read of reads) this.#end(read, notLeader);
+    this.#waiting.resign();
   }
 
   #problem({ positions }: ReadMessagesRequest, topic: TopicState | undefined): Outcome<never> | undefined {
@@ -89,9 +92,7 @@ export class MessageReads {
     const unknown = positions.find(({ queueId }) => topic?.has(queueId) === false);
     if (unknown !== undefined)
       return refused('INVALID_ARGUMENT', `topic ${topic?.config.name} has no queue ${unknown.queueId}`);
-    if (this.#count < this.#context.limits.maxParkedPolls) return undefined;
-    this.#context.refusals.count('polls');
-    return overloaded;
+    return this.#waiting.refusal();
   }
 
   #compile(filter: FilterExpression): ReturnType<FilterCache['get']> | FilterSyntaxError {
@@ -106,30 +107,28 @@ export class MessageReads {
   #begin(what: Pick<Read, 'request' | 'topic' | 'filter' | 'reply'>): () => void {
     const { positions, pollMs } = what.request;
     const read: Read = {
+      key: what.topic,
       ...what,
       untilMs: this.#context.clock() + pollMs,
       next: new Map(positions.map(({ queueId, queueOffset }) => [queueId, queueOffset])),
       isBusy: false,
       wakes: 0,
     };
-    const reads = this.#waiting.get(what.topic) ?? new Set();
-    this.#waiting.set(what.topic, reads.add(read));
-    this.#count += 1;
-    void this.#serve(read);
-    return () => this.#end(read, done(this.#resultOf(read, [])));
+    if (this.#waiting.park(read)) void this.#serve(read);
+    return () => this.#waiting.finish(read, done(this.#resultOf(read, [])));
   }
 
   async #serve(read: Read): Promise<void> {
     read.isBusy = true;
     try {
-      for (let seen = -1; seen !== read.wakes && this.#isOpen(read);) {
+      for (let seen = -1; seen !== read.wakes && this.#waiting.of(read.key).has(read);) {
         seen = read.wakes;
         const scan = await this.#scan(read);
         const isOver = scan.records.length > 0 || scan.isSpent || read.request.pollMs === 0;
-        if (isOver) this.#end(read, done(this.#resultOf(read, scan.records)));
+        if (isOver) this.#waiting.finish(read, done(this.#resultOf(read, scan.records)));
       }
     } catch (error) {
-      this.#end(read, unreadable(read.topic.config.name, error));
+      this.#waiting.finish(read, unreadable(read.topic.config.name, error));
     }
     read.isBusy = false;
   }
@@ -153,18 +152,6 @@ export class MessageReads {
     await scan.run();
     this.#spareCache = cache ?? this.#spareCache;
     return scan;
-  }
-
-  #isOpen(read: Read): boolean {
-    return this.#waiting.get(read.topic)?.has(read) === true;
-  }
-
-  #end(read: Read, outcome: Outcome<ReadMessagesResult>): void {
-    const reads = this.#waiting.get(read.topic);
-    if (reads?.delete(read) !== true) return;
-    if (reads.size === 0) this.#waiting.delete(read.topic);
-    this.#count -= 1;
-    read.reply(outcome);
   }
 
   #resultOf({ next, topic }: Read, records: readonly Buffer[]): ReadMessagesResult {

@@ -1,4 +1,4 @@
-import { done, refused, unknown, type Outcome } from '../../../errors/outcome.ts';
+import { done, refused, unknown } from '../../../errors/outcome.ts';
 import {
   clientLimits,
   unconfirmedReply,
@@ -16,22 +16,34 @@ import type { CheckProcessor } from '../delays-and-transactions/checks.ts';
 import { notLeader, overloaded } from '../refusals.ts';
 import { betweenPollsMs, type ClientTable, type Reporter } from './client-table.ts';
 import { classicRefusal } from './write-commands.ts';
+import { ParkedRequests, type ParkedRequest } from '../parked-requests.ts';
 
 /** How long a new leader waits for the gateways' reports before it lists clients. A partial list would move queues. */
 const warmUpMs = 1000;
-/** The maximum number of requests that wait for the warm-up, and of calls that wait for a client. */
+/** The maximum number of requests that wait for the warm-up, of calls that wait for a client, and of gateways' polls. */
 const waitingMax = 10_000;
 /** The maximum total size of the notices that wait for one gateway. */
 const noticeBytesMax = 8 * 1024 * 1024;
 const noticeOverheadBytes = 256;
 const nothing: Buffer = Buffer.alloc(0);
 
-/** The notices that wait for one gateway, and the gateway's long poll for them. */
+/** The notices that wait for one gateway. */
 interface Mailbox {
   readonly groups: Set<string>;
   notices: Notice[];
   bytes: number;
-  poll: { readonly untilMs: number; readonly reply: Reply<readonly Notice[] | null> } | undefined;
+}
+
+/** A gateway's long poll for notices. The key is the gateway's reporter id. */
+interface Poll extends ParkedRequest {
+  readonly key: string;
+  readonly reply: Reply<readonly Notice[]>;
+}
+
+/** A call that waits for a client's response. The key is the call's id. */
+interface Call extends ParkedRequest, Pick<ClientCall, 'kind'> {
+  readonly key: number;
+  readonly reply: Reply<Buffer | null>;
 }
 
 /** Receives the gateways' reports of classic clients, and sends requests to those clients through their gateways. */
@@ -40,12 +52,10 @@ export class ClientProcessor {
   readonly #table: ClientTable;
   readonly #checks: CheckProcessor;
   readonly #mailboxes = new Map<string, Mailbox>();
-  readonly #calls = new Map<
-    number,
-    Pick<ClientCall, 'kind'> & { readonly untilMs: number; readonly reply: Reply<Buffer | null> }
-  >();
+  readonly #polls: ParkedRequests<Poll>;
+  readonly #calls: ParkedRequests<Call>;
   readonly #warmAtMs: number;
-  readonly #warming: (() => void)[] = [];
+  readonly #warming: ParkedRequests<ParkedRequest & { readonly run: () => void }>;
   #nextCallId: number;
   #isPollingChecks = false;
   #checkAtMs = 0;
@@ -54,6 +64,10 @@ export class ClientProcessor {
     this.#context = context;
     this.#table = context.classicClients;
     this.#checks = checks;
+    const options = { clock: context.clock, limit: waitingMax };
+    this.#polls = new ParkedRequests(options);
+    this.#calls = new ParkedRequests(options);
+    this.#warming = new ParkedRequests(options);
     this.#warmAtMs = context.clock() + warmUpMs;
     // Call ids differ between leaders, so that a late response cannot complete another leader's call.
     this.#nextCallId = context.clock() * 1000;
@@ -98,8 +112,7 @@ export class ClientProcessor {
   #whenWarm(reply: Reply<never>, run: () => void): void {
     if (this.#context.closed) reply(notLeader);
     else if (this.#context.clock() >= this.#warmAtMs) run();
-    else if (this.#warming.length >= waitingMax) reply(overloaded);
-    else this.#warming.push(() => (this.#context.closed ? reply(notLeader) : run()));
+    else this.#warming.park({ untilMs: this.#warmAtMs, reply, run });
   }
 
   /** Waits for notices. Replies with null if the gateway is unknown, in which case it must report all its clients again. */
@@ -110,15 +123,13 @@ export class ClientProcessor {
     const reporter = this.#table.reporter(id);
     if (this.#context.closed || reporter === undefined)
       return reply(this.#context.closed ? notLeader : done(null));
-    const mailbox = this.#mailbox(id);
-    this.#endPoll(id, mailbox, done([]));
-    const poll = { untilMs: this.#context.clock() + pollMs, reply };
-    mailbox.poll = poll;
+    const [previous] = this.#polls.of(id);
+    if (previous !== undefined) this.#endPoll(previous, []);
+    const poll = { key: id, untilMs: this.#context.clock() + pollMs, reply };
+    if (!this.#polls.park(poll)) return undefined;
     reporter.aliveUntilMs = poll.untilMs + betweenPollsMs;
     this.#deliver();
-    return () => {
-      if (mailbox.poll === poll) this.#endPoll(id, mailbox, done([]));
-    };
+    return () => this.#endPoll(poll, []);
   }
 
   /** Sends a request to one client. Replies with the client's response, or with null if the client is not connected. If the client does not respond, the result is `unconfirmedReply` for a reply, and null otherwise. */
@@ -129,31 +140,21 @@ export class ClientProcessor {
       );
       if (entry === undefined) return reply(done(null));
       const id = (this.#nextCallId += 1);
-      if (this.#calls.size >= waitingMax || !this.#post(entry.reporter, { kind, to, id, payload }))
-        return reply(overloaded);
-      this.#calls.set(id, { kind, untilMs: this.#context.clock() + clientLimits.callMs, reply });
+      const refusal = this.#calls.refusal();
+      if (refusal !== undefined) return reply(refusal);
+      if (!this.#post(entry.reporter, { kind, to, id, payload })) return reply(overloaded);
+      this.#calls.park({ key: id, kind, untilMs: this.#context.clock() + clientLimits.callMs, reply });
       return this.#deliver();
     });
   }
 
   /** Completes a call with the client's response, or with null if the client has disconnected. */
   respond(id: number, response: Buffer | null): void {
-    this.#endCall(id, done(response));
-  }
-
-  #endCall(id: number, outcome: Outcome<Buffer | null>): void {
-    const call = this.#calls.get(id);
-    this.#calls.delete(id);
-    call?.reply(outcome);
+    for (const call of this.#calls.of(id)) this.#calls.finish(call, done(response));
   }
 
   #mailbox(id: string): Mailbox {
-    const mailbox = this.#mailboxes.get(id) ?? {
-      groups: new Set<string>(),
-      notices: [],
-      bytes: 0,
-      poll: undefined,
-    };
+    const mailbox = this.#mailboxes.get(id) ?? { groups: new Set<string>(), notices: [], bytes: 0 };
     this.#mailboxes.set(id, mailbox);
     return mailbox;
   }
@@ -169,7 +170,8 @@ export class ClientProcessor {
 
   #deliver(): void {
     for (const [id, mailbox] of this.#mailboxes) {
-      if (mailbox.poll === undefined || mailbox.groups.size + mailbox.notices.length === 0) continue;
+      const [poll] = this.#polls.of(id);
+      if (poll === undefined || mailbox.groups.size + mailbox.notices.length === 0) continue;
       const rebalances = [...mailbox.groups].map((to): Notice => ({
         kind: 'rebalance',
         to,
@@ -180,17 +182,15 @@ export class ClientProcessor {
       mailbox.groups.clear();
       mailbox.notices = [];
       mailbox.bytes = 0;
-      this.#endPoll(id, mailbox, done(notices));
+      this.#endPoll(poll, notices);
     }
   }
 
-  #endPoll(id: string, mailbox: Mailbox, outcome: Outcome<readonly Notice[]>): void {
-    const { poll } = mailbox;
-    if (poll === undefined) return;
-    mailbox.poll = undefined;
-    const reporter = this.#table.reporter(id);
+  #endPoll(poll: Poll, notices: readonly Notice[]): void {
+    if (!this.#polls.remove(poll)) return;
+    const reporter = this.#table.reporter(poll.key);
     if (reporter !== undefined) reporter.aliveUntilMs = this.#context.clock() + betweenPollsMs;
-    poll.reply(outcome);
+    poll.reply(done(notices));
   }
 
   /** Asks for the transactions that are due for a check and whose producer group has a connected producer. */
@@ -229,23 +229,18 @@ export class ClientProcessor {
   }
 
   tick(): void {
-    const nowMs = this.#context.clock();
-    if (nowMs >= this.#warmAtMs) for (const run of this.#warming.splice(0)) run();
-    for (const [id, mailbox] of this.#mailboxes)
-      if (mailbox.poll !== undefined && mailbox.poll.untilMs <= nowMs) this.#endPoll(id, mailbox, done([]));
+    for (const request of this.#warming.due()) if (this.#warming.remove(request)) request.run();
+    for (const poll of this.#polls.due()) this.#endPoll(poll, []);
     for (const id of this.#table.prune()) this.#mailboxes.delete(id);
-    for (const [id, { kind, untilMs }] of this.#calls) {
-      if (untilMs > nowMs) break;
-      this.#endCall(id, done(kind === 'reply' ? unconfirmedReply : null));
-    }
+    for (const call of this.#calls.due())
+      this.#calls.finish(call, done(call.kind === 'reply' ? unconfirmedReply : null));
     this.#deliver();
-    this.#pollChecks(nowMs);
+    this.#pollChecks(this.#context.clock());
   }
 
   resign(): void {
-    for (const run of this.#warming.splice(0)) run();
-    for (const [id, mailbox] of this.#mailboxes) this.#endPoll(id, mailbox, notLeader);
-    for (const id of this.#calls.keys())
-      this.#endCall(id, unknown('the leader changed before the client responded'));
+    this.#warming.resign();
+    this.#polls.resign();
+    this.#calls.resign(unknown('the leader changed before the client responded'));
   }
 }

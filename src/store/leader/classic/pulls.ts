@@ -8,23 +8,24 @@ import { QueueScan } from '../../queues/queue-scan.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
-import { noTopic, notLeader, overloaded } from '../refusals.ts';
+import { noTopic } from '../refusals.ts';
 import { growthAhead } from '../waiting-receives/growth-ahead.ts';
 import type { OffsetProcessor } from './offsets.ts';
 import { classicRefusal } from './write-commands.ts';
+import { ParkedRequests, type ParkedRequest } from '../parked-requests.ts';
 
 /** How often parked pulls are checked for timeouts, resets, ordering barriers and deleted topics. New messages wake them at once. */
 const sweepMs = 250;
 
-interface Pull {
+interface Pull extends ParkedRequest {
+  readonly key: AwaitedQueue;
   readonly request: PullRequest;
-  readonly untilMs: number;
   readonly reply: Reply<PullResult>;
 }
 
-/** The pulls that wait on one queue, and the queue's end offset when they were last woken. */
-interface Parked {
-  readonly pulls: Set<Pull>;
+/** A queue on which pulls are parked. */
+interface AwaitedQueue {
+  /** The queue's end offset when its pulls were last woken. */
   end: number;
 }
 
@@ -33,19 +34,24 @@ export class PullProcessor {
   readonly #context: SessionContext;
   readonly #offsets: OffsetProcessor;
   readonly #filters = new FilterCache();
-  /** The parked pulls by topic name and queue. The key is the name, because a retry topic is pulled before it exists. */
-  readonly #parked = new Map<string, Map<number, Parked>>();
-  #size = 0;
+  readonly #parked: ParkedRequests<Pull>;
+  /** The awaited queues by topic name and queue. The key is the name, because a retry topic is pulled before it exists. */
+  readonly #awaited = new Map<string, Map<number, AwaitedQueue>>();
   #sweepAtMs = 0;
 
   constructor(context: SessionContext, offsets: OffsetProcessor) {
     this.#context = context;
     this.#offsets = offsets;
+    this.#parked = new ParkedRequests({
+      clock: context.clock,
+      limit: classicLimits.parkedPulls,
+      onFull: () => context.refusals.count('polls'),
+    });
   }
 
   /** The number of parked pulls. */
   get size(): number {
-    return this.#size;
+    return this.#parked.size;
   }
 
   /** Starts a pull, and returns a function that cancels it. The gateway must have validated the filter. */
@@ -53,13 +59,12 @@ export class PullProcessor {
     const refusal = classicRefusal(this.#context);
     if (refusal !== undefined) return reply(refusal);
     this.#offsets.notePull(request);
-    const pull = { request, untilMs: this.#context.clock() + request.pollMs, reply };
-    if (request.pollMs === 0 || !this.#mustWait(request)) return this.#serve(pull);
-    if (this.#size >= classicLimits.parkedPulls) {
-      this.#context.refusals.count('polls');
-      return reply(overloaded);
-    }
-    this.#park(pull);
+    if (request.pollMs === 0 || !this.#mustWait(request)) return this.#serve({ request, reply });
+    const queues = this.#awaited.get(request.topic) ?? new Map<number, AwaitedQueue>();
+    const key = queues.get(request.queue) ?? { end: -1 };
+    const pull = { key, request, untilMs: this.#context.clock() + request.pollMs, reply };
+    if (!this.#parked.park(pull)) return undefined;
+    this.#awaited.set(request.topic, queues.set(request.queue, key));
     return () => {
       if (this.#unpark(pull)) reply(refused('CLOSED', 'the pull was cancelled'));
     };
@@ -67,11 +72,11 @@ export class PullProcessor {
 
   /** Serves the pulls for which the topic has new messages. */
   wake(topic: TopicState): void {
-    for (const [queue, parked] of this.#parked.get(topic.config.name) ?? []) {
+    for (const [queue, awaited] of this.#awaited.get(topic.config.name) ?? []) {
       const end = topic.maxOffset(topic.firstQueue + queue);
-      if (end === parked.end) continue;
-      parked.end = end;
-      for (const pull of parked.pulls)
+      if (end === awaited.end) continue;
+      awaited.end = end;
+      for (const pull of this.#parked.of(awaited))
         if (!this.#mustWait(pull.request) && this.#unpark(pull)) this.#serve(pull);
     }
   }
@@ -80,35 +85,20 @@ export class PullProcessor {
     const nowMs = this.#context.clock();
     if (nowMs < this.#sweepAtMs) return;
     this.#sweepAtMs = nowMs + sweepMs;
-    for (const pull of this.#all())
-      if ((pull.untilMs <= nowMs || !this.#mustWait(pull.request)) && this.#unpark(pull)) this.#serve(pull);
+    for (const pull of this.#parked.due(({ request }) => !this.#mustWait(request)))
+      if (this.#unpark(pull)) this.#serve(pull);
   }
 
   resign(): void {
-    for (const pull of this.#all()) if (this.#unpark(pull)) pull.reply(notLeader);
-  }
-
-  *#all(): Generator<Pull> {
-    for (const queues of this.#parked.values()) for (const { pulls } of queues.values()) yield* pulls;
-  }
-
-  #park(pull: Pull): void {
-    const { topic, queue } = pull.request;
-    const queues = this.#parked.get(topic) ?? new Map<number, Parked>();
-    const parked = queues.get(queue) ?? { pulls: new Set<Pull>(), end: -1 };
-    this.#parked.set(topic, queues.set(queue, parked));
-    parked.pulls.add(pull);
-    this.#size += 1;
+    this.#parked.resign();
   }
 
   #unpark(pull: Pull): boolean {
+    if (!this.#parked.remove(pull)) return false;
     const { topic, queue } = pull.request;
-    const queues = this.#parked.get(topic);
-    const parked = queues?.get(queue);
-    if (queues === undefined || parked?.pulls.delete(pull) !== true) return false;
-    if (parked.pulls.size === 0) queues.delete(queue);
-    if (queues.size === 0) this.#parked.delete(topic);
-    this.#size -= 1;
+    const queues = this.#awaited.get(topic);
+    if (this.#parked.of(pull.key).size === 0) queues?.delete(queue);
+    if (queues?.size === 0) this.#awaited.delete(topic);
     return true;
   }
 
@@ -150,7 +140,7 @@ export class PullProcessor {
     return { status: 'empty', records: [], next, minOffset: min, maxOffset: topic?.maxOffset(queueId) ?? 0 };
   }
 
-  #serve({ request, reply }: Pull): void {
+  #serve({ request, reply }: Pick<Pull, 'request' | 'reply'>): void {
     const { state, reads } = this.#context;
     const topic = state.topics.get(request.topic);
     if (topic === undefined) {

@@ -1,14 +1,15 @@
 import { producerGroupOf } from '../../../model/classic/content.ts';
 import { recordKind } from '../../../commitlog/format/layout.ts';
-import { done, type Outcome } from '../../../errors/outcome.ts';
+import { done } from '../../../errors/outcome.ts';
 import type { CheckedEntry, PollChecksRequest, Reply, TransactionCheck } from '../../api.ts';
 import { encodeCommand } from '../../commands/commands.ts';
 import { commandWork } from '../command-work.ts';
 import type { SessionContext } from '../context.ts';
 import type { ExpiryProcessor } from './expiries.ts';
 import type { PendingRecords, Waiting } from './pending-records.ts';
-import { notLeader, overloaded } from '../refusals.ts';
+import { notLeader } from '../refusals.ts';
 import { messageRecord, messageView } from '../../../model/message/message-record.ts';
+import { ParkedRequests, type ParkedRequest } from '../parked-requests.ts';
 
 /** The maximum number and total size of the transaction checks that the leader returns to a polling gateway in one response. */
 const checksMax = 32;
@@ -28,11 +29,10 @@ const dueMax = 10_000;
  */
 const sweepMs = 30_000;
 
-interface CheckPoll {
+interface CheckPoll extends ParkedRequest {
   /** The keys of `#due` that this poll serves. */
   readonly keys: ReadonlySet<string>;
   readonly isClassic: boolean;
-  readonly deadlineMs: number;
   readonly reply: Reply<readonly TransactionCheck[]>;
 }
 
@@ -44,7 +44,7 @@ export class CheckProcessor {
   readonly #context: SessionContext;
   readonly #pending: PendingRecords;
   readonly #expiries: ExpiryProcessor;
-  readonly #polls = new Set<CheckPoll>();
+  readonly #polls: ParkedRequests<CheckPoll>;
   /**
    * The transactions that are due for a check, by topic and oldest first. Each inner map's key is the number that uniquely
    * identifies a pending message, and its value is the message's slot in the table of open transactions. Topics are served round-robin.
@@ -65,6 +65,7 @@ export class CheckProcessor {
     this.#context = context;
     this.#pending = parts.pending;
     this.#expiries = parts.expiries;
+    this.#polls = new ParkedRequests({ clock: context.clock, limit: context.limits.maxParkedPolls });
   }
 
   /** The number of transactions that are due for a check but were not handed to a gateway yet. It may include recently ended ones. */
@@ -78,26 +79,20 @@ export class CheckProcessor {
     { topics, producerGroups = [], pollMs }: PollChecksRequest,
     reply: Reply<readonly TransactionCheck[]>,
   ): () => void {
-    if (this.#context.closed) reply(notLeader);
-    else if (this.#polls.size >= this.#context.limits.maxParkedPolls) reply(overloaded);
-    else {
-      const keys = new Set([
-        ...topics,
-        ...topics.map((topic) => `grpc ${topic}`),
-        ...producerGroups.map((group) => `classic ${group}`),
-      ]);
-      const poll = {
-        keys,
-        isClassic: producerGroups.length > 0,
-        deadlineMs: this.#context.clock() + pollMs,
-        reply,
-      };
-      this.#polls.add(poll);
-      this.#serve(poll);
-      if (pollMs <= 0) this.#finish(poll, done([]));
-      return () => this.#finish(poll, done([]));
-    }
-    return () => undefined;
+    const keys = new Set([
+      ...topics,
+      ...topics.map((topic) => `grpc ${topic}`),
+      ...producerGroups.map((group) => `classic ${group}`),
+    ]);
+    const poll = {
+      keys,
+      isClassic: producerGroups.length > 0,
+      untilMs: this.#context.clock() + pollMs,
+      reply,
+    };
+    if (this.#polls.park(poll)) this.#serve(poll);
+    if (pollMs <= 0) this.#polls.finish(poll, done([]));
+    return () => this.#polls.finish(poll, done([]));
   }
 
   note(entries: readonly CheckedEntry[], reply: Reply<null>): void {
@@ -134,10 +129,8 @@ export class CheckProcessor {
     if (nowMs >= this.#sweepAtMs) this.#sweep(nowMs);
     const serve = this.#anyDue;
     this.#anyDue = false;
-    for (const poll of this.#polls) {
-      if (serve) this.#serve(poll);
-      if (poll.deadlineMs <= nowMs) this.#finish(poll, done([]));
-    }
+    if (serve) for (const poll of this.#polls.all()) this.#serve(poll);
+    for (const poll of this.#polls.due()) this.#polls.finish(poll, done([]));
   }
 
   #sweep(nowMs: number): void {
@@ -213,7 +206,7 @@ export class CheckProcessor {
   }
 
   #respond(poll: CheckPoll, picked: readonly Waiting[]): void {
-    this.#polls.delete(poll);
+    this.#polls.remove(poll);
     const checks: TransactionCheck[] = [];
     let open = picked.length;
     for (const { slot, number, bytes } of picked)
@@ -238,16 +231,12 @@ export class CheckProcessor {
     return [group === undefined ? check : { ...check, position: this.#pending.messages.positionAt(slot) }];
   }
 
-  #finish(poll: CheckPoll, outcome: Outcome<readonly TransactionCheck[]>): void {
-    if (this.#polls.delete(poll)) poll.reply(outcome);
-  }
-
   /**
    * Refuses the waiting polls when leadership ends. Also puts the transactions with unfinished checks back on the schedule, so
    * that this broker checks them if it becomes leader again.
    */
   resign(): void {
-    for (const poll of this.#polls) this.#finish(poll, notLeader);
+    this.#polls.resign();
     const { messages } = this.#pending;
     const taken = [...this.#due.values()].flatMap((due) => [...due]);
     for (const [number, { slot }] of this.#handed) taken.push([number, slot]);

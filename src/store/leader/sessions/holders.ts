@@ -6,6 +6,7 @@ import type { SessionRow } from '../../codecs/session-rows.ts';
 import type { SessionContext } from '../context.ts';
 import { noTopic, notLeader } from '../refusals.ts';
 import { textOf } from '../commits/projection.ts';
+import { ParkedRequests, type ParkedRequest } from '../parked-requests.ts';
 
 /** The longest time that a watch waits. Only its arrival proves that the holder is alive. */
 const pollMsMax = 3000;
@@ -13,9 +14,9 @@ const pollMsMax = 3000;
 type Revocation = WatchSessionsResult['revoked'][number];
 type HolderKey = Pick<SessionRow, 'topic' | 'holder'>;
 
-interface Watch {
+interface Watch extends ParkedRequest {
+  readonly key: Holder;
   readonly request: WatchSessionsRequest;
-  readonly untilMs: number;
   readonly reply: Reply<WatchSessionsResult>;
 }
 
@@ -33,17 +34,18 @@ interface Holder {
   requests: number;
   /** When the holder's newest request arrived or its watch ended. */
   activeMs: number;
-  watch: Watch | undefined;
 }
 
 /** Tracks which holders are alive, and tells them through their watches which connections they must close. */
 export class Holders {
   readonly #context: SessionContext;
   readonly #holders = new Map<string, Holder>();
+  readonly #watches: ParkedRequests<Watch>;
   #prefixes = 0;
 
   constructor(context: SessionContext) {
     this.#context = context;
+    this.#watches = new ParkedRequests({ clock: context.clock, limit: context.limits.maxParkedPolls });
   }
 
   /** Starts a watch, and returns a function that ends it early. */
@@ -58,10 +60,11 @@ export class Holders {
     const isInSync = request.cursor.startsWith(holder.prefix);
     const confirmed = isInSync ? Number(request.cursor.slice(holder.prefix.length)) - holder.first : 0;
     if (confirmed > 0) holder.first += holder.revoked.splice(0, confirmed).length;
-    const watch = { request, reply, untilMs: holder.seenMs + Math.min(request.pollMs, pollMsMax) };
-    holder.watch = watch;
-    if (!isInSync || holder.revoked.length > 0 || request.pollMs === 0) this.#respond(holder);
-    return () => (holder.watch === watch ? this.#respond(holder) : undefined);
+    const untilMs = this.#context.clock() + Math.min(request.pollMs, pollMsMax);
+    const watch = { key: holder, request, reply, untilMs };
+    if (!this.#watches.park(watch)) return undefined;
+    if (!isInSync || holder.revoked.length > 0 || request.pollMs === 0) this.#end(watch);
+    return () => this.#end(watch);
   }
 
   seen(key: HolderKey): void {
@@ -83,9 +86,11 @@ export class Holders {
 
   /** Returns until when a takeover waits for the holder. A holder that stopped watching a while ago would not hear the request. */
   takeoverDeadlineMs(key: HolderKey): number {
-    const { watch, activeMs } = this.#holder(key);
+    const holder = this.#holder(key);
     const deadlineMs = this.#context.clock() + sessionTimes.takeoverMs;
-    return watch === undefined ? Math.min(deadlineMs, activeMs + 2 * sessionTimes.takeoverMs) : deadlineMs;
+    return this.#watches.of(holder).size === 0
+      ? Math.min(deadlineMs, holder.activeMs + 2 * sessionTimes.takeoverMs)
+      : deadlineMs;
   }
 
   /** Tells a session's holder to close the connection. */
@@ -110,9 +115,8 @@ export class Holders {
   tick(): void {
     const { clock, state } = this.#context;
     const nowMs = clock();
-    for (const [text, holder] of this.#holders) {
-      const { key, watch, seenMs } = holder;
-      if (watch !== undefined && watch.untilMs <= nowMs) this.#respond(holder);
+    for (const watch of this.#watches.due()) this.#end(watch);
+    for (const [text, { key, seenMs }] of this.#holders) {
       const isGone =
         seenMs + sessionTimes.holderMs <= nowMs && !state.sessions.holdersOf(key.topic).has(key.holder);
       if (isGone) this.#holders.delete(text);
@@ -128,7 +132,7 @@ export class Holders {
   }
 
   resign(): void {
-    for (const { watch } of this.#holders.values()) watch?.reply(notLeader);
+    this.#watches.resign();
     this.#holders.clear();
   }
 
@@ -145,7 +149,6 @@ export class Holders {
       seenMs: nowMs,
       requests: 0,
       activeMs: nowMs,
-      watch: undefined,
     };
     this.#holders.set(text, holder);
     return holder;
@@ -157,10 +160,13 @@ export class Holders {
   }
 
   #respond(holder: Holder): void {
-    const { watch } = holder;
-    if (watch === undefined) return;
-    holder.watch = undefined;
-    holder.activeMs = this.#context.clock();
+    const [watch] = this.#watches.of(holder);
+    if (watch !== undefined) this.#end(watch);
+  }
+
+  #end(watch: Watch): void {
+    if (!this.#watches.remove(watch)) return;
+    watch.key.activeMs = this.#context.clock();
     this.#context.reads.read(watch.reply, () => this.#result(watch.request));
   }
 

@@ -10,7 +10,6 @@ import { sessionLimits } from '../../../model/sessions/session.ts';
 import type { Reply } from '../../api.ts';
 import { willBytes, type RowKey, type SessionRow } from '../../codecs/session-rows.ts';
 import { minOffset } from '../../sources.ts';
-import { notLeader, overloaded } from '../refusals.ts';
 import { checkMessages } from '../send/send-checks.ts';
 import type { Holders } from './holders.ts';
 import { dueMs, endBytes, isExpired } from './lifecycle.ts';
@@ -18,14 +17,16 @@ import { textOf } from '../commits/projection.ts';
 import { pendingTopicProblem } from './topic-check.ts';
 import { forAll, transact } from '../commits/transact.ts';
 import type { Transaction, TransactionDeps } from '../commits/transaction.ts';
+import { ParkedRequests, type ParkedRequest } from '../parked-requests.ts';
 
 type Open = SessionOpen & RowKey & { readonly holder: string };
 
 /** An open that waits for the holder of the connection `epoch` to close it. */
-interface Takeover {
+interface Takeover extends ParkedRequest {
+  /** The session's topic and name, as `textOf` returns them. */
+  readonly key: string;
   readonly open: Open;
   readonly epoch: number;
-  readonly untilMs: number;
   readonly reply: Reply<Refusal | undefined>;
 }
 
@@ -39,12 +40,12 @@ type Attempt =
 export class OpenProcessor {
   readonly #deps: TransactionDeps;
   readonly #holders: Holders;
-  readonly #takeovers = new Map<string, Takeover[]>();
-  #waiting = 0;
+  readonly #takeovers: ParkedRequests<Takeover>;
 
   constructor(deps: TransactionDeps, holders: Holders) {
     this.#deps = deps;
     this.#holders = holders;
+    this.#takeovers = new ParkedRequests({ clock: deps.context.clock, limit: sessionLimits.sessions });
   }
 
   open({ topic, holder, opens }: OpenSessionsRequest, reply: Reply<OpenSessionsResult>): void {
@@ -59,17 +60,15 @@ export class OpenProcessor {
 
   /** Resumes the takeovers that wait for a session's connection to end. */
   released(key: RowKey): void {
-    if (this.#waiting > 0) this.#resume(textOf(key), Infinity);
+    if (this.#takeovers.size > 0) this.#resume(this.#takeovers.of(textOf(key)));
   }
 
   tick(): void {
-    const nowMs = this.#deps.context.clock();
-    for (const key of this.#takeovers.keys()) this.#resume(key, nowMs);
+    this.#resume(this.#takeovers.due());
   }
 
   resign(): void {
-    for (const { reply } of [...this.#takeovers.values()].flat()) reply(notLeader);
-    this.#takeovers.clear();
+    this.#takeovers.resign();
   }
 
   /** @param overdue the epoch of a connection that has had its time to close */
@@ -150,26 +149,13 @@ export class OpenProcessor {
     const untilMs = this.#holders.takeoverDeadlineMs(row);
     if (current?.epoch !== row.epoch || current.holder === '' || untilMs <= context.clock())
       return this.#attempt(open, row.epoch, reply);
-    if (this.#waiting >= sessionLimits.sessions) return reply(overloaded);
-    const key = textOf(open);
-    this.#takeovers.set(key, [
-      ...(this.#takeovers.get(key) ?? []),
-      { open, epoch: row.epoch, untilMs, reply },
-    ]);
-    this.#waiting += 1;
-    return this.#holders.revoke(row, 'takeover');
+    if (this.#takeovers.park({ key: textOf(open), open, epoch: row.epoch, untilMs, reply }))
+      this.#holders.revoke(row, 'takeover');
   }
 
-  /** Resumes the takeovers of one session whose deadline is at most `nowMs`. */
-  #resume(key: string, nowMs: number): void {
-    const all = this.#takeovers.get(key) ?? [];
-    const due = all.filter(({ untilMs }) => untilMs <= nowMs);
-    if (due.length === 0) return;
-    const rest = all.filter(({ untilMs }) => untilMs > nowMs);
-    if (rest.length === 0) this.#takeovers.delete(key);
-    else this.#takeovers.set(key, rest);
-    this.#waiting -= due.length;
-    for (const { open, epoch, reply } of due) this.#attempt(open, epoch, reply);
+  #resume(takeovers: Iterable<Takeover>): void {
+    for (const takeover of takeovers)
+      if (this.#takeovers.remove(takeover)) this.#attempt(takeover.open, takeover.epoch, takeover.reply);
   }
 
   #resultOf(
