@@ -145,11 +145,11 @@ test('a time jump is reported to the session, so that clients have time to send 
   harness.lead(1);
   const { session } = harness.state;
   assert(session !== undefined, 'there is no leader');
-  const leaps: number[][] = [];
-  session.timeLeapt = (...leap) => leaps.push(leap);
+  const jumps: number[][] = [];
+  session.clockJumped = (...jump) => jumps.push(jump);
   harness.clock.set(3_600_000);
   session.tick();
-  t.deepEqual(leaps, [[harness.clock.wallMs(), 3_600_000]]);
+  t.deepEqual(jumps, [[harness.clock.wallMs(), 3_600_000]]);
 });
 
 test('a proposal completes when its own entry is applied, with the time of the clock', async (t) => {

@@ -69,10 +69,15 @@ test('a broker group is slow while a send waits for its commit, and for a while 
   respond({ kind: 'done', value: null });
   t.true(isSlowAt(6799));
   t.false(isSlowAt(6800));
-  avoidance.timed(() => undefined);
-  nowMs = 3_600_000;
-  avoidance.timeLeapt(nowMs - 6800);
-  t.false(isSlowAt(nowMs), 'the clock was set');
+});
+
+test('a clock jump does not count as commit latency', async (t) => {
+  await using world = await open();
+  world.issue<SendResult>((reply) => send.run(world.session, redirectableOf('measured'), reply));
+  world.nowMs += 3_600_000;
+  world.session.clockJumped(world.nowMs, 3_600_000);
+  world.session.tick();
+  t.like(await sendRedirectable(world, 'next'), { kind: 'done' });
 });
 
 test('a retry is routed the same way as the first attempt', async (t) => {

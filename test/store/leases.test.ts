@@ -137,12 +137,12 @@ test('leases from before a connection broke are still renewed', async (t) => {
 });
 
 test('when the clock of the leader jumps, clients get time for a heartbeat, and leases keep their length', async (t) => {
-  for (const leapMs of [3_600_000, 10 * autoRenewMaxMs]) {
+  for (const jumpMs of [3_600_000, 10 * autoRenewMaxMs]) {
     await using world = await open();
     await push(world);
     t.is(await sendHeartbeats(world, 2 * clientAliveMs), 0);
-    world.nowMs += leapMs;
-    world.session.timeLeapt(world.nowMs, leapMs);
+    world.nowMs += jumpMs;
+    world.session.clockJumped(world.nowMs, jumpMs);
     t.deepEqual(await byOther(world), []);
     t.is(await sendHeartbeats(world, 2 * clientAliveMs), 0);
   }

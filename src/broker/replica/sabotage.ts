@@ -68,7 +68,7 @@ export class ReplicaSabotage {
     if (sabotage.includes('drop-retries'))
       session.classic.retries.store = (_retry, reply) => reply(done(null));
     // This counts all locks as last renewed at time 0.
-    if (sabotage.includes('forget-locks')) session.classic.locks.timeLeapt(0);
+    if (sabotage.includes('forget-locks')) session.classic.locks.termStartMs = 0;
   }
 
   /** Injects the test bugs `mark-ahead`, `ignore-epochs`, `skip-retain` and `keep-dead-holders`. */

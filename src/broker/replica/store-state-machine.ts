@@ -136,8 +136,8 @@ export class StoreStateMachine implements StateMachine {
     const soft = this.#soft;
     if (soft?.role !== 'leader' || soft.term !== termStart.term) return;
     const { clock, confirm, format, electionTimeoutMs, index } = this.#options;
-    const now = leaderTime(clock, this.#store.state.lastTimestampMs, (...leap) =>
-      this.#session?.timeLeapt(...leap),
+    const now = leaderTime(clock, this.#store.state.lastTimestampMs, (...jump) =>
+      this.#session?.clockJumped(...jump),
     );
     // Estimate when the previous leader stopped, on the same clock as the log's timestamps. That leader's clock may differ from
     // ours, so start from the timestamp of its last entry. Add the time that passed here between applying that entry and losing

@@ -69,6 +69,11 @@ export interface SessionContext extends StoreParts {
   readonly format: () => number;
   /** Returns the wall clock time in ms. It is never earlier than the newest timestamp in the log (R46). */
   readonly clock: () => number;
+  /**
+   * Returns `clock` without its forward jumps during this term. Use it to measure inactivity and latency. Never write its values
+   * to the log or compare them with replicated times.
+   */
+  readonly steadyClock: () => number;
   /** Set when the leader resigns. Every later request is refused. */
   closed: boolean;
   /** Topics and consumer groups with a deletion in flight. */

@@ -51,6 +51,7 @@ import { SharedGroupProcessor } from './mqtt/shared-groups.ts';
 import { SessionProcessors } from './sessions/sessions.ts';
 import { HistoryProcessor } from './history.ts';
 import { DoubtfulLeases } from './leases/doubtful-leases.ts';
+import { SessionClocks } from './leader-time.ts';
 
 /** A type of request that a broker group's leader serves. `run` passes the request to the responsible processor. */
 export interface LeaderRequest<Req, Res> {
@@ -111,6 +112,7 @@ export class LeaderSession implements BrokerGroupLeader {
   readonly classic: ClassicProcessors;
   readonly sessions: SessionProcessors;
   readonly sharedGroups: SharedGroupProcessor;
+  readonly #clocks: SessionClocks;
   readonly #context: SessionContext;
   readonly #leasesBelowFloor: LeasesBelowFloor;
   readonly #delays: DelayProcessor;
@@ -119,11 +121,8 @@ export class LeaderSession implements BrokerGroupLeader {
 
   constructor(store: StoreParts, options: SessionOptions) {
     const { state, limits, log, queues, groupName, refusals, traffic } = store;
-    let lastMs = state.lastTimestampMs;
-    const clock = (): number => {
-      lastMs = Math.max(lastMs, Math.floor(options.now()));
-      return lastMs;
-    };
+    this.#clocks = new SessionClocks(options.now, state.lastTimestampMs);
+    const { clock, steadyClock } = this.#clocks;
     state.touched.clear();
     const { term, confirm, ledUntilMs, format } = options;
     const { maxPendingBytes } = limits;
@@ -143,14 +142,15 @@ export class LeaderSession implements BrokerGroupLeader {
       workQueue,
       clients,
       classicClients: new ClientTable(clock),
-      classicActivity: new ClassicActivity(clock),
+      classicActivity: new ClassicActivity(steadyClock),
       reads,
       settingsSync: this.settingsSync,
       firstEnds: new FirstEnds(state.topics.all(), clock()),
-      avoidance: new Avoidance(limits.avoid, clock),
+      avoidance: new Avoidance(limits.avoid, steadyClock),
       barriers: new PassedBarriers(state, clock),
       format,
       clock,
+      steadyClock,
       closed: false,
       deleting: { topics: new Set(), groups: new Set() },
       resetting: new Set(),
@@ -384,12 +384,8 @@ export class LeaderSession implements BrokerGroupLeader {
     this.#doubtfulLeases.responsesLost(clientIds, withinMs);
   }
   /** Called when the clock has jumped forward by `byMs`. The skipped time must not count as client inactivity. */
-  timeLeapt(nowMs: number, byMs: number): void {
-    this.#context.clients.timeLeapt(nowMs, byMs);
-    this.#context.avoidance.timeLeapt(byMs);
-    this.#context.classicActivity.timeLeapt(byMs);
-    this.classic.locks.timeLeapt(nowMs);
-    this.sessions.holders.timeLeapt(byMs);
-    this.sharedGroups.timeLeapt(byMs);
+  clockJumped(nowMs: number, byMs: number): void {
+    this.#context.clients.clockJumped(nowMs, byMs);
+    this.#clocks.jumped(byMs);
   }
 }

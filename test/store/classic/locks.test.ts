@@ -68,7 +68,7 @@ test('a new leader counts all locks as just renewed', async (t) => {
 test('a jump of the clock expires no lock', async (t) => {
   await using world = await locked();
   world.nowMs += 3_600_000;
-  world.session.timeLeapt(world.nowMs, 3_600_000);
+  world.session.clockJumped(world.nowMs, 3_600_000);
   await pass(world, 0);
   t.false(await holds(world, 'b'));
 });

@@ -60,7 +60,7 @@ test('the fence survives a jump of the clock', async (t) => {
   await using world = await running();
   await world.value(resetting(world, 1));
   world.nowMs += 3_600_000;
-  world.session.timeLeapt(world.nowMs, 3_600_000);
+  world.session.clockJumped(world.nowMs, 3_600_000);
   t.regex(await commit(world, 5), /was reset/);
 });
 

@@ -140,7 +140,7 @@ test('the sessions of a silent holder are disconnected at their mark, and a new 
 test('a jump of the clock does not end a holder', async (t) => {
   await using s = await SessionWorld.open();
   await s.open('c');
-  s.world.session.timeLeapt(s.world.nowMs + 60_000, 60_000);
+  s.world.session.clockJumped(s.world.nowMs + 60_000, 60_000);
   await s.pass(60_000);
   t.is(s.row('c')?.holder, 'a');
 });

@@ -46,7 +46,7 @@ test('a jump of the clock does not delete the backlog of a shared subscription',
   await using s = await SessionWorld.open();
   await join(s, 'alive');
   await s.step({ sends: [sendOf('m')] });
-  s.world.session.timeLeapt(s.world.nowMs + 60_000, 60_000);
+  s.world.session.clockJumped(s.world.nowMs + 60_000, 60_000);
   await s.pass(60_000);
   await join(s, 'alive');
   t.deepEqual(await receive(s, 'alive'), ['m']);

@@ -13,20 +13,10 @@ export class ClassicActivity {
   readonly #sinceMs: number;
   /** When a classic consumer last pulled or committed. The key is the array that holds the group's progress on the topic. */
   readonly #lastMs = new WeakMap<TopicProgress, number>();
-  #leaptMs = 0;
 
-  constructor(clock: () => number) {
-    this.#clock = () => {
-      // Reading the leader's clock may detect a jump, which changes `#leaptMs`.
-      const nowMs = clock();
-      return nowMs - this.#leaptMs;
-    };
-    this.#sinceMs = clock();
-  }
-
-  /** Called when the leader's clock has jumped forward. The skipped time must not count as inactivity. */
-  timeLeapt(byMs: number): void {
-    this.#leaptMs += byMs;
+  constructor(steadyClock: () => number) {
+    this.#clock = steadyClock;
+    this.#sinceMs = steadyClock();
   }
 
   isActive(topic: TopicState, group: string): boolean {

@@ -19,16 +19,17 @@ const sweptMax = 256;
  * command that takes the lock away is in flight.
  */
 export class LockProcessor {
+  /** No lock counts as renewed before this time. Only the deliberate `forget-locks` bug changes it. */
+  termStartMs: number;
   readonly #context: SessionContext;
   /** When each lock was last requested by its owner, by `lockKey`. */
   readonly #renewedMs = new Map<string, number>();
-  #allRenewedMs: number;
   #sweepAtMs: number;
 
   constructor(context: SessionContext) {
     this.#context = context;
-    this.#allRenewedMs = context.clock();
-    this.#sweepAtMs = context.clock() + classicLimits.lockMs;
+    this.termStartMs = context.steadyClock();
+    this.#sweepAtMs = context.steadyClock() + classicLimits.lockMs;
   }
 
   /** Replies with the indexes of the request's queues that the client holds afterwards. */
@@ -52,12 +53,12 @@ export class LockProcessor {
   }
 
   #acquire(queue: GroupQueue, clientId: string): LockCommand[] {
-    const { state, clock } = this.#context;
+    const { state, steadyClock } = this.#context;
     const owner = state.locks.ownerOf(queue);
     const isFree =
       owner === '' ? state.locks.all.size < classicLimits.locks : this.#isExpired(lockKey(queue));
     if (owner !== clientId && !(isFree && this.#exists(queue))) return [];
-    this.#renewedMs.set(lockKey(queue), clock());
+    this.#renewedMs.set(lockKey(queue), steadyClock());
     return owner === clientId ? [] : [{ kind: 'lock', ...queue, from: owner, to: clientId }];
   }
 
@@ -74,19 +75,14 @@ export class LockProcessor {
   }
 
   #isExpired(key: string): boolean {
-    const renewedMs = Math.max(this.#renewedMs.get(key) ?? 0, this.#allRenewedMs);
-    return this.#context.clock() - renewedMs >= classicLimits.lockMs;
-  }
-
-  /** Counts all locks as just renewed, because a jump of the leader's clock must not expire them. */
-  timeLeapt(nowMs: number): void {
-    this.#allRenewedMs = nowMs;
+    const renewedMs = Math.max(this.#renewedMs.get(key) ?? 0, this.termStartMs);
+    return this.#context.steadyClock() - renewedMs >= classicLimits.lockMs;
   }
 
   tick(): void {
-    const { state, clock } = this.#context;
-    if (clock() < this.#sweepAtMs) return;
-    this.#sweepAtMs = clock() + sweepMs;
+    const { state, steadyClock } = this.#context;
+    if (steadyClock() < this.#sweepAtMs) return;
+    this.#sweepAtMs = steadyClock() + sweepMs;
     for (const key of this.#renewedMs.keys()) if (this.#isExpired(key)) this.#renewedMs.delete(key);
     const expired = [...state.locks.all].filter(([key]) => this.#isExpired(key)).slice(0, sweptMax);
     if (expired.length === 0) return;

@@ -21,15 +21,16 @@ export class ClientRegistry {
   /** All clients count as connected until this time. The grace period gives them a chance to contact a new leader. */
   #graceEndMs: number;
   /** The total time by which the leader's clock has jumped forward, and when the latest jump happened. */
-  #leapt = { byMs: 0, atMs: 0 };
+  #jumped = { byMs: 0, atMs: 0 };
 
   constructor(nowMs: number) {
     this.#graceEndMs = nowMs + clientAliveMs;
   }
 
-  timeLeapt(nowMs: number, byMs: number): void {
+  /** This class cannot use the steady clock, because it compares its times with the replicated times of leases. */
+  clockJumped(nowMs: number, byMs: number): void {
     this.#graceEndMs = nowMs + clientAliveMs;
-    this.#leapt = { byMs: this.#leapt.byMs + byMs, atMs: nowMs };
+    this.#jumped = { byMs: this.#jumped.byMs + byMs, atMs: nowMs };
   }
 
   recordActivity(clientId: string, nowMs: number): void {
@@ -78,8 +79,8 @@ export class ClientRegistry {
       ? Math.max(lease.leasedAtMs + hostedAliveMs, untilMs, this.#graceEndMs - clientAliveMs + hostedAliveMs)
       : Math.max(lease.deadlineMs, untilMs, this.#graceEndMs);
     if (lease.doubtful) return Math.min(lease.deadlineMs, renewed);
-    const leaptMs = lease.leasedAtMs < this.#leapt.atMs ? this.#leapt.byMs : 0;
-    return Math.min(renewed, lease.leasedAtMs + autoRenewMaxMs + leaptMs);
+    const jumpedMs = lease.leasedAtMs < this.#jumped.atMs ? this.#jumped.byMs : 0;
+    return Math.min(renewed, lease.leasedAtMs + autoRenewMaxMs + jumpedMs);
   }
 }
 

@@ -31,7 +31,7 @@ const sharePrefix = Buffer.from('$share/');
 export class SharedGroupProcessor {
   readonly #context: SessionContext;
   readonly #parts: Parts;
-  /** Maps each group to its consumers, and each consumer to the time at which it counts as gone. */
+  /** Maps each group to its consumers, and each consumer to the time on the steady clock at which it counts as gone. */
   readonly #consumers = new Map<string, Map<string, number>>();
   /** The last pending change of each group. Changes run in sequence, so that no join is confirmed during a deletion. */
   readonly #changes = new Map<string, Promise<unknown>>();
@@ -41,7 +41,7 @@ export class SharedGroupProcessor {
     this.#context = context;
     this.#parts = parts;
     // A new leader knows only the consumers that hold leases. The consumer '' stands for the others until they have joined again.
-    const untilMs = context.clock() + sharedLimits.silenceMs;
+    const untilMs = context.steadyClock() + sharedLimits.silenceMs;
     for (const topic of context.state.topics.all())
       for (const group of groupsOf(topic)) {
         const consumers = new Map([['', untilMs]]);
@@ -78,7 +78,7 @@ export class SharedGroupProcessor {
   }
 
   tick(): void {
-    const nowMs = this.#context.clock();
+    const nowMs = this.#context.steadyClock();
     for (const [group, consumers] of this.#consumers)
       for (const [consumer, untilMs] of consumers) if (untilMs <= nowMs) this.#remove(group, consumer);
     if (nowMs < this.#sweepAtMs) return;
@@ -90,12 +90,6 @@ export class SharedGroupProcessor {
     }
   }
 
-  /** A jump of the clock must not count as silence, which would delete the groups of connected members. */
-  timeLeapt(byMs: number): void {
-    for (const consumers of this.#consumers.values())
-      for (const [consumer, untilMs] of consumers) consumers.set(consumer, untilMs + byMs);
-  }
-
   async #join(topic: TopicState, group: string, change: ShareChange, reply: Reply<null>): Promise<void> {
     const { consumer } = change;
     // A new subscription must not get the backlog of an earlier one that has not been swept yet.
@@ -105,7 +99,7 @@ export class SharedGroupProcessor {
       return reply(refused('LIMIT_EXCEEDED', text));
     }
     const consumers = this.#consumers.get(group) ?? new Map<string, number>();
-    this.#consumers.set(group, consumers.set(consumer, this.#context.clock() + sharedLimits.silenceMs));
+    this.#consumers.set(group, consumers.set(consumer, this.#context.steadyClock() + sharedLimits.silenceMs));
     this.#parts.clientAlive(consumer);
     const filter = { kind: 'mqtt', expression: parseShared(change.filter)?.filter ?? '' } as const;
     return this.#confirm(

@@ -23,9 +23,9 @@ export class Avoidance {
   #takenMs: number | undefined;
   #untilMs = 0;
 
-  constructor(table: AvoidTable, clock: () => number) {
+  constructor(table: AvoidTable, steadyClock: () => number) {
     this.#table = table;
-    this.#clock = clock;
+    this.#clock = steadyClock;
   }
 
   /**
@@ -48,10 +48,5 @@ export class Avoidance {
     const latencyMs = nowMs - (this.#takenMs ?? nowMs);
     this.#untilMs = Math.max(this.#untilMs, nowMs + avoidMsAfter(this.#table, latencyMs));
     this.isSlow = nowMs < this.#untilMs;
-  }
-
-  /** Excludes a forward jump of the clock from the sampled latency. */
-  timeLeapt(byMs: number): void {
-    if (this.#takenMs !== undefined) this.#takenMs += byMs;
   }
 }

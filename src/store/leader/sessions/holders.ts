@@ -20,7 +20,7 @@ interface Watch extends ParkedRequest {
   readonly reply: Reply<WatchSessionsResult>;
 }
 
-/** What the leader knows about one holder. None of it is replicated. */
+/** What the leader knows about one holder. None of it is replicated, and its times are on the steady clock. */
 interface Holder {
   readonly key: HolderKey;
   /** The start of the holder's cursors. A holder that presents another one may have missed revocations. */
@@ -69,28 +69,26 @@ export class Holders {
 
   seen(key: HolderKey): void {
     const holder = this.#holder(key);
-    holder.seenMs = this.#context.clock();
+    holder.seenMs = this.#context.steadyClock();
     holder.activeMs = holder.seenMs;
     holder.requests += 1;
   }
 
   activity(key: HolderKey): { readonly silentMs: number; readonly requests: number } {
     const { seenMs, requests } = this.#holder(key);
-    return { silentMs: this.#context.clock() - seenMs, requests };
+    return { silentMs: this.#context.steadyClock() - seenMs, requests };
   }
 
   /** Whether the holder's sessions must be disconnected. A new leader gives every holder the full time. */
   isSilent(key: HolderKey): boolean {
-    return this.#holder(key).seenMs + sessionTimes.holderMs <= this.#context.clock();
+    return this.#holder(key).seenMs + sessionTimes.holderMs <= this.#context.steadyClock();
   }
 
-  /** Returns until when a takeover waits for the holder. A holder that stopped watching a while ago would not hear the request. */
-  takeoverDeadlineMs(key: HolderKey): number {
+  /** Returns how long a takeover waits for the holder. A holder that stopped watching a while ago would not receive the request. */
+  takeoverWaitMs(key: HolderKey): number {
     const holder = this.#holder(key);
-    const deadlineMs = this.#context.clock() + sessionTimes.takeoverMs;
-    return this.#watches.of(holder).size === 0
-      ? Math.min(deadlineMs, holder.activeMs + 2 * sessionTimes.takeoverMs)
-      : deadlineMs;
+    const idleMs = this.#watches.of(holder).size > 0 ? 0 : this.#context.steadyClock() - holder.activeMs;
+    return Math.min(sessionTimes.takeoverMs, 2 * sessionTimes.takeoverMs - idleMs);
   }
 
   /** Tells a session's holder to close the connection. */
@@ -113,21 +111,13 @@ export class Holders {
   }
 
   tick(): void {
-    const { clock, state } = this.#context;
-    const nowMs = clock();
+    const { steadyClock, state } = this.#context;
+    const nowMs = steadyClock();
     for (const watch of this.#watches.due()) this.#end(watch);
     for (const [text, { key, seenMs }] of this.#holders) {
       const isGone =
         seenMs + sessionTimes.holderMs <= nowMs && !state.sessions.holdersOf(key.topic).has(key.holder);
       if (isGone) this.#holders.delete(text);
-    }
-  }
-
-  /** A jump of the clock must not count as silence. */
-  timeLeapt(byMs: number): void {
-    for (const holder of this.#holders.values()) {
-      holder.seenMs += byMs;
-      holder.activeMs += byMs;
     }
   }
 
@@ -140,7 +130,7 @@ export class Holders {
     const text = textOf({ topic, name });
     const known = this.#holders.get(text);
     if (known !== undefined) return known;
-    const nowMs = this.#context.clock();
+    const nowMs = this.#context.steadyClock();
     const holder = {
       key: { topic, holder: name },
       prefix: this.#newPrefix(),
@@ -166,7 +156,7 @@ export class Holders {
 
   #end(watch: Watch): void {
     if (!this.#watches.remove(watch)) return;
-    watch.key.activeMs = this.#context.clock();
+    watch.key.activeMs = this.#context.steadyClock();
     this.#context.reads.read(watch.reply, () => this.#result(watch.request));
   }
 

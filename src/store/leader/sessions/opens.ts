@@ -146,9 +146,10 @@ export class OpenProcessor {
   #wait(open: Open, row: SessionRow, reply: Reply<Refusal | undefined>): void {
     const { projection, context } = this.#deps;
     const current = projection.sessions.get(open);
-    const untilMs = this.#holders.takeoverDeadlineMs(row);
-    if (current?.epoch !== row.epoch || current.holder === '' || untilMs <= context.clock())
+    const waitMs = this.#holders.takeoverWaitMs(row);
+    if (current?.epoch !== row.epoch || current.holder === '' || waitMs <= 0)
       return this.#attempt(open, row.epoch, reply);
+    const untilMs = context.clock() + waitMs;
     if (this.#takeovers.park({ key: textOf(open), open, epoch: row.epoch, untilMs, reply }))
       this.#holders.revoke(row, 'takeover');
   }
