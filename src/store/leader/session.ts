@@ -1,6 +1,4 @@
-import { ClassicActivity } from './classic/activity.ts';
 import { ClassicProcessors } from './classic/classic.ts';
-import { ClientTable } from './classic/client-table.ts';
 import type { ErrorCode } from '../../errors/codes.ts';
 import type { Index } from '../../raft/core/types.ts';
 import type { BatchDraft } from '../../raft/driver/raft-log.ts';
@@ -8,7 +6,7 @@ import type { Reply } from '../api.ts';
 import { leaseLimits } from '../consumers/lease-limits.ts';
 import { AccessProcessor } from './access.ts';
 import { AuditProcessor } from './audit.ts';
-import { SettingsSync } from './settings-sync.ts';
+import type { SettingsSync } from './settings-sync.ts';
 import { AckProcessor } from './leases/acks.ts';
 import { proposeFloor } from './floor-work.ts';
 import { BrokerGroupProcessor } from './broker-groups.ts';
@@ -17,23 +15,17 @@ import { MigrationProcessor } from './decommission/migrations.ts';
 import { DeadLetterMigrator } from './decommission/dead-letter-migrator.ts';
 import { RemainsProcessor } from './decommission/remains.ts';
 import { CheckProcessor } from './delays-and-transactions/checks.ts';
-import { ClientRegistry } from './leases/clients.ts';
 import type { ExpiredTransaction, SessionContext, SessionOptions, StoreParts } from './context.ts';
 import { DeadLetterProcessor } from './dead-letters/dead-letters.ts';
 import { DelayProcessor } from './delays-and-transactions/delays.ts';
 import { ExhaustedLeases } from './dead-letters/exhausted.ts';
 import { ExpiryProcessor } from './delays-and-transactions/expiries.ts';
 import { LeasesBelowFloor } from './leases/leases-below-floor.ts';
-import { WorkQueue } from './work-queue.ts';
 import { MessageReads } from './message-reads.ts';
-import { ReadProcessor } from './reads.ts';
 import { RecallProcessor } from './delays-and-transactions/recalls.ts';
 import { PendingDeadLetters } from './dead-letters/pending-dead-letters.ts';
 import { RedriveProcessor } from './dead-letters/redrive.ts';
-import { FirstEnds } from './waiting-receives/first-ends.ts';
-import { PassedBarriers } from './waiting-receives/passed-barriers.ts';
 import { ReceiveProcessor } from './waiting-receives/receive-processor.ts';
-import { Avoidance } from './send/avoidance.ts';
 import { RedirectProcessor } from './send/redirects.ts';
 import { SendProcessor } from './send/sends.ts';
 import { messagesIn } from '../messages/runs.ts';
@@ -52,6 +44,8 @@ import { SessionProcessors } from './sessions/sessions.ts';
 import { HistoryProcessor } from './history.ts';
 import { DoubtfulLeases } from './leases/doubtful-leases.ts';
 import { SessionClocks } from './leader-time.ts';
+import type { Processor } from './processor.ts';
+import { createContext } from './create-context.ts';
 
 /** A type of request that a broker group's leader serves. `run` passes the request to the responsible processor. */
 export interface LeaderRequest<Req, Res> {
@@ -112,54 +106,20 @@ export class LeaderSession implements BrokerGroupLeader {
   readonly classic: ClassicProcessors;
   readonly sessions: SessionProcessors;
   readonly sharedGroups: SharedGroupProcessor;
+  /** Every processor that has a hook, in the order in which the hooks are called. */
+  readonly processors: readonly Processor[];
+  /** The processors with a `wake` hook, which is called for every log entry. */
+  readonly #wakeable: readonly Processor[];
   readonly #clocks: SessionClocks;
   readonly #context: SessionContext;
-  readonly #leasesBelowFloor: LeasesBelowFloor;
   readonly #delays: DelayProcessor;
-  readonly #expiries: ExpiryProcessor;
   readonly #doubtfulLeases: DoubtfulLeases;
 
   constructor(store: StoreParts, options: SessionOptions) {
-    const { state, limits, log, queues, groupName, refusals, traffic } = store;
-    this.#clocks = new SessionClocks(options.now, state.lastTimestampMs);
-    const { clock, steadyClock } = this.#clocks;
-    state.touched.clear();
-    const { term, confirm, ledUntilMs, format } = options;
-    const { maxPendingBytes } = limits;
-    const workQueue = new WorkQueue({ groupName, maxPendingBytes, format, clock, refusals });
-    const clients = new ClientRegistry(clock());
-    const reads = new ReadProcessor({ confirm, clock, refusals, readsMax: limits.maxWaitingReads });
-    this.settingsSync = new SettingsSync({ state, groupName, format, clock, reads });
-    this.#context = {
-      groupName,
-      term,
-      state,
-      limits,
-      log,
-      queues,
-      refusals,
-      traffic,
-      workQueue,
-      clients,
-      classicClients: new ClientTable(clock),
-      classicActivity: new ClassicActivity(steadyClock),
-      reads,
-      settingsSync: this.settingsSync,
-      firstEnds: new FirstEnds(state.topics.all(), clock()),
-      avoidance: new Avoidance(limits.avoid, steadyClock),
-      barriers: new PassedBarriers(state, clock),
-      format,
-      clock,
-      steadyClock,
-      closed: false,
-      deleting: { topics: new Set(), groups: new Set() },
-      resetting: new Set(),
-      diskFull: false,
-      copiesBelow: Infinity,
-      onConflict: () => undefined,
-      onExpired: () => undefined,
-      onExhausted: () => undefined,
-    };
+    store.state.touched.clear();
+    this.#clocks = new SessionClocks(options.now, store.state.lastTimestampMs);
+    this.#context = createContext(store, options, this.#clocks);
+    this.settingsSync = this.#context.settingsSync;
     this.sends = new SendProcessor(this.#context);
     this.redirects = new RedirectProcessor(this.sends);
     this.acks = new AckProcessor(this.#context);
@@ -195,13 +155,12 @@ export class LeaderSession implements BrokerGroupLeader {
     this.pendingDeadLetters = new PendingDeadLetters(this.#context);
     this.redrives = new RedriveProcessor(this.#context, processors, this.pendingDeadLetters);
     this.resets = new ResetProcessor(this.#context, this.receives);
-    this.#leasesBelowFloor = new LeasesBelowFloor(this.#context);
     this.#delays = new DelayProcessor(this.#context, this.sends);
     this.recalls = new RecallProcessor(this.#delays.pending);
     this.transactions = new TransactionProcessor(this.#context, this.sends);
     const { pending } = this.transactions;
-    this.#expiries = new ExpiryProcessor(this.#context, { pending, topics: this.topics });
-    this.checks = new CheckProcessor(this.#context, { pending, expiries: this.#expiries });
+    const expiries = new ExpiryProcessor(this.#context, { pending, topics: this.topics });
+    this.checks = new CheckProcessor(this.#context, { pending, expiries });
     this.migrations = new MigrationProcessor(this.#context, {
       ...processors,
       kinds: [this.#delays.pending, pending],
@@ -216,7 +175,33 @@ export class LeaderSession implements BrokerGroupLeader {
     this.sessions = new SessionProcessors(this.#context, this.sends);
     this.sharedGroups = new SharedGroupProcessor(this.#context, this);
     this.consumerGroups.onDeleted = (group) => this.classic.retries.groupDeleted(group);
-    this.#doubtfulLeases = new DoubtfulLeases(this.#context, ledUntilMs - leaseLimits.lostResponsesMs);
+    this.#doubtfulLeases = new DoubtfulLeases(
+      this.#context,
+      options.ledUntilMs - leaseLimits.lostResponsesMs,
+    );
+    this.processors = [
+      // The work queue resigns first, so that receives with a lease command in flight get an unknown outcome. The remaining
+      // receives have leased nothing, so `receives` can refuse them.
+      this.#context.workQueue,
+      this.sends,
+      this.redirects,
+      this.#delays,
+      this.checks,
+      expiries,
+      this.receives,
+      this.messageReads,
+      ...this.classic.processors,
+      ...this.sessions.processors,
+      this.sharedGroups,
+      this.barriers,
+      this.resets,
+      new LeasesBelowFloor(this.#context),
+      this.#doubtfulLeases,
+      this.history,
+      this.#context.reads,
+      this.settingsSync,
+    ];
+    this.#wakeable = this.processors.filter((processor) => processor.wake !== undefined);
   }
 
   /**
@@ -306,54 +291,20 @@ export class LeaderSession implements BrokerGroupLeader {
     const { touched } = this.#context.state;
     const topics = [...touched];
     touched.clear();
-    for (const topic of topics) {
-      this.receives.wake(topic);
-      this.messageReads.wake(topic);
-      this.classic.pulls.wake(topic);
-      this.barriers.wake(topic);
-    }
+    for (const topic of topics) for (const processor of this.#wakeable) processor.wake?.(topic);
   }
 
   /** Runs the leader's time-based work, such as expiring polls, leases and reads. Called about every 50 ms. */
   tick(): void {
     if (this.#context.closed) return;
-    this.sends.tick();
-    this.redirects.tick();
-    this.receives.tick();
-    this.messageReads.tick();
-    this.resets.tick();
-    this.#leasesBelowFloor.tick();
-    this.#doubtfulLeases.tick();
-    this.#context.reads.tick();
-    this.settingsSync.tick();
-    this.#delays.tick();
-    this.#expiries.tick();
-    this.checks.tick();
-    this.classic.tick();
-    this.sessions.tick();
-    this.sharedGroups.tick();
+    for (const processor of this.processors) processor.tick?.();
   }
 
   /** Ends the session when leadership is lost. Every open request gets a reply, and the session does nothing afterwards. */
   resign(): void {
     if (this.#context.closed) return;
     this.#context.closed = true;
-    // Resign the work queue first, so that receives with a lease command in flight get an unknown outcome. The remaining receives
-    // have leased nothing, so `receives.resign` can refuse them.
-    this.#context.workQueue.resign();
-    this.sends.tick();
-    this.#delays.resign();
-    this.checks.resign();
-    this.#expiries.resign();
-    this.receives.resign();
-    this.messageReads.resign();
-    this.classic.resign();
-    this.sessions.resign();
-    this.resets.resign();
-    this.history.resign();
-    this.#context.reads.resign();
-    // Release the requests that wait for settings sync. Their processors refuse them because the session is closed.
-    this.settingsSync.endComparison();
+    for (const processor of this.processors) processor.resign?.();
   }
 
   run<Req, Res>(what: LeaderRequest<Req, Res>, request: Req, reply: Reply<Res>): (() => void) | undefined {

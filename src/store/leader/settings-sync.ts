@@ -118,6 +118,11 @@ export class SettingsSync {
     if (this.#waiting !== undefined && this.#context.clock() >= this.#waitsUntilMs) this.endComparison();
   }
 
+  /** Releases the waiting requests. Their processors refuse them because the session is closed. */
+  resign(): void {
+    this.endComparison();
+  }
+
   /**
    * Returns `{ stamp }`, where `stamp` is the version for a change that is about to be proposed. Returns an empty object while
    * settings sync is off.

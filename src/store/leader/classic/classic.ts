@@ -9,6 +9,7 @@ import { OffsetProcessor } from './offsets.ts';
 import { PullProcessor } from './pulls.ts';
 import { QueueSends } from './queue-sends.ts';
 import { RetryProcessor, type RetryParts } from './retries.ts';
+import type { Processor } from '../processor.ts';
 
 type Processors = Omit<RetryParts, 'lookups'> & {
   readonly sends: SendProcessor;
@@ -25,6 +26,8 @@ export class ClassicProcessors {
   readonly clients: ClientProcessor;
   readonly retries: RetryProcessor;
   readonly imports: ImportProcessor;
+  /** The processors that have hooks, for `LeaderSession.processors`. */
+  readonly processors: readonly Processor[];
 
   constructor(context: SessionContext, { sends, checks, topics, migrations, receives }: Processors) {
     this.sends = new QueueSends(context, sends);
@@ -35,17 +38,6 @@ export class ClassicProcessors {
     this.locks = new LockProcessor(context);
     this.clients = new ClientProcessor(context, checks);
     this.retries = new RetryProcessor(context, { topics, migrations, receives, lookups: this.lookups });
-  }
-
-  tick(): void {
-    this.pulls.tick();
-    this.locks.tick();
-    this.clients.tick();
-    this.retries.tick();
-  }
-
-  resign(): void {
-    this.pulls.resign();
-    this.clients.resign();
+    this.processors = [this.pulls, this.locks, this.clients, this.retries];
   }
 }

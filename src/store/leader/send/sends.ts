@@ -95,8 +95,13 @@ export class SendProcessor implements SendHost {
     reply(quota?.refusal(this.context.clock()) ?? overloaded);
   }
 
-  /** Resumes the sends that are waiting for their topic's quota. If leadership has ended, all of those sends are refused. */
+  /** Resumes the sends that are waiting for their topic's quota. */
   tick(): void {
+    this.#slowed.tick();
+  }
+
+  /** Resumes the waiting sends, which are all refused because the session is closed. */
+  resign(): void {
     this.#slowed.tick();
   }
 

@@ -24,6 +24,7 @@ import { RetainedProcessor } from './retained.ts';
 import { StepProcessor } from './steps.ts';
 import { forAll, transact } from '../commits/transact.ts';
 import type { Transaction, TransactionDeps } from '../commits/transaction.ts';
+import type { Processor } from '../processor.ts';
 
 const readMessagesMax = 65_536;
 
@@ -38,6 +39,8 @@ export class SessionProcessors {
   readonly retained: RetainedProcessor;
   readonly listing: SessionListing;
   readonly commits: CommitProcessor;
+  /** The processors that have hooks, for `LeaderSession.processors`. */
+  readonly processors: readonly Processor[];
   readonly #deps: TransactionDeps;
   readonly #opens: OpenProcessor;
   readonly #steps: StepProcessor;
@@ -58,6 +61,7 @@ export class SessionProcessors {
     this.#opens = new OpenProcessor(this.#deps, this.holders);
     this.#steps = new StepProcessor(this.#deps);
     this.#expiry = new SessionExpiry(this.#deps, this.holders);
+    this.processors = [this.holders, this.#opens, this.#expiry, this.retained];
   }
 
   open(request: OpenSessionsRequest, reply: Reply<OpenSessionsResult>): void {
@@ -106,18 +110,6 @@ export class SessionProcessors {
         );
       },
     );
-  }
-
-  tick(): void {
-    this.holders.tick();
-    this.#opens.tick();
-    this.#expiry.tick();
-    this.retained.tick();
-  }
-
-  resign(): void {
-    this.holders.resign();
-    this.#opens.resign();
   }
 
   #delete(key: RowKey, reply: Reply<boolean>): void {

@@ -1,0 +1,56 @@
+import { ClassicActivity } from './classic/activity.ts';
+import { ClientTable } from './classic/client-table.ts';
+import { SettingsSync } from './settings-sync.ts';
+import { ClientRegistry } from './leases/clients.ts';
+import type { SessionContext, SessionOptions, StoreParts } from './context.ts';
+import { WorkQueue } from './work-queue.ts';
+import { ReadProcessor } from './reads.ts';
+import { FirstEnds } from './waiting-receives/first-ends.ts';
+import { PassedBarriers } from './waiting-receives/passed-barriers.ts';
+import { Avoidance } from './send/avoidance.ts';
+import type { SessionClocks } from './leader-time.ts';
+
+/** Creates the state that the processors of a new leader session share. */
+export function createContext(
+  store: StoreParts,
+  options: SessionOptions,
+  { clock, steadyClock }: SessionClocks,
+): SessionContext {
+  const { state, limits, log, queues, groupName, refusals, traffic } = store;
+  const { term, confirm, format } = options;
+  const { maxPendingBytes } = limits;
+  const workQueue = new WorkQueue({ groupName, maxPendingBytes, format, clock, refusals });
+  const clients = new ClientRegistry(clock());
+  const reads = new ReadProcessor({ confirm, clock, refusals, readsMax: limits.maxWaitingReads });
+  const settingsSync = new SettingsSync({ state, groupName, format, clock, reads });
+  return {
+    groupName,
+    term,
+    state,
+    limits,
+    log,
+    queues,
+    refusals,
+    traffic,
+    workQueue,
+    clients,
+    classicClients: new ClientTable(clock),
+    classicActivity: new ClassicActivity(steadyClock),
+    reads,
+    settingsSync,
+    firstEnds: new FirstEnds(state.topics.all(), clock()),
+    avoidance: new Avoidance(limits.avoid, steadyClock),
+    barriers: new PassedBarriers(state, clock),
+    format,
+    clock,
+    steadyClock,
+    closed: false,
+    deleting: { topics: new Set(), groups: new Set() },
+    resetting: new Set(),
+    diskFull: false,
+    copiesBelow: Infinity,
+    onConflict: () => undefined,
+    onExpired: () => undefined,
+    onExhausted: () => undefined,
+  };
+}

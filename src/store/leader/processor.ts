@@ -1,0 +1,11 @@
+import type { TopicState } from '../topics/topics.ts';
+
+/** The hooks that a leader session calls on each of its processors, in the order of `LeaderSession.processors`. */
+export interface Processor {
+  /** Called about every 50 ms. */
+  tick?(): void;
+  /** Called after a log entry has added messages to the topic or changed it. */
+  wake?(topic: TopicState): void;
+  /** Called once when leadership ends, after the session has closed. The processor must end its waiting requests. */
+  resign?(): void;
+}
