@@ -1,9 +1,9 @@
 import test from 'ava';
-import { ClientRegistry } from '../../src/store/leader/leases/clients.ts';
+import { ClientLiveness } from '../../src/store/leader/leases/clients.ts';
 import { Subscriptions } from '../../src/store/leader/waiting-receives/subscriptions.ts';
 
 test('a late report from a gateway does not revive a client that has signed off', (t) => {
-  const clients = new ClientRegistry(0);
+  const clients = new ClientLiveness(0);
   for (const id of ['closed', 'restarted']) {
     clients.recordActivity(id, 1000);
     clients.gone(id, 1100);

@@ -6,7 +6,7 @@ import { inParallel } from './lists.ts';
 import { Meter } from './meter.ts';
 import { withMigration } from './migration.ts';
 import { repeat } from './repeat.ts';
-import type { Source } from './source.ts';
+import type { SourceCluster } from './source.ts';
 import { groupsOf, refuseProblems, survey, type MovingTopic } from './survey.ts';
 
 /** Forwards what reaches RocketMQ after the switch. */
@@ -41,7 +41,10 @@ export function follow(options: MigrateOptions & { readonly for?: number }): Pro
 }
 
 /** Describes the consumers of the topics that are connected to RocketMQ. Returns '' if there are none. */
-export async function connectedConsumers(source: Source, topics: readonly MovingTopic[]): Promise<string> {
+export async function connectedConsumers(
+  source: SourceCluster,
+  topics: readonly MovingTopic[],
+): Promise<string> {
   const groups = await inParallel(groupsOf(topics), async (group) => {
     const clients = await source.consumersOf(group);
     return clients.length === 0 ? [] : [`${group} (${clients.toSorted().join(', ')})`];

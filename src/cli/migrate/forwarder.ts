@@ -7,7 +7,7 @@ import { inParallel, sum } from './lists.ts';
 import type { Meter } from './meter.ts';
 import type { Migration } from './migration.ts';
 import { readBatches } from './read-queue.ts';
-import { queueName, type Range, type Source } from './source.ts';
+import { queueName, type Range, type SourceCluster } from './source.ts';
 import { groupsOf, type MovingQueue, type MovingTopic } from './survey.ts';
 
 /** A RocketMQ queue, and the next offset to forward from it. */
@@ -20,7 +20,7 @@ interface Feed extends MovingQueue {
  * forwarded. RocketMQ does not record which dead letters were resent, so all of them count.
  */
 export async function failedQueues(
-  source: Source,
+  source: SourceCluster,
   { topics }: Inventory,
   group: string,
   prefix: '%RETRY%' | '%DLQ%',

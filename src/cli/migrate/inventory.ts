@@ -7,7 +7,7 @@ import {
 } from '../../classic-client/requests/admin.ts';
 import type { MessageQueue } from '../../proto/remoting/fastjson.ts';
 import { inParallel } from './lists.ts';
-import type { Source } from './source.ts';
+import type { SourceCluster } from './source.ts';
 
 /** The RocketMQ consumer group whose offsets record what has been forwarded since the switch. */
 export const progressGroup = 'flotilla-migrate';
@@ -34,7 +34,7 @@ const systemTopic =
 const systemGroup =
   /^(?:CID_RMQ_SYS_|CID_ONSAPI_)|^(?:TOOLS_CONSUMER|FILTERSRV_CONSUMER|SELF_TEST_C_GROUP|__MONITOR_CONSUMER)$/;
 
-export async function takeInventory(source: Source): Promise<Inventory> {
+export async function takeInventory(source: SourceCluster): Promise<Inventory> {
   const { brokerNames } = source;
   const topics = await topicsOf(source);
   // Brokers register a topic under their own name, and one under the name of their cluster.
@@ -49,7 +49,7 @@ export async function takeInventory(source: Source): Promise<Inventory> {
   return { topics, groupsByTopic: new Map(groupsByTopic), groupConfigs: groupConfigs.flat() };
 }
 
-async function topicsOf(source: Source): Promise<Map<string, SourceTopic>> {
+async function topicsOf(source: SourceCluster): Promise<Map<string, SourceTopic>> {
   const topics = new Map<
     string,
     { name: string; configs: Map<string, TopicConfig>; queues: MessageQueue[] }

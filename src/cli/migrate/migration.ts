@@ -11,12 +11,12 @@ import { clusterAddresses, clusterDialer, stillTrying } from '../shared/cluster-
 import { formatOf, note } from '../shared/format.ts';
 import { interruption } from '../shared/interruption.ts';
 import type { MigrateOptions } from './options.ts';
-import { Source } from './source.ts';
+import { SourceCluster } from './source.ts';
 
 /** The connections of one step to both clusters. A migration has no local state, so any step can be run again from any machine. */
 export interface Migration {
   readonly options: MigrateOptions;
-  readonly source: Source;
+  readonly source: SourceCluster;
   readonly admin: AdminClient;
   readonly view: ClusterView;
   readonly signal: AbortSignal;
@@ -37,7 +37,7 @@ export async function withMigration(
   const signal = interruption();
   // Each request in flight listens to the signal.
   setMaxListeners(0, signal);
-  using source = new Source(options, signal);
+  using source = new SourceCluster(options, signal);
   using calls = new AdminCalls({
     addresses: clusterAddresses(options),
     timeoutMs: options.timeout,
@@ -73,7 +73,7 @@ async function explainTarget(options: MigrateOptions, error: unknown): Promise<n
   );
 }
 
-function checkTarget(source: Source, view: ClusterView): void {
+function checkTarget(source: SourceCluster, view: ClusterView): void {
   const own = new Set(
     view.groups.flatMap(({ brokers }) => brokers.map(({ clientAddress }) => clientAddress)),
   );

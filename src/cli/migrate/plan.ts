@@ -10,7 +10,7 @@ import { queueCount } from './layout.ts';
 import { inParallel, sum } from './lists.ts';
 import { withMigration, type Migration } from './migration.ts';
 import { positionOf, startOf } from './positions.ts';
-import type { Source } from './source.ts';
+import type { SourceCluster } from './source.ts';
 import { noteFindings, refuseProblems, survey, type MovingTopic } from './survey.ts';
 
 interface GroupPlan {
@@ -107,7 +107,7 @@ function groupLine(topic: string, { group, backlog, retries, deadLetters, consum
   return `consumer group ${group} on ${topic}: ${facts.join(', ')}`;
 }
 
-async function producersOf(source: Source): Promise<string> {
+async function producersOf(source: SourceCluster): Promise<string> {
   const request = orUndefined(responseCodes.requestCodeNotSupported, getProducerConnections());
   const tables = await inParallel(source.brokerNames, (broker) => source.call(broker, request));
   if (tables.includes(undefined)) return 'unknown, because this RocketMQ release does not list them';

@@ -1,5 +1,5 @@
 import { inParallel } from './lists.ts';
-import type { Range, Source } from './source.ts';
+import type { Range, SourceCluster } from './source.ts';
 import type { MovingQueue, MovingTopic } from './survey.ts';
 
 export interface QueuePosition extends MovingQueue, Range {
@@ -14,7 +14,7 @@ export interface TopicPosition {
 }
 
 /** Reads a topic's queue ranges and consumer offsets from RocketMQ. */
-export async function positionOf(source: Source, topic: MovingTopic): Promise<TopicPosition> {
+export async function positionOf(source: SourceCluster, topic: MovingTopic): Promise<TopicPosition> {
   const stored = new Map<string, readonly (number | undefined)[]>();
   for (const group of topic.groups) {
     const offsets = await inParallel(topic.queues, (queue) => source.offsetOf(group, queue));

@@ -14,7 +14,7 @@ import type { DecodedMessage } from '../../proto/remoting/message.ts';
 import { decodeProperties, maxPropertiesBytes } from '../../proto/remoting/properties.ts';
 import { note } from '../shared/format.ts';
 import type { Migration } from './migration.ts';
-import { queueName, type Source } from './source.ts';
+import { queueName, type SourceCluster } from './source.ts';
 
 interface Read {
   readonly from: number;
@@ -181,7 +181,7 @@ function propertiesOf(message: DecodedMessage): Map<string, string> {
 }
 
 /** Returns the id of the message at an offset, or '' if RocketMQ has none there. */
-export async function idAt(source: Source, queue: MessageQueue, offset: number): Promise<string> {
+export async function idAt(source: SourceCluster, queue: MessageQueue, offset: number): Promise<string> {
   const { messages } = await source.call(
     queue.brokerName,
     pullMessages(toolsGroup, queue, { offset, maxMessages: 1 }),

@@ -41,7 +41,7 @@ export function queueName({ topic, brokerName, queueId }: MessageQueue): string 
 }
 
 /** The RocketMQ cluster. Every request of a migration is safe to retry, and is retried until `--timeout` expires. */
-export class Source implements Disposable {
+export class SourceCluster implements Disposable {
   readonly #client: ClassicClient;
   readonly #timeoutMs: number;
   readonly #signal: AbortSignal;

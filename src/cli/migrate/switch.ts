@@ -17,7 +17,7 @@ import { Meter } from './meter.ts';
 import { withMigration, type Migration } from './migration.ts';
 import { positionOf, type QueuePosition } from './positions.ts';
 import { repeat } from './repeat.ts';
-import { queueName, type Source } from './source.ts';
+import { queueName, type SourceCluster } from './source.ts';
 import { noteFindings, refuseProblems, survey, type MovingTopic } from './survey.ts';
 
 interface SwitchOptions extends MigrateOptions {
@@ -94,7 +94,7 @@ async function cutOver(
 }
 
 /** Checks that the copy has every message that a consumer group still needs. */
-async function checkReach(source: Source, copier: Copier, topic: MovingTopic): Promise<void> {
+async function checkReach(source: SourceCluster, copier: Copier, topic: MovingTopic): Promise<void> {
   const here = await copier.rangesHere(topic);
   for (const queue of (await positionOf(source, topic)).queues)
     for (const [group, offset] of queue.offsets)
@@ -105,13 +105,13 @@ async function checkReach(source: Source, copier: Copier, topic: MovingTopic): P
         );
 }
 
-async function askFirst(source: Source, { yes }: SwitchOptions, what: string): Promise<void> {
+async function askFirst(source: SourceCluster, { yes }: SwitchOptions, what: string): Promise<void> {
   const [{ cluster } = { cluster: '' }] = source.brokers.values();
   if (!yes) await confirm(what, cluster);
 }
 
 async function setWritable(
-  source: Source,
+  source: SourceCluster,
   topics: readonly MovingTopic[],
   isWritable: boolean,
 ): Promise<void> {
@@ -181,7 +181,7 @@ async function handOver(migration: Migration, meter: Meter): Promise<void> {
 }
 
 /** Stores in RocketMQ where forwarding must start, and reads it back, because these offsets cannot be determined later. */
-async function recordEnds(source: Source, queues: readonly QueuePosition[]): Promise<void> {
+async function recordEnds(source: SourceCluster, queues: readonly QueuePosition[]): Promise<void> {
   // RocketMQ can lose one of a consumer group's first offsets on a topic if they are committed concurrently.
   for (const queue of queues)
     await source.call(queue.brokerName, updateOffset(progressGroup, queue, queue.max));

@@ -32,7 +32,7 @@ import type { AdminClient } from './admin-client.ts';
 import { AdminConnections } from './admin-connections.ts';
 import { policyOf } from './retry-list.ts';
 import * as rules from './arguments.ts';
-import { Source } from '../reader/source.ts';
+import { ReaderSource } from '../reader/source.ts';
 import { startOffsets } from '../reader/start.ts';
 import { sleep } from '../wire/aborts.ts';
 import { readAuditLog } from './audit.ts';
@@ -126,7 +126,7 @@ export class ClusterAdmin implements Admin, Disposable {
     expect('options', options, callOptions);
     const { group, topic, to, create = false, dryRun = false } = params;
     if (!create) await this.#requireGroup(group, options);
-    using source = new Source(this.#session, this, this.key(topic));
+    using source = new ReaderSource(this.#session, this, this.key(topic));
     const all = await source.queues(options);
     const given = typeof to === 'string' || isDate(to) ? undefined : to;
     const queues =

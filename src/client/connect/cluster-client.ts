@@ -11,7 +11,7 @@ import { guarded } from '../telemetry/hooks.ts';
 import type { Hooks } from '../arguments/options.ts';
 import { SendingProducer } from '../producer/sending-producer.ts';
 import type { Reader, ReaderOptions } from '../reader/reader.ts';
-import { Source } from '../reader/source.ts';
+import { ReaderSource } from '../reader/source.ts';
 import { TopicReader } from '../reader/topic-reader.ts';
 import type { Session } from '../wire/session.ts';
 import type { Telemetry } from '../telemetry/telemetry.ts';
@@ -87,7 +87,7 @@ export class ClusterClient implements Flotilla {
     this.#checkOpen();
     expect('topic', from, topicOrName);
     expect('options', options, readerOptions);
-    const source = new Source(this.#session, this.admin, this.admin.key(nameOf(from)));
+    const source = new ReaderSource(this.#session, this.admin, this.admin.key(nameOf(from)));
     return new TopicReader(source, from, options);
   }
 

@@ -15,7 +15,7 @@ export type Wanted = Omit<ReadRequest, 'topic'>;
 
 /** The interface through which a reader accesses a topic. */
 export type MessageSource = Pick<
-  Source,
+  ReaderSource,
   'topic' | 'signal' | 'queues' | 'read' | 'hooks' | typeof Symbol.dispose
 >;
 
@@ -26,7 +26,7 @@ export type MessageSource = Pick<
 const oldMs = 30_000;
 
 /** Fetches a topic's stored messages from the leader on behalf of a reader. */
-export class Source implements Disposable {
+export class ReaderSource implements Disposable {
   readonly #session: Session;
   readonly #admin: TopicAdmin;
   readonly #polled: PolledQueues;

@@ -9,7 +9,7 @@ import type { QueueProgress } from '../consumers/progress.ts';
 import type { ReplicatedState } from '../state.ts';
 import type { TopicState } from '../topics/topics.ts';
 import type { SettingsSync } from './settings-sync.ts';
-import type { ClientRegistry } from './leases/clients.ts';
+import type { ClientLiveness } from './leases/clients.ts';
 import type { Avoidance } from './send/avoidance.ts';
 import type { FirstEnds } from './waiting-receives/first-ends.ts';
 import type { WorkQueue } from './work-queue.ts';
@@ -57,7 +57,7 @@ export interface StoreParts {
 export interface SessionContext extends StoreParts {
   readonly term: Term;
   readonly workQueue: WorkQueue;
-  readonly clients: ClientRegistry;
+  readonly clients: ClientLiveness;
   readonly classicClients: ClientTable;
   readonly classicActivity: ClassicActivity;
   readonly reads: ReadProcessor;

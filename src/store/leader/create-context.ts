@@ -1,7 +1,7 @@
 import { ClassicActivity } from './classic/activity.ts';
 import { ClientTable } from './classic/client-table.ts';
 import { SettingsSync } from './settings-sync.ts';
-import { ClientRegistry } from './leases/clients.ts';
+import { ClientLiveness } from './leases/clients.ts';
 import type { SessionContext, SessionOptions, StoreParts } from './context.ts';
 import { WorkQueue } from './work-queue.ts';
 import { ReadProcessor } from './reads.ts';
@@ -20,7 +20,7 @@ export function createContext(
   const { term, confirm, format } = options;
   const { maxPendingBytes } = limits;
   const workQueue = new WorkQueue({ groupName, maxPendingBytes, format, clock, refusals });
-  const clients = new ClientRegistry(clock());
+  const clients = new ClientLiveness(clock());
   const reads = new ReadProcessor({ confirm, clock, refusals, readsMax: limits.maxWaitingReads });
   const settingsSync = new SettingsSync({ state, groupName, format, clock, reads });
   return {

@@ -2,7 +2,7 @@ import type { StoredMqttMessage } from '../../../model/mqtt/message.ts';
 import { type Cursor, dispatch, type Route } from './cursor.ts';
 import { FilterTrie } from './filter-trie.ts';
 import { deliveryLimits } from './limits.ts';
-import { indexAt, type Page, type ReadPage, type Source } from './source.ts';
+import { indexAt, type Page, type ReadPage, type DeliverySource } from './source.ts';
 
 const pageBytes = 256 * 1024;
 const maxCachedPages = 64;
@@ -12,7 +12,7 @@ const maxCachedPages = 64;
  * page, or else is read from the leader for all cursors that lack one, starting with the cursor that is furthest behind.
  */
 export class CatchUp {
-  readonly #source: Source;
+  readonly #source: DeliverySource;
   readonly #tail: Page;
   readonly #maxCachedBytes: number;
   readonly #signal: AbortSignal;
@@ -22,7 +22,7 @@ export class CatchUp {
   #reads = 0;
   #isScheduled = false;
 
-  constructor(source: Source, tail: Page, maxCachedBytes: number, signal: AbortSignal) {
+  constructor(source: DeliverySource, tail: Page, maxCachedBytes: number, signal: AbortSignal) {
     this.#source = source;
     this.#tail = tail;
     this.#maxCachedBytes = maxCachedBytes;

@@ -5,15 +5,15 @@ import { CatchUp } from './catch-up.ts';
 import { type Cursor, dispatch, type Route } from './cursor.ts';
 import { FilterTrie } from './filter-trie.ts';
 import { deliveryLimits } from './limits.ts';
-import type { ReadPage, Source } from './source.ts';
+import type { ReadPage, DeliverySource } from './source.ts';
 import { Tail } from './tail.ts';
 
 const readBytes = 1024 * 1024;
 const pollMs = 5000;
 
 /** Follows the topic with one reader for all of a broker's cursors. It reads only while there are subscriptions. */
-export class Feed {
-  readonly #source: Source;
+export class TailFeed {
+  readonly #source: DeliverySource;
   readonly #tail: Tail;
   readonly #catchUp: CatchUp;
   readonly #trie = new FilterTrie<Route>();
@@ -22,7 +22,7 @@ export class Feed {
   readonly #signal: AbortSignal;
   #reader: AbortController | undefined;
 
-  constructor(source: Source, tailBytes: number, signal: AbortSignal) {
+  constructor(source: DeliverySource, tailBytes: number, signal: AbortSignal) {
     this.#source = source;
     this.#signal = signal;
     signal.addEventListener('abort', () => this.#reader?.abort());

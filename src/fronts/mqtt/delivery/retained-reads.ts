@@ -1,7 +1,7 @@
 import type { StoredMqttMessage } from '../../../model/mqtt/message.ts';
 import type { ReadRetainedRequest } from '../../../model/sessions/requests.ts';
 import { deliveryLimits } from './limits.ts';
-import { messagesOf, type Source } from './source.ts';
+import { messagesOf, type DeliverySource } from './source.ts';
 
 type Queries = ReadRetainedRequest['queries'];
 
@@ -32,12 +32,12 @@ interface Request {
  * request that has already been sent, so it sees everything that was acknowledged before it began.
  */
 export class RetainedReads {
-  readonly #source: Source;
+  readonly #source: DeliverySource;
   readonly #signal: AbortSignal;
   readonly #waiting = new Set<Request>();
   #isRunning = false;
 
-  constructor(source: Source, signal: AbortSignal) {
+  constructor(source: DeliverySource, signal: AbortSignal) {
     this.#source = source;
     this.#signal = signal;
   }

@@ -19,7 +19,7 @@ import {
   type SubscribersOptions,
 } from './contracts.ts';
 import { Cursor, type CursorOwner } from './cursor.ts';
-import type { Feed } from './feed.ts';
+import type { TailFeed } from './feed.ts';
 import { deliveryLimits } from './limits.ts';
 import { Memberships, type MembershipsOwner } from './memberships.ts';
 import { decodeOutgoing, encodeOutgoing } from './outgoing.ts';
@@ -32,7 +32,7 @@ import { Window, type WindowOwner } from './window.ts';
 /** What the subscribers of one broker share. */
 export interface DeliveryContext {
   readonly options: SubscribersOptions;
-  readonly feed: Feed;
+  readonly feed: TailFeed;
   readonly retained: RetainedReads;
   readonly attached: Set<SessionSubscriber>;
 }

@@ -35,7 +35,7 @@ const emptyPagePauseMs = 100;
 const messageOverheadBytes = 400;
 
 /** Reads from the store. A read is retried through an election, and returns undefined if it keeps failing or is aborted. */
-export class Source {
+export class DeliverySource {
   readonly #store: DeliveryStore;
   readonly #warn: ((text: string) => void) | undefined;
 

@@ -1,19 +1,19 @@
 import { setMaxListeners } from 'node:events';
 import type { Subscribers, SubscribersOptions } from './contracts.ts';
-import { Feed } from './feed.ts';
+import { TailFeed } from './feed.ts';
 import { deliveryLimits } from './limits.ts';
 import { RetainedReads } from './retained-reads.ts';
 import { type DeliveryContext, SessionSubscriber } from './session-subscriber.ts';
-import { type DeliveryStore, Source } from './source.ts';
+import { type DeliveryStore, DeliverySource } from './source.ts';
 
 /** Creates the part of a broker that delivers one topic's messages to MQTT clients. */
 export function createSubscribers(store: DeliveryStore, options: SubscribersOptions = {}): Subscribers {
   const closing = new AbortController();
   setMaxListeners(0, closing.signal);
-  const source = new Source(store, options.onWarning);
+  const source = new DeliverySource(store, options.onWarning);
   const context: DeliveryContext = {
     options,
-    feed: new Feed(source, options.tailBytes ?? deliveryLimits.tailBytes, closing.signal),
+    feed: new TailFeed(source, options.tailBytes ?? deliveryLimits.tailBytes, closing.signal),
     retained: new RetainedReads(source, closing.signal),
     attached: new Set(),
   };

@@ -27,7 +27,7 @@ import { nativeIdentity } from '../../grpc/client-identity.ts';
 import { headersOf } from '../../grpc/headers.ts';
 import { ResponseQueue } from './response-queue.ts';
 import { runOf } from './runs.ts';
-import { Settler } from './settler.ts';
+import { StreamSettler } from './settler.ts';
 import { defaultGroupSettings } from '../../../model/groups.ts';
 import { filterOf } from '../filter.ts';
 
@@ -46,7 +46,7 @@ interface Opened {
   /** Whether the leader keeps renewing this stream's leases for as long as the client is alive. */
   readonly autoRenew: boolean;
   readonly subscription: Subscription;
-  readonly settler: Settler;
+  readonly settler: StreamSettler;
   readonly feed: Feed;
   readonly client: TrackedClient;
 }
@@ -198,7 +198,7 @@ export class ConsumeSession {
       clientId,
       autoRenew: leaseMs === 0,
       subscription,
-      settler: new Settler(subscription),
+      settler: new StreamSettler(subscription),
       feed: feed.value,
     };
     this.#reportLeader(subscription.topic);

@@ -12,7 +12,7 @@ const tooMany = `a request may settle at most ${packLimits.messages} messages`;
 const nothingLost: SettledRun = { lost: [], handles: [] };
 
 /** Forwards settlements (acks, nacks and other lease changes) to the leaders. The acks of one request are sent as one batch. */
-export class Settler {
+export class StreamSettler {
   readonly #subscription: Subscription;
 
   constructor(subscription: Subscription) {

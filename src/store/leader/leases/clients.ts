@@ -16,7 +16,7 @@ interface Client {
 }
 
 /** Tracks which clients are connected, which determines how long auto-renewed leases last. This state is not replicated. */
-export class ClientRegistry {
+export class ClientLiveness {
   readonly #clients = new Map<string, Client>();
   /** All clients count as connected until this time. The grace period gives them a chance to contact a new leader. */
   #graceEndMs: number;

@@ -1,5 +1,5 @@
 import type { QueueProgress } from '../../consumers/progress.ts';
-import type { ClientRegistry } from './clients.ts';
+import type { ClientLiveness } from './clients.ts';
 
 /** How long to wait before rechecking a message that has used all its attempts but has not been dead-lettered yet. */
 export const recheckMs = 1000;
@@ -15,7 +15,7 @@ export function expiredInOrder(
   options: {
     readonly max: number;
     readonly nowMs: number;
-    readonly clients: ClientRegistry;
+    readonly clients: ClientLiveness;
     readonly maxAttempts: number;
     readonly exhausted: (offset: number) => void;
   },
