@@ -26,7 +26,10 @@ const patterns: readonly (readonly [Suite, RegExp])[] = [
   ['smoke', /^test\/(cli\/tutorial|chaos\/(runs|sim)\/smoke)\.test/],
   ['system', /\.long\.test\.ts$|^test\/(cluster|deploy|chaos\/(host|runs|sim)|cli\/(local|service))\//],
   ['integration', /^test\/raft\/search\//],
-  ['core', /^test\/(raft|commitlog|store|gateway\/forward|broker|namesrv|contracts|scenarios|failover)\//],
+  [
+    'core',
+    /^test\/(raft|commitlog|store|gateway\/(forward|operations)|broker|namesrv|contracts|scenarios|failover)\//,
+  ],
   ['core', /^test\/(bytes|config|errors|metrics|model|net|proto|runtime|tidy)\//],
 ];
 

@@ -193,8 +193,7 @@ test('deadline: refused when no leader was ever reached, unknown when one was', 
   t.like(await router.call(send, sendOf('t', 'w'), within(20_000)), { kind: 'done' }); // the stream is open
   old.held = true;
   t.like(await router.call(send, sendOf('t', 'x'), within(400)), { kind: 'unknown' });
-  await until(() => old.sends.length > 1, 'the leader receives the send');
-  t.is(old.sends.length, 2);
+  await until(() => old.sends.length === 2, 'the leader receives the send once');
   a.leader = undefined;
   view.set(groupInfo([a, b], undefined));
   const startedMs = performance.now();
