@@ -28,7 +28,7 @@ import { addVersionCommand } from './version/commands.ts';
 /** Builds the command tree. This is cheap, because a command's implementation is loaded only when it runs. */
 export function buildProgram(): CliCommand {
   const program = new CliCommand('flotilla')
-    .description('A Raft-replicated message broker for RocketMQ 5 clients')
+    .description('A Raft-replicated message broker for RocketMQ, MQTT, JMS and STOMP clients')
     .version(readVersion(), '-V, --version')
     .option('--debug', 'show stack traces of errors', false)
     .option('--no-color', 'disable coloured output')

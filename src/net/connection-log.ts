@@ -84,7 +84,7 @@ export class ConnectionLog implements ConnectionObserver {
   cleared(connection: Connection): void {
     const key = keyOf(connection);
     if (this.#failures.get(key)?.isLogged === true)
-      this.#logger?.info(connection, 'the connection no longer fails');
+      this.#logger?.info(connection, 'the connection no longer fails, or is no longer needed');
     this.#failures.delete(key);
   }
 
