@@ -1,7 +1,7 @@
 // The test runner preloads this file into every Node.js process, mainly to reduce the CPU time of short-lived processes.
 const { existsSync, promises, readFileSync } = require('node:fs');
 const Module = require('node:module');
-const { join } = require('node:path');
+const path = require('node:path');
 const { fileURLToPath } = require('node:url');
 const { setFlagsFromString } = require('node:v8');
 const { Script } = require('node:vm');
@@ -11,7 +11,7 @@ if (process.versions.node.startsWith('20.')) setFlagsFromString('--interrupt-bud
 
 // Node.js can deadlock when a thread exits while V8 optimizes its code in the background (nodejs/node#54918). ava runs each test
 // file in a new thread, and would then wait forever.
-if (process.argv[1] === join(__dirname, '../node_modules/ava/entrypoints/cli.mjs'))
+if (process.argv[1] === path.join(__dirname, '../node_modules/ava/entrypoints/cli.mjs'))
   setFlagsFromString('--no-concurrent-recompilation');
 
 const bundles = process.env.FLOTILLA_TEST_BUNDLES;
@@ -22,13 +22,13 @@ if (bundles !== undefined) {
 
 /** Loads the bundle of a package in place of its entry point (see test-bundles.mjs). */
 function usePackageBundles() {
-  const bundleOf = JSON.parse(readFileSync(join(bundles, 'packages.json'), 'utf8'));
+  const bundleOf = JSON.parse(readFileSync(path.join(bundles, 'packages.json'), 'utf8'));
 
   const loadCommonJs = Module._extensions['.js'];
-  Module._extensions['.js'] = (module, path) =>
-    path in bundleOf
-      ? module._compile(readFileSync(bundleOf[path], 'utf8'), path)
-      : loadCommonJs(module, path);
+  Module._extensions['.js'] = (module, file) =>
+    file in bundleOf
+      ? module._compile(readFileSync(bundleOf[file], 'utf8'), file)
+      : loadCommonJs(module, file);
 
   // Node.js 20 reads ES modules with this function. A synchronous read also saves four round trips to the thread pool per module.
   const { readFile } = promises;
@@ -41,8 +41,8 @@ function usePackageBundles() {
 
 /** Runs the bundle of the `flotilla` program in place of the program, if the test runner has built one. */
 function useProgramBundle() {
-  const program = join(__dirname, '../dist/src/cli/main.js');
-  const filename = join(bundles, 'flotilla.js');
+  const program = path.join(__dirname, '../dist/src/cli/main.js');
+  const filename = path.join(bundles, 'flotilla.js');
   if (process.argv[1] !== program || !existsSync(filename)) return;
   Module.runMain = () => {
     const cachedData = readFileSync(`${filename}.cache`);

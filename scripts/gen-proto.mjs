@@ -17,7 +17,7 @@ const outDir = join(root, 'src', 'proto', 'gen');
 function filesBelow(dir, suffix) {
   return readdirSync(dir, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && entry.name.endsWith(suffix))
-    .map((entry) => relative(dir, join(entry.parentPath ?? entry.path, entry.name)))
+    .map((entry) => relative(dir, join(entry.parentPath, entry.name)))
     .sort();
 }
 

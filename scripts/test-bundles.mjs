@@ -47,7 +47,7 @@ async function bundlePackage(name, format, outdir) {
     plugins: [keepLocations],
     banner: { js: format === 'esm' ? defineRequire : "'use strict';" },
     // Stack traces must name the bundle, because they have its line numbers.
-    footer: { js: `//# sourceURL=${pathToFileURL(outfile)}` },
+    footer: { js: `//# sourceURL=${pathToFileURL(outfile).href}` },
   });
   return [entry, outfile];
 }
