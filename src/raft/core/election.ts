@@ -3,7 +3,7 @@ import { assert } from '../../errors/flotilla-error.ts';
 import { notifyIfRemoved } from './membership/removal.ts';
 import { becomeFollower, adoptTerm } from './role.ts';
 import { voteResult } from './membership/quorum.ts';
-import { preferCooldown } from './leader/preference.ts';
+import { countReturnedLeadership, preferCooldown } from './leader/preference.ts';
 import { advanceCommit, leaderAppend } from './leader/commit.ts';
 import { sendHeartbeats } from './leader/heartbeat.ts';
 import { followConfig } from './leader/peers.ts';
@@ -234,6 +234,7 @@ export function onTimeoutNow(s: CoreState, m: TimeoutNow): void {
     return;
   }
   mark('timeoutNowFollowed');
+  if (m.from === s.options.preferredLeader) countReturnedLeadership(s);
   startVote(s, true);
 }
 

@@ -162,6 +162,8 @@ export class CoreState {
    * count is reset when the preferred broker leads, or when this node is drained and follows another leader (R51, R62).
    */
   preferAttempts = 0;
+  /** When the preferred broker last transferred leadership to this node, and the length of that series of transfers (R51). */
+  returnedLeadership = { at: -Infinity, count: 0 };
   /** The number of Raft messages dropped because they were malformed, misaddressed, or sent from an unexpected disk id (R0). */
   dropped = 0;
   /** The index of the last entry that `RaftCore.drain` has handed to the driver for writing. */

@@ -91,6 +91,20 @@ test('R51 a preferred node that led once is trusted again', (t) => {
   t.is(world.leader?.id, 'b');
 });
 
+test('R51 transfers back off while the preferred node keeps returning leadership, and recover later', (t) => {
+  const world = preferring('b');
+  const a = world.elect('a');
+  const tenureAfter = (ms: number): number => {
+    world.run(ms);
+    world.node('b').step({ kind: 'transfer', target: 'a' });
+    world.settle();
+    const since = world.now;
+    while (world.leader === a) world.run(1000);
+    return Math.round((world.now - since) / 10_000) * 10;
+  };
+  t.deepEqual([12_000, 2000, 2000, 901_000].map(tenureAfter), [10, 20, 40, 10]);
+});
+
 test('R51 preference starts no hand-over while a requested one is running', (t) => {
   const world = preferring('b');
   const a = world.elect('a');

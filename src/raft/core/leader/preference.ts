@@ -10,6 +10,8 @@ import { beginTransfer } from './transfer.ts';
 
 const checkMs = 1000;
 const cooldownMsMax = 300_000;
+/** Two returns of leadership count as a series if they are less than this far apart. It exceeds both brokers' cooldowns together. */
+const returnWindowMs = 3 * cooldownMsMax;
 const drainBackoffMsMax = 30_000;
 
 /**
@@ -17,7 +19,20 @@ const drainBackoffMsMax = 30_000;
  * election timeouts and doubles with each attempt, until that broker becomes the leader.
  */
 export function preferCooldown(s: CoreState): number {
-  return Math.min(10 * s.options.electionTimeoutMs * 2 ** s.preferAttempts, cooldownMsMax);
+  const doublings = s.preferAttempts + Math.max(0, recentReturns(s) - 1);
+  return Math.min(10 * s.options.electionTimeoutMs * 2 ** doublings, cooldownMsMax);
+}
+
+/**
+ * Doubles the delay if the preferred broker returns leadership repeatedly. Two brokers that prefer each other would otherwise
+ * alternate so often that timeouts which restart with each leader, such as that of abandoned sessions, would never expire.
+ */
+export function countReturnedLeadership(s: CoreState): void {
+  s.returnedLeadership = { at: s.now, count: recentReturns(s) + 1 };
+}
+
+function recentReturns({ now, returnedLeadership }: CoreState): number {
+  return now - returnedLeadership.at < returnWindowMs ? returnedLeadership.count : 0;
 }
 
 /** Transfers leadership to the preferred broker if that broker has nearly caught up. Called once per tick. */
