@@ -20,7 +20,7 @@ const requests: readonly (readonly [AnyOperation, object])[] = [
   [receive, receiveRequest({ filter: jms })],
   [receive, receiveRequest({ filter: sql, isSelective: true, isDrain: true })],
   [peek, { ...receiveRequest({ filter: jms, runBytes: 1 }), hasBegunElsewhere: false }],
-  [readMessages, { ...read, filter: jms }],
+  [readMessages, { ...read, filter: jms, unacknowledgedBy: undefined }],
   [readMessages, { ...read, unacknowledgedBy: 'g' }],
   [endReceives, { topic: 't', group: 'g', attemptIds: ['a', 'b'] }],
 ];
