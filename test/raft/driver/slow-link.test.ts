@@ -24,7 +24,8 @@ const iterationsPerChunk = 20;
 function clockOf({ proxy }: Wire): FakeClock {
   const clock = new FakeClock();
   proxy.transmit = async (ms) => {
-    for (let i = 0; i < iterationsPerChunk; i++) await setImmediate();
+    // Echoes and other small chunks pass at once.
+    if (ms >= 1) for (let i = 0; i < iterationsPerChunk; i++) await setImmediate();
     clock.advance(ms);
   };
   return clock;
@@ -54,10 +55,14 @@ test.serial('after a frame was too slow as a whole, the next one travels in piec
   const { link, broken } = linkTo(t, route, 1 << 30, clock);
   await until(t, 'the link is up', () => link.open);
   route.proxy.bytesPerMs = 1200;
+  // Discard the rest of the frame before the link reconnects, because it would keep advancing the clock.
+  const watch = clock.every(1, () => {
+    if (link.open) return;
+    watch[Symbol.dispose]();
+    route.proxy.cut();
+  });
   t.true(link.send(appendPayload(1 << 20)));
   await until(t, 'the connection is closed', () => broken() === 1);
-  // Discard the rest of the frame, which would keep advancing the clock.
-  route.proxy.cut();
   await until(t, 'the next connection is established', () => {
     if (!link.open) clock.advance(5);
     return link.open;
