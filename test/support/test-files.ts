@@ -25,7 +25,7 @@ const patterns: readonly (readonly [Suite, RegExp])[] = [
   ['smoke', /^test\/cluster\/(secure|two-groups|upgrade|upgrade-from-format-\d+)\.test/],
   ['smoke', /^test\/(cli\/tutorial|chaos\/(runs|sim)\/smoke)\.test/],
   ['system', /\.long\.test\.ts$|^test\/(cluster|deploy|chaos\/(host|runs|sim)|cli\/(local|service))\//],
-  ['integration', /^test\/raft\/search\//],
+  ['integration', /^test\/(raft\/search|broker\/history|model\/filter|proto\/(admin|remoting))/],
   [
     'core',
     /^test\/(raft|commitlog|store|gateway\/(forward|operations)|broker|namesrv|contracts|scenarios|failover)\//,

@@ -65,12 +65,12 @@ test('R51 failed attempts back off exponentially, up to five minutes', (t) => {
   const a = world.elect('a');
   const times: number[] = [];
   for (let i = 0; i < 24_000 && times.length < 7; i++) {
-    const before = timeoutNowCount(a);
+    const before = a.sent.length;
     world.now = toMillis(world.now + 50);
     for (const node of world.all) node.step({ kind: 'tick' });
     world.network.splice(0, Infinity, ...world.network.filter((m) => m.kind !== 'timeoutNow'));
     world.settle();
-    if (timeoutNowCount(a) > before) times.push(world.now);
+    if (a.sent.slice(before).some((m) => m.kind === 'timeoutNow')) times.push(world.now);
   }
   const gaps = times.slice(1).map((time, i) => Math.round((time - (times[i] ?? 0)) / 1000));
   t.deepEqual(gaps, [21, 41, 81, 161, 301, 301]);
