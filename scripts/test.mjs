@@ -113,8 +113,9 @@ async function runSuite(suite) {
   rmSync(bundles, { recursive: true, force: true });
   await bundlePackages(bundles);
   env.FLOTILLA_TEST_BUNDLES = bundles;
-  // The core suite starts few brokers, and runs their modules as they are shipped.
-  if (suite !== 'core') await bundleProgram(join(root, 'dist/src/cli/main.js'), bundles, env);
+  // The other suites start few brokers, and run their modules as they are shipped.
+  if (suite === 'smoke' || suite === 'system')
+    await bundleProgram(join(root, 'dist/src/cli/main.js'), bundles, env);
 
   const stages = stagesOf(suite);
   const total = stages.reduce((sum, { files }) => sum + files.length, 0);
