@@ -15,8 +15,8 @@ const needsOwnThread = [
   /^const (?!\w*[sS]eed )\w+ = [^>\n]*\.now\(\)/m,
   // It changes globals permanently.
   /Object\.assign\((globalThis|\w+\.prototype)|process\.env\[.*\] = |^process\.on\(|\.register\(\)/m,
-  // It measures the resources of its thread.
-  /\b(memoryUsage|getActiveResourcesInfo)\b/,
+  // It inspects the resources or modules of its thread.
+  /\b(memoryUsage|getActiveResourcesInfo|node:inspector)\b/,
 ];
 
 /** Returns whether a test file, or any test helper that it imports, matches one of the patterns. */
