@@ -109,6 +109,8 @@ function digitsOf(value: number | bigint): string {
 }
 
 function decimal(text: string): bigint | null {
+  // A number with an exponent is a double.
+  if (/^[\d.+-]+e\d+$/.test(text)) return decimal(digitsOf(Number(text)));
   const [, sign = '', whole = '', part = ''] = /^([+-]?)(\d*)\.?(\d*)$/.exec(text) ?? [];
   if (whole === '' && part === '') return null;
   const value = BigInt(whole + part.padEnd(digitsAfterPoint, '0'));

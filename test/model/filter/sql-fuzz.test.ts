@@ -89,9 +89,9 @@ test('random token sequences are refused with a position, or are valid', (t) => 
       if (condition === undefined) return;
       parsed += 1;
       t.deepEqual(parseSql(print(condition)), condition);
-      t.is(evaluate(condition, properties), evaluateNaively(condition, properties));
+      t.is(evaluate(condition, properties), evaluateNaively(condition, properties), expression);
     }),
-    { ...runs, numRuns: 20_000 },
+    { ...runs, numRuns: 20_000, examples: [["'1e3'>7", {}]] },
   );
   t.true(parsed > 0);
 });
