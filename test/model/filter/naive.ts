@@ -1,4 +1,4 @@
-import type { Condition, Operand } from '../../../src/model/filter/sql/ast.ts';
+import type { Arithmetic, Condition, Operand } from '../../../src/model/filter/sql/ast.ts';
 
 type Properties = Readonly<Record<string, string>>;
 /** Null means unknown. */
@@ -56,7 +56,7 @@ function negate(value: Tri): Tri {
 
 function equal(left: Operand, right: Operand, of: Properties): Tri {
   const sides = [left, right];
-  if (sides.some(({ kind }) => kind === 'number' || kind === 'negative')) {
+  if (sides.some(({ kind }) => kind === 'number' || kind === 'negative' || kind === 'arithmetic')) {
     const difference = compare(left, right, of);
     return difference === null ? null : difference === 0n;
   }
@@ -91,10 +91,15 @@ function truth(node: Operand, of: Properties): Tri {
   return text === null ? null : /^true$/i.test(text);
 }
 
-const digitsAfterPoint = 12;
+const digitsAfterPoint = 100;
+const one = 10n ** BigInt(digitsAfterPoint);
 
-/** A multiple of 10^-12. */
+/** Returns the operand's value multiplied by `one`. */
 function fraction(node: Operand, of: Properties): bigint | null {
+  if (node.kind === 'arithmetic') {
+    const [a, b] = [fraction(node.left, of), fraction(node.right, of)];
+    return a === null || b === null ? null : calculated(a, node.operator, b);
+  }
   if (node.kind === 'negative') {
     const value = fraction(node.operand, of);
     return value === null ? null : -value;
@@ -103,9 +108,20 @@ function fraction(node: Operand, of: Properties): bigint | null {
   return text === null ? null : decimal(text);
 }
 
-/** Returns the digits without the exponent notation that large numbers normally use. */
+/** Arithmetic is exact for 64-bit integers, and uses doubles otherwise. */
+function calculated(a: bigint, operator: Arithmetic, b: bigint): bigint | null {
+  if (operator === '/' && b === 0n) return null;
+  const exact = { '+': a + b, '-': a - b, '*': (a * b) / one, '/': (a * one) / (b || 1n) }[operator];
+  const isWhole = [a, b, exact].every((value) => value % one === 0n);
+  if (isWhole && BigInt.asIntN(64, exact / one) === exact / one) return exact;
+  const [x, y] = [Number(`${a}e-${digitsAfterPoint}`), Number(`${b}e-${digitsAfterPoint}`)];
+  return decimal(digitsOf({ '+': x + y, '-': x - y, '*': x * y, '/': x / y }[operator]));
+}
+
+/** Returns the digits without the exponent notation that very large and small numbers normally use. */
 function digitsOf(value: number | bigint): string {
-  return typeof value === 'number' && Number.isInteger(value) ? BigInt(value).toString() : String(value);
+  if (typeof value === 'bigint' || Number.isInteger(value)) return BigInt(value).toString();
+  return Math.abs(value) < 1e-6 ? value.toFixed(digitsAfterPoint) : String(value);
 }
 
 function decimal(text: string): bigint | null {

@@ -91,7 +91,14 @@ test('random token sequences are refused with a position, or are valid', (t) => 
       t.deepEqual(parseSql(print(condition)), condition);
       t.is(evaluate(condition, properties), evaluateNaively(condition, properties), expression);
     }),
-    { ...runs, numRuns: 20_000, examples: [["'1e3'>7", {}]] },
+    {
+      ...runs,
+      numRuns: 20_000,
+      examples: [
+        ["'1e3' = 7", {}],
+        ['7 + .5 > 7', {}],
+      ],
+    },
   );
   t.true(parsed > 0);
 });
