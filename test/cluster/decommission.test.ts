@@ -1,7 +1,7 @@
 import test from 'ava';
 import { dataFormats } from '../../src/model/data-formats.ts';
 import { flotilla as run } from '../cli/flotilla.ts';
-import { within } from '../support/wait.ts';
+import { eventually, within } from '../support/wait.ts';
 import { startTwoBrokerGroups } from './two-broker-groups.ts';
 
 const delayMs = 45_000;
@@ -50,7 +50,7 @@ test('a broker group is decommissioned with a backlog and active consumers: each
   }
   const hasLeft = async (): Promise<boolean> =>
     (await admin.cluster()).groups.every(({ name }) => name !== 'g1');
-  await within(180_000, hasLeft, 'the broker group has left');
+  await eventually(180_000, hasLeft, 'the broker group has left');
   await within(
     60_000,
     () => got.length >= wanted.length,

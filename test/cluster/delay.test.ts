@@ -1,4 +1,4 @@
-import { within } from '../support/wait.ts';
+import { eventually, within } from '../support/wait.ts';
 import { readFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import { flotilla } from '../cli/flotilla.ts';
@@ -188,7 +188,7 @@ test.serial('delayed messages survive the deletion of the segment that they were
   t.is(await pending(cluster), ids.length);
   t.true(Date.now() < dueMs, 'the floor passed while they waited');
   await cluster.kill(await cluster.leader());
-  await within(90_000, async () => (await pending(cluster).catch(() => -1)) === 0, 'they are delivered');
+  await eventually(90_000, async () => (await pending(cluster).catch(() => -1)) === 0, 'they are delivered');
   const leader = await cluster.leader();
   const address = cluster.brokers.find(({ name }) => name === leader)?.clientAddress ?? '';
   const shown = (await messagesAt(address)).filter(({ messageId }) => messageId.startsWith('w'));

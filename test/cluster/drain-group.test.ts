@@ -2,7 +2,7 @@ import test, { type ExecutionContext } from 'ava';
 import type { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { ownersOf } from '../../src/model/placement.ts';
 import { flotilla as runFlotilla } from '../cli/flotilla.ts';
-import { within } from '../support/wait.ts';
+import { eventually, within } from '../support/wait.ts';
 import { sendDuringChange } from './send-during-change.ts';
 import { startTwoBrokerGroups } from './two-broker-groups.ts';
 
@@ -45,5 +45,5 @@ test('the unmodified client notices nothing while a broker group is drained', as
     const placement = await placementOf('orders');
     return placement !== undefined && ownersOf(placement).join() === 'g1';
   };
-  await within(90_000, isBack, 'the topic that was only there returns a minute after its move');
+  await eventually(90_000, isBack, 'the topic that was only there returns a minute after its move');
 });

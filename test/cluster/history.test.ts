@@ -4,7 +4,7 @@ import { connect, type History } from '../../src/client/index.ts';
 import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { seriesOf } from '../../src/model/history.ts';
 import { flotilla as cli, startFlotilla } from '../cli/flotilla.ts';
-import { within } from '../support/wait.ts';
+import { eventually, within } from '../support/wait.ts';
 import { startTwoBrokerGroups } from './two-broker-groups.ts';
 
 function hasTraffic(history: History): boolean {
@@ -82,7 +82,7 @@ test('history adds up several broker groups, and marks the sum as partial withou
     cli(['cluster', 'history', ...args], { FLOTILLA_NAMESRV: cluster.namesrvAddresses.join(',') });
   const hasLag = async (): Promise<boolean> =>
     seriesOf(await admin.history({ group: 'billing' }), 'lag')?.values.includes(7) === true;
-  await within(120_000, hasLag, 'both broker groups have sampled the backlog');
+  await eventually(120_000, hasLag, 'both broker groups have sampled the backlog');
 
   const csv = async (...args: string[]): Promise<string> => (await history(...args, '-o', 'csv')).stdout;
   const whole = await csv('--group', 'billing');

@@ -4,7 +4,7 @@ import type { TransactionResolution } from '../../src/proto/gen/apache/rocketmq/
 import { flotilla } from '../cli/flotilla.ts';
 import { RawClient, receiveOf, type Receive, type Telemetry } from '../support/raw/client.ts';
 import { places, sharedCluster } from '../support/raw/cluster.ts';
-import { within } from '../support/wait.ts';
+import { eventually, within } from '../support/wait.ts';
 import { idOf, message, onlyMessage } from '../support/messages.ts';
 import { runProgram } from '../support/official/program.ts';
 import type { TransactionReport, TransactionRun } from './official-transaction-run.ts';
@@ -234,7 +234,7 @@ test('a transaction that 15 checks did not decide is rolled back, and its messag
     const { expired, pending } = await raw().admin.describeTopic(topic);
     return expired === 1 && pending === 0;
   };
-  await within(120_000, isKept, 'it expires');
+  await eventually(120_000, isKept, 'it expires');
   t.is(checksIn(telemetry).length, 15);
   t.is(await end(client, half, 'COMMIT'), 'INVALID_TRANSACTION_ID');
   t.is(await end(client, half, 'ROLLBACK'), 'OK');

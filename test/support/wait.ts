@@ -1,20 +1,30 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const pollMs = 10;
+const backoffMsMax = 1000;
 
-/** Polls until the condition holds. @throws Error after `ms` */
-export async function within(
+type Wait = (
   ms: number,
   condition: () => boolean | Promise<boolean>,
   what: string | (() => string),
-): Promise<void> {
-  const deadline = performance.now() + ms;
-  while (!(await condition())) {
-    if (performance.now() > deadline)
-      throw new Error(`not within ${ms} ms: ${typeof what === 'string' ? what : what()}`);
-    await sleep(pollMs);
-  }
+) => Promise<void>;
+
+function polling(pauseAfter: (waitedMs: number) => number): Wait {
+  return async (ms, condition, what) => {
+    const startedAt = performance.now();
+    while (!(await condition())) {
+      const waitedMs = performance.now() - startedAt;
+      if (waitedMs > ms) throw new Error(`not within ${ms} ms: ${typeof what === 'string' ? what : what()}`);
+      await sleep(pauseAfter(waitedMs));
+    }
+  };
 }
+
+/** Polls until the condition holds. @throws Error after `ms` */
+export const within: Wait = polling(() => pollMs);
+
+/** Like `within`, but backs off. Use it for a long wait whose condition sends requests, and stays true once it holds. */
+export const eventually: Wait = polling((waitedMs) => Math.min(pollMs + waitedMs / 4, backoffMsMax));
 
 /** Rejects if the promise takes longer than `ms`, so that a test cannot hang. */
 export async function soon<T>(promise: Promise<T>, ms: number, what: string): Promise<T> {
