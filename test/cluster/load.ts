@@ -10,7 +10,6 @@ import type { LocalBroker, LocalCluster } from '../../src/local-cluster/local-cl
 import { statusCode } from '../../src/fronts/rocketmq5/status.ts';
 
 const attemptMs = 3000;
-const pauseMs = 4;
 const workers = 8;
 
 export interface LoadOptions {
@@ -25,6 +24,8 @@ export interface LoadOptions {
  * Records the acknowledged messages, retries and failures.
  */
 export class Load {
+  /** The pause between a worker's sends. The default saturates a core, and at least one test of each kind of failover must keep it. */
+  pauseMs = 4;
   readonly acked = new Set<string>();
   /** Sends that no broker acknowledged before their timeout. */
   readonly failed: string[] = [];
@@ -91,7 +92,7 @@ export class Load {
   async #work(): Promise<void> {
     while (!this.#stopped) {
       await this.#send(this.#next++);
-      await sleep(pauseMs);
+      await sleep(this.pauseMs);
     }
   }
 

@@ -5,7 +5,7 @@ import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { connect } from '../../src/client/connect/connect.ts';
 import { partOfQueue } from '../../src/model/placement.ts';
 import { flotilla } from '../cli/flotilla.ts';
-import { within } from '../support/wait.ts';
+import { eventually, within } from '../support/wait.ts';
 import { buildFirstRelease, hasFirstRelease } from './first-release.ts';
 import { Load } from './load.ts';
 import { startSecondBrokerGroup } from './two-broker-groups.ts';
@@ -25,6 +25,8 @@ const pauseMs = 2_000;
     t.teardown(async () => cluster.stop());
     await cluster.createTopic({ name: topic, queues: 2 });
     const load = Load.start(t, topic, cluster);
+    // upgrade.test.ts covers rolling upgrades under the full load.
+    load.pauseMs = 40;
     await load.more(100);
 
     // The commands of docs/operations/upgrade.md and broker-groups.md, in their order.
@@ -44,7 +46,17 @@ const pauseMs = 2_000;
 
     const other = await startSecondBrokerGroup(t, cluster);
     await must('cluster health --wait 60s');
+    load.pauseMs = 4;
     await must('cluster balance');
+    await load.more(100);
+
+    await using client = await connect({ addresses: cluster.namesrvAddresses });
+    const isCooldownOver = async (): Promise<boolean> =>
+      (await client.admin.topic(topic)).config.placement?.formerOwners.length === 0;
+    // Only the two moves need the full load.
+    load.pauseMs = 400;
+    await eventually(cooldownTimeoutMs, isCooldownOver, 'the cooldown ends');
+    load.pauseMs = 4;
     await load.more(100);
     const giveBack = async (): Promise<boolean> => {
       const { code } = await flotilla(['topic', 'update', topic, '--spread', 'g0'], env);
@@ -55,7 +67,6 @@ const pauseMs = 2_000;
     await load.more(100);
     await load.stop();
 
-    await using client = await connect({ addresses: cluster.namesrvAddresses });
     const parts = new Map<string, number>();
     let stored = 0;
     for await (const { value, queueId } of client.reader(topic)) {
