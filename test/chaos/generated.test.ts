@@ -1,6 +1,7 @@
 import test from 'ava';
+import { factsOf } from '../../chaos/checks/facts.ts';
 import { checks, judgeHistory, type RunLimits } from '../../chaos/checks/run-checks.ts';
-import type { HistoryEvent } from '../../chaos/history/events.ts';
+import { HistoryError, type HistoryEvent } from '../../chaos/history/events.ts';
 import { RunRandom } from '../../chaos/history/random.ts';
 import { corruptorsOfClassic, withClassicClients } from './support/classic.ts';
 import { corruptors, type Corruptor } from './support/corrupt.ts';
@@ -59,14 +60,15 @@ for (const corruptor of all) {
   const { id, name } = corruptor;
   test(`check ${id} always notices when ${name}`, (t) => {
     t.log(`CHAOS_TEST_SEED=${firstSeed}`);
+    const check = checks.find((candidate) => candidate.id === id) ?? t.fail(`there is no check ${id}`);
     let corrupted = 0;
     for (let seed = firstSeed; seed < firstSeed + histories; seed++) {
       const random = new RunRandom(seed);
       const events = historyFor(corruptor, random);
       if (!corruptor.corrupt(events, random)) continue;
       corrupted++;
-      const result = judgeHistory(events, limits).results.find((candidate) => candidate.id === id);
-      if (result === undefined || result.found === 0) {
+      const facts = factsOf(events);
+      if (facts instanceof HistoryError || check.run(facts, limits).found === 0) {
         t.fail(`seed ${seed}: ${id} did not notice`);
         return;
       }

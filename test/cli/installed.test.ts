@@ -35,6 +35,12 @@ function copySources(target: string): void {
   }
 }
 
+/** The checkout's own build has already type-checked the same sources. */
+function skipTypeChecks(sources: string): void {
+  const path = join(sources, 'tsconfig.json');
+  writeFileSync(path, readFileSync(path, 'utf8').replace('"compilerOptions": {', '$& "noCheck": true,'));
+}
+
 /** Links the dependencies that an installation of Flotilla includes. */
 function linkPackages(target: string): void {
   const { packages } = lockfile.parse(JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')));
@@ -54,6 +60,7 @@ const installed = join(folder, 'node_modules/flotilla');
 test.before(() => {
   const sources = join(home, 'sources');
   copySources(sources);
+  skipTypeChecks(sources);
   symlinkSync(join(root, 'node_modules'), join(sources, 'node_modules'));
   run(sources, 'npm', ['pack', '--silent', '--pack-destination', home]);
   linkPackages(folder);
