@@ -5,14 +5,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { nodeFlags } from '../../src/local-cluster/process.ts';
+import { fastStartEnv } from '../runner/fast-start.ts';
 
 /** Keeps the developer's own contexts from choosing the cluster that a test uses. */
 const configHome = mkdtempSync(join(tmpdir(), 'flotilla-config-'));
 process.once('exit', () => rmSync(configHome, { recursive: true, force: true }));
 
-/** The only variables that commands inherit. The test runner sets the last two (scripts/fast-start.cjs). */
-const { PATH, NODE_OPTIONS, FLOTILLA_TEST_BUNDLES } = process.env;
-const cleanEnv = { PATH, NODE_OPTIONS, FLOTILLA_TEST_BUNDLES, XDG_CONFIG_HOME: configHome };
+/** The only variables that commands inherit. */
+const cleanEnv = { PATH: process.env['PATH'], ...fastStartEnv, XDG_CONFIG_HOME: configHome };
 
 const MAIN = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url));
 

@@ -6,6 +6,8 @@ import { promisify } from 'node:util';
 import test from 'ava';
 import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { smallSegmentBytes } from '../../src/local-cluster/options.ts';
+import { nodeFlags } from '../../src/local-cluster/process.ts';
+import { fastStartEnv } from '../runner/fast-start.ts';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const page = readFileSync(join(root, 'docs/tutorial.md'), 'utf8');
@@ -53,12 +55,14 @@ test('the commands in the tutorial print the output that it shows', async (t) =>
   await using cluster = await LocalCluster.start({ brokers: 3, segmentBytes: smallSegmentBytes });
   const env = {
     PATH: process.env['PATH'],
+    ...fastStartEnv,
     XDG_CONFIG_HOME: cwd,
     FLOTILLA_NAMESRV: cluster.namesrvAddresses.join(),
     NODE: process.execPath,
+    FLAGS: nodeFlags.join(' '),
     MAIN: join(root, 'dist/src/cli/main.js'),
   };
-  const prelude = 'node() { command "$NODE" "$@"; }; flotilla() { node "$MAIN" "$@"; }; exec 2>&1\n';
+  const prelude = 'node() { command "$NODE" "$@"; }; flotilla() { node $FLAGS "$MAIN" "$@"; }; exec 2>&1\n';
 
   let output = '';
   for (const { language, code } of blocks) {

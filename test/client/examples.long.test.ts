@@ -7,6 +7,7 @@ import test, { type ExecutionContext } from 'ava';
 import { LocalCluster as Processes } from '../../src/local-cluster/local-cluster.ts';
 import { connect, type NewTopic } from '../../src/client/index.ts';
 import { startLocalCluster, type LocalCluster } from '../../src/testing/index.ts';
+import { fastStartEnv } from '../runner/fast-start.ts';
 import { Proxy } from '../support/proxy.ts';
 import { within } from '../support/wait.ts';
 
@@ -50,7 +51,7 @@ async function run(
   onHalt?: (resume: () => void) => void,
 ): Promise<string> {
   const { name, prints } = example;
-  const env = { PATH: process.env['PATH'], FLOTILLA_NAMESRV: addresses };
+  const env = { PATH: process.env['PATH'], ...fastStartEnv, FLOTILLA_NAMESRV: addresses };
   const child = spawn(process.execPath, [join(folder, `${name}.js`)], { cwd: folder, env, timeout: 120_000 });
   let output = '';
   const onOutput = (text: string): void => {
