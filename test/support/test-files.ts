@@ -24,8 +24,11 @@ const patterns: readonly (readonly [Suite, RegExp])[] = [
   ['smoke', /^test\/conformance\//],
   ['smoke', /^test\/cluster\/(secure|two-groups|upgrade|upgrade-from-format-\d+)\.test/],
   ['smoke', /^test\/(cli\/tutorial|chaos\/(runs|sim)\/smoke)\.test/],
-  ['system', /\.long\.test\.ts$|^test\/(cluster|deploy|chaos\/(host|runs|sim)|cli\/(local|service))\//],
-  ['integration', /^test\/(raft\/search|broker\/history|model\/filter|proto\/(admin|remoting))/],
+  [
+    'system',
+    /\.long\.test\.ts$|^test\/(cluster|deploy|raft\/search|chaos\/(host|runs|sim)|cli\/(local|service))\//,
+  ],
+  ['integration', /^test\/(broker\/history|model\/filter|proto\/(admin|remoting))/],
   [
     'core',
     /^test\/(raft|commitlog|store|gateway\/(forward|operations)|broker|namesrv|contracts|scenarios|failover)\//,
@@ -49,6 +52,8 @@ const serial = [
   /^test\/(chaos\/host\/|cli\/(doctor|installed|local\/|service\/)|cluster\/(deploy|external-access|process-warnings))/,
   // These wait a minute or more for a cooldown or a lease.
   /^test\/(cluster\/(decommission|drain-group|upgrade-to-groups|upgrade-from-format-5)|client\/consumer\/leases\.long)/,
+  // These mostly wait for a timer in the broker.
+  /^test\/cluster\/(delay|history|rpc\/polls)\.test/,
 ];
 
 /** Returns all test files as sorted paths relative to the repository root. */

@@ -1,60 +1,18 @@
-import { spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
 import { z } from 'zod';
 import { waitFor } from '../../../chaos/host/wait.ts';
 import { tempDir } from '../../support/temp-dir.ts';
+import { field, oneRun, startScript, type Started } from '../soak/script.ts';
 
-const root = fileURLToPath(new URL('../../../../', import.meta.url));
-const { scripts } = z
-  .object({ scripts: z.record(z.string(), z.string()) })
-  .parse(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')));
 const testTimeoutMs = 900_000;
-/** The time is up after the first run. */
-const oneRun = 'npm run soak -- --minutes 0.00001';
 const shortChaos = '--only chaos --profiles kill-all --groups 1 --duration 1 --rate 100';
 
-interface Started {
-  readonly child: ChildProcess;
-  readonly output: () => string;
-  readonly exitCode: Promise<unknown>;
-}
-
-/** Starts `npm run SCRIPT -- ARGS` as package.json defines it, without the build. */
 function start(t: ExecutionContext, command: string, env = process.env): Started {
   t.timeout(testTimeoutMs);
-  const [, script = '', args = ''] = /^npm run (\S+) -- (.*)$/u.exec(command) ?? [];
-  const [, nodeArgs = ''] = scripts[script]?.split('&& node ') ?? [];
-  const child = spawn(process.execPath, `${nodeArgs} ${args}`.split(' '), { cwd: root, env });
-  const parts: string[] = [];
-  for (const stream of [child.stdout, child.stderr])
-    stream.setEncoding('utf8').on('data', (part: string) => parts.push(part));
-  const exitCode = once(child, 'close').then(([code]: unknown[]) => code);
-  return { child, output: () => parts.join(''), exitCode };
+  return startScript(command, env);
 }
-
-/** The value of the first line of the summary that starts with this word. */
-function field({ output }: Started, name: string): string {
-  return new RegExp(`^ *${name} +(.*)$`, 'mu').exec(output())?.[1] ?? `no ${name} in the output`;
-}
-
-test.serial(
-  'a sabotaged simulation fails the soak, and the printed command replays the violation',
-  async (t) => {
-    const flags = `--only sim --first-seed 1 --batch 4 --threads 1 --sabotage no-dedup --out ${tempDir(t)}`;
-    const soak = start(t, `${oneRun} ${flags}`);
-    t.is(await soak.exitCode, 4, soak.output());
-    t.is(field(soak, 'seeds'), '1..4');
-    const violation = `seed ${field(soak, 'FAILED: simulation seed')}: BROKEN ${field(soak, 'BROKEN')}`;
-    t.true(readFileSync(field(soak, 'evidence'), 'utf8').includes(violation));
-    const replay = start(t, field(soak, 'replay'));
-    t.is(await replay.exitCode, 4);
-    t.true(replay.output().includes(violation), violation);
-  },
-);
 
 test.serial('a sabotaged chaos run fails the soak, and the printed command repeats that run', async (t) => {
   const soak = start(t, `${oneRun} ${shortChaos} --sabotage no-dedup --out ${tempDir(t)}`);
