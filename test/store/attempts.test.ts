@@ -132,6 +132,19 @@ test('in a FIFO topic the next message of a message group is delivered only afte
   t.deepEqual(show(await lettersOf(world)), ['a0#1']);
 });
 
+test('no message overtakes a message of its message group that cannot be dead-lettered yet', async (t) => {
+  await using world = await open(ordered, 1);
+  await send(world, ...['a0', 'a1'].map((id) => ({ id, messageGroup: 'a', type: 2 })));
+  t.deepEqual(show(await take(world, { batchSize: 1 })), ['a0#1']);
+  t.deepEqual(await take(world), []);
+  world.nowMs += 10_000;
+  world.session.copiesBelow = 0;
+  t.deepEqual(show(await take(world)), []);
+  world.session.copiesBelow = Infinity;
+  world.nowMs += 1000;
+  t.deepEqual(show([...(await take(world)), ...(await take(world))]), ['a1#1']);
+});
+
 test('a delayed message has as many attempts as any other', async (t) => {
   await using world = await open({ ...later, name: 'orders', queues: 1 }, 1);
   await send(world, { id: 'a', type: 3, deliveryMs: world.nowMs + 5000 });
