@@ -5,7 +5,6 @@ const noCredentials = refused(
   'UNAUTHORIZED',
   'authentication is required; send the access key as the user name and the secret key as the password',
 );
-const wrongCredentials = refused('UNAUTHORIZED', 'the user is unknown or disabled, or the password is wrong');
 
 /** Authenticates a client that sends its access key and secret key. If authentication is disabled, both are ignored. */
 export function logInWithPassword(
@@ -17,9 +16,8 @@ export function logInWithPassword(
   if (!gateway.requiresCredentials) return gateway.authenticate(undefined, origin);
   if (userName === undefined || password === undefined)
     return gateway.refuseLogin(userName ?? '', origin, noCredentials);
-  const caller = gateway.authenticate(
+  return gateway.authenticate(
     passwordCredentials({ accessKey: userName, secretKey: Buffer.from(password) }),
     origin,
   );
-  return caller.kind === 'refused' && caller.code === 'UNAUTHORIZED' ? wrongCredentials : caller;
 }

@@ -20,6 +20,8 @@ export interface Credentials {
    * more than `auth.clockSkew`.
    */
   readonly signedAtMs?: number;
+  /** Whether the client sent a password instead of a signature. @default false */
+  readonly isPassword?: boolean;
 }
 
 /** Verifies credentials and returns the rights of the authenticated client. */
@@ -36,7 +38,11 @@ export interface Authenticator {
 /** Creates credentials for protocols in which the client sends its secret key as a password. */
 export function passwordCredentials({ accessKey, secretKey }: KeyPair): Credentials {
   const digest = (secret: Buffer): Buffer => createHash('sha256').update(secret).digest();
-  return { accessKey, verify: (secret) => timingSafeEqual(digest(secret), digest(secretKey)) };
+  return {
+    accessKey,
+    isPassword: true,
+    verify: (secret) => timingSafeEqual(digest(secret), digest(secretKey)),
+  };
 }
 
 const anonymous = done(allRights);
@@ -75,7 +81,8 @@ export class UserAuthenticator implements Authenticator {
 
   authenticate(credentials: Credentials | undefined): Checked<Rights> {
     if (credentials === undefined) return noCredentials;
-    const { accessKey, signedAtMs } = credentials;
+    const { accessKey, signedAtMs, isPassword = false } = credentials;
+    const wrongCredentials = isPassword ? wrongPassword : wrongSignature;
     const { administrator, users, clockSkewMs } = this.#deps;
     if (signedAtMs !== undefined && Math.abs(Date.now() - signedAtMs) > clockSkewMs) return clockSkewed;
     if (accessKey === administrator.accessKey)
@@ -129,10 +136,11 @@ const usersNotLoaded = refused(
  * The refusal for an unknown user, a disabled user or a wrong secret key. The error text is the same in all three cases, so that
  * it does not reveal which users exist.
  */
-const wrongCredentials = refused(
+const wrongSignature = refused(
   'UNAUTHORIZED',
   'the signature does not match: the access key is unknown or disabled, or the secret key is wrong',
 );
+const wrongPassword = refused('UNAUTHORIZED', 'the user is unknown or disabled, or the password is wrong');
 
 class UserRights implements Rights {
   readonly user: string;

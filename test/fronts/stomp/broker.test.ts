@@ -206,6 +206,12 @@ test.serial(
     );
     for (const headers of [{}, { ...admin, passcode: 'wrong' }])
       await t.throwsAsync(logIn(headers), { message: /UNAUTHORIZED/ });
+    const failedLogin = async () =>
+      (await flotilla.admin.auditLog()).records.find(
+        ({ action, user }) => action === 'login' && user === admin.login,
+      );
+    await within(60_000, async () => (await failedLogin()) !== undefined, 'the failed login is audited');
+    t.regex(JSON.stringify(await failedLogin()), /the password is wrong/);
     for (const command of ['SEND', 'SUBSCRIBE'])
       t.like(await (await logIn(guest)).send(command, { destination: 'ready', id: 1 }).next('ERROR'), {
         'error-code': 'FORBIDDEN',
