@@ -14,6 +14,8 @@ import {
 
 interface TlsFilesOptions {
   readonly paths: TlsPaths;
+  /** The configuration section that names the files, for error messages. @default 'tls' */
+  readonly section?: string;
   /** How often the TLS files are checked for changes. @default 5000 */
   readonly pollMs?: number;
   /** Called when the files change. If `problem` is set, the new contents are unusable and the old contents stay in use. */
@@ -50,7 +52,7 @@ export class TlsFiles implements Disposable {
    * @throws FlotillaError CONFIG_INVALID if a file is unreadable or malformed, or the files do not match
    */
   static async open(options: TlsFilesOptions): Promise<TlsFiles> {
-    return new TlsFiles(options, await readTlsBytes(options.paths));
+    return new TlsFiles(options, await readTlsBytes(options.paths, options.section));
   }
 
   get material(): TlsMaterial {
@@ -78,7 +80,7 @@ export class TlsFiles implements Disposable {
     if (this.#reading) return;
     this.#reading = true;
     try {
-      const bytes = await readTlsBytes(this.#options.paths);
+      const bytes = await readTlsBytes(this.#options.paths, this.#options.section);
       if (!isDeepStrictEqual(bytes, this.#bytes)) this.#use(bytes);
       this.#rejection = undefined;
     } catch (thrown) {

@@ -26,18 +26,18 @@ export interface TlsMaterial {
  * Reads the configured TLS files without parsing them.
  * @throws FlotillaError CONFIG_INVALID if a file is unreadable
  */
-export async function readTlsBytes(paths: TlsPaths): Promise<TlsBytes> {
+export async function readTlsBytes(paths: TlsPaths, section = 'tls'): Promise<TlsBytes> {
   const [certFile, keyFile, caFile] = await Promise.all(
-    [paths.certFile, paths.keyFile, paths.caFile].map(read),
+    (['certFile', 'keyFile', 'caFile'] as const).map((name) => read(paths[name], `${section}.${name}`)),
   );
   return { certFile, keyFile, caFile };
 }
 
-async function read(path: string | undefined): Promise<Buffer | undefined> {
+async function read(path: string | undefined, key: string): Promise<Buffer | undefined> {
   try {
     return path === undefined ? undefined : await readFile(path);
   } catch (error) {
-    throw invalid(`cannot read ${path}: ${toError(error).message}`);
+    throw invalid(`${key}: cannot read ${path}: ${toError(error).message}`);
   }
 }
 

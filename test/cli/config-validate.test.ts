@@ -35,7 +35,9 @@ const encrypted = createPrivateKey(key).export({
 const identity = { format: 5, clusterId: 'c', groupId: 'g0', nodeId: 'other', diskId: 'd', segmentBytes: 1 };
 const auth = ['auth.enabled=true', 'auth.adminFile=~/admin', 'auth.secretsKeyFile=~/secrets'];
 const faults: readonly (readonly [string, Files, RegExp, (readonly string[])?])[] = [
-  ['a missing key', { key: undefined }, /cannot read \S+key: ENOENT/],
+  ['a missing key', { key: undefined }, /peerTls\.keyFile: cannot read \S+key: ENOENT/],
+  ['a missing CA file', {}, /tls\.caFile: cannot read \S+gone: ENOENT/, ['tls.caFile=~/gone']],
+  ['a missing administrator file', {}, /auth\.adminFile: cannot read \S+admin/, auth],
   ['a directory as the key', {}, /cannot read \S+data: EISDIR/, ['peerTls.keyFile=~/data']],
   ['an encrypted key', { key: encrypted }, /key contains an encrypted key/],
   ['the key of another certificate', { key: authority.issue('other').key }, /does not match the certificate/],

@@ -37,9 +37,17 @@ test('commands use the current context unless another cluster is specified', asy
 
   t.is((await run('context', 'use', 'test')).code, 0);
   // A context's certificate authorities apply only to its own cluster.
-  t.regex(await stderrOf(), /cannot read .*ca\.pem/);
+  t.regex(await stderrOf(), /"ca" in the context: cannot read .*ca\.pem/);
   t.regex(await stderrOf('--namesrv', '127.0.0.1:5'), /127\.0\.0\.1:5/);
   t.is(statSync(join(dir, 'flotilla', 'contexts', 'test.yaml')).mode & 0o777, 0o600);
+});
+
+test('the error for a missing file names the flag or variable that selected it', async (t) => {
+  const stderrOf = async (variable: string, ...args: string[]): Promise<string> =>
+    (await flotilla(['topic', 'ls', ...args], { XDG_CONFIG_HOME: home(t).dir, [variable]: 'gone' })).stderr;
+  t.regex(await stderrOf('FLOTILLA_CA_FILE'), /FLOTILLA_CA_FILE: cannot read gone/);
+  t.regex(await stderrOf('FLOTILLA_CA_FILE', '--ca', 'other'), /--ca: cannot read other/);
+  t.regex(await stderrOf('FLOTILLA_CREDENTIALS_FILE'), /FLOTILLA_CREDENTIALS_FILE: cannot read gone/);
 });
 
 test('contexts can be listed and removed', async (t) => {

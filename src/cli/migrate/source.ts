@@ -156,14 +156,15 @@ function clientOptions({ from, fromCa, fromCredentials, timeout }: MigrateOption
     tls:
       fromCa === undefined
         ? undefined
-        : { ca: pemOf(parseFile(fromCa, readFile(fromCa), parseCertificates)) },
+        : { ca: pemOf(parseFile(fromCa, readFile(fromCa, '--from-ca'), parseCertificates)) },
     credentials: fromCredentials === undefined ? undefined : credentialsIn(fromCredentials),
   };
 }
 
 /** RocketMQ allows shorter secrets than Flotilla does, so Flotilla's own parser does not apply. */
 function credentialsIn(file: string): { accessKey: string; secretKey: string } {
-  const [, accessKey, secretKey] = /^([^:\s]+):(.+)$/.exec(decodeText(readFile(file), file).trim()) ?? [];
+  const text = decodeText(readFile(file, '--from-credentials'), file);
+  const [, accessKey, secretKey] = /^([^:\s]+):(.+)$/.exec(text.trim()) ?? [];
   if (accessKey === undefined || secretKey === undefined)
     throw new FlotillaError('CONFIG_INVALID', `${file}: expected ACCESS_KEY:SECRET_KEY`);
   return { accessKey, secretKey };

@@ -96,14 +96,28 @@ export function clusterConnection(options: ClusterOptions): ConnectOptions {
 }
 
 function keysOf(options: SecurityOptions): KeyPair | undefined {
-  const file =
-    options.credentials ?? variable('FLOTILLA_CREDENTIALS_FILE', options) ?? contextOf(options)?.credentials;
-  return file === undefined ? undefined : parseKeyPair(decodeText(readFile(file), file), file);
+  const file = selectedFile('credentials', 'FLOTILLA_CREDENTIALS_FILE', options);
+  return file && parseKeyPair(decodeText(file.bytes, file.path), file.path);
 }
 
 function authoritiesOf(options: SecurityOptions): Buffer | undefined {
-  const path = options.ca ?? variable('FLOTILLA_CA_FILE', options) ?? contextOf(options)?.ca;
-  return path === undefined ? undefined : pemOf(parseFile(path, readFile(path), parseCertificates));
+  const file = selectedFile('ca', 'FLOTILLA_CA_FILE', options);
+  return file && pemOf(parseFile(file.path, file.bytes, parseCertificates));
+}
+
+/** Reads the file that the flag names, or else the environment variable, or else the context. */
+function selectedFile(
+  key: 'ca' | 'credentials',
+  variableName: string,
+  options: SecurityOptions,
+): { readonly path: string; readonly bytes: Buffer } | undefined {
+  const read = (path: string | undefined, source: string): ReturnType<typeof selectedFile> =>
+    path === undefined ? undefined : { path, bytes: readFile(path, source) };
+  return (
+    read(options[key], `--${key}`) ??
+    read(variable(variableName, options), variableName) ??
+    read(contextOf(options)?.[key], `"${key}" in the context`)
+  );
 }
 
 /**
@@ -115,11 +129,12 @@ function variable(name: string, { context }: Target): string | undefined {
   return value === '' || context !== undefined ? undefined : value;
 }
 
-export function readFile(path: string): Buffer {
+/** @param source the flag, variable or key that names the file */
+export function readFile(path: string, source: string): Buffer {
   try {
     return readFileSync(expandHome(path));
   } catch (error) {
-    throw new FlotillaError('CONFIG_INVALID', `cannot read ${path}`, { cause: error });
+    throw new FlotillaError('CONFIG_INVALID', `${source}: cannot read ${path}`, { cause: error });
   }
 }
 

@@ -57,14 +57,16 @@ export class Security {
     settings: SecuritySettings,
     { stack, logger }: { readonly stack: ResourceStack; readonly logger?: Logger },
   ): Promise<Security> {
-    const watch = async (paths: TlsPaths | undefined): Promise<TlsFiles | undefined> =>
+    const watch = async (section: string, paths: TlsPaths | undefined): Promise<TlsFiles | undefined> =>
       paths &&
-      stack.use(await TlsFiles.open({ paths, onChange: (problem) => report(logger, paths, problem) }));
+      stack.use(
+        await TlsFiles.open({ paths, section, onChange: (problem) => report(logger, paths, problem) }),
+      );
     const { auth, tls, namesrvCaFile, peerTls } = settings;
     const authentication = auth && (await readAuthentication(auth));
-    const client = await watch(tls && { certFile: tls.certFile, keyFile: tls.keyFile });
-    const peer = await watch(peerTls);
-    const namesrv = await watch(namesrvCaFile === undefined ? undefined : { caFile: namesrvCaFile });
+    const client = await watch('tls', tls && { certFile: tls.certFile, keyFile: tls.keyFile });
+    const peer = await watch('peerTls', peerTls);
+    const namesrv = await watch('tls', namesrvCaFile === undefined ? undefined : { caFile: namesrvCaFile });
     const connections = new ConnectionLog(logger);
     const rejected = (kind: Connection['kind']) => (address: string, cause: string) =>
       connections.failed({ kind, address }, cause);
@@ -167,18 +169,19 @@ export class Security {
 
 async function readAuthentication(auth: AuthSettings): Promise<Authentication> {
   return {
-    administrator: parseKeyPair(await readText(auth.adminFile), auth.adminFile),
-    secrets: SecretBox.parse(await readText(auth.secretsKeyFile), auth.secretsKeyFile),
+    administrator: parseKeyPair(await readText(auth, 'adminFile'), auth.adminFile),
+    secrets: SecretBox.parse(await readText(auth, 'secretsKeyFile'), auth.secretsKeyFile),
     clockSkewMs: auth.clockSkewMs,
   };
 }
 
-async function readText(path: string): Promise<string> {
+async function readText(auth: AuthSettings, key: 'adminFile' | 'secretsKeyFile'): Promise<string> {
+  const path = auth[key];
   let bytes: Buffer;
   try {
     bytes = await readFile(path);
   } catch (error) {
-    throw new FlotillaError('CONFIG_INVALID', `cannot read ${path}`, { cause: error });
+    throw new FlotillaError('CONFIG_INVALID', `auth.${key}: cannot read ${path}`, { cause: error });
   }
   return decodeText(bytes, path);
 }
