@@ -10,6 +10,7 @@ import { SharedRun } from './shared-run.ts';
 import type { SimFailure } from './oracles/judge.ts';
 import type { SimPlan } from './plan.ts';
 import { Trace } from './trace.ts';
+import { tuneRuntime } from './tuning.ts';
 import type { EventLoop } from './event-loop.ts';
 import { skipCooldowns, watchRetirement } from './world/retirement.ts';
 
@@ -77,6 +78,7 @@ export class Simulation {
   #failure: SimFailure | undefined;
 
   constructor(plan: SimPlan, { keepLines, sabotage = [] }: SimulationOptions) {
+    tuneRuntime();
     this.#plan = plan;
     this.#trace = new Trace(keepLines);
     const onFailure = (error: unknown): void => this.#failed(error);

@@ -13,9 +13,6 @@ async function runSeed({ seed, sabotage, sessions, twice }: SeedJob): Promise<Se
   return { seed, result, again: twice ? await once() : undefined };
 }
 
-// With the default of 8 KiB, each page of a simulated disk would need its own native allocation.
-Buffer.poolSize = 128 * 1024;
-
 const port = parentPort;
 assert(port !== null, 'this module must run in a worker thread');
 port.on('message', (order: SeedJob) => {
