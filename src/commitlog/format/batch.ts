@@ -23,7 +23,11 @@ export function chainOf(previous: Buffer, headerCrc: number, bodyCrc: number): B
   previous.copy(chainInput, 0, 0, 8);
   chainInput.writeUInt32LE(headerCrc, 8);
   chainInput.writeUInt32LE(bodyCrc, 12);
-  return hash('sha256', chainInput, 'buffer').subarray(0, 8);
+  // A digest in a Buffer needs a native allocation, which a string and a small Buffer avoid.
+  const digest = hash('sha256', chainInput, 'binary');
+  const chain = Buffer.alloc(8);
+  for (let i = 0; i < chain.length; i++) chain[i] = digest.charCodeAt(i);
+  return chain;
 }
 
 /** Decodes a batch's header. `data` must be the batch exactly as it is stored in the log. */
