@@ -9,7 +9,18 @@ import { mutate, type Mutant } from './mutant.ts';
 /** The repository root. This file runs from dist/chaos/mutants. */
 export const root: string = fileURLToPath(new URL('../../../', import.meta.url));
 
-const copied = ['src', 'web', 'chaos', 'test', 'bench', 'proto', 'scripts', 'package.json', 'tsconfig.json'];
+const copied = [
+  'src',
+  'web',
+  'chaos',
+  'test',
+  'bench',
+  'docs',
+  'proto',
+  'scripts',
+  'package.json',
+  'tsconfig.json',
+];
 
 /** A directory in which mutants are built and tested. */
 export interface Workshop {
