@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { flotilla, type Run } from '../cli/flotilla.ts';
-import { eventually, within } from '../support/wait.ts';
+import { within } from '../support/wait.ts';
 import { startTlsCluster } from './tls-cluster.ts';
 
 /** Repeats a command until its output matches. */
@@ -13,7 +13,7 @@ async function until(command: () => Promise<Run>, pattern: RegExp): Promise<Run>
     run = await command();
     return pattern.test(run.stdout + run.stderr);
   };
-  await eventually(90_000, matches, `${pattern} does not appear`).catch((cause: unknown) => {
+  await within(90_000, matches, `${pattern} does not appear`).catch((cause: unknown) => {
     throw new Error(`${pattern} does not match:\n${run.stdout}${run.stderr}`, { cause });
   });
   return run;
