@@ -1,7 +1,7 @@
 import type { Resolution } from '../../src/store/api.ts';
 import { getOrInsert } from '../history/get-or-insert.ts';
 import { familyNamed, type Family } from '../history/families.ts';
-import { HistoryError, type EventResult, type HistoryEvent } from '../history/events.ts';
+import { agingFunctions, HistoryError, type EventResult, type HistoryEvent } from '../history/events.ts';
 import { ClassicFacts } from './classic-facts.ts';
 import { Consumption, type Receipt } from './consumption.ts';
 import { separateLateDuplicates } from './late-duplicates.ts';
@@ -109,6 +109,7 @@ export class Facts {
   readonly consumption = new Consumption();
   readonly classic = new ClassicFacts();
   readonly mqtt = new MqttFacts();
+  readonly aging: HistoryEvent[] = [];
   /** Final log by replica. */
   readonly replicas = new Map<string, ReplicaLog>();
   readonly faults: RecordedFault[] = [];
@@ -141,6 +142,7 @@ export class Facts {
     this.outages = outagesOf(recorded);
     for (const event of events) {
       if (event.ph === 'inv') this.#begin(event);
+      else if (agingFunctions.some((f) => f === event.f)) this.aging.push(event);
       else this.#end(event);
     }
     // An operation that is still open has an unknown outcome.

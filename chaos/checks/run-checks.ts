@@ -40,6 +40,9 @@ import { resumeWithoutGap } from './c37-resume-without-gap.ts';
 import { failuresReturn } from './c38-failures-return.ts';
 import { exclusiveLocks } from './c39-exclusive-locks.ts';
 import { attemptCounts } from './c40-attempt-counts.ts';
+import { backlogKept } from './c41-backlog-kept.ts';
+import { consumedAccepted } from './c47-consumed-accepted.ts';
+import { diskBounded } from './c48-disk-bounded.ts';
 import type { HistoryCheck, CheckLimits, HistoryCheckResult } from './check.ts';
 import { factsOf, type Facts } from './facts.ts';
 
@@ -84,6 +87,9 @@ export const checks: readonly HistoryCheck[] = [
   failuresReturn,
   exclusiveLocks,
   attemptCounts,
+  backlogKept,
+  consumedAccepted,
+  diskBounded,
 ];
 
 /** What a run must contain to be valid. */
@@ -125,6 +131,8 @@ const needCompleteRun: readonly HistoryCheck[] = [
   sessionDelivery,
   wills,
   atomicProcessing,
+  backlogKept,
+  diskBounded,
 ];
 const noIncidents: Incidents = { delays: [], defects: [] };
 /** If the harness stalls for longer than this in total, its timings say nothing about the cluster. */

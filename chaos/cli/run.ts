@@ -44,7 +44,8 @@ export async function runCommand(flags: RunFlags): Promise<number> {
   const prefix = await freePrefix();
   const decided = { 'on-host': prefix, out: outDir, seed: flags.seed, without: without.join() };
   const command = [...process.execArgv, ...process.argv.slice(1), ...argumentsOf(decided)];
-  return runOnHost(hostOf(prefix, size.brokers * size.groups), [process.execPath, ...command]);
+  const host = hostOf(prefix, size.brokers * size.groups);
+  return runOnHost(host, [process.execPath, ...command], profile);
 }
 
 /** @throws FlotillaError USAGE */

@@ -3,6 +3,9 @@ import { z } from 'zod';
 /** `inv` starts an operation. It ends with `ok`, `fail` (certainly no effect) or `info` (unknown, may take effect later). */
 const phases = ['inv', 'ok', 'fail', 'info'] as const;
 
+/** The event types of the `aging` workload. */
+export const agingFunctions = ['backlog-send', 'backlog-read', 'large-send', 'disk-usage'] as const;
+
 /**
  * The event types:
  * - send: a producer sends messages.
@@ -29,6 +32,9 @@ const phases = ['inv', 'ok', 'fail', 'info'] as const;
  * - grow: a FIFO topic may have more queues from now on.
  * - phase: a run phase begins.
  * - held-up: the harness stalled.
+ * - backlog-send, backlog-read: a broker has acknowledged a value for an absent reader, or that reader has received the value.
+ * - large-send: a send of a large message has ended.
+ * - disk-usage: the size of a broker's segments and queue files.
  */
 const functions = [
   'send',
@@ -63,6 +69,7 @@ const functions = [
   'grow',
   'phase',
   'held-up',
+  ...agingFunctions,
 ] as const;
 
 /** The phases of a run, in order. The load ends when `heal` begins. */
@@ -89,6 +96,8 @@ const result = z.object({
   bytes: z.int().optional(),
   /** Hex digest of those bytes. */
   digest: z.string().optional(),
+  /** For disk-usage: the highest allowed value of `bytes`. */
+  limit: z.int().optional(),
   /** The number of message index blocks that match the log. `problems` lists the mismatches. */
   blocks: z.int().optional(),
   problems: z.array(z.string()).optional(),

@@ -42,8 +42,9 @@ export function victimOf(cluster: LocalCluster, name: string): Victim {
 export async function runOnHost(
   host: Pick<ChaosHost, 'create' | 'launch'>,
   command: readonly string[],
+  options?: { readonly diskBytes?: number },
 ): Promise<number> {
-  await using _ = await host.create();
+  await using _ = await host.create(options);
   const [tool = '', ...args] = [...host.launch(clients), ...command];
   const child = spawn(tool, args, { stdio: 'inherit' });
   // Forward interrupts, so that the command shuts down cleanly before the host is removed.

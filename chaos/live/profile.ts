@@ -36,6 +36,8 @@ export interface Profile {
     readonly sets: readonly string[];
     readonly segmentBytes?: number;
   };
+  /** The size of each broker's disk image. @default 512 MiB */
+  readonly diskBytes?: number;
   /** Whether to skip and report rounds that this host does not support, instead of failing. @default false */
   readonly skipsUnsupported?: boolean;
 }

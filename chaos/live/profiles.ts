@@ -16,6 +16,8 @@ import {
 import { pauseLeader } from './rounds/pause-leader.ts';
 import { spreadAndKill, spreadTopic } from './rounds/spread-topic.ts';
 import { together } from './rounds/together.ts';
+import { whileCopying } from './rounds/while-copying.ts';
+import { agingCluster } from './workloads/aging/aging.ts';
 
 const optionsOf: Readonly<Record<string, FaultRoundOptions>> = {
   // A leader that loses synced data may lose acknowledged messages (see docs/guarantees.md).
@@ -137,6 +139,23 @@ export const profiles: readonly Profile[] = [
     pauseMs: [2_000, 2_000],
     skipsUnsupported: true,
   }),
+  profile(
+    'aging',
+    'absent readers of every protocol on a small disk, with power cuts while queue files are written',
+    [
+      ...['power-cut-all', 'power-cut', 'kill'].map(whileCopying),
+      ...['isolate', 'bit-rot', 'wipe'].map((name) => faultRound(name)),
+      transferLeader,
+    ],
+    {
+      workload: 'aging',
+      cluster: agingCluster,
+      diskBytes: 256 << 20,
+      maxUnavailableMs: repairMs,
+      pauseMs: [2_000, 4_000],
+      skipsUnsupported: true,
+    },
+  ),
   profile(
     'smoke',
     'one fault of each family, in half a minute',

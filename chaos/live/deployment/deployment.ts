@@ -11,6 +11,10 @@ export interface DeployedBroker {
   readonly mqttAddress?: string | undefined;
   /** Undefined if the broker does not listen for AMQP clients. */
   readonly amqpAddress?: string | undefined;
+  /** Undefined if the broker does not listen for STOMP clients. */
+  readonly stompAddress?: string | undefined;
+  /** Undefined if the broker's files are not accessible. */
+  readonly dataDir?: string;
   /** The name of the broker group. @default all brokers are in one group */
   readonly group?: string;
   /** TLS settings and credentials for clients. @default plaintext, unsigned */

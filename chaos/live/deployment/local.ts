@@ -49,6 +49,8 @@ export interface LocalDeploymentOptions {
   readonly mqtt?: boolean | undefined;
   /** Whether the brokers listen for AMQP clients. @default false */
   readonly amqp?: boolean | undefined;
+  /** Whether the brokers listen for STOMP clients. @default false */
+  readonly stomp?: boolean | undefined;
   /** Additional `KEY=VALUE` settings for every broker. */
   readonly sets?: readonly string[] | undefined;
 }
@@ -106,6 +108,7 @@ export class LocalDeployment implements Deployment {
         sets: options.sets,
         mqtt: options.mqtt,
         amqp: options.amqp,
+        stomp: options.stomp,
         durability,
         env: sabotage === '' ? {} : { FLOTILLA_TEST_SABOTAGE: sabotage },
         place: (name) => ({ ...places(name), env: envOf(name) }),

@@ -15,22 +15,27 @@ export type VictimRole = 'leader' | 'follower' | 'anyone';
 /** The duration of a fault: its minimum and its maximum random addition, in ms. */
 export type DurationRange = readonly [number, number];
 
+interface Injection {
+  readonly fault: string;
+  readonly targets: FaultTargets;
+  readonly lasts: DurationRange;
+  /** Resolves when the fault should be injected. @default at once */
+  readonly trigger?: () => Promise<void>;
+}
+
 /**
  * Injects, measures, heals and records one fault.
  * @returns a description for the log
  */
 export async function injectAndHeal(
   context: RoundContext,
-  {
-    fault: name,
-    targets,
-    lasts,
-  }: { readonly fault: string; readonly targets: FaultTargets; readonly lasts: DurationRange },
+  { fault: name, targets, lasts, trigger }: Injection,
 ): Promise<string> {
   const { probe, random } = context;
   const fault = faultFor(context, name, targets);
   const lastsMs = lasts[0] + random.below(lasts[1]);
   const { term: termBefore } = await waitForLeader(probe, { timeoutMs: settleMs });
+  await trigger?.();
   const nemesis = beginFault(context, { name, family: familyOf(name), hits: [targets.victim] });
   const injected = await fault.inject();
   let effect: FaultEffect;

@@ -61,6 +61,6 @@ export interface WorkloadKind {
   /** How long a lost consumer can keep messages from the rest of its group. @default the lifetime of an unrenewed lease */
   readonly redeliveryMs?: number;
   /** The optional protocols that the brokers must serve. @default none */
-  readonly fronts?: { readonly mqtt?: true; readonly amqp?: true };
+  readonly fronts?: { readonly mqtt?: true; readonly amqp?: true; readonly stomp?: true };
   create(deps: WorkloadDeps): Workload | Promise<Workload>;
 }

@@ -1,4 +1,5 @@
 import type { WorkloadKind } from './workload.ts';
+import { aging } from './aging/aging.ts';
 import { amqp } from './amqp/amqp.ts';
 import { classic } from './classic/classic.ts';
 import { mixed } from './mixed/mixed.ts';
@@ -7,4 +8,4 @@ import { official } from './official/official.ts';
 import { plain } from './plain.ts';
 import { sdk } from './sdk.ts';
 
-export const workloads: readonly WorkloadKind[] = [mixed, plain, sdk, official, classic, mqtt, amqp];
+export const workloads: readonly WorkloadKind[] = [mixed, plain, sdk, official, classic, mqtt, amqp, aging];

@@ -1,0 +1,29 @@
+import { connect, type Socket } from 'node:net';
+import { FlotillaError } from '../../../../src/errors/flotilla-error.ts';
+import type { DeployedBroker } from '../../deployment/deployment.ts';
+
+/** One attempt at one broker. Its connections close when the signal is aborted. */
+export interface Attempt {
+  readonly broker: DeployedBroker;
+  readonly signal: AbortSignal;
+}
+
+/** A reader that stays away for the whole run, together with a producer of the same protocol. */
+export interface AbsentReader {
+  /** The name of the reader, and of its topic if it has one. */
+  readonly name: string;
+  /** Creates the consumer group or session. A JMS queue needs no such step. */
+  subscribe?(attempt: Attempt): Promise<void>;
+  /** Resolves when the broker has acknowledged the value. */
+  send(attempt: Attempt, value: string): Promise<void>;
+  /** Receives and acknowledges values until the attempt is aborted. */
+  receive(attempt: Attempt, onValue: (value: string) => void): Promise<void>;
+}
+
+/** Connects to one of the broker's optional ports. */
+export function dial({ broker, signal }: Attempt, protocol: 'mqtt' | 'amqp' | 'stomp'): Socket {
+  const address = broker[`${protocol}Address`];
+  if (address === undefined) throw new FlotillaError('USAGE', `${broker.name} does not serve ${protocol}`);
+  const { hostname: host, port } = new URL(`tcp://${address}`);
+  return connect({ host, port: Number(port), signal }).on('error', () => undefined);
+}

@@ -1,0 +1,88 @@
+import { once } from 'node:events';
+import type { MqttClient } from 'mqtt';
+import type { Connection, EventContext } from 'rhea';
+import { loadLibrary } from '../common/library.ts';
+import { dial, type AbsentReader, type Attempt } from './absent-reader.ts';
+
+export async function mqttReader(name: string): Promise<AbsentReader> {
+  const library = await loadLibrary('mqtt@5', import('mqtt'));
+  function open(attempt: Attempt, clientId: string): MqttClient {
+    const options = { clientId, clean: clientId !== name, reconnectPeriod: 0 };
+    const client = new library.MqttClient(() => dial(attempt, 'mqtt'), options);
+    attempt.signal.addEventListener('abort', () => client.end(true));
+    return client.on('error', () => undefined);
+  }
+  return {
+    name,
+    async subscribe(attempt) {
+      await open(attempt, name).subscribeAsync(`${name}/commands`, { qos: 1 });
+    },
+    async send(attempt, value) {
+      const client = open(attempt, value);
+      await client.publishAsync(`${name}/other`, 'matches no subscription', { qos: 1 });
+      await client.publishAsync(`${name}/commands`, value, { qos: 1 });
+    },
+    async receive(attempt, onValue) {
+      open(attempt, name).on('message', (_topic, payload) => onValue(payload.toString()));
+      await once(attempt.signal, 'abort');
+    },
+  };
+}
+
+export async function amqpReader(name: string): Promise<AbsentReader> {
+  const { default: rhea } = await loadLibrary('rhea@3', import('rhea'));
+  const queue = { address: name, capabilities: ['queue'] };
+  function open(attempt: Attempt): Connection {
+    const details = {
+      host: attempt.broker.name,
+      port: 0,
+      connect: (_port: number, _host: string, _options: unknown, onConnect: () => void) =>
+        dial(attempt, 'amqp').once('connect', onConnect),
+    };
+    const container = rhea.create_container();
+    container.on('error', () => undefined).on('disconnected', () => undefined);
+    return container.connect({ port: 0, reconnect: false, connection_details: () => details });
+  }
+  return {
+    name,
+    async send(attempt, body) {
+      const sender = open(attempt).open_sender({ target: queue });
+      await once(sender, 'sendable');
+      sender.send({ durable: true, body });
+      await once(sender, 'accepted');
+    },
+    async receive(attempt, onValue) {
+      const receiver = open(attempt).open_receiver({ source: queue });
+      receiver.on('message', ({ message }: EventContext) => onValue(String(message?.body)));
+      await once(attempt.signal, 'abort');
+    },
+  };
+}
+
+export function stompReader(name: string): AbsentReader {
+  const destination = `destination:/queue/${name}`;
+  return {
+    name,
+    async send(attempt, value) {
+      for await (const frame of stompExchange(attempt, `SEND\n${destination}\nreceipt:1\n\n${value}`))
+        if (frame.startsWith('RECEIPT')) return;
+      throw new Error('the STOMP connection closed without a receipt');
+    },
+    async receive(attempt, onValue) {
+      for await (const frame of stompExchange(attempt, `SUBSCRIBE\n${destination}\nid:1\n\n`))
+        if (frame.startsWith('MESSAGE')) onValue(frame.slice(frame.indexOf('\n\n') + 2));
+    },
+  };
+}
+
+/** Connects, sends one frame, and yields the broker's frames. The bodies must not contain NUL. */
+async function* stompExchange(attempt: Attempt, request: string): AsyncGenerator<string> {
+  const socket = dial(attempt, 'stomp');
+  socket.write(`CONNECT\naccept-version:1.2\nhost:flotilla\n\n\0${request}\0`);
+  let rest = '';
+  for await (const chunk of socket) {
+    const frames = (rest + String(chunk)).split('\0');
+    rest = frames.pop() ?? '';
+    yield* frames.map((frame) => frame.trimStart());
+  }
+}
