@@ -10,6 +10,8 @@ import type { TopicType } from './topics.ts';
  * 6. Commands for tracking the 60-second cooldown after a topic's slices move, and for ending a lease without counting an
  * attempt. MIXED topics, and the offsets and queue locks of classic consumers. Audit records, sessions and retained messages.
  * Lease commands that keep the messages that a selector skips.
+ * 7. Queue files, a first offset for each queue, and segments that end early. Retention and backlog limits per topic, and
+ * dead-letter retention and idle expiry per consumer group.
  *
  * A broker group can upgrade to a format once all of its members support it, and can never downgrade. A Flotilla release refuses
  * to open a data directory whose format it does not support.
@@ -29,7 +31,8 @@ export const dataFormats = {
   sessions: 6,
   levels: 6,
   selectors: 6,
-  newest: 6,
+  retention: 7,
+  newest: 7,
 } as const;
 
 /** Returns the data format that a broker group needs in order to share a topic of this type with other broker groups. */

@@ -22,9 +22,18 @@ export interface GroupSettings {
   /** The backoff between attempts. RocketMQ push consumers receive this policy from the server and apply it themselves. */
   readonly retry: RetryPolicy;
   readonly consumeFrom: ConsumeFrom;
+  /** How long pending dead letters are kept. `Infinity` keeps them forever. @default 30 days */
+  readonly deadLetterRetentionMs?: number;
+  /**
+   * How long the consumer group may go without a consumer before it loses its offsets and its backlog. `Infinity` means never.
+   * @default the broker's setting
+   */
+  readonly idleExpiryMs?: number;
 }
 
-/** A partial update of a consumer group's settings. Omitted settings keep their values. */
+export const defaultDeadLetterRetentionMs = 30 * 24 * 60 * 60_000;
+
+/** A partial update of a consumer group's settings. Omitted settings keep their values, and a duration of 0 restores the default. */
 export type GroupSettingsChange = { readonly [Key in keyof GroupSettings]?: GroupSettings[Key] | undefined };
 
 export interface GroupSummary {
@@ -145,10 +154,14 @@ export const defaultGroupSettings: GroupSettings = {
 };
 
 export function changedSettings(settings: GroupSettings, change: GroupSettingsChange): GroupSettings {
+  const deadLetterRetentionMs = change.deadLetterRetentionMs ?? settings.deadLetterRetentionMs ?? 0;
+  const idleExpiryMs = change.idleExpiryMs ?? settings.idleExpiryMs ?? 0;
   return {
     maxAttempts: change.maxAttempts ?? settings.maxAttempts,
     retry: change.retry ?? settings.retry,
     consumeFrom: change.consumeFrom ?? settings.consumeFrom,
+    ...(deadLetterRetentionMs === 0 ? {} : { deadLetterRetentionMs }),
+    ...(idleExpiryMs === 0 ? {} : { idleExpiryMs }),
   };
 }
 

@@ -27,8 +27,29 @@ export type Unconsumed = 'keep' | 'drop';
 export type TopicIndex = 'on' | 'off' | 'levels';
 export const topicIndexes: readonly TopicIndex[] = ['on', 'off', 'levels'];
 
+/** Whether a topic at its backlog limit refuses sends or deletes its oldest messages. */
+export type BacklogPolicy = 'refuse' | 'drop-oldest';
+export const backlogPolicies: readonly BacklogPolicy[] = ['refuse', 'drop-oldest'];
+
+/** The settings that determine how long a topic keeps messages and how large its backlog may grow. */
+export interface TopicRetention {
+  /** How long the topic keeps messages, even consumed ones. `Infinity` keeps them forever. @default the broker's retention */
+  readonly retentionMs?: number;
+  /** The limit on the size of the topic's backlog in each broker group. @default none */
+  readonly maxBacklogBytes?: number;
+  /** The limit on the number of messages in the topic's backlog in each broker group. @default none */
+  readonly maxBacklogMessages?: number;
+  /** What happens when the backlog reaches a limit. @default 'refuse' */
+  readonly backlogPolicy?: BacklogPolicy;
+}
+
+/** A partial update of a topic's retention settings. Omitted settings keep their values, and 0 restores the default. */
+export type TopicRetentionChange = {
+  readonly [Key in keyof TopicRetention]?: TopicRetention[Key] | undefined;
+};
+
 /** A topic's settings. `name` includes the topic's namespace, if it has one, in the form `namespace%topic`. */
-export interface TopicConfig {
+export interface TopicConfig extends TopicRetention {
   readonly name: string;
   readonly type: TopicType;
   /**
@@ -50,7 +71,7 @@ export interface TopicConfig {
 }
 
 /** A partial update of a topic's settings. Omitted settings keep their values. */
-export interface TopicChange {
+export interface TopicChange extends TopicRetentionChange {
   readonly name: string;
   /** The topic's type. The only possible change is from NORMAL, DELAY or TRANSACTION to MIXED. */
   readonly type?: TopicType | undefined;
@@ -112,8 +133,21 @@ export function changedTopic(config: TopicConfig, change: TopicChange): TopicCon
     ...(maxSendRate > 0 ? { maxSendRate } : {}),
     ...(maxSendBytes > 0 ? { maxSendBytes } : {}),
     ...indexOf(change.index ?? config.index),
+    ...retentionOf(config, change),
     ...placementOf(config),
   };
+}
+
+/** Returns the retention settings that differ from their defaults after the change. */
+export function retentionOf(config: TopicRetentionChange, change: TopicRetentionChange = {}): TopicRetention {
+  const settings: { -readonly [Key in keyof TopicRetention]: TopicRetention[Key] } = {};
+  for (const key of ['retentionMs', 'maxBacklogBytes', 'maxBacklogMessages'] as const) {
+    const value = change[key] ?? config[key] ?? 0;
+    if (value !== 0) settings[key] = value;
+  }
+  const backlogPolicy = change.backlogPolicy ?? config.backlogPolicy ?? 'refuse';
+  if (backlogPolicy !== 'refuse') settings.backlogPolicy = backlogPolicy;
+  return settings;
 }
 
 function typeAfter(config: TopicConfig, change: TopicChange): TopicType {
