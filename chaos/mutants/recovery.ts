@@ -268,7 +268,7 @@ export const recoveryMutants: readonly Mutant[] = [
     name: 'readers return to below the floor after a restart',
     rule: 'S20',
     file: 'src/store/store.ts',
-    old: '      options.queues.advanceFloor(state.floor.position);\n',
+    old: '      options.queues.advanceFloor(state.keepsBelowFloor ? floor.position : state.floor.position);\n',
     new: '',
   },
   {

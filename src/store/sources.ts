@@ -55,7 +55,8 @@ export interface QueueIndex {
 
 /** Returns the offset of the first readable message in a queue, or the queue's end if there is none. */
 export function minOffset(topic: TopicState, queues: Pick<QueueIndex, 'minOffset'>, queueId: number): number {
-  const kept = Math.max(topic.baseOffset(queueId), queues.minOffset(topic.config.name, queueId));
+  if (topic.keepsBelowFloor) return topic.firstOffset(queueId);
+  const kept = Math.max(topic.firstOffset(queueId), queues.minOffset(topic.config.name, queueId));
   return Math.min(kept, topic.maxOffset(queueId));
 }
 

@@ -12,7 +12,7 @@ import { AuditTable } from './audit/audit-table.ts';
 import { BrokerGroupTable } from './settings/broker-groups.ts';
 import { expiredOffset, notInQueue } from './api.ts';
 import { decodeCommand, hasSubject, type Command } from './commands/commands.ts';
-import type { AdvanceFloorCommand } from './commands/floor.ts';
+import type { AdvanceFloorCommand, FloorCommand } from './commands/floor.ts';
 import type {
   AckCommand,
   ChangeInvisibleCommand,
@@ -77,6 +77,11 @@ export class ReplicatedState {
   constructor(queues: QueueIndex, dedupWindow: number) {
     this.#queues = queues;
     this.ids = new DedupWindow(dedupWindow);
+  }
+
+  /** Whether queue files keep the readable messages below the floor, which is the case from the first `moveFloor` on. */
+  get keepsBelowFloor(): boolean {
+    return this.topics.keepsBelowFloor;
   }
 
   /** Applies the next log entry. The caller must apply the entries in order and without gaps. */
@@ -222,16 +227,23 @@ export class ReplicatedState {
     this.touched.add(topic);
   }
 
+  #applyRetention(command: FloorCommand): void {
+    if (command.kind !== 'trimTopic') return this.#advanceFloor(command);
+    const topic = this.topics.get(command.name);
+    if (topic?.trim(command.firstOffsets) === true) this.#touch(topic);
+  }
+
   /**
-   * Advances the floor. Old messages become unreadable as soon as this command is applied, even if their segments still exist.
+   * Advances the floor. With `advanceFloor`, old messages become unreadable immediately, even if their segments still exist.
    * All replicas therefore report the same first offset for each queue (C16).
    */
-  #advanceFloor({ index, position }: AdvanceFloorCommand): void {
+  #advanceFloor({ kind, index, position }: AdvanceFloorCommand): void {
     if (position <= this.floor.position) return;
     // The leader should already have copied every delayed or uncommitted message to a position above the new floor. If any such
     // message is still below the new floor, ignore the command so that the message is not lost.
     if (this.hasPendingBelow(position)) return;
     this.floor = { index: toIndex(index), position };
+    if (kind === 'moveFloor') return this.topics.keepBelowFloor();
     this.#queues.advanceFloor(position);
     for (const topic of this.topics.all()) if (topic.forgetGrowths(position)) this.dirtyTopics.add(topic);
   }
@@ -247,14 +259,12 @@ export class ReplicatedState {
       case 'doubtLeases':
         this.#changeLeases(command);
         return;
-      case 'advanceFloor':
-        this.#advanceFloor(command);
-        return;
       case 'audit':
         this.audit.apply(command.record);
         return;
       default:
         if (hasSubject(command, 'settings')) this.#applySettings(command);
+        else if (hasSubject(command, 'floor')) this.#applyRetention(command);
         else if (hasSubject(command, 'pending')) this.#applyPending(command);
         else if (hasSubject(command, 'classic')) this.#applyClassic(command);
         else if (hasSubject(command, 'sessions')) applySessionCommand(this, command, batch.storeTimestampMs);

@@ -10,6 +10,7 @@ import type { SessionOptions } from './leader/context.ts';
 import { LeaderSession } from './leader/session.ts';
 import { defaultLimits, type StoreLimits } from './limits.ts';
 import { QueueReader } from './queues/queue-reader.ts';
+import { Discards } from './retention/discards.ts';
 import { type EntryReader, minOffset, type QueueIndex, type RecordReader } from './sources.ts';
 import type { OpenStateDb } from './checkpoint/state-db.ts';
 import { decodeImage, encodeImage } from './checkpoint/state-image.ts';
@@ -56,6 +57,7 @@ export class Store implements AsyncDisposable {
   readonly refusals: Refusals;
   /** The traffic counters, which accumulate over all terms in which this broker is the leader. */
   readonly traffic: Traffic = new Traffic();
+  readonly discards: Discards = new Discards();
   readonly #file: StateFile;
   readonly #boundaries: BoundaryStates;
   readonly #segmentBytes: number;
@@ -108,7 +110,7 @@ export class Store implements AsyncDisposable {
       const incomplete = incompleteQueue(state, options.queues, () => store.#stateAt(floor));
       if (incomplete !== undefined)
         throw new FlotillaError('DATA_CORRUPT', `units of the ConsumeQueue ${incomplete} are missing`);
-      options.queues.advanceFloor(state.floor.position);
+      options.queues.advanceFloor(state.keepsBelowFloor ? floor.position : state.floor.position);
       // The process may have stopped after a checkpoint but before it removed the ConsumeQueues of deleted topics.
       options.queues.drop((topic) => state.topics.isDeleted(topic));
       return store;

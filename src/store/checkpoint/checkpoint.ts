@@ -85,6 +85,7 @@ export class StateFile implements AsyncDisposable {
     state.generation = reader.varint();
     const idsEnd = reader.varint();
     state.floor = { index: toIndex(reader.varint()), position: reader.varint() };
+    if (reader.remaining > 0) state.topics.readRetention(reader);
     for await (const value of this.#values('t/')) state.topics.restore(TopicState.decode(value));
     for await (const value of this.#values('p/')) state.topics.restoreProgress(QueueProgress.decode(value));
     for await (const value of this.#values('u/')) state.access.restore(decodeUserRecord(value));
@@ -306,5 +307,6 @@ function encodeMeta(state: ReplicatedState): Buffer {
   const writer = new Writer();
   writer.u8(formatVersion).varint(state.appliedIndex).varint(state.lastTimestampMs);
   writer.varint(state.generation).varint(state.ids.end);
-  return writer.varint(state.floor.index).varint(state.floor.position).finish();
+  writer.varint(state.floor.index).varint(state.floor.position);
+  return writer.raw(state.topics.encodeRetention()).finish();
 }

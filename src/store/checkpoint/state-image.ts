@@ -18,6 +18,8 @@ const locksVersion = 6;
 const auditVersion = 7;
 /** The encoding version of a state image that also includes sessions and retained messages (data format 6). */
 const sessionsVersion = 8;
+/** A flag in the version byte. If it is set, the topic table's own fields follow that byte (data format 7). */
+const retentionFlag = 0x80;
 
 /**
  * Serializes the whole replicated state into an image. Replicas that applied the same log produce equal bytes (S11). The image
@@ -39,7 +41,7 @@ export function encodeImage(state: ReplicatedState): readonly Buffer[] {
     audit.length > 0 ? auditVersion : firstVersion,
     sessions.length > 0 ? sessionsVersion : firstVersion,
   );
-  writer.u8(version);
+  writeHeader(writer, version, state);
   writer.varint(state.appliedIndex).varint(state.lastTimestampMs).varint(state.generation);
   writer.varint(floor.index).varint(floor.position).varint(ids.first).varint(ids.end);
   const topics = [...state.topics.all()].toSorted((a, b) => order(a.config.name, b.config.name));
@@ -66,6 +68,21 @@ export function encodeImage(state: ReplicatedState): readonly Buffer[] {
   return [writer.finish()].concat(sessions, [waitingHead, waiting, openHead, open, ids.image()]);
 }
 
+function writeHeader(writer: Writer, version: number, { topics }: ReplicatedState): void {
+  const retention = topics.encodeRetention();
+  writer.u8(version + (retention.length > 0 ? retentionFlag : 0)).raw(retention);
+}
+
+/** Returns the image's version. */
+function readHeader(reader: Reader, { topics }: ReplicatedState): number {
+  const byte = reader.u8();
+  const version = byte % retentionFlag;
+  const isKnown = version >= firstVersion && version <= sessionsVersion;
+  assert(isKnown, `state image has the unknown version ${byte}`);
+  if (byte >= retentionFlag) topics.readRetention(reader);
+  return version;
+}
+
 function writeList(writer: Writer, items: readonly Buffer[]): void {
   writer.varint(items.length);
   for (const item of items) writer.bytes(item);
@@ -88,9 +105,7 @@ function order(a: string, b: string): number {
 /** Loads the output of `encodeImage` into `state`, which must be empty. */
 export function decodeImage(image: Buffer, state: ReplicatedState): void {
   const reader = new Reader(image);
-  const version = reader.u8();
-  const isKnown = version >= firstVersion && version <= sessionsVersion;
-  assert(isKnown, `state image has the unknown version ${version}`);
+  const version = readHeader(reader, state);
   state.appliedIndex = toIndex(reader.varint());
   state.lastTimestampMs = reader.varint();
   state.generation = reader.varint();

@@ -3,7 +3,7 @@ import { recordKind, recordPrefix } from '../../commitlog/format/layout.ts';
 import { assert } from '../../errors/flotilla-error.ts';
 import { readAuditCommand, writeAuditCommand, type AuditCommand } from './audit.ts';
 import { readClassicCommand, writeClassicCommand, type ClassicCommand } from './classic.ts';
-import { readFloorCommand, writeFloorCommand, type AdvanceFloorCommand } from './floor.ts';
+import { readFloorCommand, writeFloorCommand, type FloorCommand } from './floor.ts';
 import { readLeasingCommand, writeLeasingCommand, type LeasingCommand } from './leases.ts';
 import { readPendingCommand, writePendingCommand, type PendingCommand } from './pending.ts';
 import { readSessionCommand, writeSessionCommand, type SessionCommand } from './sessions.ts';
@@ -14,7 +14,7 @@ import { readTopicCommand, writeTopicCommand, type TopicCommand } from './topics
 interface Commands {
   readonly topics: TopicCommand;
   readonly leases: LeasingCommand;
-  readonly floor: AdvanceFloorCommand;
+  readonly floor: FloorCommand;
   readonly settings: SettingsCommand;
   readonly pending: PendingCommand;
   readonly classic: ClassicCommand;
@@ -67,6 +67,8 @@ export const commandKinds: KindTable = {
   retain: { code: 32, subject: 'sessions' },
   dropRetained: { code: 33, subject: 'sessions' },
   rememberKey: { code: 34, subject: 'sessions' },
+  trimTopic: { code: 35, subject: 'floor' },
+  moveFloor: { code: 36, subject: 'floor' },
 };
 const kindsByCode = new Map(
   Object.keys(commandKinds)

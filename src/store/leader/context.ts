@@ -4,6 +4,7 @@ import type { Refusals } from '../../metrics/refusals.ts';
 import type { Traffic } from '../../metrics/traffic.ts';
 import type { Term } from '../../raft/core/types.ts';
 import type { StoreLimits } from '../limits.ts';
+import type { Discards } from '../retention/discards.ts';
 import type { EntryReader, QueueIndex, RecordReader } from '../sources.ts';
 import type { QueueProgress } from '../consumers/progress.ts';
 import type { ReplicatedState } from '../state.ts';
@@ -51,6 +52,7 @@ export interface StoreParts {
   readonly queues: QueueIndex;
   readonly refusals: Refusals;
   readonly traffic: Traffic;
+  readonly discards: Discards;
 }
 
 /** The state that all request processors share during one leader session, which lasts for one Raft term. */

@@ -1,3 +1,4 @@
+import { Writer, type Reader } from '../../bytes/bytes.ts';
 import { assert } from '../../errors/flotilla-error.ts';
 import { versionOf } from '../../model/placement.ts';
 import type { TopicChange, TopicConfig, TopicIndex } from '../../model/topics.ts';
@@ -16,6 +17,17 @@ export class TopicTable {
   #indexes = { version: -1, settings: new Map<string, TopicIndex>() };
   /** Increases whenever a topic is created, changed or deleted. */
   version = 0;
+  #keepsBelowFloor = false;
+
+  get keepsBelowFloor(): boolean {
+    return this.#keepsBelowFloor;
+  }
+
+  /** From now on, only the first offsets determine which messages are readable. */
+  keepBelowFloor(): void {
+    this.#keepsBelowFloor = true;
+    for (const topic of this.#all.values()) topic.keepsBelowFloor = true;
+  }
 
   /** The configurations of the topics that are not deleted. */
   get live(): ReadonlyMap<string, TopicConfig> {
@@ -185,7 +197,17 @@ export class TopicTable {
     return progress;
   }
 
+  /** Encodes the table's own fields. The result is empty until a command of data format 7 has changed them. */
+  encodeRetention(): Buffer {
+    return this.#keepsBelowFloor ? new Writer().u8(1).finish() : Buffer.alloc(0);
+  }
+
+  readRetention(reader: Reader): void {
+    if (reader.u8() === 1) this.keepBelowFloor();
+  }
+
   restore(topic: TopicState): void {
+    topic.keepsBelowFloor = this.#keepsBelowFloor;
     this.#all.set(topic.config.name, topic);
     if (!topic.deleted) this.#live.set(topic.config.name, topic.config);
   }

@@ -1,5 +1,6 @@
 import { Reader, Writer } from '../../bytes/bytes.ts';
 import { readIndex, readTopic, writeIndex, writeTopic } from '../codecs/topics.ts';
+import type { QueueOffset } from '../commands/floor.ts';
 import { QueueBarriers } from './ordering-barriers.ts';
 import { readGrowths, writeGrowths, type Growth } from './growth.ts';
 import type { QueueProgress } from '../consumers/progress.ts';
@@ -20,6 +21,9 @@ interface QueueEnds {
   readonly former?: Map<number, number[]>;
 }
 
+/** The flag bits of an encoded topic. */
+const stateFlag = { deleted: 1, trimmed: 2 } as const;
+
 /** One topic in the replicated state. A deleted topic remains as a tombstone, so that its queue offsets are never reused. */
 export class TopicState {
   config: TopicConfig;
@@ -32,6 +36,10 @@ export class TopicState {
   #part: number;
   /** Each queue's first offset since the topic was created or recreated, in queue id order. */
   #base: number[];
+  /** The offset up to which each queue has been trimmed, in queue id order. The array is empty until the first trim. */
+  #trimmed: number[] = [];
+  /** A copy of `TopicTable.keepsBelowFloor`. It is not stored with the topic. */
+  keepsBelowFloor = false;
   /** The next offset of each queue, in queue id order. */
   #max: number[];
   /**
@@ -66,6 +74,7 @@ export class TopicState {
     this.config = config;
     if (part !== this.#part) this.#become(part);
     this.deleted = false;
+    this.#trimmed = [];
     this.growths = [];
     this.barriers.clear();
     this.cooldownElapsedMs = 0;
@@ -153,6 +162,22 @@ export class TopicState {
     return forgot;
   }
 
+  /** Raises first offsets, and removes the `growths` that no readable message precedes. Returns whether anything changed. */
+  trim(firstOffsets: readonly QueueOffset[]): boolean {
+    const before = this.growths.length;
+    let isRaised = false;
+    for (const { queueId, offset } of firstOffsets) {
+      const first = Math.min(offset, this.maxOffset(queueId));
+      if (first <= this.firstOffset(queueId)) continue;
+      this.#trimmed[queueId - this.firstQueue] = first;
+      isRaised = true;
+    }
+    this.growths = this.growths.filter(({ ends }) =>
+      ends.some((end, at) => end > this.firstOffset(this.firstQueue + at)),
+    );
+    return isRaised || this.growths.length < before;
+  }
+
   get firstQueue(): number {
     return firstQueueOf(this.#part);
   }
@@ -165,6 +190,10 @@ export class TopicState {
   }
   baseOffset(queueId: number): number {
     return this.#base[queueId - this.firstQueue] ?? 0;
+  }
+  /** Returns the offset below which the queue's messages have been deleted. Readers use `minOffset`, which also covers older formats. */
+  firstOffset(queueId: number): number {
+    return Math.max(this.baseOffset(queueId), this.#trimmed[queueId - this.firstQueue] ?? 0);
   }
   has(queueId: number): boolean {
     return queueId >= this.firstQueue && queueId < this.firstQueue + this.config.queues;
@@ -200,14 +229,21 @@ export class TopicState {
   encode(): Buffer {
     const writer = new Writer();
     writeTopic(writer, this.config);
-    writer.u8(this.deleted ? 1 : 0).varint(this.#max.length);
-    for (const [at, max] of this.#max.entries()) writer.varint(this.#base[at] ?? 0).varint(max);
+    this.#writeOffsets(writer);
     const { index, placement } = this.config;
     const hasParts = placement !== undefined || this.#former.size > 0;
     if (this.growths.length > 0 || index !== undefined || hasParts) writeGrowths(writer, this.growths);
     writeIndex(writer, { index: hasParts ? (index ?? 'on') : index });
     if (hasParts) this.#writeParts(writer);
     return writer.finish();
+  }
+
+  #writeOffsets(writer: Writer): void {
+    const isTrimmed = this.#trimmed.length > 0;
+    writer.u8((this.deleted ? stateFlag.deleted : 0) + (isTrimmed ? stateFlag.trimmed : 0));
+    writer.varint(this.#max.length);
+    for (const [at, max] of this.#max.entries()) writer.varint(this.#base[at] ?? 0).varint(max);
+    if (isTrimmed) for (const at of this.#max.keys()) writer.varint(this.#trimmed[at] ?? 0);
   }
 
   #writeParts(writer: Writer): void {
@@ -226,19 +262,21 @@ export class TopicState {
   static decode(data: Buffer): TopicState {
     const reader = new Reader(data);
     const config = readTopic(reader);
-    const deleted = reader.u8() === 1;
+    const flags = reader.u8();
     const base: number[] = [];
     const max: number[] = [];
     for (let count = reader.varint(); count > 0; count--) {
       base.push(reader.varint());
       max.push(reader.varint());
     }
+    const trimmed = (flags & stateFlag.trimmed) === 0 ? [] : max.map(() => reader.varint());
     const growths = reader.remaining > 0 ? readGrowths(reader) : [];
     const indexed = changedTopic(config, { name: config.name, index: readIndex(reader) });
     const parts = reader.remaining > 0 ? readParts(reader) : {};
     const whole = reader.remaining > 0 ? { ...indexed, placement: readPlacement(reader) } : indexed;
     const topic = new TopicState(whole, { ...parts, base, max });
-    topic.deleted = deleted;
+    topic.deleted = (flags & stateFlag.deleted) !== 0;
+    topic.#trimmed = trimmed;
     topic.growths = growths;
     if (reader.remaining > 0) topic.barriers.read(reader);
     if (reader.remaining > 0) topic.cooldownElapsedMs = reader.varint();
