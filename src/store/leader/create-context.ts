@@ -32,6 +32,7 @@ export function createContext(
     queues,
     refusals,
     traffic,
+    discards: store.discards,
     workQueue,
     clients,
     classicClients: new ClientTable(clock),
