@@ -95,7 +95,7 @@ function seat(member: Member, sources: MemberSources, status: Status): GroupMemb
     lastContactMs,
     alive: lastContactMs <= electionTimeoutMs && linked,
     busy: peer.busy,
-    caughtUp: peer.state === 'replicate' && near && stalledMs === 0,
+    caughtUp: isReplicating(peer) && near && stalledMs === 0,
     stalledMs,
     // Report no format for an unreachable member, because it may be running a different release when it reconnects.
     knownFormat: transport.reachable(member.id) ? transport.formatsOf(member.id)?.known : undefined,
@@ -104,12 +104,17 @@ function seat(member: Member, sources: MemberSources, status: Status): GroupMemb
 }
 
 /** The default replication state for a member that was just added, and that the leader does not track yet. */
-const unknownPeer: Pick<Status['peers'][number], 'match' | 'lastAckAt' | 'state' | 'busy'> = {
+const unknownPeer: Pick<Status['peers'][number], 'match' | 'lastAckAt' | 'state' | 'busy' | 'incomplete'> = {
   match: toIndex(0),
   lastAckAt: toMillis(0),
   state: 'probe',
   busy: false,
 };
+
+/** Whether the member receives entries normally and has all its queue files (S34). */
+function isReplicating({ state, incomplete }: typeof unknownPeer): boolean {
+  return state === 'replicate' && incomplete !== true;
+}
 
 /** Returns the total size in bytes of the log entries after index `match`. Entries that retention has deleted are not counted. */
 function bytesAbove(match: Index, log: LogSizes, { floor, last }: Status): number {

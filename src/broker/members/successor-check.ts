@@ -1,3 +1,5 @@
+import { previousChainAt } from '../../commitlog/format/batch.ts';
+import type { LogFloor } from '../../commitlog/format/state-files.ts';
 import { batchHeader } from '../../commitlog/format/layout.ts';
 import type { CoreStatus } from '../../raft/core/status.ts';
 import { toIndex, type Member } from '../../raft/core/types.ts';
@@ -10,7 +12,7 @@ const checkMs = 500;
 
 interface SuccessorCheckDeps {
   readonly clock: Clock;
-  readonly log: Pick<RaftLog, 'read'>;
+  readonly log: Pick<RaftLog, 'read'> & { readonly floor: Pick<LogFloor, 'index' | 'end' | 'chain'> };
   readonly node: Pick<RaftNode, 'status' | 'notify'>;
   readonly transport: Pick<Transport, 'diskOf' | 'fetch'>;
 }
@@ -71,13 +73,21 @@ export class SuccessorCheck implements AsyncDisposable {
   }
 
   async #holdsOurLog(peer: Member['id'], { configIndex, commit, floor }: CoreStatus): Promise<boolean> {
-    const { log, transport } = this.#deps;
+    const { log } = this.#deps;
+    if (floor > 0 && Math.max(configIndex, commit) <= floor) {
+      // After a seed, the log has no committed entry to compare. The peer's next entry contains the hash of the floor instead.
+      const { index, end, chain } = log.floor;
+      return index === floor && previousChainAt(await this.#headerAt(peer, end)).equals(chain);
+    }
     const index = toIndex(Math.max(configIndex, commit, floor + 1));
     const [entry] = await log.read(index, index, 1);
     if (entry === undefined) return false;
-    const { bytes } = batchHeader;
-    const request = { kind: 'log', position: entry.offset, bytes } as const;
-    const theirs = await transport.fetch(peer, request, this.#abort.signal);
-    return theirs.equals(entry.data.subarray(0, bytes));
+    const theirs = await this.#headerAt(peer, entry.offset);
+    return theirs.equals(entry.data.subarray(0, batchHeader.bytes));
+  }
+
+  #headerAt(peer: Member['id'], position: number): Promise<Buffer> {
+    const request = { kind: 'log', position, bytes: batchHeader.bytes } as const;
+    return this.#deps.transport.fetch(peer, request, this.#abort.signal);
   }
 }

@@ -46,7 +46,7 @@ import type {
 /** The Raft core's inputs that report progress or a change in this node's storage. */
 type StorageInput = Extract<
   Input,
-  { kind: 'written' | 'applied' | 'floorAdvanced' | 'seedFetched' | 'diskFull' }
+  { kind: 'written' | 'applied' | 'floorAdvanced' | 'seedFetched' | 'incomplete' | 'diskFull' }
 >;
 /** The responses that followers send to their leader. */
 type FollowerResponse = AppendResponse | HeartbeatResponse | InstallFloorResponse;
@@ -214,6 +214,9 @@ export class RaftCore {
         return s.configs.advanceFloor(input.floor);
       case 'seedFetched':
         return followerSeed.onSeedFetched(s, input);
+      case 'incomplete':
+        s.incomplete = input.incomplete;
+        return;
       case 'diskFull':
         s.diskFull = input.level;
         if (input.level !== 'none') mark(input.level === 'soft' ? 'diskFullSoft' : 'diskFullHard');

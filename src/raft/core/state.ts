@@ -141,6 +141,8 @@ export class CoreState {
   /** The entries that this node acknowledged and then lost, as revealed by a heartbeat. Kept until the process exits (S14). */
   forgotten: Forgotten | undefined;
   diskFull: DiskFullLevel = 'none';
+  /** True while this node lacks data below its floor that another replica may have. It then leads only as a last resort (S34). */
+  incomplete = false;
   /** Set while this node fetches the state snapshot for a seed. The node rejects appends during that time. */
   seeding: (SeedOrder & { readonly leaderCommit: Index }) | undefined;
   /**
@@ -278,13 +280,13 @@ export class CoreState {
    * Picks a random election deadline between one and two election timeouts from now, to make split votes rare (R5). Two cases
    * shift the deadline:
    * - An up-to-date preferred leader campaigns one heartbeat interval earlier, but waits at least one timeout (R19).
-   * - A node that an operator has drained campaigns one timeout later (R62).
+   * - A drained or incomplete node campaigns one timeout later (R62, S34).
    */
   resetElectionTimer(): void {
     const { electionTimeoutMs, heartbeatIntervalMs, preferredLeader } = this.options;
     const jitter = this.#random.nextU32() % electionTimeoutMs;
     const ahead = preferredLeader === this.id && this.log.matched === this.log.last ? heartbeatIntervalMs : 0;
-    const back = this.configs.isDrained(this.id) ? electionTimeoutMs : 0;
+    const back = this.#campaignsLast ? electionTimeoutMs : 0;
     this.electionDeadline = this.now + electionTimeoutMs + Math.max(0, jitter - ahead) + back;
   }
 
@@ -304,8 +306,12 @@ export class CoreState {
     this.#electSoon(0, 141);
   }
 
+  get #campaignsLast(): boolean {
+    return this.incomplete || this.configs.isDrained(this.id);
+  }
+
   #electSoon(afterMs: number, jitterMs: number): void {
-    const back = this.configs.isDrained(this.id) ? 300 : 0;
+    const back = this.#campaignsLast ? 300 : 0;
     this.electionDeadline = this.now + 10 + afterMs + (this.#random.nextU32() % jitterMs) + back;
   }
 

@@ -10,6 +10,8 @@ interface PeerStatus {
   readonly next: Index;
   readonly state: ProgressState;
   readonly busy: boolean;
+  /** Set if the peer lacks data below its floor (S34). */
+  readonly incomplete?: true;
   /** The id of the seed that the peer is receiving. */
   readonly seedId: number | undefined;
   /** When the peer last responded, on this process's monotonic clock. */
@@ -103,6 +105,7 @@ export function statusOf(s: CoreState): CoreStatus {
       busy: peer.busy,
       seedId: peer.state === 'seed' ? peer.seedOffer?.seedId : undefined,
       lastAckAt: peer.lastAckAt,
+      ...(peer.incomplete && { incomplete: true }),
     })),
   };
 }

@@ -1,4 +1,7 @@
 import { InvariantError } from '../../errors/flotilla-error.ts';
+import type { ConfigRefusal, ProposalRefusal, TransferFailure } from './refusals.ts';
+
+export type { ConfigRefusal, ProposalRefusal, TransferFailure };
 
 /** The position of an entry (one batch) in the Raft log. The first entry has index 1. */
 export type Index = number & { readonly unit: 'Index' };
@@ -151,6 +154,8 @@ export interface HeartbeatResponse extends Envelope {
   readonly busy: boolean;
   /** True if the follower needs an append to verify that its log matches the leader's log up to the commit index (R33). */
   readonly unverified: boolean;
+  /** Set if the follower lacks data below its floor that another replica may have (S34). */
+  readonly incomplete?: true;
 }
 /** Completes a leadership transfer by making the target campaign immediately (R49). */
 export interface TimeoutNow extends Envelope {
@@ -218,6 +223,7 @@ export type Input =
   | { readonly kind: 'paused' }
   /** Entries in this node's log are damaged, and no other broker could take over leadership (S17). */
   | { readonly kind: 'damaged' }
+  | { readonly kind: 'incomplete'; readonly incomplete: boolean }
   /** The peer's disk was replaced after the configuration at `configIndex`, and the new disk holds this broker group's log (R0). */
   | {
       readonly kind: 'diskSucceeded';
@@ -228,53 +234,10 @@ export type Input =
   /** The disk failed, so the node must send no more votes, acknowledgements or heartbeats (S15). */
   | { readonly kind: 'storageFailed' };
 
-/** Why a proposal was refused. A refusal guarantees that nothing was appended (R21). */
-export type ProposalRefusal = 'notLeader' | 'transferring' | 'overloaded' | 'diskFull' | 'poisoned';
-/** Why the leader refused a change to the Raft configuration. */
-export type ConfigRefusal =
-  /** The leader has not committed an entry of its term yet. Retry shortly. */
-  | 'termNotCommitted'
-  /** An earlier change is not committed yet. Retry shortly. */
-  | 'configPending'
-  /** The change is based on a configuration version other than the active one. */
-  | 'staleVersion'
-  | 'nothingChanged'
-  | 'duplicateMember'
-  /** The change gives an existing member a different disk id. Remove the member and add it again instead. */
-  | 'memberRebound'
-  /** The data format cannot decrease, and a voter cannot become a learner (remove it and add it again instead). */
-  | 'olderFormat'
-  | 'demotion'
-  | 'learnerFirst'
-  | 'oneVoterAtATime'
-  /** The leader cannot remove itself. Transfer leadership first. */
-  | 'transferFirst'
-  /** The learner cannot become a voter, because the configuration does not record its disk id yet. */
-  | 'learnerUnbound'
-  /** The learner to be promoted has not responded for an election timeout. */
-  | 'learnerInactive'
-  /** The learner to be promoted has not been caught up for at least two heartbeat intervals. */
-  | 'learnerBehind';
 export type ProposeResult<Reason extends string = ProposalRefusal> =
   | { readonly ok: true; readonly index: Index; readonly term: Term }
   | { readonly ok: false; readonly reason: Reason };
 
-export type TransferFailure =
-  | 'notLeader'
-  /** The target is this node, a learner, or not a member. */
-  | 'notVoter'
-  /** The target has not responded for an election timeout. */
-  | 'inactive'
-  /** The target is over its memory limit, or its disk is full or stalled. */
-  | 'busy'
-  /** The target is not replicating normally yet. The leader is still finding the end of the target's log, or seeding it. */
-  | 'catchingUp'
-  /** The target did not take over within an election timeout; this node still leads. */
-  | 'timedOut'
-  /** A transfer to a different target replaced this one. */
-  | 'replaced'
-  /** This node lost leadership before it told the target to start an election. */
-  | 'deposed';
 /** The outcome of a leadership transfer. `ok` means that this node told the target to campaign and is no longer the leader. */
 export type TransferResult =
   | { readonly target: NodeId; readonly ok: true }

@@ -33,7 +33,7 @@ import { withBatches, withFloor } from './transport/wire.ts';
 
 type BrokerEvent = Extract<
   Input,
-  { kind: 'damaged' | 'diskFull' | 'diskSucceeded' | 'floorAdvanced' | 'seedFetched' }
+  { kind: 'damaged' | 'diskFull' | 'diskSucceeded' | 'floorAdvanced' | 'incomplete' | 'seedFetched' }
 >;
 
 /**

@@ -178,6 +178,7 @@ export function respondToHeartbeat(s: CoreState, m: Heartbeat): void {
     sentAt: m.sentAt,
     busy: s.busy,
     unverified: m.term === s.term && m.commit > s.log.matched,
+    ...(s.incomplete && { incomplete: true }),
   });
 }
 

@@ -21,10 +21,10 @@ export function checkQuorum(s: CoreState, lead: LeaderState): void {
 /**
  * Transfers leadership if the leader's disk is stalled or full (R16). If no other voter can take over, a leader with a stalled
  * disk steps down, because its heartbeats would block an election. A leader with a full disk keeps leading, because reads and
- * retention need a leader.
+ * retention need a leader. A leader that lacks data below its floor acts like one with a full disk (S34).
  */
 export function checkDisk(s: CoreState, lead: LeaderState): void {
-  if (!s.stalled && s.diskFull !== 'hard') {
+  if (!s.stalled && s.diskFull !== 'hard' && !s.incomplete) {
     lead.diskTransferAt = -Infinity;
     return;
   }

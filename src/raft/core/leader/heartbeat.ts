@@ -39,6 +39,7 @@ export function onHeartbeatResponse(s: CoreState, lead: LeaderState, m: Heartbea
   const peer = lead.peers.get(m.from);
   if (peer === undefined) return;
   peer.recordResponse(m, s.now);
+  peer.incomplete = m.incomplete === true;
   peer.ackedSendTime = Math.max(peer.ackedSendTime, Math.min(m.sentAt, s.now));
   confirmReads(s);
   if (peer.state === 'replicate' && buggify('probeAgain')) peer.probe();

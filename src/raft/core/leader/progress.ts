@@ -37,6 +37,8 @@ export class PeerProgress {
    * for a leadership transfer (S8, R16).
    */
   busy = false;
+  /** True if the peer lacks data below its floor. It is then neither promoted nor made leader (S34). */
+  incomplete = false;
   /** The highest commit index sent to the peer. */
   sentCommit = toIndex(0);
   /**

@@ -11,6 +11,7 @@ function targetRefusal(s: CoreState, lead: LeaderState, target: NodeId): Transfe
   if (peer === undefined || !s.configs.isVoter(target)) return 'notVoter';
   if (s.now - peer.lastAckAt > s.options.electionTimeoutMs) return 'inactive';
   if (peer.busy) return 'busy';
+  if (peer.incomplete) return 'incomplete';
   return peer.state === 'replicate' ? undefined : 'catchingUp';
 }
 

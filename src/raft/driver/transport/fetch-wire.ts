@@ -6,27 +6,38 @@ import { fetchBytesMax, type FetchRequest } from './transport.ts';
  * The size of an encoded fetch request. Its little-endian fields are a u32 kind (1 for log bytes, 2 for a state snapshot), a u64
  * log position or segment start, a u64 offset in the snapshot (zero for log bytes), and the u64 number of bytes requested. The
  * response contains only the raw bytes, which the requester must verify.
+ *
+ * A request for queue files has kind 3 and zeros as its position and offset, and its query follows these fields.
  */
 const requestBytes = 28;
 const kindLog = 1;
 const kindState = 2;
+const kindQueues = 3;
 
 export function encodeFetch(request: FetchRequest): Buffer {
   const payload = Buffer.alloc(requestBytes);
-  const [kind, place, offset] =
-    request.kind === 'log' ? [kindLog, request.position, 0] : [kindState, request.base, request.offset];
+  const [kind, place, offset] = fieldsOf(request);
   payload.writeUInt32LE(kind, 0);
   [place, offset, request.bytes].forEach((value, i) => writeU64(payload, 4 + 8 * i, value));
-  return payload;
+  return request.kind === 'queues' ? Buffer.concat([payload, request.query]) : payload;
+}
+
+function fieldsOf(request: FetchRequest): readonly [kind: number, place: number, offset: number] {
+  if (request.kind === 'queues') return [kindQueues, 0, 0];
+  return request.kind === 'log' ? [kindLog, request.position, 0] : [kindState, request.base, request.offset];
 }
 
 /** @throws FlotillaError INVALID_ARGUMENT */
 export function decodeFetch(payload: Buffer): FetchRequest {
-  const isWhole = payload.length === requestBytes && [4, 12, 20].every((at) => isSafeU64(payload, at));
+  const isWhole = payload.length >= requestBytes && [4, 12, 20].every((at) => isSafeU64(payload, at));
   if (!isWhole) throw malformed();
   const [place, offset, bytes] = [readU64(payload, 4), readU64(payload, 12), readU64(payload, 20)];
   if (bytes === 0 || bytes > fetchBytesMax) throw malformed();
   const kind = payload.readUInt32LE(0);
+  if (payload.length > requestBytes) {
+    if (kind !== kindQueues || place + offset > 0) throw malformed();
+    return { kind: 'queues', query: payload.subarray(requestBytes), bytes };
+  }
   if (kind === kindLog && offset === 0) return { kind: 'log', position: place, bytes };
   if (kind === kindState) return { kind: 'state', base: place, offset, bytes };
   throw malformed();

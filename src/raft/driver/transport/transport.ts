@@ -3,12 +3,14 @@ import type { BatchInfo } from '../raft-log.ts';
 import type { Member, Message, NodeId } from '../../core/types.ts';
 import type { AdvertisedFormats } from '../../../proto/format-headers.ts';
 
-/** A request to download log or snapshot bytes from another replica. All positions and sizes are in bytes. */
+/** A request to download bytes of the log, a snapshot or a queue file from another replica. All positions and sizes are in bytes. */
 export type FetchRequest =
   /** Requests bytes of the log as they are stored, starting at a CommitLog position. */
   | { readonly kind: 'log'; readonly position: number; readonly bytes: number }
   /** Requests part of the state snapshot file for the segment that starts at the CommitLog position `base`. */
-  | { readonly kind: 'state'; readonly base: number; readonly offset: number; readonly bytes: number };
+  | { readonly kind: 'state'; readonly base: number; readonly offset: number; readonly bytes: number }
+  /** Requests a listing of queue files, or part of one file. The transport does not interpret `query`. */
+  | { readonly kind: 'queues'; readonly query: Buffer; readonly bytes: number };
 
 /** The maximum number of bytes that a replica returns for one fetch request. */
 export const fetchBytesMax: number = 1 << 20;

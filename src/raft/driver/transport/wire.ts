@@ -17,7 +17,7 @@ import { assert, FlotillaError, unreachable } from '../../../errors/flotilla-err
 
 /**
  * The size of the fixed part that starts every encoded Raft message. Its little-endian fields are: u8 kind, u8 flags (1
- * granted/ok, 2 transfer, 4 busy, 8 lost, 16 unverified), two zero bytes, u32 crc32 of the fixed part with this field zeroed, u64
+ * granted/ok, 2 transfer, 4 busy, 8 lost, 16 unverified, 128 incomplete), two zero bytes, u32 crc32 of the fixed part with this field zeroed, u64
  * term, and five u64 fields that depend on the kind.
  *
  * Three kinds of message continue after the fixed part. An Append adds its batches exactly as stored, and an InstallFloor adds
@@ -27,7 +27,7 @@ import { assert, FlotillaError, unreachable } from '../../../errors/flotilla-err
 const fixedBytes = 56;
 const crcAt = 4;
 const crcInput = Buffer.alloc(fixedBytes);
-const flag = { ok: 1, transfer: 2, busy: 4, lost: 8, unverified: 16 } as const;
+const flag = { ok: 1, transfer: 2, busy: 4, lost: 8, unverified: 16, incomplete: 128 } as const;
 const kinds = [
   'preVoteReq',
   'voteReq',
@@ -49,7 +49,7 @@ function flagsOf(m: Message): number {
   if ('busy' in m && m.busy) flags |= flag.busy;
   if (m.kind === 'appendResp' && !m.result.ok && m.result.lost) flags |= flag.lost;
   if (m.kind === 'heartbeatResp' && m.unverified) flags |= flag.unverified;
-  return flags;
+  return 'incomplete' in m ? flags | flag.incomplete : flags;
 }
 
 function isOk(m: Message): boolean {
@@ -239,6 +239,7 @@ function decode(kind: Message['kind'], parts: Parts): Message {
         sentAt: toMillis(field(1)),
         busy: (flags & flag.busy) !== 0,
         unverified: (flags & flag.unverified) !== 0,
+        ...((flags & flag.incomplete) !== 0 && { incomplete: true }),
       };
     case 'timeoutNow':
       return { kind, ...envelope, minLast: toIndex(field(0)) };
