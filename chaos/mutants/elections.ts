@@ -143,8 +143,8 @@ export const electionMutants: readonly Mutant[] = [
     name: 'leader with a failed disk does not step down',
     rule: 'R16',
     file: 'src/raft/core/leader/health.ts',
-    old: "if (!s.stalled && s.diskFull !== 'hard') {",
-    new: "if (s.diskFull !== 'hard') {",
+    old: "if (!s.stalled && s.diskFull !== 'hard' && !s.incomplete) {",
+    new: "if (s.diskFull !== 'hard' && !s.incomplete) {",
   },
   {
     bug: 'B49',

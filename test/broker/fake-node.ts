@@ -48,6 +48,7 @@ export class FakeNode implements Pick<
   matches: Readonly<Record<NodeId, number>> = {};
   last = 10;
   commit = 10;
+  floor = 0;
   configIndex = 0;
   leaderCommit = 0;
   faulty = false;
@@ -117,7 +118,7 @@ export class FakeNode implements Pick<
       term,
       leader,
       vote: undefined,
-      floor: toIndex(0),
+      floor: toIndex(this.floor),
       last,
       lastTerm: term,
       durable: last,

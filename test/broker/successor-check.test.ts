@@ -10,6 +10,8 @@ import { FakeNode } from './fake-node.ts';
 
 const voter = (id: string): Member => ({ id, role: 'voter', diskId: `disk-${id}`, address: `${id}:1` });
 
+const floor = { index: toIndex(10), end: 11_000, chain: Buffer.alloc(8, 7) };
+
 function entry(index: number, previousChain = zeroChain): BatchInfo {
   const draft = { parts: [Buffer.from('record')], recordCount: 1, bytes: 6, storeTimestampMs: 1 };
   const place = { index: toIndex(index), term: toTerm(1), kind: 'data', commit: toIndex(0) } as const;
@@ -32,7 +34,7 @@ function setUp(t: ExecutionContext, theirs: (index: number) => BatchInfo | undef
   const check = new SuccessorCheck({
     clock,
     node,
-    log: { read: (from) => Promise.resolve(from <= node.last ? [entry(from)] : []) },
+    log: { floor, read: (from) => Promise.resolve(from <= node.last ? [entry(from)] : []) },
     transport: {
       diskOf: (peer) => seen.get(peer),
       fetch: (peer: string, request: FetchRequest) => {
@@ -94,4 +96,15 @@ test('no check runs on a leader, for known disks, without an entry to compare, o
   t.deepEqual(fetched, []);
   await check[Symbol.asyncDispose]();
   t.is(clock.pending, 0);
+});
+
+test('R0 a seeded member with an empty log recognizes a successor by the hash of its floor', async (t) => {
+  let theirs = entry(11);
+  const { node, inputs, pass } = setUp(t, (index) => (index === 11 ? theirs : undefined));
+  node.floor = floor.index;
+  await pass();
+  t.is(inputs.length, 0, 'the peer has another history');
+  theirs = entry(11, floor.chain);
+  await pass();
+  t.like(inputs, [{ kind: 'diskSucceeded', peer: 'c' }]);
 });
