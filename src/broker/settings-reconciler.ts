@@ -79,8 +79,8 @@ export class SettingsReconciler implements Disposable {
   async #takeFrom(brokerGroup: string, session: LeaderSession): Promise<boolean> {
     const { backend, clock } = this.#deps;
     for (let part: number | undefined = 0; part !== undefined && session === this.#session;) {
-      const { sums, hasMqttRules } = session.settingsSync;
-      const query: Placed<RecordQuery> = { brokerGroup, ...sums, part, hasMqttRules };
+      const { sums, hasMqttRules, hasPeriods } = session.settingsSync;
+      const query: Placed<RecordQuery> = { brokerGroup, ...sums, part, hasMqttRules, hasPeriods };
       const limits = { deadlineMs: clock.monotonicMs() + responseMs, signal: never };
       const outcome = await backend.call(compareRecords, query, limits);
       if (outcome.kind !== 'done') return false;

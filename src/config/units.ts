@@ -51,3 +51,17 @@ export function formatDuration(milliseconds: number): string {
 export function formatBytes(bytes: number): string {
   return format(bytes, BYTES);
 }
+
+/** Parses a retention or an idle expiry: a positive duration, `forever` or `never` (Infinity), or `default` (0). */
+export function parsePeriod(text: string): number | undefined {
+  if (text === 'default') return 0;
+  if (text === 'forever' || text === 'never') return Infinity;
+  const periodMs = parseDuration(text);
+  return periodMs === 0 ? undefined : periodMs;
+}
+
+/** Formats a retention or an idle expiry. `parsePeriod` accepts the result. */
+export function formatPeriod(periodMs = 0, unlimited: 'forever' | 'never' = 'forever'): string {
+  if (periodMs === 0) return 'default';
+  return periodMs === Infinity ? unlimited : formatDuration(periodMs);
+}

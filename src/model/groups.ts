@@ -1,3 +1,4 @@
+import { periodFault } from './periods.ts';
 import { groupOfRetries } from './resource-key.ts';
 
 /** The backoff before a failed message is redelivered, as a function of the attempt number. */
@@ -25,7 +26,7 @@ export interface GroupSettings {
   /** How long pending dead letters are kept. `Infinity` keeps them forever. @default 30 days */
   readonly deadLetterRetentionMs?: number;
   /**
-   * How long the consumer group may go without a consumer before it loses its offsets and its backlog. `Infinity` means never.
+   * How long the consumer group may have no consumer on a topic before it loses its offsets there. `Infinity` means never.
    * @default the broker's setting
    */
   readonly idleExpiryMs?: number;
@@ -165,6 +166,11 @@ export function changedSettings(settings: GroupSettings, change: GroupSettingsCh
   };
 }
 
+/** Whether the settings include a dead-letter retention or an idle expiry, which require data format 7. */
+export function hasPeriods({ deadLetterRetentionMs = 0, idleExpiryMs = 0 }: GroupSettings): boolean {
+  return deadLetterRetentionMs !== 0 || idleExpiryMs !== 0;
+}
+
 /** The upper limits of consumer group settings. */
 export const groupLimits = {
   attempts: 1000,
@@ -174,7 +180,15 @@ export const groupLimits = {
 } as const;
 
 /** Returns why the settings are invalid, or undefined if they are valid. */
-export function settingsFault({ maxAttempts, retry, consumeFrom }: GroupSettings): string | undefined {
+export function settingsFault(settings: GroupSettings): string | undefined {
+  return (
+    deliveryFault(settings) ??
+    periodFault('dead-letter-retention', settings.deadLetterRetentionMs) ??
+    periodFault('idle-expiry', settings.idleExpiryMs)
+  );
+}
+
+function deliveryFault({ maxAttempts, retry, consumeFrom }: GroupSettings): string | undefined {
   if (!isWhole(maxAttempts, 1, groupLimits.attempts))
     return `max-attempts must be a whole number from 1 to ${groupLimits.attempts}`;
   if (!consumeStarts.includes(consumeFrom)) return 'consume-from must be earliest or latest';

@@ -1,4 +1,5 @@
 import type { MessageType } from './message/fields.ts';
+import { periodFault } from './periods.ts';
 import { sliceCount, topicQueuesMax, type Placement } from './placement.ts';
 
 export { topicQueuesMax };
@@ -148,6 +149,23 @@ export function retentionOf(config: TopicRetentionChange, change: TopicRetention
   const backlogPolicy = change.backlogPolicy ?? config.backlogPolicy ?? 'refuse';
   if (backlogPolicy !== 'refuse') settings.backlogPolicy = backlogPolicy;
   return settings;
+}
+
+/** Whether the settings or the change specify a retention setting, which requires data format 7. */
+export function namesRetention(settings: TopicRetentionChange): boolean {
+  const { retentionMs, maxBacklogBytes, maxBacklogMessages, backlogPolicy } = settings;
+  return (retentionMs ?? maxBacklogBytes ?? maxBacklogMessages ?? backlogPolicy) !== undefined;
+}
+
+/** Returns why the retention settings are invalid, or undefined if they are valid. */
+export function retentionFault(settings: TopicRetentionChange): string | undefined {
+  const { retentionMs, maxBacklogBytes = 0, maxBacklogMessages = 0 } = settings;
+  const wrong = [maxBacklogBytes, maxBacklogMessages].find(
+    (limit) => !Number.isSafeInteger(limit) || limit < 0,
+  );
+  return wrong === undefined
+    ? periodFault('retention', retentionMs)
+    : `${wrong} is not a valid backlog limit; use a whole number, or 0 for no limit`;
 }
 
 function typeAfter(config: TopicConfig, change: TopicChange): TopicType {

@@ -16,7 +16,11 @@ import {
   type TopicIndex,
   type TopicType,
   type TopicUpdate,
+  type TopicRetentionChange,
+  backlogPolicies,
   changedTopic,
+  retentionFault,
+  namesRetention,
   permissions,
   topicIndexes,
   topicQueuesMax,
@@ -26,6 +30,7 @@ import {
   type GroupSettings,
   type GroupStatus,
   type RetryPolicy,
+  changedSettings,
   mostLag,
   settingsFault,
 } from '../model/groups.ts';
@@ -69,6 +74,7 @@ type TopicMessage = Pick<
   | 'placement'
   | 'mixed'
   | 'indexLevels'
+  | keyof TopicRetentionChange
 >;
 
 /** Parses topic settings from a protobuf message. Throws INVALID_ARGUMENT, naming the invalid field. */
@@ -86,6 +92,7 @@ export function topicFrom(message: TopicMessage | null): TopicConfig {
     maxSendRate,
     maxSendBytes,
     index: settings.indexLevels ? 'levels' : indexFrom(index === '' ? 'on' : index),
+    ...retentionFrom(settings),
   } as const;
   const config = changedTopic({ name, type, queues, permission }, change);
   return placement === null ? config : { ...config, placement };
@@ -131,7 +138,27 @@ export function topicUpdateFrom(message: UpdateTopicRequest__Output): TopicUpdat
   if (unconsumed !== undefined && unconsumed !== 'keep' && unconsumed !== 'drop')
     throw invalid('unconsumed must be keep or drop');
   const index = message.index === undefined ? undefined : indexFrom(message.index);
-  return { name, type, queues, permission, unconsumed, maxSendRate, maxSendBytes, index };
+  return {
+    name,
+    type,
+    queues,
+    permission,
+    unconsumed,
+    maxSendRate,
+    maxSendBytes,
+    index,
+    ...retentionFrom(message),
+  };
+}
+
+function retentionFrom(message: Pick<TopicMessage, keyof TopicRetentionChange>): TopicRetentionChange {
+  const { retentionMs, maxBacklogBytes, maxBacklogMessages } = message;
+  const backlogPolicy = backlogPolicies.find((policy) => policy === message.backlogPolicy);
+  if (backlogPolicy !== message.backlogPolicy) throw invalid('backlog_policy must be refuse or drop-oldest');
+  const retention = { retentionMs, maxBacklogBytes, maxBacklogMessages, backlogPolicy };
+  const fault = retentionFault(retention);
+  if (fault !== undefined) throw invalid(fault);
+  return namesRetention(retention) ? retention : {};
 }
 
 function indexFrom(text: string): TopicIndex {
@@ -145,8 +172,9 @@ export function queueFrom(message: GroupQueue__Output): GroupStatus['queues'][nu
   return { topic, queueId, committedOffset, maxOffset, lag, leased };
 }
 
-export function settingsMessage({ maxAttempts, retry, consumeFrom }: GroupSettings): GroupSettingsMessage {
-  const message = { maxAttempts, consumeFrom };
+export function settingsMessage(settings: GroupSettings): GroupSettingsMessage {
+  const { maxAttempts, retry, consumeFrom, deadLetterRetentionMs = 0, idleExpiryMs = 0 } = settings;
+  const message = { maxAttempts, consumeFrom, deadLetterRetentionMs, idleExpiryMs };
   if (retry.kind === 'list') return { ...message, retryDelaysMs: [...retry.delaysMs] };
   const { initialMs, maxMs, multiplier } = retry;
   return { ...message, exponentialRetry: { initialMs, maxMs, multiplier } };
@@ -155,10 +183,13 @@ export function settingsMessage({ maxAttempts, retry, consumeFrom }: GroupSettin
 /** Parses consumer group settings from a protobuf message. Throws INVALID_ARGUMENT with the reason. */
 export function settingsFrom(message: GroupSettings__Output | null): GroupSettings {
   if (message === null) throw new FlotillaError('INVALID_ARGUMENT', 'the settings are missing');
-  const { maxAttempts, consumeFrom } = message;
+  const { maxAttempts, consumeFrom, deadLetterRetentionMs, idleExpiryMs } = message;
   if (consumeFrom !== 'earliest' && consumeFrom !== 'latest')
     throw new FlotillaError('INVALID_ARGUMENT', 'consume_from must be earliest or latest');
-  const settings: GroupSettings = { maxAttempts, consumeFrom, retry: retryFrom(message) };
+  const settings = changedSettings(
+    { maxAttempts, consumeFrom, retry: retryFrom(message) },
+    { deadLetterRetentionMs, idleExpiryMs },
+  );
   const fault = settingsFault(settings);
   if (fault !== undefined) throw new FlotillaError('INVALID_ARGUMENT', fault);
   return settings;

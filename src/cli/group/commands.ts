@@ -1,6 +1,7 @@
 import { Option } from 'commander';
 import type { CliCommand } from '../shared/command.ts';
 import { wholeNumber, withCluster, withOutput } from '../shared/options.ts';
+import { period } from '../shared/period.ts';
 import { sliceCount, topicQueuesMax } from '../../model/placement.ts';
 import { groupLimits } from '../../model/groups.ts';
 
@@ -21,7 +22,7 @@ export function addGroupCommands(program: CliCommand): void {
     .runs(async () => (await import('./run.ts')).describeGroup);
   withOutput(withCluster(group.command('set <name>')))
     .description(
-      "change a consumer group's settings, which classic consumers ignore; the group does not need to exist yet (modifies state)",
+      "change a consumer group's settings; classic consumers ignore those for retries and the start position; the group does not need to exist yet (modifies state)",
     )
     .option(
       '--max-attempts <n>',
@@ -38,9 +39,21 @@ export function addGroupCommands(program: CliCommand): void {
         'where the consumer group starts in a topic that it has not consumed before',
       ).choices(['earliest', 'latest']),
     )
+    .option(
+      '--dead-letter-retention <duration>',
+      'how long to keep pending dead letters: a duration such as 90d, forever, or default (30d)',
+      period('forever'),
+    )
+    .option(
+      '--idle-expiry <duration>',
+      "delete the group's offsets on a topic after this long without a consumer: a duration such as 7d, never, or default (the broker's setting)",
+      period('never'),
+    )
     .option('--defaults', 'reset all other settings to their defaults', false)
     .examples(
       'flotilla group set billing --max-attempts 5 --retry 1s,10s,1m',
+      'flotilla group set billing --dead-letter-retention 90d',
+      'flotilla group set preview --idle-expiry 7d',
       'flotilla group set billing --defaults',
     )
     .runs(async () => (await import('./run.ts')).setGroup);

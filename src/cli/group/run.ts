@@ -8,6 +8,7 @@ import { formatOf, note, print, printList, printObject, type OutputOptions } fro
 import { MissingGroups } from '../shared/missing.ts';
 import { count, several, span } from '../shared/table.ts';
 import { formatRetryPolicy, parseRetryPolicy } from '../../config/retry-policy.ts';
+import { formatPeriod } from '../../config/units.ts';
 import {
   changedSettings,
   classicNotice,
@@ -26,6 +27,8 @@ interface SetGroupOptions extends ClusterOptions, OutputOptions {
   readonly maxAttempts?: number | undefined;
   readonly retry?: string | undefined;
   readonly consumeFrom?: ConsumeFrom | undefined;
+  readonly deadLetterRetention?: number | undefined;
+  readonly idleExpiry?: number | undefined;
   /** Resets all omitted settings to their defaults. */
   readonly defaults: boolean;
 }
@@ -65,8 +68,21 @@ export async function listGroups(
   missing.demandNone();
 }
 
-function shown({ maxAttempts, retry, consumeFrom }: GroupSettings): Readonly<Record<string, unknown>> {
-  return { maxAttempts, retry: formatRetryPolicy(retry), consumeFrom };
+function shown(settings: GroupSettings): Readonly<Record<string, unknown>> {
+  const { maxAttempts, retry, consumeFrom, deadLetterRetentionMs, idleExpiryMs } = settings;
+  return {
+    maxAttempts,
+    retry: formatRetryPolicy(retry),
+    consumeFrom,
+    ...(deadLetterRetentionMs !== undefined && { deadLetterRetention: formatPeriod(deadLetterRetentionMs) }),
+    ...(idleExpiryMs !== undefined && { idleExpiry: formatPeriod(idleExpiryMs, 'never') }),
+  };
+}
+
+function printPeriods({ deadLetterRetentionMs, idleExpiryMs }: GroupSettings): void {
+  if (deadLetterRetentionMs !== undefined)
+    print(`dead-letter retention ${formatPeriod(deadLetterRetentionMs)}`);
+  if (idleExpiryMs !== undefined) print(`idle expiry ${formatPeriod(idleExpiryMs, 'never')}`);
 }
 
 /** Counts a consumer group's pending dead letters. Returns undefined if the count is unavailable or would be incomplete. */
@@ -120,6 +136,7 @@ export async function describeGroup(group: string, options: ClusterOptions & Out
     print(
       `max attempts ${maxAttempts}, starts at the ${consumeFrom} message of a new topic, retries after ${formatRetryPolicy(retry)}`,
     );
+    printPeriods(settings);
     const notice = classicNotice(subscriptions);
     if (notice !== undefined) print(notice);
     for (const { topic, filter, clientId } of subscriptions)
@@ -145,19 +162,31 @@ export async function describeGroup(group: string, options: ClusterOptions & Out
 
 /** Updates a consumer group and prints all of its settings. */
 export async function setGroup(group: string, options: SetGroupOptions): Promise<void> {
-  const { maxAttempts, retry, consumeFrom, defaults } = options;
-  if (maxAttempts === undefined && retry === undefined && consumeFrom === undefined && !defaults)
+  const { maxAttempts, retry, consumeFrom, deadLetterRetention, idleExpiry, defaults } = options;
+  if (
+    [maxAttempts, retry, consumeFrom, deadLetterRetention, idleExpiry].every(
+      (value) => value === undefined,
+    ) &&
+    !defaults
+  )
     throw new FlotillaError(
       'USAGE',
-      'specify at least one of --max-attempts, --retry, --consume-from or --defaults',
+      'specify at least one of --max-attempts, --retry, --consume-from, --dead-letter-retention, --idle-expiry or --defaults',
     );
   const change = {
     maxAttempts,
     retry: retry === undefined ? undefined : parseRetryPolicy(retry),
     consumeFrom,
+    deadLetterRetentionMs: deadLetterRetention,
+    idleExpiryMs: idleExpiry,
+  };
+  const complete = {
+    deadLetterRetentionMs: 0,
+    idleExpiryMs: 0,
+    ...changedSettings(defaultGroupSettings, change),
   };
   const settings = await withAdmin(options, (admin) =>
-    admin.updateGroup(group, defaults ? changedSettings(defaultGroupSettings, change) : change),
+    admin.updateGroup(group, defaults ? complete : change),
   );
   printObject(options, { group, ...shown(settings) }, group);
 }

@@ -2,7 +2,8 @@ import { InvalidArgumentError, Option } from 'commander';
 import { parseBytes } from '../../config/units.ts';
 import type { CliCommand } from '../shared/command.ts';
 import { wholeNumber, withCluster, withOutput } from '../shared/options.ts';
-import { topicIndexes, topicTypes, type TopicConfig } from '../../model/topics.ts';
+import { period } from '../shared/period.ts';
+import { backlogPolicies, topicIndexes, topicTypes, type TopicConfig } from '../../model/topics.ts';
 
 const permissions = ['READ_WRITE', 'READ', 'WRITE', 'NONE'];
 
@@ -52,6 +53,27 @@ function withSettings(command: CliCommand, defaults: Partial<TopicConfig>): CliC
       )
         .choices(['keep', 'drop'])
         .default(defaults.unconsumed),
+    )
+    .option(
+      '--retention <duration>',
+      "how long to keep messages, even consumed ones: a duration such as 1h or 400d, forever, or default (the broker's retention)",
+      period('forever'),
+    )
+    .option(
+      '--max-backlog <bytes>',
+      'limit on the size of the backlog in each broker group, for example 10GiB; 0 means no limit',
+      byteQuota,
+    )
+    .option(
+      '--max-backlog-messages <messages>',
+      'limit on the number of messages in the backlog in each broker group; 0 means no limit',
+      quota,
+    )
+    .addOption(
+      new Option(
+        '--backlog-policy <policy>',
+        'whether a topic at its backlog limit refuses sends (the default) or drops its oldest messages',
+      ).choices(backlogPolicies),
     )
     .option(
       '--max-send-rate <messages>',
@@ -124,10 +146,13 @@ export function addTopicCommands(program: CliCommand): void {
         .preset('all')
         .argParser(groupNames),
     )
+    .option('--yes', 'do not ask for confirmation if a shorter retention expires messages', false)
     .option('--dry-run', 'only show what would change', false)
     .examples(
       'flotilla topic update clicks --spread all',
       'flotilla topic update orders --type MIXED',
+      'flotilla topic update orders --retention 400d',
+      'flotilla topic update clicks --max-backlog 10GiB --backlog-policy drop-oldest',
       'flotilla topic update payments --queues 32 --dry-run',
       'flotilla topic update orders --max-send-rate 5000 --max-send-bytes 16MiB',
     )

@@ -11,12 +11,20 @@ import type { ClusterOptions } from '../shared/options.ts';
 import { formatOf, note, print, printList, printObject, type OutputOptions } from '../shared/format.ts';
 import { MissingGroups } from '../shared/missing.ts';
 import { count, several } from '../shared/table.ts';
+import {
+  printable,
+  retentionChange,
+  retentionLines,
+  retentionRows,
+  type RetentionOptions,
+} from './retention.ts';
 import { spreadTopic } from './spread.ts';
 import { groupOfQueue, ownersOf } from '../../model/placement.ts';
 import {
   accepts,
   changedTopic,
   isSharedInOrder,
+  retentionOf,
   type Permission,
   type TopicConfig,
   type TopicIndex,
@@ -26,7 +34,7 @@ import {
   type Unconsumed,
 } from '../../model/topics.ts';
 
-interface CreateOptions extends ClusterOptions {
+interface CreateOptions extends ClusterOptions, RetentionOptions {
   readonly type: TopicType;
   readonly queues: number;
   readonly permission: Permission;
@@ -40,7 +48,8 @@ interface CreateOptions extends ClusterOptions {
 export async function createTopic(name: string, options: CreateOptions): Promise<void> {
   const { type, queues, permission, unconsumed, maxSendRate, maxSendBytes, index, groups } = options;
   const config = { name, type, queues, permission, unconsumed, maxSendRate, maxSendBytes, index };
-  const created = await withAdmin(options, (admin) => admin.createTopic(config, groups));
+  const retention = retentionOf(retentionChange(options));
+  const created = await withAdmin(options, (admin) => admin.createTopic({ ...config, ...retention }, groups));
   note(
     `topic "${created.name}" is ready: ${created.type}, ${several(created.queues, 'queue')}${placeOf(created)}, ${created.permission}`,
   );
@@ -54,7 +63,7 @@ function placeOf({ type, placement }: TopicConfig): string {
   return ` ${type === 'FIFO' ? 'divided among' : 'in each of'} ${owners.join(', ')}`;
 }
 
-interface UpdateOptions extends ClusterOptions, OutputOptions {
+interface UpdateOptions extends ClusterOptions, OutputOptions, RetentionOptions {
   readonly type?: TopicType;
   readonly queues?: number;
   readonly permission?: Permission;
@@ -64,6 +73,7 @@ interface UpdateOptions extends ClusterOptions, OutputOptions {
   readonly index?: TopicIndex;
   readonly spread?: readonly string[];
   readonly dryRun: boolean;
+  readonly yes: boolean;
 }
 
 /** Updates a topic and prints the changed settings. With `--dry-run`, prints the changes without applying them. */
@@ -78,6 +88,7 @@ export async function updateTopic(name: string, options: UpdateOptions): Promise
     maxSendRate,
     maxSendBytes,
     index,
+    ...retentionChange(options),
   };
   const { spread } = options;
   const isAlone = Object.values(update).filter((value) => value !== undefined).length === 1;
@@ -102,7 +113,7 @@ export async function updateTopic(name: string, options: UpdateOptions): Promise
   else note(options.dryRun ? `would change topic "${name}"` : `changed topic "${name}"`);
   const format = formatOf(options);
   if (format === 'json' || format === 'yaml' || format === 'name')
-    return printObject(options, { ...after }, name);
+    return printObject(options, { ...printable(after) }, name);
   printList(options, {
     rows: changes,
     columns: [
@@ -131,8 +142,9 @@ function previewUpdate(config: TopicConfig, update: TopicUpdate, view: ClusterVi
   return changedTopic(config, update);
 }
 
-function checkType(config: TopicConfig, { type, index }: TopicUpdate, view: ClusterView): void {
-  const ready = readyForSettings({ type, index }, view);
+function checkType(config: TopicConfig, update: TopicUpdate, view: ClusterView): void {
+  const { type } = update;
+  const ready = readyForSettings(update, view);
   if (ready.kind === 'refused') throw new FlotillaError(ready.code, ready.message);
   if (type !== undefined && !accepts(type, config.type))
     throw new FlotillaError(
@@ -156,14 +168,15 @@ function settingsOf(config: TopicConfig): { setting: string; value: string }[] {
       value: config.maxSendBytes === undefined ? 'none' : `${formatBytes(config.maxSendBytes)}/s`,
     },
     { setting: 'index', value: config.index ?? 'on' },
+    ...retentionRows(config),
   ];
 }
 
 export async function listTopics(options: ClusterOptions & OutputOptions): Promise<void> {
   const missing = new MissingGroups();
   const topics = await withAdmin(options, (admin) => admin.listTopics(missing.note));
-  printList<TopicConfig>(options, {
-    rows: topics.toSorted((a, b) => (a.name < b.name ? -1 : 1)),
+  printList(options, {
+    rows: topics.toSorted((a, b) => (a.name < b.name ? -1 : 1)).map(printable),
     columns: [
       { header: 'topic', cell: (topic) => topic.name },
       { header: 'type', cell: (topic) => topic.type },
@@ -204,7 +217,7 @@ export async function describeTopic(name: string, options: ClusterOptions & Outp
     printObject(
       options,
       {
-        ...status.config,
+        ...printable(status.config),
         messages,
         pending: status.pending,
         expired: status.expired,
@@ -222,6 +235,7 @@ export async function describeTopic(name: string, options: ClusterOptions & Outp
     print(`${name}  ${type}  ${permission}  ${missing.atLeast(several(messages, 'message'))}${waiting}`);
     const quotas = quotasOf(status.config);
     if (quotas.length > 0) print(`quotas: ${quotas.join(', ')}`);
+    for (const line of retentionLines(status.config)) print(line);
     if (placement?.goal[0] === 'all')
       print('spread across all broker groups, including those that join later');
     if (status.config.index === 'off') print('messages are not indexed by id and key');

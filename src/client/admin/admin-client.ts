@@ -45,6 +45,7 @@ import {
   traceFrom,
   membersFrom,
 } from '../../proto/admin-wire.ts';
+import { checkPeriods, checkRetention } from './retention-support.ts';
 
 export type { AdminClientOptions } from './admin-calls.ts';
 /** Runs `use` with a client that applies the given abort signal and timeout. */
@@ -75,13 +76,13 @@ export class AdminClient implements Disposable {
   async createTopic(config: TopicConfig, brokerGroups: readonly string[] = []): Promise<TopicConfig> {
     const request = { topic: config, brokerGroups };
     const response = await this.call('CreateTopic', request, change);
-    return topicFrom(response.topic);
+    return checkRetention(config, topicFrom(response.topic));
   }
 
   /** Changes the topic settings that `update` contains, and keeps the others. Returns all of the topic's settings. */
   async updateTopic(update: TopicUpdate): Promise<TopicConfig> {
     const response = await this.call('UpdateTopic', update, change);
-    return topicFrom(response.topic);
+    return checkRetention(update, topicFrom(response.topic));
   }
 
   /**
@@ -129,7 +130,8 @@ export class AdminClient implements Disposable {
   }
 
   async setGroup(group: string, settings: GroupSettings): Promise<void> {
-    await this.call('SetGroup', { group, settings: settingsMessage(settings) }, change);
+    const request = { group, settings: settingsMessage(settings) };
+    checkPeriods(settings, await this.call('SetGroup', request, change));
   }
 
   /** Changes the given settings of a consumer group, and returns all settings. A new consumer group starts from the defaults. */

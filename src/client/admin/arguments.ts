@@ -24,7 +24,13 @@ import { consumeStarts, type GroupSettingsChange, type RetryPolicy } from '../..
 import type { HistoryQuery } from '../../model/history.ts';
 import { deadLetterLimits } from '../../model/dead-letters.ts';
 import { searchLimits, searchOrders } from '../../model/message-search.ts';
-import { permissions, topicIndexes, topicTypes, type TopicUpdate } from '../../model/topics.ts';
+import {
+  backlogPolicies,
+  permissions,
+  topicIndexes,
+  topicTypes,
+  type TopicUpdate,
+} from '../../model/topics.ts';
 import type { DryRunOptions, HealthOptions, MemberOptions } from './types/cluster.ts';
 import type { ResetGroup } from './types/consumer-groups.ts';
 import type { Redrive, ReadDeadLetters, RedriveOne } from './types/dead-letters.ts';
@@ -36,6 +42,7 @@ import { durationMs } from './retry-list.ts';
 /** Validation rules for the arguments of `flotilla.admin`. The cluster, not the client, checks each setting's allowed range. */
 
 const amount = optional(whole(0));
+const period: Rule = (value) => (value === Infinity ? undefined : amount(value));
 
 /**
  * Rejects the `dryRun` option in calls that have no dry run. If the option were ignored like other unknown options, the call
@@ -58,6 +65,10 @@ const topicRules = {
   maxSendRate: amount,
   maxSendBytes: amount,
   index: optional(oneOf(...topicIndexes)),
+  retentionMs: period,
+  maxBacklogBytes: amount,
+  maxBacklogMessages: amount,
+  backlogPolicy: optional(oneOf(...backlogPolicies)),
 } satisfies Rules<TopicUpdate>;
 /** Accepts the `placement` field in topic settings, so that callers can pass back the settings that an admin call has returned. */
 const returned = { placement: anything };
@@ -105,6 +116,8 @@ const settings = {
   maxAttempts: amount,
   retry: optional(retryPolicy),
   consumeFrom: optional(oneOf(...consumeStarts)),
+  deadLetterRetentionMs: period,
+  idleExpiryMs: period,
 };
 const changeByName = options<GroupSettingsChange & { readonly name: string }>('updateGroup', {
   name: named('a consumer group'),

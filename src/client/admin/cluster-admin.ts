@@ -8,7 +8,7 @@ import type { DeadLetterQueue } from '../../model/dead-letters.ts';
 import type { GroupSettings, GroupStatus, GroupSummary, ResetQueue } from '../../model/groups.ts';
 import type { History, HistoryQuery } from '../../model/history.ts';
 import type { MessageTrace } from '../../model/message-trace.ts';
-import type { TopicConfig, TopicStatus, TopicUpdate } from '../../model/topics.ts';
+import { retentionOf, type TopicConfig, type TopicStatus, type TopicUpdate } from '../../model/topics.ts';
 import { keyIn } from '../../model/resource-key.ts';
 import { callOptions } from '../arguments/rules.ts';
 import { expect, named, optional } from '../arguments/expect.ts';
@@ -66,7 +66,7 @@ export class ClusterAdmin implements Admin, Disposable {
     const config = { type, queues, permission, unconsumed, maxSendRate, maxSendBytes, index };
     const groups = groupsOf(topic.brokerGroups ?? []);
     return this.#call(options, (client) =>
-      client.createTopic({ ...config, name: this.key(topic.name) }, groups),
+      client.createTopic({ ...config, ...retentionOf(topic), name: this.key(topic.name) }, groups),
     );
   }
 

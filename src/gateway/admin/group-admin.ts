@@ -7,7 +7,15 @@ import type {
   RedriveRequest,
   RedriveResult,
 } from '../../model/dead-letters.ts';
-import type { GroupReset, GroupSettings, GroupStatus, GroupSummary, ResetQueue } from '../../model/groups.ts';
+import {
+  hasPeriods,
+  type GroupReset,
+  type GroupSettings,
+  type GroupStatus,
+  type GroupSummary,
+  type ResetQueue,
+} from '../../model/groups.ts';
+import { dataFormats } from '../../model/data-formats.ts';
 import { groupOfDeadLetters } from '../../model/resource-key.ts';
 import { authorize, maySeeGroup, type Rights } from '../access/rights.ts';
 import type { ClusterBackend } from '../backend.ts';
@@ -23,7 +31,9 @@ import { listDeadLetters, readDeadLetters, redrive, redriveOne } from '../operat
 import type { Operation, Placed } from '../operations/operation.ts';
 import { groupKey, writtenName } from '../validate/names.ts';
 import { validated } from '../validate/rejected.ts';
+import { onceReady } from '../view/once-ready.ts';
 import { askParts, sentTo, type Parts } from './parts.ts';
+import { everyGroupHas } from './wanted-groups.ts';
 
 /** The methods that only read. `Caller.change` provides the others, so that every change is audited. */
 export type GroupQueries = Pick<
@@ -79,9 +89,15 @@ export class GroupAdmin {
 
   async set(group: string, settings: GroupSettings, limits: CallLimits): Promise<Outcome<unknown>> {
     const key = this.#authorize(group) ?? validated(() => groupKey(writtenName(group), ''));
-    return key.kind === 'done'
+    if (key.kind !== 'done') return key;
+    const ready = hasPeriods(settings) ? await this.#awaitRetentionFormat(limits) : key;
+    return ready.kind === 'done'
       ? this.#backend.call(changeGroup, { kind: 'set', group: key.value, settings }, limits)
-      : key;
+      : ready;
+  }
+
+  #awaitRetentionFormat(limits: CallLimits): Promise<Outcome<null>> {
+    return onceReady(() => everyGroupHas(dataFormats.retention, this.#backend.view), limits);
   }
 
   async delete(group: string, limits: CallLimits): Promise<Outcome<unknown>> {

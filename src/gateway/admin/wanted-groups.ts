@@ -7,7 +7,13 @@ import {
   type ClusterView,
 } from '../../model/cluster.ts';
 import { inOrderFor, placed, type Placement } from '../../model/placement.ts';
-import { growthProblem, slicesOf, type TopicChange, type TopicConfig } from '../../model/topics.ts';
+import {
+  growthProblem,
+  namesRetention,
+  slicesOf,
+  type TopicChange,
+  type TopicConfig,
+} from '../../model/topics.ts';
 import { dataFormats, formatToShare } from '../../model/data-formats.ts';
 import type { BrokerGroupRecord } from '../../store/settings/broker-groups.ts';
 import { unversioned } from '../../store/settings/version.ts';
@@ -20,13 +26,12 @@ import { topicInView } from '../view/topics.ts';
 type Shared = Pick<TopicConfig, 'name' | 'type' | 'queues'>;
 
 /**
- * Checks whether a topic can get these settings now. Every broker group must support MIXED and the index `levels`, even one that
+ * Checks whether a topic can get these settings now. Every broker group must support them, even one that
  * does not host the topic, because any broker may serve requests for the topic and an older broker cannot decode them.
  */
-export function readyForSettings(
-  { type, index }: Pick<TopicChange, 'type' | 'index'>,
-  view: ClusterView,
-): Outcome<null> {
+export function readyForSettings(settings: Omit<TopicChange, 'name'>, view: ClusterView): Outcome<null> {
+  const { type, index } = settings;
+  if (namesRetention(settings)) return everyGroupHas(dataFormats.retention, view);
   if (index === 'levels') return everyGroupHas(dataFormats.levels, view);
   return type === 'MIXED' ? everyGroupHas(dataFormats.classic, view) : done(null);
 }

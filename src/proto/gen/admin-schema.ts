@@ -146,6 +146,10 @@ export const adminMessages = {
     { name: 'placement', number: 9, type: 'TopicPlacement', label: 'single' },
     { name: 'mixed', number: 10, type: 'bool', label: 'single' },
     { name: 'indexLevels', number: 11, type: 'bool', label: 'single' },
+    { name: 'retentionMs', number: 12, type: 'double', label: 'optional' },
+    { name: 'maxBacklogBytes', number: 13, type: 'uint64', label: 'optional' },
+    { name: 'maxBacklogMessages', number: 14, type: 'uint64', label: 'optional' },
+    { name: 'backlogPolicy', number: 15, type: 'string', label: 'optional' },
   ],
   CreateTopicRequest: [
     { name: 'topic', number: 1, type: 'TopicSettings', label: 'single' },
@@ -171,6 +175,10 @@ export const adminMessages = {
     { name: 'maxSendRate', number: 6, type: 'uint64', label: 'optional' },
     { name: 'maxSendBytes', number: 7, type: 'uint64', label: 'optional' },
     { name: 'index', number: 8, type: 'string', label: 'optional' },
+    { name: 'retentionMs', number: 9, type: 'double', label: 'optional' },
+    { name: 'maxBacklogBytes', number: 10, type: 'uint64', label: 'optional' },
+    { name: 'maxBacklogMessages', number: 11, type: 'uint64', label: 'optional' },
+    { name: 'backlogPolicy', number: 12, type: 'string', label: 'optional' },
   ],
   UpdateTopicResponse: [
     { name: 'topic', number: 1, type: 'TopicSettings', label: 'single' },
@@ -262,6 +270,8 @@ export const adminMessages = {
     { name: 'retryDelaysMs', number: 2, type: 'uint64', label: 'repeated' },
     { name: 'exponentialRetry', number: 3, type: 'ExponentialRetry', label: 'single' },
     { name: 'consumeFrom', number: 4, type: 'string', label: 'single' },
+    { name: 'deadLetterRetentionMs', number: 5, type: 'double', label: 'optional' },
+    { name: 'idleExpiryMs', number: 6, type: 'double', label: 'optional' },
   ],
   ExponentialRetry: [
     { name: 'initialMs', number: 1, type: 'uint64', label: 'single' },
@@ -287,7 +297,9 @@ export const adminMessages = {
     { name: 'group', number: 1, type: 'string', label: 'single' },
     { name: 'settings', number: 2, type: 'GroupSettings', label: 'single' },
   ],
-  SetGroupResponse: [],
+  SetGroupResponse: [
+    { name: 'knowsPeriods', number: 1, type: 'bool', label: 'single' },
+  ],
   DeleteGroupRequest: [
     { name: 'group', number: 1, type: 'string', label: 'single' },
   ],

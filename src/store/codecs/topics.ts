@@ -1,7 +1,11 @@
 import { DecodeError, pick, type Reader, type Writer } from '../../bytes/bytes.ts';
 import { readPlacement, writePlacement } from '../../model/placement.ts';
 import {
+  backlogPolicies,
   changedTopic,
+  namesRetention,
+  retentionOf,
+  type TopicRetentionChange,
   permissions,
   type TopicChange,
   type TopicConfig,
@@ -9,12 +13,13 @@ import {
   topicIndexes,
   topicTypes,
 } from '../../model/topics.ts';
+import { readPeriod, writePeriod } from './periods.ts';
 
 /**
  * Flag bits that are stored in the same byte as a topic's permission. Older releases never set these bits. A topic that an older
  * release stored therefore keeps its unconsumed messages and has no quotas.
  */
-const topicFlag = { quotas: 0x40, dropsUnconsumed: 0x80 } as const;
+const topicFlag = { retention: 0x20, quotas: 0x40, dropsUnconsumed: 0x80 } as const;
 
 /**
  * Writes the topic's `index` setting. The caller must write this setting after the settings that older releases know, because
@@ -60,12 +65,15 @@ export function writeTopic(writer: Writer, config: TopicConfig): void {
   writer.string(config.name).u8(topicTypes.indexOf(config.type)).varint(config.queues);
   const { maxSendRate = 0, maxSendBytes = 0 } = config;
   const hasQuotas = maxSendRate + maxSendBytes > 0;
+  const retention = retentionOf(config);
   writer.u8(
     permissions.indexOf(config.permission) +
+      (namesRetention(retention) ? topicFlag.retention : 0) +
       (hasQuotas ? topicFlag.quotas : 0) +
       (config.unconsumed === 'drop' ? topicFlag.dropsUnconsumed : 0),
   );
   if (hasQuotas) writer.varint(maxSendRate).varint(maxSendBytes);
+  writeRetention(writer, retention);
 }
 
 export function readTopic(reader: Reader): TopicConfig {
@@ -73,14 +81,39 @@ export function readTopic(reader: Reader): TopicConfig {
   const type = pick(topicTypes, reader.u8());
   const queues = reader.varint();
   const flags = reader.u8();
-  const config = { name, type, queues, permission: pick(permissions, flags % topicFlag.quotas) };
+  const config = { name, type, queues, permission: pick(permissions, flags % topicFlag.retention) };
   const hasQuotas = (flags & topicFlag.quotas) !== 0;
   return changedTopic(config, {
     name,
     unconsumed: (flags & topicFlag.dropsUnconsumed) === 0 ? 'keep' : 'drop',
     maxSendRate: hasQuotas ? reader.varint() : 0,
     maxSendBytes: hasQuotas ? reader.varint() : 0,
+    ...((flags & topicFlag.retention) !== 0 && readRetention(reader)),
   });
+}
+
+/** Writes a byte with one bit for each retention setting that is present, and then their values. Writes nothing if none is. */
+function writeRetention(writer: Writer, retention: TopicRetentionChange): void {
+  if (!namesRetention(retention)) return;
+  const { retentionMs, maxBacklogBytes, maxBacklogMessages, backlogPolicy } = retention;
+  const values = [retentionMs, maxBacklogBytes, maxBacklogMessages, backlogPolicy];
+  writer.u8(values.reduce<number>((bits, value, at) => (value === undefined ? bits : bits | (1 << at)), 0));
+  if (retentionMs !== undefined) writePeriod(writer, retentionMs);
+  if (maxBacklogBytes !== undefined) writer.varint(maxBacklogBytes);
+  if (maxBacklogMessages !== undefined) writer.varint(maxBacklogMessages);
+  if (backlogPolicy !== undefined) writer.u8(backlogPolicies.indexOf(backlogPolicy));
+}
+
+function readRetention(reader: Reader): TopicRetentionChange {
+  const bits = reader.u8();
+  if (bits > 0b1111) throw new DecodeError('a topic has unknown retention settings');
+  const has = (at: number): boolean => (bits & (1 << at)) !== 0;
+  return {
+    ...(has(0) && { retentionMs: readPeriod(reader) }),
+    ...(has(1) && { maxBacklogBytes: reader.varint() }),
+    ...(has(2) && { maxBacklogMessages: reader.varint() }),
+    ...(has(3) && { backlogPolicy: pick(backlogPolicies, reader.u8()) }),
+  };
 }
 
 /** The flag bits that say which settings an encoded topic change contains. */
@@ -91,8 +124,9 @@ const named = {
   maxSendRate: 8,
   maxSendBytes: 16,
   mixed: 32,
+  retention: 64,
 } as const;
-const allNamed = 63;
+const allNamed = 127;
 const settings = ['queues', 'permission', 'unconsumed', 'maxSendRate', 'maxSendBytes'] as const;
 
 /**
@@ -103,13 +137,15 @@ export function writeTopicChange(writer: Writer, change: TopicChange): void {
   const { name, queues, permission, unconsumed, maxSendRate, maxSendBytes } = change;
   const flags =
     settings.reduce((sum, setting) => sum + (change[setting] === undefined ? 0 : named[setting]), 0) +
-    (change.type === 'MIXED' ? named.mixed : 0);
+    (change.type === 'MIXED' ? named.mixed : 0) +
+    (namesRetention(change) ? named.retention : 0);
   writer.string(name).u8(flags);
   if (queues !== undefined) writer.varint(queues);
   if (permission !== undefined) writer.u8(permissions.indexOf(permission));
   if (unconsumed !== undefined) writer.u8(unconsumed === 'drop' ? 1 : 0);
   if (maxSendRate !== undefined) writer.varint(maxSendRate);
   if (maxSendBytes !== undefined) writer.varint(maxSendBytes);
+  writeRetention(writer, change);
   writeIndex(writer, change);
 }
 
@@ -130,6 +166,7 @@ export function readTopicChange(reader: Reader): TopicChange {
     unconsumed,
     maxSendRate,
     maxSendBytes,
+    ...(has(named.retention) && readRetention(reader)),
     index: readIndex(reader),
   };
   return has(named.mixed) ? { ...change, type: 'MIXED' } : change;

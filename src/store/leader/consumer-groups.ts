@@ -3,7 +3,8 @@ import { done, refused, type Outcome } from '../../errors/outcome.ts';
 import type { Reply } from '../api.ts';
 import { encodeCommand } from '../commands/commands.ts';
 import { lagMs } from '../queues/backlog.ts';
-import { type GroupChange } from '../settings/group-settings.ts';
+import { dataFormats } from '../../model/data-formats.ts';
+import { setsPeriods, type GroupChange } from '../settings/group-settings.ts';
 import { changeOf, recordOf } from '../settings/groups.ts';
 import { commandWork } from './command-work.ts';
 import type { SessionContext } from './context.ts';
@@ -11,7 +12,7 @@ import { groupQueues, subscriptionsOf } from './group-queues.ts';
 import type { ReceiveProcessor } from './waiting-receives/receive-processor.ts';
 import type { Stalls } from './leases/stalls.ts';
 import { migrationGroup } from './decommission/dead-letter-migrator.ts';
-import { noVersions, notLeader } from './refusals.ts';
+import { noFormat, noVersions, notLeader } from './refusals.ts';
 import { type GroupSettings, type GroupStatus, type GroupPart, settingsFault } from '../../model/groups.ts';
 
 const groupPattern = /^[%|a-zA-Z0-9_-]{1,255}$/;
@@ -111,6 +112,8 @@ export class ConsumerGroupProcessor {
 
   #log<T>(change: GroupChange, reply: Reply<T>, result: () => T): void {
     const { settingsSync, deleting, state, workQueue } = this.#context;
+    if (setsPeriods(change) && !settingsSync.hasPeriods)
+      return reply(noFormat(this.#context.groupName, dataFormats.retention));
     const { groups } = deleting;
     let first = false;
     const forget = (): void => {

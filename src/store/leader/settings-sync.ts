@@ -6,7 +6,7 @@ import { partCount } from '../settings/record-sums.ts';
 import { adoptionOf, withoutMqttRules } from '../settings/user-record.ts';
 import type { RecordVersion } from '../settings/version.ts';
 import type { Reply } from '../api.ts';
-import type { GroupChange } from '../settings/group-settings.ts';
+import { setsPeriods, type GroupChange } from '../settings/group-settings.ts';
 import { changeOf } from '../settings/groups.ts';
 import type { ReplicatedState } from '../state.ts';
 import type { ReadProcessor } from './reads.ts';
@@ -22,6 +22,8 @@ export interface RecordQuery extends RecordSumsOfGroup {
   readonly part: number;
   /** Whether the requester's broker group can store `mqtt` rules. @default false */
   readonly hasMqttRules?: boolean;
+  /** Whether the requester's broker group can store a dead-letter retention and an idle expiry. @default false */
+  readonly hasPeriods?: boolean;
 }
 /** The response to a comparison of settings between two broker groups. It holds the records that the requester may lack. */
 export interface RecordResponse {
@@ -79,6 +81,11 @@ export class SettingsSync {
   /** Whether the broker group's data format can store access rules for the resource `mqtt`. */
   get hasMqttRules(): boolean {
     return this.#context.format() >= dataFormats.sessions;
+  }
+
+  /** Whether the broker group's data format can store a consumer group's dead-letter retention and idle expiry. */
+  get hasPeriods(): boolean {
+    return this.#context.format() >= dataFormats.retention;
   }
 
   /**
@@ -163,7 +170,9 @@ export class SettingsSync {
           bytes += user.record.length;
         }
         for (const group of groups.records.differing(part, request.groups)) {
-          settings.push(changeOf(group));
+          const change = changeOf(group);
+          // A copy without the periods would have the same version, and could later replace the complete record.
+          if (request.hasPeriods === true || !setsPeriods(change)) settings.push(change);
           bytes += settingsBytes;
         }
         for (const group of brokerGroups.records.differing(part, request.brokerGroups)) {

@@ -11,7 +11,13 @@ import { noTopic, notLeader, pinnedTopic } from './refusals.ts';
 import type { SendProcessor } from './send/sends.ts';
 import type { Tail } from './send/tail.ts';
 import { versionOf } from '../../model/placement.ts';
-import { accepts, isSharedInOrder, type TopicConfig, type TopicUpdate } from '../../model/topics.ts';
+import {
+  accepts,
+  isSharedInOrder,
+  retentionOf,
+  type TopicConfig,
+  type TopicUpdate,
+} from '../../model/topics.ts';
 
 const updateBytes = 512;
 
@@ -32,7 +38,7 @@ export class TopicUpdateProcessor {
     const problem =
       typeProblem(topic, update) ??
       indexProblem(topic, update) ??
-      topicProblem({ ...topic.config, ...onlyGiven(update) }) ??
+      topicProblem({ ...topic.config, ...onlyGiven(update), ...retentionOf(update) }) ??
       formatProblem(this.#context, update);
     if (problem !== undefined) return reply(problem);
     const work = new UpdateWork(this.#sends, update, reply);

@@ -23,6 +23,8 @@ import type { SendProcessor } from './send/sends.ts';
 import {
   accepts,
   changedTopic,
+  namesRetention,
+  retentionFault,
   type TopicChange,
   type TopicConfig,
   topicQueuesMax,
@@ -32,7 +34,16 @@ import {
 
 const topicPattern = /^[%|a-zA-Z0-9_-]+$/;
 /** The defaults of the optional topic settings. */
-const noSettings = { unconsumed: 'keep', maxSendRate: 0, maxSendBytes: 0, index: 'on' } as const;
+const noSettings = {
+  unconsumed: 'keep',
+  maxSendRate: 0,
+  maxSendBytes: 0,
+  index: 'on',
+  retentionMs: 0,
+  maxBacklogBytes: 0,
+  maxBacklogMessages: 0,
+  backlogPolicy: 'refuse',
+} as const;
 
 /** Creates and deletes topics, and serves queries about them from the applied state. */
 export class TopicProcessor {
@@ -208,14 +219,18 @@ export function topicProblem(config: TopicConfig): Outcome<never> | undefined {
         'INVALID_ARGUMENT',
         `${quota} is not a valid quota; use a whole number, or 0 for no limit`,
       );
-  return undefined;
+  const fault = retentionFault(config);
+  return fault === undefined ? undefined : refused('INVALID_ARGUMENT', fault);
 }
 
 /** Returns a refusal if the broker group's data format cannot store a topic with these settings yet. */
 export function formatProblem(
   { format, groupName }: SessionContext,
-  { type, index }: Pick<TopicChange, 'type' | 'index'>,
+  settings: Omit<TopicChange, 'name'>,
 ): Outcome<never> | undefined {
+  const { type, index } = settings;
+  if (namesRetention(settings) && format() < dataFormats.retention)
+    return noFormat(groupName, dataFormats.retention);
   if (index === 'levels' && format() < dataFormats.levels) return noFormat(groupName, dataFormats.levels);
   return type === 'MIXED' && format() < dataFormats.classic
     ? noFormat(groupName, dataFormats.classic)

@@ -1,6 +1,13 @@
 import { DecodeError, pick, type Reader, type Writer } from '../../bytes/bytes.ts';
 import { readVersion, writeVersion, type RecordVersion } from './version.ts';
-import { consumeStarts, type GroupSettings, type RetryPolicy } from '../../model/groups.ts';
+import { readPeriod, writePeriod } from '../codecs/periods.ts';
+import {
+  changedSettings,
+  consumeStarts,
+  hasPeriods,
+  type GroupSettings,
+  type RetryPolicy,
+} from '../../model/groups.ts';
 
 export type GroupChange = (
   | { readonly kind: 'set'; readonly group: string; readonly settings: GroupSettings }
@@ -19,15 +26,27 @@ export type GroupChange = (
   readonly stamp?: RecordVersion;
 };
 
+/** Whether the change sets a dead-letter retention or an idle expiry, which require data format 7. */
+export function setsPeriods(change: GroupChange): boolean {
+  return change.kind === 'set' && hasPeriods(change.settings);
+}
+
 const settingsVersion = 1;
+/** The encoding version of settings that include a dead-letter retention or an idle expiry. */
+const periodsVersion = 2;
 const policyKinds = ['list', 'exponential'] as const;
 
 /**
  * Writes consumer group settings. The log, the stored state and requests between brokers all use this encoding
  * (docs/file-formats.md, "Consumer groups").
  */
-export function writeSettings(writer: Writer, { maxAttempts, retry, consumeFrom }: GroupSettings): void {
-  writer.u8(settingsVersion).varint(maxAttempts).u8(consumeStarts.indexOf(consumeFrom));
+export function writeSettings(writer: Writer, settings: GroupSettings): void {
+  const { maxAttempts, retry, consumeFrom } = settings;
+  if (hasPeriods(settings)) {
+    writePeriod(writer.u8(periodsVersion), settings.deadLetterRetentionMs);
+    writePeriod(writer, settings.idleExpiryMs);
+  } else writer.u8(settingsVersion);
+  writer.varint(maxAttempts).u8(consumeStarts.indexOf(consumeFrom));
   writer.u8(policyKinds.indexOf(retry.kind));
   if (retry.kind === 'exponential') {
     writer
@@ -41,11 +60,15 @@ export function writeSettings(writer: Writer, { maxAttempts, retry, consumeFrom 
 }
 
 export function readSettings(reader: Reader, version: number = reader.u8()): GroupSettings {
-  if (version !== settingsVersion)
+  if (version !== settingsVersion && version !== periodsVersion)
     throw new DecodeError(`unknown consumer group settings version ${version}`);
+  const periods =
+    version === periodsVersion
+      ? { deadLetterRetentionMs: readPeriod(reader), idleExpiryMs: readPeriod(reader) }
+      : {};
   const maxAttempts = reader.varint();
   const consumeFrom = pick(consumeStarts, reader.u8());
-  return { maxAttempts, retry: readPolicy(reader), consumeFrom };
+  return changedSettings({ maxAttempts, retry: readPolicy(reader), consumeFrom }, periods);
 }
 
 function readPolicy(reader: Reader): RetryPolicy {

@@ -1,6 +1,15 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js';
-import { mapDone } from '../../../errors/outcome.ts';
-import { redriveChange, redriveOneChange, resetChange, type Gateway } from '../../../gateway/api.ts';
+import { mapDone, type Outcome } from '../../../errors/outcome.ts';
+import {
+  redriveChange,
+  redriveOneChange,
+  resetChange,
+  type CallLimits,
+  type Gateway,
+  type GroupAdmin,
+} from '../../../gateway/api.ts';
+import { changedSettings } from '../../../model/groups.ts';
+import { periodForJson } from '../../../model/periods.ts';
 import { empty, unaryMethod } from '../unary-method.ts';
 import { settingsFrom, settingsMessage } from '../../../proto/admin-wire.ts';
 import type { DescribeGroupRequest__Output } from '../../../proto/gen/flotilla/v1/DescribeGroupRequest.ts';
@@ -41,9 +50,20 @@ export function groupMethods(gateway: Gateway): UntypedServiceImplementation {
     ),
     SetGroup: unaryMethod(gateway, ({ change }, { group, settings }: SetGroupRequest__Output, limits) => {
       const { maxAttempts, retryDelaysMs, exponentialRetry, consumeFrom } = settings ?? {};
-      const details = { maxAttempts, retryDelaysMs, exponentialRetry, consumeFrom };
-      return change.group({ action: 'group.set', name: group, details }, limits, (groups) =>
-        empty(groups.set(group, settingsFrom(settings), limits)),
+      const [deadLetterRetentionMs, idleExpiryMs] = [
+        settings?.deadLetterRetentionMs,
+        settings?.idleExpiryMs,
+      ].map((periodMs) => (periodMs === 0 ? undefined : periodForJson(periodMs)));
+      const details = {
+        maxAttempts,
+        retryDelaysMs,
+        exponentialRetry,
+        consumeFrom,
+        deadLetterRetentionMs,
+        idleExpiryMs,
+      };
+      return change.group({ action: 'group.set', name: group, details }, limits, async (groups) =>
+        mapDone(await setGroup(groups, { group, settings }, limits), () => ({ knowsPeriods: true })),
       );
     }),
     DeleteGroup: unaryMethod(gateway, ({ change }, { group }: { group: string }, limits) =>
@@ -73,4 +93,20 @@ export function groupMethods(gateway: Gateway): UntypedServiceImplementation {
       change.group(redriveChange(request), limits, (groups) => groups.redrive(request, limits)),
     ),
   };
+}
+
+/** Keeps the periods that the request omits, so that an older client cannot shorten a retention that it does not know. */
+async function setGroup(
+  groups: GroupAdmin,
+  request: SetGroupRequest__Output,
+  limits: CallLimits,
+): Promise<Outcome<unknown>> {
+  const settings = settingsFrom(request.settings);
+  const { deadLetterRetentionMs, idleExpiryMs } = request.settings ?? {};
+  if (deadLetterRetentionMs !== undefined && idleExpiryMs !== undefined)
+    return groups.set(request.group, settings, limits);
+  const current = await groups.settings(request.group, limits);
+  if (current.kind !== 'done') return current;
+  const change = { ...settings, deadLetterRetentionMs, idleExpiryMs };
+  return groups.set(request.group, changedSettings(current.value, change), limits);
 }

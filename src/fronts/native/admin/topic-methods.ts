@@ -12,6 +12,7 @@ import type {
   UpdateTopicRequest,
   UpdateTopicRequest__Output,
 } from '../../../proto/gen/flotilla/v1/UpdateTopicRequest.ts';
+import { periodForJson } from '../../../model/periods.ts';
 import type { TopicConfig } from '../../../model/topics.ts';
 
 export function topicMethods(gateway: Gateway): UntypedServiceImplementation {
@@ -83,7 +84,14 @@ export function topicMethods(gateway: Gateway): UntypedServiceImplementation {
 /** Returns the topic settings that a request contains, for the audit log. */
 function settingsOf(request: Omit<UpdateTopicRequest, 'name'> | null): Details {
   const { type, queues, permission, unconsumed, maxSendRate, maxSendBytes, index } = request ?? {};
-  return { type, queues, permission, unconsumed, maxSendRate, maxSendBytes, index };
+  const { retentionMs, maxBacklogBytes, maxBacklogMessages, backlogPolicy } = request ?? {};
+  const retention = {
+    retentionMs: periodForJson(retentionMs),
+    maxBacklogBytes,
+    maxBacklogMessages,
+    backlogPolicy,
+  };
+  return { type, queues, permission, unconsumed, maxSendRate, maxSendBytes, index, ...retention };
 }
 
 function topicResponse(outcome: Outcome<TopicConfig>): Outcome<object> {

@@ -17,6 +17,17 @@ export interface GroupSettings {
    * Where the group starts on a topic that it has not consumed before: earliest or latest.
    */
   'consumeFrom'?: (string);
+  /**
+   * How long pending dead letters are kept. 0 selects the default, and infinity keeps them forever.
+   * SetGroup keeps the current value of this field and the next if they are absent.
+   */
+  'deadLetterRetentionMs'?: (number | string);
+  /**
+   * How long the group may have no consumer on a topic before it loses its offsets there. 0 selects the default, and infinity means never.
+   */
+  'idleExpiryMs'?: (number | string);
+  '_deadLetterRetentionMs'?: "deadLetterRetentionMs";
+  '_idleExpiryMs'?: "idleExpiryMs";
 }
 
 export interface GroupSettings__Output {
@@ -33,4 +44,15 @@ export interface GroupSettings__Output {
    * Where the group starts on a topic that it has not consumed before: earliest or latest.
    */
   'consumeFrom': (string);
+  /**
+   * How long pending dead letters are kept. 0 selects the default, and infinity keeps them forever.
+   * SetGroup keeps the current value of this field and the next if they are absent.
+   */
+  'deadLetterRetentionMs'?: (number);
+  /**
+   * How long the group may have no consumer on a topic before it loses its offsets there. 0 selects the default, and infinity means never.
+   */
+  'idleExpiryMs'?: (number);
+  '_deadLetterRetentionMs'?: "deadLetterRetentionMs";
+  '_idleExpiryMs'?: "idleExpiryMs";
 }

@@ -2,7 +2,15 @@
 
 
 export interface SetGroupResponse {
+  /**
+   * False if the server's release ignores dead_letter_retention_ms and idle_expiry_ms.
+   */
+  'knowsPeriods'?: (boolean);
 }
 
 export interface SetGroupResponse__Output {
+  /**
+   * False if the server's release ignores dead_letter_retention_ms and idle_expiry_ms.
+   */
+  'knowsPeriods': (boolean);
 }

@@ -42,6 +42,23 @@ export interface TopicSettings {
    * If true, the index is levels. Responses use this field, and report `index` as on, for the same reason.
    */
   'indexLevels'?: (boolean);
+  /**
+   * How long messages are kept. 0 selects the broker's retention, and infinity keeps them forever.
+   */
+  'retentionMs'?: (number | string);
+  /**
+   * The backlog limits in each broker group. 0 means unlimited.
+   */
+  'maxBacklogBytes'?: (number | string | Long);
+  'maxBacklogMessages'?: (number | string | Long);
+  /**
+   * What happens at a backlog limit: refuse (the default) or drop-oldest.
+   */
+  'backlogPolicy'?: (string);
+  '_retentionMs'?: "retentionMs";
+  '_maxBacklogBytes'?: "maxBacklogBytes";
+  '_maxBacklogMessages'?: "maxBacklogMessages";
+  '_backlogPolicy'?: "backlogPolicy";
 }
 
 export interface TopicSettings__Output {
@@ -83,4 +100,21 @@ export interface TopicSettings__Output {
    * If true, the index is levels. Responses use this field, and report `index` as on, for the same reason.
    */
   'indexLevels': (boolean);
+  /**
+   * How long messages are kept. 0 selects the broker's retention, and infinity keeps them forever.
+   */
+  'retentionMs'?: (number);
+  /**
+   * The backlog limits in each broker group. 0 means unlimited.
+   */
+  'maxBacklogBytes'?: (number);
+  'maxBacklogMessages'?: (number);
+  /**
+   * What happens at a backlog limit: refuse (the default) or drop-oldest.
+   */
+  'backlogPolicy'?: (string);
+  '_retentionMs'?: "retentionMs";
+  '_maxBacklogBytes'?: "maxBacklogBytes";
+  '_maxBacklogMessages'?: "maxBacklogMessages";
+  '_backlogPolicy'?: "backlogPolicy";
 }

@@ -20,6 +20,19 @@ export interface UpdateTopicRequest {
    */
   'maxSendBytes'?: (number | string | Long);
   'index'?: (string);
+  /**
+   * How long messages are kept. 0 selects the broker's retention, and infinity keeps them forever.
+   */
+  'retentionMs'?: (number | string);
+  /**
+   * The backlog limits in each broker group. 0 means unlimited.
+   */
+  'maxBacklogBytes'?: (number | string | Long);
+  'maxBacklogMessages'?: (number | string | Long);
+  /**
+   * What happens at a backlog limit: refuse (the default) or drop-oldest.
+   */
+  'backlogPolicy'?: (string);
   '_type'?: "type";
   '_queues'?: "queues";
   '_permission'?: "permission";
@@ -27,6 +40,10 @@ export interface UpdateTopicRequest {
   '_maxSendRate'?: "maxSendRate";
   '_maxSendBytes'?: "maxSendBytes";
   '_index'?: "index";
+  '_retentionMs'?: "retentionMs";
+  '_maxBacklogBytes'?: "maxBacklogBytes";
+  '_maxBacklogMessages'?: "maxBacklogMessages";
+  '_backlogPolicy'?: "backlogPolicy";
 }
 
 export interface UpdateTopicRequest__Output {
@@ -47,6 +64,19 @@ export interface UpdateTopicRequest__Output {
    */
   'maxSendBytes'?: (number);
   'index'?: (string);
+  /**
+   * How long messages are kept. 0 selects the broker's retention, and infinity keeps them forever.
+   */
+  'retentionMs'?: (number);
+  /**
+   * The backlog limits in each broker group. 0 means unlimited.
+   */
+  'maxBacklogBytes'?: (number);
+  'maxBacklogMessages'?: (number);
+  /**
+   * What happens at a backlog limit: refuse (the default) or drop-oldest.
+   */
+  'backlogPolicy'?: (string);
   '_type'?: "type";
   '_queues'?: "queues";
   '_permission'?: "permission";
@@ -54,4 +84,8 @@ export interface UpdateTopicRequest__Output {
   '_maxSendRate'?: "maxSendRate";
   '_maxSendBytes'?: "maxSendBytes";
   '_index'?: "index";
+  '_retentionMs'?: "retentionMs";
+  '_maxBacklogBytes'?: "maxBacklogBytes";
+  '_maxBacklogMessages'?: "maxBacklogMessages";
+  '_backlogPolicy'?: "backlogPolicy";
 }
