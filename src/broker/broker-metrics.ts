@@ -59,7 +59,7 @@ function observeRaft(metrics: Metrics, { replica, clock }: BrokerParts): void {
 
 function observeStorage(metrics: Metrics, { replica }: BrokerParts): void {
   const { node, store, log } = replica;
-  metrics.observe('flotilla_log_bytes', () => log.stats.endPosition - log.floor.end);
+  metrics.observe('flotilla_log_bytes', () => log.bytesBetween(log.floor.end, log.stats.endPosition));
   metrics.observe('flotilla_log_written_bytes_total', () => log.stats.writtenBytes);
   metrics.observe('flotilla_log_fsyncs_total', () => log.stats.syncs);
   metrics.observe('flotilla_log_fsync_duration_seconds', () => log.stats.syncTimes);

@@ -122,6 +122,11 @@ export class CommitLog implements RaftLog, AsyncDisposable {
     return this.#opened.facts.boundaries();
   }
 
+  /** Returns the size of the retained entries between two positions. Segments can end early, so this is not `to - from`. */
+  bytesBetween(from: number, to: number): number {
+    return this.#opened.facts.bytesBetween(from, to);
+  }
+
   /** The maximum size in bytes of a batch (one Raft entry), including the batch header. */
   get batchBytesMax(): number {
     return batchBytesMax(this.#segmentBytes);

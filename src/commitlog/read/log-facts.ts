@@ -2,6 +2,7 @@ import { assert } from '../../errors/flotilla-error.ts';
 import { type GroupConfig, type Index, type Term, toIndex } from '../../raft/core/types.ts';
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
 import { chainAt, previousChainAt } from '../format/batch.ts';
+import { segmentBase } from '../format/geometry.ts';
 import { SparseIndex } from './sparse-index.ts';
 import type { LogFloor } from '../format/state-files.ts';
 
@@ -43,6 +44,8 @@ export class LogFacts {
   /** The end of the deleted part of the log. The first retained batch continues from here. */
   floorEnd: LogEnd;
   last: LogEnd;
+  /** For each segment's start position, the total size of the entries in the earlier segments. Only differences are meaningful. */
+  readonly #bytesBefore = new Map<number, number>();
 
   constructor(floor: LogFloor, segmentBytes: number) {
     this.segmentBytes = segmentBytes;
@@ -53,6 +56,7 @@ export class LogFacts {
   /** Removes the metadata of entries at or below a new floor. */
   cutBelow(floor: LogFloor): void {
     this.sparse.cutBelow(floor.end);
+    for (const base of this.#bytesBefore.keys()) if (base < floor.end) this.#bytesBefore.delete(base);
     this.terms = this.terms.filter((run, i) => (this.terms[i + 1] ?? run).firstIndex > floor.index);
     this.configs = this.configs.filter((entry) => entry.index > floor.index);
     this.floorEnd = endOfFloor(floor);
@@ -61,6 +65,7 @@ export class LogFacts {
   /** Resets to an empty log that starts at the floor. */
   reset(floor: LogFloor): void {
     this.sparse = new SparseIndex();
+    this.#bytesBefore.clear();
     this.terms = [];
     this.configs = [];
     this.floorEnd = endOfFloor(floor);
@@ -76,6 +81,24 @@ export class LogFacts {
       if (first !== undefined) found.push({ index: toIndex(first.index - 1), position: base });
     }
     return found;
+  }
+
+  /** Returns the size of the retained entries between two positions, without the unused positions at the end of each segment. */
+  bytesBetween(from: number, to: number): number {
+    return Math.max(0, this.#bytesBelow(to) - this.#bytesBelow(from));
+  }
+
+  /** Returns the position after the last entry of the retained segment that contains `position`. */
+  segmentEnd(position: number): number {
+    const base = segmentBase(position, this.segmentBytes);
+    return base + this.bytesBetween(base, base + this.segmentBytes);
+  }
+
+  #bytesBelow(position: number): number {
+    const retained = Math.min(Math.max(position, this.floorEnd.end), this.last.end);
+    const base = segmentBase(retained, this.segmentBytes);
+    const bytes = (this.#bytesBefore.get(base) ?? 0) + (retained - base);
+    return Math.min(bytes, this.#bytesBefore.get(base + this.segmentBytes) ?? bytes);
   }
 
   /** Asserts that the batch directly follows the log's last entry, and that the position in its header equals `offset` (I4). */
@@ -98,12 +121,19 @@ export class LogFacts {
     this.noteTerm(batch.term, batch.index);
     if (batch.config !== undefined)
       this.configs.push({ index: batch.index, position: batch.offset, config: batch.config });
-    this.last = {
+    this.extendTo({
       index: batch.index,
       term: batch.term,
       end: batch.offset + batch.bytes,
       chain: chainAt(batch.data),
-    };
+    });
+  }
+
+  /** Moves the end of the log forward, within the last segment or into the next one. */
+  extendTo(last: LogEnd): void {
+    const base = segmentBase(last.end, this.segmentBytes);
+    if (base > this.last.end) this.#bytesBefore.set(base, this.#bytesBelow(this.last.end));
+    this.last = last;
   }
 
   noteTerm(term: Term, firstIndex: Index): void {
@@ -113,6 +143,7 @@ export class LogFacts {
   /** Removes the metadata of entry `from` and all later entries. `last` describes the entry that then ends the log. */
   cut(from: Index, last: LogEnd): void {
     this.sparse.cut(from);
+    for (const base of this.#bytesBefore.keys()) if (base > last.end) this.#bytesBefore.delete(base);
     this.terms = this.terms.filter((run) => run.firstIndex < from);
     this.configs = this.configs.filter((entry) => entry.index < from);
     this.last = last;

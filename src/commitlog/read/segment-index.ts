@@ -83,7 +83,7 @@ export function loadSegmentIndex(home: DataDir, base: number, footer: Footer, fa
     facts,
     Array.from({ length: configs }, (_, i) => pair(places + terms + i)),
   );
-  facts.last = { index: footer.lastIndex, term: footer.lastTerm, end: footer.end, chain: footer.chain };
+  facts.extendTo({ index: footer.lastIndex, term: footer.lastTerm, end: footer.end, chain: footer.chain });
   return true;
 }
 
