@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
-import { setMaxListeners } from 'node:events';
+import { once, setMaxListeners } from 'node:events';
 import { connectWith } from '../../../../src/client/connect/cluster-client.ts';
-import { FlotillaError, outcomeOf, type Flotilla } from '../../../../src/client/index.ts';
+import { FlotillaError, outcomeOf, type Delivery, type Flotilla } from '../../../../src/client/index.ts';
 import { plainDialer } from '../../../../src/net/dialer.ts';
 import { allEnded, waitFor } from '../../../host/wait.ts';
 import { messageBytes } from '../../watch/data-files.ts';
@@ -85,13 +85,9 @@ class AgingWorkload implements Workload {
   }
 
   start(): void {
-    const { flotilla, backlogs, checked } = this.#parts;
-    const { signal } = this.#consuming;
+    const { backlogs, checked } = this.#parts;
     checked.start();
-    this.#consumers = [
-      flotilla.consumer(busy, { group: busy }).run(() => undefined, { signal }),
-      flotilla.consumer(poison, { group: poison }).run((message) => message.reject(), { signal }),
-    ];
+    this.#consumers = [this.#consume(busy, () => undefined), this.#consume(poison, (message) => message.reject())];
     this.#producers = [
       this.#sendLarge(busy, 150),
       this.#sendLarge(hoard, 200),
@@ -137,6 +133,11 @@ class AgingWorkload implements Workload {
     await this.stopConsumers();
     await this.#parts.checked[Symbol.asyncDispose]();
     await this.#parts.flotilla.close();
+  }
+
+  async #consume(topic: string, handle: (message: Delivery) => unknown): Promise<void> {
+    await using consumer = this.#parts.flotilla.consumer(topic, { group: topic });
+    await Promise.race([consumer.run(handle), once(this.#consuming.signal, 'abort')]);
   }
 
   async #sendLarge(topic: string, pauseMs: number): Promise<void> {

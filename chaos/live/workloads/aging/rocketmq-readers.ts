@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { ClassicClient } from '../../../../src/classic-client/client.ts';
 import { pullMessages, updateOffset } from '../../../../src/classic-client/requests/consume.ts';
 import { sendMessage } from '../../../../src/classic-client/requests/produce.ts';
@@ -24,7 +25,7 @@ export function sdkReader(flotilla: Flotilla, name: string, source = name): Abse
       await using consumer = flotilla.consumer(source, {
         group: source === name ? name : `${name}-operator`,
       });
-      await consumer.run(({ body }) => onValue(Buffer.from(body).toString()), { signal });
+      await Promise.race([consumer.run(({ value }) => onValue(value.toString())), once(signal, 'abort')]);
     },
   };
 }
