@@ -87,7 +87,10 @@ class AgingWorkload implements Workload {
   start(): void {
     const { backlogs, checked } = this.#parts;
     checked.start();
-    this.#consumers = [this.#consume(busy, () => undefined), this.#consume(poison, (message) => message.reject())];
+    this.#consumers = [
+      this.#consume(busy, () => undefined),
+      this.#consume(poison, (message) => message.reject()),
+    ];
     this.#producers = [
       this.#sendLarge(busy, 150),
       this.#sendLarge(hoard, 200),
