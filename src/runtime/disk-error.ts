@@ -17,6 +17,10 @@ export function isLostSector(error: unknown): boolean {
   return isDiskError(error) && 'code' in error && error.code === 'EIO';
 }
 
+export function isMissingFile(error: unknown): boolean {
+  return isDiskError(error) && 'code' in error && error.code === 'ENOENT';
+}
+
 /** Runs the action and returns its result, or `otherwise` if it throws a disk error. */
 export function unlessRefusedSync<T>(action: () => T, otherwise: T): T {
   try {

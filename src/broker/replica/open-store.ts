@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { BoundaryStates } from '../../commitlog/floor/boundary-states.ts';
 import type { CommitLog } from '../../commitlog/commit-log.ts';
 import { ConsumeQueues } from '../../commitlog/queues/consume-queues.ts';
+import { QueueFiles } from '../../commitlog/queue-files/queue-files.ts';
 import type { LogSink } from '../../commitlog/log-sink.ts';
 import { paths, type DataDir } from '../../commitlog/format/paths.ts';
 import { IndexFiles } from '../../commitlog/message-index/index-files.ts';
@@ -33,6 +34,7 @@ export interface OpenStoreOptions {
 /** The data structures that a replica derives from its log. Disposing `resources` closes them. */
 export interface OpenedStore {
   readonly queues: ConsumeQueues;
+  readonly queueFiles: QueueFiles;
   readonly boundaries: BoundaryStates;
   readonly store: Store;
   readonly resources: AsyncDisposable;
@@ -82,6 +84,7 @@ async function open(options: OpenStoreOptions): Promise<OpenedStore> {
   const floor = { index: log.floor.index, position: log.floor.end };
   await using stack = new ResourceStack();
   const queues = stack.use(await ConsumeQueues.open({ disk, random, dir, floor: floor.position }));
+  const queueFiles = stack.use(new QueueFiles({ disk, dir }));
   const boundaries = new BoundaryStates({ disk, dir });
   const store = stack.use(
     await Store.open({
@@ -97,7 +100,7 @@ async function open(options: OpenStoreOptions): Promise<OpenedStore> {
       maxEntryBytes: log.recordBytesMax,
     }),
   );
-  return { queues, boundaries, store, resources: stack.move() };
+  return { queues, queueFiles, boundaries, store, resources: stack.move() };
 }
 
 /** Opens the search index for messages. The index is updated with each log entry that the store applies. */

@@ -1,5 +1,6 @@
 import { CommitLog } from '../../commitlog/commit-log.ts';
 import type { ConsumeQueues } from '../../commitlog/queues/consume-queues.ts';
+import type { QueueFiles } from '../../commitlog/queue-files/queue-files.ts';
 import type { RepairSource } from '../../commitlog/repair/log-repair.ts';
 import type { LogSink } from '../../commitlog/log-sink.ts';
 import type { CommitLogOptions } from '../../commitlog/open/open-log.ts';
@@ -85,6 +86,7 @@ interface ReplicaParts {
 export class Replica<T extends Transport = Transport> implements AsyncDisposable {
   readonly log: CommitLog;
   readonly store: Store;
+  readonly queueFiles: QueueFiles;
   readonly node: RaftNode;
   readonly transport: T;
   readonly #parts: ReplicaParts;
@@ -94,12 +96,13 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
   #space: DiskSpace | undefined;
 
   private constructor(
-    parts: Pick<Replica<T>, 'log' | 'store' | 'node' | 'transport'> & ReplicaParts,
+    parts: Pick<Replica<T>, 'log' | 'store' | 'queueFiles' | 'node' | 'transport'> & ReplicaParts,
     deps: ReplicaDeps<T>,
     stack: ResourceStack,
   ) {
     this.log = parts.log;
     this.store = parts.store;
+    this.queueFiles = parts.queueFiles;
     this.node = parts.node;
     this.transport = parts.transport;
     this.#parts = parts;
@@ -123,7 +126,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     await makeRoom(disk, config.dataDir, config.commitLog.disk);
     const log = stack.use(await openLog(config, deps));
     deps.onPhase?.('loading the replicated state');
-    const { store, queues, boundaries, resources } = await openStore({
+    const { store, queues, queueFiles, boundaries, resources } = await openStore({
       disk,
       random,
       openDb,
@@ -191,7 +194,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     stack.use(seeder);
     stack.defer(() => state.close());
     return new Replica(
-      { log, store, queues, boundaries, seeder, node, transport, state, counters, config },
+      { log, store, queues, queueFiles, boundaries, seeder, node, transport, state, counters, config },
       deps,
       stack.move(),
     );

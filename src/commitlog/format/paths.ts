@@ -21,6 +21,8 @@ export const paths = {
     ['prepared', 'preparing'].map((name) => join(dir, 'commitlog', name)),
   /** The folder of the message index, which has one file per segment. The index can be rebuilt from the log. */
   messageIndex: (dir: string): string => join(dir, 'messageindex'),
+  /** The folder of the queue files, which hold the retained messages below the floor. They cannot be rebuilt from the log. */
+  queueFiles: (dir: string): string => join(dir, 'queues'),
   hardState: (dir: string): string => join(dir, 'hardstate'),
   flushMark: (dir: string): string => join(dir, 'flushmark'),
   floor: (dir: string): string => join(dir, 'floor'),

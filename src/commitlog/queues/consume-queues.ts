@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { storageError, unlessRefused } from '../../runtime/disk-error.ts';
+import { inParallel } from '../../lifecycle/in-parallel.ts';
+import { isMissingFile, storageError, unlessRefused } from '../../runtime/disk-error.ts';
 import type { Disk } from '../../runtime/disk.ts';
 import type { Random } from '../../runtime/random.ts';
 import { ConsumeQueue, Units } from './consume-queue.ts';
@@ -215,7 +216,7 @@ export class ConsumeQueues implements AsyncDisposable {
     await this.#inParallel(folders, (folder) =>
       this.#disk.syncDirectoryAsync(folder).catch((error: unknown) => {
         // The folder no longer exists if its topic was deleted during the flush.
-        if (!(error instanceof Error && 'code' in error && error.code === 'ENOENT')) throw error;
+        if (!isMissingFile(error)) throw error;
       }),
     );
   }
@@ -225,17 +226,12 @@ export class ConsumeQueues implements AsyncDisposable {
    * workers to stop before it rejects.
    */
   async #inParallel<T>(items: Iterable<T>, work: (item: T) => Promise<void>): Promise<void> {
-    const pending = [...items].values();
-    const length = Math.max(1, Math.min(syncsMax, Math.floor(this.#disk.openFilesMax * syncFilesShare)));
-    const workers = Array.from({ length }, async () => {
-      for (const item of pending) {
-        if (this.#isAbandoned)
-          throw new FlotillaError('CLOSED', 'the flush of the ConsumeQueues was abandoned');
-        await work(item);
-      }
+    const limit = Math.max(1, Math.min(syncsMax, Math.floor(this.#disk.openFilesMax * syncFilesShare)));
+    await inParallel(items, limit, (item) => {
+      if (this.#isAbandoned)
+        throw new FlotillaError('CLOSED', 'the flush of the ConsumeQueues was abandoned');
+      return work(item);
     });
-    await Promise.allSettled(workers);
-    await Promise.all(workers);
   }
 
   #queue(topic: string, queueId: number): ConsumeQueue {
