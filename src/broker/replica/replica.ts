@@ -9,7 +9,7 @@ import type { BrokerConfig, MemberAddress, TransactionSettings } from '../../con
 import { ResourceStack } from '../../lifecycle/resource-stack.ts';
 import { buggify } from '../../marks/buggify.ts';
 import type { DurationHistogram } from '../../metrics/duration-histogram.ts';
-import { toIndex, type GroupConfig, type NodeId } from '../../raft/core/types.ts';
+import type { GroupConfig, NodeId } from '../../raft/core/types.ts';
 import type { LogIdentity } from '../../raft/driver/raft-log.ts';
 import { RaftNode } from '../../raft/driver/raft-node.ts';
 import { fetchBytesMax, type FetchRequest, type Transport } from '../../raft/driver/transport/transport.ts';
@@ -22,17 +22,15 @@ import type { OpenStateDb } from '../../store/checkpoint/state-db.ts';
 import type { Store } from '../../store/store.ts';
 import { openMessageIndex, openStore } from './open-store.ts';
 import type { BoundaryStates } from '../../commitlog/floor/boundary-states.ts';
-import { Checkpointer } from './checkpointer.ts';
-import { DiskSpace, makeRoom } from './disk-space.ts';
+import { makeRoom } from './disk-space.ts';
 import { keepDisksBound } from '../members/disk-binding.ts';
-import { FloorApplier } from '../retention/floor-applier.ts';
 import { StoreStateMachine } from './store-state-machine.ts';
 import { handOver } from '../members/hand-over.ts';
 import type { MemberMode } from '../../model/members.ts';
 import { membershipOf, modeOf, type Membership } from '../members/membership.ts';
 import { raftNodeOptions } from './raft-options.ts';
 import { ReplicaSabotage } from './sabotage.ts';
-import { Retention } from '../retention/retention.ts';
+import { startStorageServices, type StorageServices } from './storage-services.ts';
 import { Seeder, type SeedProgress } from './seeder.ts';
 import type { OnPhase } from '../startup.ts';
 import { SuccessorCheck } from '../members/successor-check.ts';
@@ -90,10 +88,9 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
   readonly node: RaftNode;
   readonly transport: T;
   readonly #parts: ReplicaParts;
-  #retention: Retention | undefined;
   readonly #deps: ReplicaDeps<T>;
   readonly #stack: ResourceStack;
-  #space: DiskSpace | undefined;
+  #storage: StorageServices | undefined;
 
   private constructor(
     parts: Pick<Replica<T>, 'log' | 'store' | 'queueFiles' | 'node' | 'transport'> & ReplicaParts,
@@ -206,8 +203,8 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
   }
 
   start(): void {
-    const { node, log, store, transport } = this;
-    const { platform, logger, onFatal } = this.#deps;
+    const { node, log, transport } = this;
+    const { platform, logger } = this.#deps;
     const { clock } = platform;
     node.start();
     // Hand over leadership to a broker whose ConsumeQueues are intact. The local ones are rebuilt at the next start.
@@ -216,59 +213,22 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
       void this.handOver();
     };
     log.repair.start(this.#repairSource(), this.#parts.config.commitLog.scrubBytesPerSecond);
+    this.#storage = startStorageServices(this, { ...this.#parts, ...this.#deps }, this.#stack);
     this.#stack.use(
-      new Checkpointer(this.#parts.config.checkpointMs, {
+      keepDisksBound({
         clock,
-        store,
-        durable: () => toIndex(Math.min(node.status().durable, log.syncedIndex)),
-        onFailed: onFatal,
+        node,
+        transport,
+        self: this.self,
+        addresses: peerAddresses(this.#parts.config),
       }),
-    );
-    const { boundaries, queues, config } = this.#parts;
-    this.#space = this.#stack.use(
-      new DiskSpace({
-        disk: platform.disk,
-        clock,
-        dir: config.dataDir,
-        settings: config.commitLog.disk,
-        logger,
-        onLevel: (level) => node.notify({ kind: 'diskFull', level }),
-      }),
-    );
-    this.#stack.use(
-      new FloorApplier({
-        clock,
-        log,
-        store,
-        queues,
-        boundaries,
-        logger,
-        onAdvanced: (floor) => node.notify({ kind: 'floorAdvanced', floor }),
-        onFailed: onFatal,
-      }),
-    );
-    this.#retention = this.#stack.use(
-      new Retention({
-        clock,
-        log,
-        store,
-        logger,
-        segmentBytes: config.commitLog.segmentBytes,
-        settings: config.commitLog.retention,
-        session: () => this.session,
-        spaceShort: () => node.diskFull !== 'none',
-        neededFrom: () => node.status().seedFloor,
-      }),
-    );
-    this.#stack.use(
-      keepDisksBound({ clock, node, transport, self: this.self, addresses: peerAddresses(config) }),
     );
     this.#stack.use(new SuccessorCheck({ clock, log, node, transport }));
   }
 
   /** Usage of the data disk in percent, or 0 before `start()`. */
   get diskUsedPercent(): number {
-    return this.#space?.usedPercent ?? 0;
+    return this.#storage?.space.usedPercent ?? 0;
   }
 
   /** Returns the callbacks with which the log fetches damaged entries from peers. The leader is tried first, as it has every entry. */
@@ -308,7 +268,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
 
   /** Why the leader distrusts its wall clock and has suspended age-based retention. Undefined if retention is not suspended. */
   get clockDoubt(): string | undefined {
-    return this.#retention?.clockDoubt;
+    return this.#storage?.retention.clockDoubt;
   }
 
   /** Reads raw bytes from the log or from a state snapshot, for another member or a backup. @throws FlotillaError */

@@ -1,0 +1,96 @@
+import type { CommitLog } from '../../commitlog/commit-log.ts';
+import type { BoundaryStates } from '../../commitlog/floor/boundary-states.ts';
+import type { LogSink } from '../../commitlog/log-sink.ts';
+import type { QueueFiles } from '../../commitlog/queue-files/queue-files.ts';
+import type { ConsumeQueues } from '../../commitlog/queues/consume-queues.ts';
+import type { BrokerConfig } from '../../config/types.ts';
+import type { ResourceStack } from '../../lifecycle/resource-stack.ts';
+import { toIndex } from '../../raft/core/types.ts';
+import type { RaftNode } from '../../raft/driver/raft-node.ts';
+import type { Clock } from '../../runtime/clock.ts';
+import type { Disk } from '../../runtime/disk.ts';
+import type { LeaderSession } from '../../store/leader/session.ts';
+import type { Store } from '../../store/store.ts';
+import { FloorApplier } from '../retention/floor-applier.ts';
+import { Retention } from '../retention/retention.ts';
+import { Checkpointer } from './checkpointer.ts';
+import { DiskSpace } from './disk-space.ts';
+
+interface ServedReplica {
+  readonly log: CommitLog;
+  readonly store: Store;
+  readonly queueFiles: QueueFiles;
+  readonly node: RaftNode;
+  readonly session: LeaderSession | undefined;
+}
+
+interface StorageDeps {
+  readonly config: Pick<BrokerConfig, 'dataDir' | 'commitLog' | 'sabotage'> & {
+    readonly checkpointMs: number;
+  };
+  readonly queues: ConsumeQueues;
+  readonly boundaries: BoundaryStates;
+  readonly platform: { readonly disk: Disk; readonly clock: Clock };
+  readonly logger: LogSink;
+  readonly onFatal: (error: Error) => void;
+}
+
+export interface StorageServices {
+  readonly space: DiskSpace;
+  readonly retention: Retention;
+}
+
+/** Starts the background services that maintain a replica's disk. Disposing `stack` stops them. */
+export function startStorageServices(
+  replica: ServedReplica,
+  deps: StorageDeps,
+  stack: ResourceStack,
+): StorageServices {
+  const { node, log, store } = replica;
+  const { config, queues, boundaries, platform, logger, onFatal } = deps;
+  const { clock } = platform;
+  stack.use(
+    new Checkpointer(config.checkpointMs, {
+      clock,
+      store,
+      durable: () => toIndex(Math.min(node.status().durable, log.syncedIndex)),
+      onFailed: onFatal,
+    }),
+  );
+  const space = stack.use(
+    new DiskSpace({
+      disk: platform.disk,
+      clock,
+      dir: config.dataDir,
+      settings: config.commitLog.disk,
+      logger,
+      onLevel: (level) => node.notify({ kind: 'diskFull', level }),
+    }),
+  );
+  stack.use(
+    new FloorApplier({
+      clock,
+      log,
+      store,
+      queues,
+      boundaries,
+      logger,
+      onAdvanced: (floor) => node.notify({ kind: 'floorAdvanced', floor }),
+      onFailed: onFatal,
+    }),
+  );
+  const retention = stack.use(
+    new Retention({
+      clock,
+      log,
+      store,
+      logger,
+      segmentBytes: config.commitLog.segmentBytes,
+      settings: config.commitLog.retention,
+      session: () => replica.session,
+      spaceShort: () => node.diskFull !== 'none',
+      neededFrom: () => node.status().seedFloor,
+    }),
+  );
+  return { space, retention };
+}
