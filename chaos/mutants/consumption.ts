@@ -95,7 +95,7 @@ export const consumptionMutants: readonly Mutant[] = [
     name: 'lease is granted after its consumer group was deleted',
     rule: 'consumer-groups.md',
     file: 'src/store/leader/leases/seen-progress.ts',
-    old: 'deleting.groups.has(group) || ',
+    old: 'deleting.hasOffsets(name, group) || ',
     new: '',
   },
   {

@@ -40,6 +40,7 @@ import { systemRandom } from '../runtime/random.ts';
 import type { User } from '../store/settings/access-codec.ts';
 import type { BrokerGroupLeader, LeaderSession } from '../store/leader/session.ts';
 import { openLevelDb } from '../store/checkpoint/state-db.ts';
+import { ExpiryConfirmer } from './expiry-confirmer.ts';
 import { SettingsReconciler } from './settings-reconciler.ts';
 import { leaderQueues, observeBroker } from './broker-metrics.ts';
 import { brokerStatistics } from './broker-statistics.ts';
@@ -188,6 +189,7 @@ export class Broker {
       stack.use(new SettingsReconciler({ ...shared, knowsOthers })),
       stack.use(new PlacementReconciler(shared)),
       stack.use(new Migrator(shared)),
+      stack.use(new ExpiryConfirmer(shared)),
     );
     const forward = createForwardService({
       clock: systemClock,

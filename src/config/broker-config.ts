@@ -1,4 +1,5 @@
 import { readClassic } from './classic-config.ts';
+import { neverMs } from './consumer-group-keys.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import { callFault, isLoopback, splitAddress } from '../net/address.ts';
 import { optionalProtocols } from '../net/optional-ports.ts';
@@ -150,6 +151,9 @@ export function resolveBrokerConfig(sources: Sources): BrokerConfig & ProcessSet
     createTopicsOnUse: values.createTopicsOnUse,
     maxDelayMs: values['messages.maxDelay'],
     avoid: values['sends.avoid'],
+    ...(values['consumerGroups.idleExpiry'] !== neverMs && {
+      idleExpiryMs: values['consumerGroups.idleExpiry'],
+    }),
     transactions: {
       firstCheckMs: values['transactions.firstCheck'],
       checkIntervalMs: values['transactions.checkInterval'],

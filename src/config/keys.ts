@@ -7,6 +7,7 @@ import { classicBrokerKeys, classicRouteKeys } from './classic-config.ts';
 import { flag, key, lowerCase, type Key } from './key.ts';
 import { mqttKeys } from './mqtt-config.ts';
 import type { MemberAddress } from './types.ts';
+import { consumerGroupKeys } from './consumer-group-keys.ts';
 import { bytes, duration, quantity } from './quantity.ts';
 import { formatBytes, formatDuration, parseBytes } from './units.ts';
 
@@ -319,6 +320,7 @@ export const brokerKeys = {
   ...securityKeys,
   ...classicBrokerKeys,
   'messages.maxDelay': maxDelay,
+  ...consumerGroupKeys,
   'sends.avoid': key(avoidTable, {
     type: 'rocketmq-5|rocketmq-4|off|list of LATENCY=TIME',
     about:

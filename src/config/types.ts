@@ -204,6 +204,8 @@ export interface BrokerConfig {
   readonly maxDelayMs: number;
   /** The rules that say how long new messages bypass a broker group that was slow to commit. @default the RocketMQ 5 preset */
   readonly avoid?: AvoidTable;
+  /** The idle expiry of the consumer groups that do not have their own. @default never */
+  readonly idleExpiryMs?: number;
   readonly transactions: TransactionSettings;
   /**
    * Limits the cardinality of metrics. At most this many topics, and at most this many (topic, consumer group) pairs, get their

@@ -144,6 +144,8 @@ export type NewTopic = Pick<TopicConfig, 'name' | 'type' | 'queues'>;
 export interface TopicPlan {
   readonly before: TopicConfig;
   readonly after: TopicConfig;
+  /** Describes the messages that a shorter retention would expire. */
+  readonly expiry?: string | undefined;
 }
 
 /**

@@ -114,6 +114,12 @@ export interface QueueStall {
   readonly retryInMs?: number | undefined;
 }
 
+/** Identifies a consumer group's offsets on one topic. */
+export interface GroupTopic {
+  readonly group: string;
+  readonly topic: string;
+}
+
 /** A request to reset a consumer group's offsets. */
 export interface GroupReset {
   readonly group: string;

@@ -19,6 +19,7 @@ export interface BrokerGroupRemains {
    * - The topic's new messages are still routed to this broker group.
    * - This broker group is the topic's home.
    * - The topic's slices moved away from this broker group less than 60 seconds ago.
+   * - The broker group is being decommissioned, and stores messages that the topic's own retention still keeps.
    */
   readonly heldTopics: number;
   /** The first few topics that block the broker group's decommissioning, sorted by name. Each entry gives the reason. */

@@ -42,6 +42,8 @@ export interface StoreLimits {
   readonly maxChecks: number;
   /** The age at which a transaction expires. @default 24 h */
   readonly maxTransactionAgeMs: number;
+  /** The idle expiry of the consumer groups that do not have their own. @default never */
+  readonly idleExpiryMs: number;
   /** @default 100,000 */
   readonly maxTopics: number;
   /** The maximum number of consumer groups that have their own settings. @default 100,000 */
@@ -80,6 +82,7 @@ export const defaultLimits: StoreLimits = {
   checkIntervalMs: 30_000,
   maxChecks: 15,
   maxTransactionAgeMs: 24 * 3_600_000,
+  idleExpiryMs: Infinity,
   maxTopics: 100_000,
   maxConfiguredGroups: 100_000,
   maxUsers: 10_000,

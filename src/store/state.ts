@@ -7,6 +7,7 @@ import { toIndex, type Index } from '../raft/core/types.ts';
 import type { BatchInfo } from '../raft/driver/raft-log.ts';
 import { AccessTable } from './settings/access.ts';
 import type { AccessChange } from './settings/access-codec.ts';
+import { applyOffsetsCommand } from './topics/apply-offsets-command.ts';
 import { applyTopicCommand } from './topics/apply-topic-command.ts';
 import { AuditTable } from './audit/audit-table.ts';
 import { BrokerGroupTable } from './settings/broker-groups.ts';
@@ -249,27 +250,17 @@ export class ReplicatedState {
   }
 
   #applyCommand(command: Command, batch: BatchInfo, at: number): void {
-    switch (command.kind) {
-      case 'lease':
-      case 'leaseFifo':
-        this.#lease(command, batch.storeTimestampMs);
-        return;
-      case 'ack':
-      case 'changeInvisible':
-      case 'doubtLeases':
-        this.#changeLeases(command);
-        return;
-      case 'audit':
-        this.audit.apply(command.record);
-        return;
-      default:
-        if (hasSubject(command, 'settings')) this.#applySettings(command);
-        else if (hasSubject(command, 'floor')) this.#applyRetention(command);
-        else if (hasSubject(command, 'pending')) this.#applyPending(command);
-        else if (hasSubject(command, 'classic')) this.#applyClassic(command);
-        else if (hasSubject(command, 'sessions')) applySessionCommand(this, command, batch.storeTimestampMs);
-        else this.#changeTopic(command, batch.offset + at);
-    }
+    if (command.kind === 'lease' || command.kind === 'leaseFifo')
+      this.#lease(command, batch.storeTimestampMs);
+    else if (hasSubject(command, 'leases')) this.#changeLeases(command);
+    else if (hasSubject(command, 'audit')) this.audit.apply(command.record);
+    else if (hasSubject(command, 'offsets')) applyOffsetsCommand(this, command);
+    else if (hasSubject(command, 'settings')) this.#applySettings(command);
+    else if (hasSubject(command, 'floor')) this.#applyRetention(command);
+    else if (hasSubject(command, 'pending')) this.#applyPending(command);
+    else if (hasSubject(command, 'classic')) this.#applyClassic(command);
+    else if (hasSubject(command, 'sessions')) applySessionCommand(this, command, batch.storeTimestampMs);
+    else this.#changeTopic(command, batch.offset + at);
   }
 
   #applySettings(command: SettingsCommand): void {

@@ -1,4 +1,5 @@
 import { BehaviorSubject, type Observable } from 'rxjs';
+import { ExpiryConfirmer } from '../../../src/broker/expiry-confirmer.ts';
 import { SettingsReconciler } from '../../../src/broker/settings-reconciler.ts';
 import { followOwnGroup } from '../../../src/broker/local-view.ts';
 import { Migrator } from '../../../src/broker/migrator.ts';
@@ -123,6 +124,7 @@ export class SimGateway {
       new SettingsReconciler({ ...shared, knowsOthers }),
       new PlacementReconciler(shared),
       new Migrator(shared),
+      new ExpiryConfirmer(shared),
     ];
     const stats = { streams: 0, requests: 0, overloaded: 0, malformed: 0 };
     const session = {

@@ -62,7 +62,7 @@ interface ReplicaDeps<T extends Transport> {
 
 type ReplicaConfig = Pick<
   BrokerConfig,
-  'clusterName' | 'group' | 'name' | 'dataDir' | 'raft' | 'commitLog' | 'sabotage'
+  'clusterName' | 'group' | 'name' | 'dataDir' | 'raft' | 'commitLog' | 'sabotage' | 'idleExpiryMs'
 > & {
   readonly transactions?: TransactionSettings;
   readonly avoid?: AvoidTable;
@@ -132,7 +132,12 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
       segmentBytes: config.commitLog.segmentBytes,
       log,
       logger,
-      limits: { ...config.transactions, avoid: config.avoid ?? defaultAvoidTable, ...sabotage.limits },
+      limits: {
+        ...config.transactions,
+        avoid: config.avoid ?? defaultAvoidTable,
+        idleExpiryMs: config.idleExpiryMs ?? Infinity,
+        ...sabotage.limits,
+      },
     });
     stack.use(resources);
     const transport = stack.use(platform.openTransport(log.identity));

@@ -58,7 +58,7 @@ function backlogLines({ remains, atMs }: RemainsSample, first: RemainsSample | u
     const before = first?.remains.backlogs.find((one) => one.topic === topic && one.group === group);
     const next = isConsumed
       ? timeLeft(messages, before?.messages, passedMs)
-      : `, but no consumer is connected: start one, or discard the backlog with \`flotilla group delete ${group}\``;
+      : `, but no consumer is connected: start one, or discard the backlog with \`flotilla group delete ${group} --topic ${topic}\``;
     return `consumers  ${group} on ${topic}: ${count(messages)} left${next}`;
   });
   const more = remains.backlogCount - lines.length;

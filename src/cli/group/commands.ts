@@ -84,8 +84,16 @@ export function addGroupCommands(program: CliCommand): void {
     .description(
       "delete a consumer group's settings and progress; its consumers must be stopped (modifies state)",
     )
+    .option(
+      '--topic <topic>',
+      'delete only the progress on this topic; consumers of other topics may keep running',
+    )
     .option('--yes', 'do not ask for confirmation', false)
     .option('--dry-run', 'only show what would be deleted', false)
-    .examples('flotilla group delete billing --dry-run', 'flotilla group delete billing --yes')
+    .examples(
+      'flotilla group delete billing --dry-run',
+      'flotilla group delete billing --yes',
+      'flotilla group delete billing --topic orders',
+    )
     .runs(async () => (await import('./run.ts')).deleteGroup);
 }

@@ -193,15 +193,30 @@ export async function setGroup(group: string, options: SetGroupOptions): Promise
 
 export async function deleteGroup(
   group: string,
-  options: ClusterOptions & { yes: boolean; dryRun: boolean },
+  options: ClusterOptions & { topic?: string; yes: boolean; dryRun: boolean },
 ): Promise<void> {
+  const { topic: only } = options;
   const missing = new MissingGroups();
-  const { queues } = await withAdmin(options, (admin) => admin.describeGroup(group, missing.note));
+  const status = await withAdmin(options, (admin) => admin.describeGroup(group, missing.note));
+  const queues = status.queues.filter(({ topic }) => only === undefined || topic === only);
+  if (only !== undefined && queues.length === 0) {
+    missing.demandNone();
+    throw new FlotillaError(
+      'GROUP_NOT_FOUND',
+      `consumer group ${group} has no progress on topic ${only}; list its topics with \`flotilla group describe ${group}\``,
+    );
+  }
   const topics = missing.atLeast(several(new Set(queues.map(({ topic }) => topic)).size, 'topic'));
-  const extent = `the settings of consumer group "${group}" and its progress on ${topics}`;
-  if (options.dryRun) return note(`would delete ${extent}`);
-  note(`deleting ${extent}`);
-  if (!options.yes) await confirm('delete the consumer group', group);
-  await withAdmin(options, (admin) => admin.deleteGroup(group));
-  return print(group);
+  const extent =
+    only === undefined
+      ? `the settings of consumer group "${group}" and its progress on ${topics}`
+      : `the progress of consumer group "${group}" on topic "${only}"`;
+  note(`${options.dryRun ? 'would delete' : 'deleting'} ${extent}`);
+  const lag = queues.reduce((sum, queue) => sum + (countsAsLag(queue.topic, group) ? queue.lag : 0), 0);
+  if (lag > 0) note(`this discards a backlog of ${missing.atLeast(several(lag, 'message'))}`);
+  if (options.dryRun) return;
+  if (!options.yes)
+    await confirm(only === undefined ? 'delete the consumer group' : 'delete the progress', group);
+  await withAdmin(options, (admin) => admin.deleteGroup(group, only));
+  print(group);
 }

@@ -1,6 +1,18 @@
+import { retentionEffect } from '../../client/admin/retention-effect.ts';
+import { connect } from '../../client/connect/connect.ts';
 import { formatBytes, formatPeriod } from '../../config/units.ts';
 import { periodForJson } from '../../model/periods.ts';
-import type { BacklogPolicy, TopicConfig, TopicRetentionChange } from '../../model/topics.ts';
+import {
+  changedTopic,
+  type BacklogPolicy,
+  type TopicChange,
+  type TopicConfig,
+  type TopicRetentionChange,
+} from '../../model/topics.ts';
+import { clusterConnection } from '../shared/cluster-client.ts';
+import { confirm } from '../shared/confirm.ts';
+import { note } from '../shared/format.ts';
+import type { ClusterOptions } from '../shared/options.ts';
 
 export interface RetentionOptions {
   readonly retention?: number;
@@ -12,6 +24,25 @@ export interface RetentionOptions {
 export function retentionChange(options: RetentionOptions): TopicRetentionChange {
   const { retention, maxBacklog, maxBacklogMessages, backlogPolicy } = options;
   return { retentionMs: retention, maxBacklogBytes: maxBacklog, maxBacklogMessages, backlogPolicy };
+}
+
+/** Shows how many messages the update would expire, and asks for confirmation if there are any. */
+export async function confirmExpiry(
+  update: TopicChange,
+  options: ClusterOptions & { readonly yes: boolean; readonly dryRun: boolean },
+): Promise<void> {
+  if (update.retentionMs === undefined) return;
+  const limits = { timeoutMs: options.timeout };
+  await using flotilla = await connect(clusterConnection(options));
+  const { config: before } = await flotilla.admin.topic(update.name, limits);
+  const effect = await retentionEffect(
+    flotilla.admin,
+    { before, after: changedTopic(before, update) },
+    limits,
+  );
+  if (effect === undefined) return;
+  note(`with this retention, ${effect}`);
+  if (!options.yes && !options.dryRun) await confirm('shorten the retention', update.name);
 }
 
 export function retentionRows(config: TopicRetentionChange): { setting: string; value: string }[] {

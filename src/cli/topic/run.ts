@@ -12,6 +12,7 @@ import { formatOf, note, print, printList, printObject, type OutputOptions } fro
 import { MissingGroups } from '../shared/missing.ts';
 import { count, several } from '../shared/table.ts';
 import {
+  confirmExpiry,
   printable,
   retentionChange,
   retentionLines,
@@ -100,6 +101,7 @@ export async function updateTopic(name: string, options: UpdateOptions): Promise
     );
   if (isAlone)
     throw new FlotillaError('USAGE', 'specify at least one setting to change, for example --queues 16');
+  await confirmExpiry(update, options);
   const { before, after } = await withAdmin(options, async (admin) => {
     const { config } = await admin.describeTopic(name);
     if (options.dryRun)

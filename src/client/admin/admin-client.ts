@@ -141,9 +141,10 @@ export class AdminClient implements Disposable {
     return settings;
   }
 
-  /** Deletes the consumer group's settings and progress. Also succeeds if the consumer group does not exist. */
-  async deleteGroup(group: string): Promise<void> {
-    await this.call('DeleteGroup', { group }, change);
+  /** Deletes the consumer group's settings and progress, or only its progress on `topic`. Also succeeds if there are none. */
+  async deleteGroup(group: string, topic?: string): Promise<void> {
+    if (topic === undefined) await this.call('DeleteGroup', { group }, change);
+    else await this.call('DeleteGroupOffsets', { group, topic }, change);
   }
 
   /**

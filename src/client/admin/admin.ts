@@ -49,6 +49,8 @@ export interface Admin extends Inventory {
   balance(options?: BalanceOptions): Promise<readonly BalancedTopic[]>;
   deleteTopic(name: string, options?: CallOptions): Promise<void>;
   topic(name: string, options?: PartialOptions): Promise<TopicStatus>;
+  /** Counts the topic's messages that were stored before a time, for example to preview a shorter retention. Requires the right `sub`. */
+  countMessagesBefore(topic: string, time: Date, options?: CallOptions): Promise<number>;
   topics(options?: PartialOptions): Promise<readonly TopicConfig[]>;
 
   group(name: string, options?: PartialOptions): Promise<GroupStatus>;
@@ -58,8 +60,11 @@ export interface Admin extends Inventory {
    * all settings.
    */
   updateGroup(change: GroupUpdate, options?: CallOptions): Promise<GroupSettings>;
-  /** Deletes a consumer group's settings and progress. Also succeeds if the consumer group does not exist. */
-  deleteGroup(name: string, options?: CallOptions): Promise<void>;
+  /**
+   * Deletes a consumer group's settings and progress. Also succeeds if the consumer group does not exist. With the option `topic`,
+   * deletes only the progress on that topic, and the consumer group may keep consuming others.
+   */
+  deleteGroup(name: string, options?: InTopic): Promise<void>;
 
   /**
    * Resets a consumer group's offsets on a topic. Consumers may stay connected, but their current leases end. Returns each

@@ -33,7 +33,7 @@ import { AdminConnections } from './admin-connections.ts';
 import { policyOf } from './retry-list.ts';
 import * as rules from './arguments.ts';
 import { ReaderSource } from '../reader/source.ts';
-import { startOffsets } from '../reader/start.ts';
+import { countBefore, startOffsets } from '../reader/start.ts';
 import { sleep } from '../wire/aborts.ts';
 import { readAuditLog } from './audit.ts';
 import { balancer } from './balance.ts';
@@ -95,6 +95,12 @@ export class ClusterAdmin implements Admin, Disposable {
     return this.#callPartial(options, (client, onMissing) => client.describeTopic(this.key(name), onMissing));
   }
 
+  async countMessagesBefore(topic: string, time: Date, options: CallOptions = {}): Promise<number> {
+    expect('topic', topic, named('a topic'));
+    using source = new ReaderSource(this.#session, this, this.key(topic));
+    return await countBefore(source, time, options);
+  }
+
   topics(options?: PartialOptions): Promise<readonly TopicConfig[]> {
     return this.#callPartial(options, (client, onMissing) => client.listTopics(onMissing));
   }
@@ -116,9 +122,11 @@ export class ClusterAdmin implements Admin, Disposable {
     );
   }
 
-  async deleteGroup(name: string, options?: CallOptions): Promise<void> {
+  async deleteGroup(name: string, options: InTopic = {}): Promise<void> {
     expect('name', name, named('a consumer group'));
-    await this.#call(options, (client) => client.deleteGroup(this.key(name)));
+    expect('options', options, rules.inTopic);
+    const topic = options.topic === undefined ? undefined : this.key(options.topic);
+    await this.#call(options, (client) => client.deleteGroup(this.key(name), topic));
   }
 
   async resetGroup(params: ResetGroup, options: CallOptions = {}): Promise<readonly ResetQueue[]> {

@@ -1,6 +1,7 @@
 import { isDate } from 'node:util/types';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { Position } from '../messages/message.ts';
+import { date, expect } from '../arguments/expect.ts';
 import type { CallOptions } from '../arguments/options.ts';
 import type { Start } from './reader.ts';
 import type { MessageSource, QueueRange } from './source.ts';
@@ -19,6 +20,14 @@ export function startOffsets(
       return given(source.topic, queue, from);
     }),
   );
+}
+
+/** Counts the topic's messages that were stored before a time. */
+export async function countBefore(source: MessageSource, time: Date, options: CallOptions): Promise<number> {
+  expect('time', time, date);
+  const queues = await source.queues(options);
+  const offsets = await startOffsets(source, queues, { from: time, options });
+  return queues.reduce((sum, { minOffset }, at) => sum + (offsets[at] ?? minOffset) - minOffset, 0);
 }
 
 function given(topic: string, queue: QueueRange, positions: readonly Position[]): number {

@@ -1,6 +1,11 @@
-import { formatDuration } from '../../config/units.ts';
+import { formatDuration, formatPeriod } from '../../config/units.ts';
 import { count, span } from '../../model/figures.ts';
-import { classicNotice, type GroupSettings, type Subscription } from '../../model/groups.ts';
+import {
+  classicNotice,
+  defaultDeadLetterRetentionMs,
+  type GroupSettings,
+  type Subscription,
+} from '../../model/groups.ts';
 import { countsAsLag, isPerBrokerGroup } from '../../model/resource-key.ts';
 import type { ConsumerGroupDetails, EarlierGroup, GroupQueuePicture } from '../model.ts';
 import type { DiagnosedGroup } from '../read/group.ts';
@@ -140,7 +145,8 @@ function resetSection(group: string, topics: readonly string[]): Markup {
   return markup`<section id="reset"><h2>Reset offsets</h2>${resetForm(group, choice)}</section>`;
 }
 
-function settingsOf({ maxAttempts, retry, consumeFrom }: GroupSettings): Markup {
+function settingsOf(settings: GroupSettings): Markup {
+  const { maxAttempts, retry, consumeFrom, deadLetterRetentionMs, idleExpiryMs } = settings;
   const retries =
     retry.kind === 'list'
       ? retry.delaysMs.map(formatDuration).join(', ')
@@ -149,5 +155,7 @@ function settingsOf({ maxAttempts, retry, consumeFrom }: GroupSettings): Markup 
     ['Delivery attempts', `up to ${count(maxAttempts)}, then dead-lettered`],
     ['Retry delays', retries],
     ['Start position on a new topic', `the ${consumeFrom} message`],
+    ['Dead-letter retention', formatPeriod(deadLetterRetentionMs ?? defaultDeadLetterRetentionMs)],
+    ['Idle expiry', formatPeriod(idleExpiryMs, 'never')],
   ]);
 }

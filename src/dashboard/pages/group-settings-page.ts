@@ -10,6 +10,8 @@ const labels = [
   ['maxAttempts', 'Delivery attempts'],
   ['retry', 'Retry delays'],
   ['consumeFrom', 'Start position on a new topic'],
+  ['deadLetterRetention', 'Dead-letter retention'],
+  ['idleExpiry', 'Idle expiry'],
 ] as const;
 
 /** Renders the form for a consumer group's settings. Once it is submitted, the page also previews the change. */
@@ -19,7 +21,7 @@ export function groupSettingsPage(plan: SettingsPlan): Page {
   return {
     title: `Settings of ${group}`,
     commands: [
-      command`flotilla group set ${group} --max-attempts ${after.maxAttempts} --retry ${after.retry} --consume-from ${after.consumeFrom}`,
+      command`flotilla group set ${group} --max-attempts ${after.maxAttempts} --retry ${after.retry} --consume-from ${after.consumeFrom} --dead-letter-retention ${after.deadLetterRetention} --idle-expiry ${after.idleExpiry}`,
     ],
     isLive: false,
     main: markup`<p class="path"><a href="${path}">${group}</a></p><h1>Settings of ${group}</h1>
@@ -63,5 +65,9 @@ function settingsForm({ after, isPreview }: SettingsPlan, path: string): Markup 
 <label>Retry delays <small>A list such as 1s,5s,10s, whose last delay repeats, or a backoff such as 5s..2h*2. At most 12h each.</small>
 <input name="retry" value="${after.retry}" required spellcheck="false"></label>
 <label>Start position on a new topic <select name="consumeFrom">${starts}</select></label>
+<label>Dead-letter retention <small>A duration such as 90d, forever, or default (30d). Older dead letters are deleted.</small>
+<input name="deadLetterRetention" value="${after.deadLetterRetention}" required spellcheck="false"></label>
+<label>Idle expiry <small>A duration such as 7d, never, or default (the broker's setting). After this long without a consumer on a topic, the group loses its offsets and its backlog there.</small>
+<input name="idleExpiry" value="${after.idleExpiry}" required spellcheck="false"></label>
 <p><button${isPreview && markup` class="outlined"`}>Preview</button> <a href="${path}/change?${defaults.toString()}">Preview the defaults</a></p></form>`;
 }

@@ -1,11 +1,14 @@
+import { formatPeriod } from '../../config/units.ts';
 import { count, several } from '../../model/figures.ts';
 import {
   accepts,
+  backlogPolicies,
   permissions,
   topicIndexes,
   topicQueuesMax,
   topicTypes,
   type TopicConfig,
+  type TopicRetention,
 } from '../../model/topics.ts';
 import type { NewTopic, TopicDetails, TopicPlan } from '../model.ts';
 import type { Page } from './layout.ts';
@@ -61,9 +64,26 @@ function hidden(fields: Readonly<Record<string, string | number>>): Content {
 }
 
 /** Returns the settings as form fields, with defaults filled in. */
-function fieldsOf(config: TopicConfig): Required<Omit<TopicConfig, 'name' | 'type' | 'placement'>> {
+function fieldsOf(
+  config: TopicConfig,
+): Required<Omit<TopicConfig, 'name' | 'type' | 'placement' | keyof TopicRetention>> {
   const { queues, permission, unconsumed = 'keep', maxSendRate = 0, maxSendBytes = 0, index = 'on' } = config;
   return { queues, permission, unconsumed, maxSendRate, maxSendBytes, index };
+}
+
+function retentionFields(
+  config: TopicRetention,
+): Required<Omit<TopicRetention, 'retentionMs'>> & { readonly retention: string } {
+  const { retentionMs, maxBacklogBytes = 0, maxBacklogMessages = 0, backlogPolicy = 'refuse' } = config;
+  return { retention: formatPeriod(retentionMs), maxBacklogBytes, maxBacklogMessages, backlogPolicy };
+}
+
+function retentionInputs(settings: TopicRetention | undefined): Markup {
+  const fields = settings && retentionFields(settings);
+  return markup`<label>Retention (such as 400d, forever or default) <input name="retention" value="${fields?.retention}" placeholder="${unchanged}" spellcheck="false"></label>
+<label>Max backlog bytes (0 = unlimited) <input name="maxBacklogBytes" type="number" min="0" value="${fields?.maxBacklogBytes}" placeholder="${unchanged}"></label>
+<label>Max backlog messages (0 = unlimited) <input name="maxBacklogMessages" type="number" min="0" value="${fields?.maxBacklogMessages}" placeholder="${unchanged}"></label>
+<label>At the backlog limit ${choice('backlogPolicy', [unchanged, ...backlogPolicies], fields?.backlogPolicy ?? unchanged)}</label>`;
 }
 
 /**
@@ -83,6 +103,7 @@ export function changeForm({ config, settings }: TopicDetails): Markup {
 ${canBecomeMixed(type) && markup`<label>Type ${choice('type', [type, 'MIXED'], type)}</label>`}
 <label>Queues <input name="queues" type="number" min="${queues}" max="${topicQueuesMax}" value="${queues}"></label>
 <label>Permission ${choice('permission', permissions, permission)}</label>
+${retentionInputs(settings)}
 <label>Unconsumed messages past retention ${choice('unconsumed', [unchanged, 'keep', 'drop'], unconsumed)}</label>
 <label>Max messages per second (0 = unlimited) <input name="maxSendRate" type="number" min="0" value="${maxSendRate}" placeholder="${unchanged}"></label>
 <label>Max bytes per second (0 = unlimited) <input name="maxSendBytes" type="number" min="0" value="${maxSendBytes}" placeholder="${unchanged}"></label>
@@ -91,9 +112,10 @@ ${canBecomeMixed(type) && markup`<label>Type ${choice('type', [type, 'MIXED'], t
 }
 
 /** Shows the current and new settings, with a button to apply the change. */
-export function changePage({ before, after }: TopicPlan): Page {
+export function changePage({ before, after, expiry }: TopicPlan): Page {
   const { name } = before;
-  const wanted = { ...fieldsOf(after), type: after.type };
+  const wanted = { ...fieldsOf(after), ...retentionFields(after), type: after.type };
+  const current = retentionFields(before);
   const { type, queues, permission, unconsumed, maxSendRate, maxSendBytes, index } = wanted;
   const isConverted = type !== before.type;
   const rows = [
@@ -104,6 +126,15 @@ export function changePage({ before, after }: TopicPlan): Page {
     ['Max messages per second', limit(before.maxSendRate), limit(maxSendRate), 'maxSendRate'],
     ['Max bytes per second', limit(before.maxSendBytes), limit(maxSendBytes), 'maxSendBytes'],
     ['Message index', before.index ?? 'on', index, 'index'],
+    ['Retention', current.retention, wanted.retention, 'retention'],
+    ['Max backlog bytes', limit(current.maxBacklogBytes), limit(wanted.maxBacklogBytes), 'maxBacklogBytes'],
+    [
+      'Max backlog messages',
+      limit(current.maxBacklogMessages),
+      limit(wanted.maxBacklogMessages),
+      'maxBacklogMessages',
+    ],
+    ['At the backlog limit', current.backlogPolicy, wanted.backlogPolicy, 'backlogPolicy'],
   ] as const;
   const changed = rows.filter(([, old, now]) => old !== now);
   // Submit only the changed fields, so that a concurrent change to another setting is not overwritten.
@@ -113,6 +144,11 @@ export function changePage({ before, after }: TopicPlan): Page {
     commands: [
       ...(isConverted ? [command`flotilla topic update ${name} --type ${type}`] : []),
       command`flotilla topic update ${name} --queues ${String(queues)} --permission ${permission} --unconsumed ${unconsumed} --max-send-rate ${String(maxSendRate)} --max-send-bytes ${String(maxSendBytes)} --index ${index}`,
+      ...(Object.keys(current).some((field) => field in fields)
+        ? [
+            command`flotilla topic update ${name} --retention ${wanted.retention} --max-backlog ${String(wanted.maxBacklogBytes)} --max-backlog-messages ${String(wanted.maxBacklogMessages)} --backlog-policy ${wanted.backlogPolicy}`,
+          ]
+        : []),
     ],
     isLive: false,
     main: markup`${back(name)}<h1>Change ${name}</h1>
@@ -126,14 +162,14 @@ ${
       { header: 'Current', value: ([, old]) => old },
       { header: 'New', value: ([, , now]) => now },
     ],
-  })}${isConverted && markup`<p class="next">A MIXED topic accepts normal, delayed and transactional messages. The type cannot be changed back.</p>`}${queues > before.queues && markup`<p class="next">Queues cannot be removed later.</p>`}
+  })}${isConverted && markup`<p class="next">A MIXED topic accepts normal, delayed and transactional messages. The type cannot be changed back.</p>`}${queues > before.queues && markup`<p class="next">Queues cannot be removed later.</p>`}${expiry !== undefined && markup`<p class="fault">With this retention, ${expiry}.</p>`}
 <form method="post" class="line">${hidden(fields)}<button>Change ${name}</button> <a href="/topics/${encodeURIComponent(name)}">Cancel</a></form>`
 }`,
   };
 }
 
-function limit(perSecond: number | undefined): string {
-  return perSecond === undefined || perSecond === 0 ? 'unlimited' : count(perSecond);
+function limit(value: number | undefined): string {
+  return value === undefined || value === 0 ? 'unlimited' : count(value);
 }
 
 function back(name: string): Markup {

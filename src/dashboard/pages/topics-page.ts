@@ -1,4 +1,6 @@
-import { bytes, count } from '../../model/figures.ts';
+import { formatPeriod } from '../../config/units.ts';
+import type { TopicRetention } from '../../model/topics.ts';
+import { bytes, count, several } from '../../model/figures.ts';
 import type { QueuePicture, TopicDetails, TopicList, TopicPicture } from '../model.ts';
 import { paged, sorted, type ListQuery, type SortKeys } from '../read/listing.ts';
 import { isMoving } from '../read/placements.ts';
@@ -138,6 +140,8 @@ export function topicPage(topic: TopicDetails, mayChange: boolean, history: Hist
       'Unconsumed messages',
       known(settings, ({ unconsumed }) => (unconsumed === 'drop' ? 'deleted by retention' : 'kept')),
     ],
+    ['Retention', known(settings, ({ retentionMs }) => formatPeriod(retentionMs))],
+    ['Backlog limit', known(settings, backlogLimit)],
     [
       'Send quota',
       known(settings, ({ maxSendRate = 0, maxSendBytes = 0 }) => quota(maxSendRate, maxSendBytes)),
@@ -215,4 +219,13 @@ function quota(perSecond: number, bytesPerSecond: number): string {
     ...(bytesPerSecond > 0 ? [`${count(bytesPerSecond)} bytes per second`] : []),
   ];
   return parts.length === 0 ? 'none' : parts.join(', ');
+}
+
+function backlogLimit({ maxBacklogBytes, maxBacklogMessages, backlogPolicy }: TopicRetention): string {
+  const limits = [
+    ...(maxBacklogBytes === undefined ? [] : [bytes(maxBacklogBytes)]),
+    ...(maxBacklogMessages === undefined ? [] : [several(maxBacklogMessages, 'message')]),
+  ];
+  const effect = backlogPolicy === 'drop-oldest' ? 'the oldest messages are dropped' : 'sends are refused';
+  return limits.length === 0 ? 'none' : `${limits.join(' or ')}, then ${effect}`;
 }

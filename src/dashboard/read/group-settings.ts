@@ -1,4 +1,5 @@
 import { formatRetryPolicy, parseRetryPolicy } from '../../config/retry-policy.ts';
+import { formatPeriod } from '../../config/units.ts';
 import { asFlotillaError, FlotillaError } from '../../errors/flotilla-error.ts';
 import {
   changedSettings,
@@ -9,9 +10,12 @@ import {
   type GroupSettingsChange,
 } from '../../model/groups.ts';
 import type { ClusterLink } from './cluster-link.ts';
+import { periodIn } from './period-field.ts';
 
 /** A consumer group's settings as the text of form fields. */
-export type SettingsFields = Readonly<Record<keyof GroupSettings, string>>;
+export type SettingsFields = Readonly<
+  Record<'maxAttempts' | 'retry' | 'consumeFrom' | 'deadLetterRetention' | 'idleExpiry', string>
+>;
 
 export interface SettingsPlan {
   readonly group: string;
@@ -26,8 +30,15 @@ export interface SettingsPlan {
   readonly notice: string | undefined;
 }
 
-export function fieldsOf({ maxAttempts, retry, consumeFrom }: GroupSettings): SettingsFields {
-  return { maxAttempts: String(maxAttempts), retry: formatRetryPolicy(retry), consumeFrom };
+export function fieldsOf(settings: GroupSettings): SettingsFields {
+  const { maxAttempts, retry, consumeFrom, deadLetterRetentionMs, idleExpiryMs } = settings;
+  return {
+    maxAttempts: String(maxAttempts),
+    retry: formatRetryPolicy(retry),
+    consumeFrom,
+    deadLetterRetention: formatPeriod(deadLetterRetentionMs),
+    idleExpiry: formatPeriod(idleExpiryMs, 'never'),
+  };
 }
 
 /** Reads a consumer group's settings, and previews the change that the form's fields describe. */
@@ -66,5 +77,7 @@ function changeIn(form: URLSearchParams): GroupSettingsChange {
     maxAttempts: attempts === undefined ? undefined : Number(attempts),
     retry: retry === undefined ? undefined : parseRetryPolicy(retry),
     consumeFrom,
+    deadLetterRetentionMs: periodIn(form, 'deadLetterRetention'),
+    idleExpiryMs: periodIn(form, 'idleExpiry'),
   };
 }

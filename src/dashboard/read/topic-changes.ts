@@ -1,6 +1,8 @@
+import { retentionEffect } from '../../client/admin/retention-effect.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import {
   accepts,
+  backlogPolicies,
   changedTopic,
   permissions,
   topicIndexes,
@@ -11,6 +13,7 @@ import {
 } from '../../model/topics.ts';
 import type { NewTopic, TopicPlan } from '../model.ts';
 import type { ClusterLink } from './cluster-link.ts';
+import { periodIn } from './period-field.ts';
 
 const timeoutMs = 5000;
 const queuesByDefault = 8;
@@ -31,7 +34,8 @@ export async function planTopic(
     throw invalid(`the topic has ${before.queues} queues, and queues cannot be removed`);
   if (change.type !== undefined && !accepts(change.type, before.type))
     throw invalid(`a ${before.type} topic cannot be changed to ${change.type}`);
-  return { before, after: changedTopic(before, change) };
+  const plan = { before, after: changedTopic(before, change) };
+  return { ...plan, expiry: await retentionEffect(link.admin, plan, { timeoutMs }) };
 }
 
 export async function changeTopic(link: ClusterLink, name: string, fields: URLSearchParams): Promise<void> {
@@ -84,6 +88,10 @@ function changeFrom(name: string, fields: URLSearchParams): TopicChange {
     maxSendRate: numberIn(fields, 'maxSendRate'),
     maxSendBytes: numberIn(fields, 'maxSendBytes'),
     index: topicIndexes.find((known) => known === fields.get('index')),
+    retentionMs: periodIn(fields, 'retention'),
+    maxBacklogBytes: numberIn(fields, 'maxBacklogBytes'),
+    maxBacklogMessages: numberIn(fields, 'maxBacklogMessages'),
+    backlogPolicy: backlogPolicies.find((known) => known === fields.get('backlogPolicy')),
   };
 }
 

@@ -1,4 +1,4 @@
-import { mapDone, refused, type Outcome, type Refusal } from '../../errors/outcome.ts';
+import { done, mapDone, refused, unknown, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import type {
   DeadLetterPage,
   DeadLetterPageRequest,
@@ -13,10 +13,11 @@ import {
   type GroupSettings,
   type GroupStatus,
   type GroupSummary,
+  type GroupTopic,
   type ResetQueue,
 } from '../../model/groups.ts';
 import { dataFormats } from '../../model/data-formats.ts';
-import { groupOfDeadLetters } from '../../model/resource-key.ts';
+import { groupOfDeadLetters, isPerBrokerGroup } from '../../model/resource-key.ts';
 import { authorize, maySeeGroup, type Rights } from '../access/rights.ts';
 import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
@@ -28,10 +29,12 @@ import {
   resetGroup,
 } from '../operations/consumer-groups.ts';
 import { listDeadLetters, readDeadLetters, redrive, redriveOne } from '../operations/dead-letters.ts';
+import { deleteOffsets } from '../operations/offsets.ts';
 import type { Operation, Placed } from '../operations/operation.ts';
 import { groupKey, writtenName } from '../validate/names.ts';
 import { validated } from '../validate/rejected.ts';
 import { onceReady } from '../view/once-ready.ts';
+import { groupsWith } from '../view/topics.ts';
 import { askParts, sentTo, type Parts } from './parts.ts';
 import { everyGroupHas } from './wanted-groups.ts';
 
@@ -102,6 +105,27 @@ export class GroupAdmin {
 
   async delete(group: string, limits: CallLimits): Promise<Outcome<unknown>> {
     return this.#authorize(group) ?? this.#backend.call(changeGroup, { kind: 'delete', group }, limits);
+  }
+
+  /** Deletes the consumer group's offsets on one topic. A dry run comes first, so that a refusal leaves every broker group unchanged. */
+  async deleteOffsets({ group, topic }: GroupTopic, limits: CallLimits): Promise<Outcome<null>> {
+    const ready = this.#authorize(group) ?? (await this.#awaitRetentionFormat(limits));
+    if (ready.kind !== 'done') return ready;
+    const { groups } = this.#backend.view;
+    const hosts = isPerBrokerGroup(topic) ? groupsWith(topic, groups).map(({ name }) => name) : [];
+    const operations = hosts.length > 1 ? hosts.map((host) => sentTo(deleteOffsets, host)) : [deleteOffsets];
+    const run = async (dryRun: boolean): Promise<Outcome<null>> => {
+      const calls = operations.map((operation) =>
+        this.#backend.call(operation, { group, topic, dryRun }, limits),
+      );
+      return (await Promise.all(calls)).find(({ kind }) => kind !== 'done') ?? done(null);
+    };
+    const checked = await run(true);
+    if (checked.kind !== 'done') return checked;
+    const deleted = await run(false);
+    return deleted.kind === 'refused' && groups.length > 1
+      ? unknown(`the offsets may remain in some broker groups (${deleted.message}); delete them again`)
+      : deleted;
   }
 
   /** @param brokerGroup the broker group that has all queues of the request, if the caller knows it */

@@ -11,6 +11,7 @@ import * as claims from './claims.ts';
 import * as imports from './imports.ts';
 import type { AnyOperation } from './operation.ts';
 import * as messages from './messages.ts';
+import * as offsets from './offsets.ts';
 import * as placements from './placements.ts';
 import * as read from './read.ts';
 import * as receive from './receive.ts';
@@ -31,6 +32,7 @@ const subjects = [
   placements,
   barriers,
   consumerGroups,
+  offsets,
   deadLetters,
   messages,
   access,

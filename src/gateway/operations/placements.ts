@@ -1,4 +1,4 @@
-import { dataFormats } from '../../model/data-formats.ts';
+import { dataFormats, formatForRetention } from '../../model/data-formats.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 import type { PlacedTopic, SpreadRequest, TopicGrowth } from '../../store/leader/placements/placements.ts';
 import { readLastTopic, writeLastTopic } from '../../store/codecs/topics.ts';
@@ -51,6 +51,7 @@ export const takePlacement: Operation<Placed<PlacedTopic>, null> = {
   name: 'takePlacement',
   code: 39,
   since: dataFormats.spread,
+  formatOf: ({ config }) => formatForRetention(config),
   route: { to: 'broker group', brokerGroup: ({ brokerGroup }) => brokerGroup },
   changes: true,
   request: struct({ brokerGroup: leaderGroup, config: nestedTopic, consumers: texts }),

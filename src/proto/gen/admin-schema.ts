@@ -13,6 +13,7 @@ export const adminMethods = {
   ListGroups: ['ListGroupsRequest', 'ListGroupsResponse'],
   SetGroup: ['SetGroupRequest', 'SetGroupResponse'],
   DeleteGroup: ['DeleteGroupRequest', 'DeleteGroupResponse'],
+  DeleteGroupOffsets: ['DeleteGroupOffsetsRequest', 'DeleteGroupOffsetsResponse'],
   ResetGroup: ['ResetGroupRequest', 'ResetGroupResponse'],
   ListDeadLetters: ['ListDeadLettersRequest', 'ListDeadLettersResponse'],
   ReadDeadLetters: ['ReadDeadLettersRequest', 'ReadDeadLettersResponse'],
@@ -304,6 +305,11 @@ export const adminMessages = {
     { name: 'group', number: 1, type: 'string', label: 'single' },
   ],
   DeleteGroupResponse: [],
+  DeleteGroupOffsetsRequest: [
+    { name: 'group', number: 1, type: 'string', label: 'single' },
+    { name: 'topic', number: 2, type: 'string', label: 'single' },
+  ],
+  DeleteGroupOffsetsResponse: [],
   ResetGroupRequest: [
     { name: 'group', number: 1, type: 'string', label: 'single' },
     { name: 'topic', number: 2, type: 'string', label: 'single' },

@@ -5,6 +5,7 @@ import { readAuditCommand, writeAuditCommand, type AuditCommand } from './audit.
 import { readClassicCommand, writeClassicCommand, type ClassicCommand } from './classic.ts';
 import { readFloorCommand, writeFloorCommand, type FloorCommand } from './floor.ts';
 import { readLeasingCommand, writeLeasingCommand, type LeasingCommand } from './leases.ts';
+import { readOffsetsCommand, writeOffsetsCommand, type OffsetsCommand } from './offsets.ts';
 import { readPendingCommand, writePendingCommand, type PendingCommand } from './pending.ts';
 import { readSessionCommand, writeSessionCommand, type SessionCommand } from './sessions.ts';
 import { readSettingsCommand, writeSettingsCommand, type SettingsCommand } from './settings.ts';
@@ -16,6 +17,7 @@ interface Commands {
   readonly leases: LeasingCommand;
   readonly floor: FloorCommand;
   readonly settings: SettingsCommand;
+  readonly offsets: OffsetsCommand;
   readonly pending: PendingCommand;
   readonly classic: ClassicCommand;
   readonly audit: AuditCommand;
@@ -69,6 +71,8 @@ export const commandKinds: KindTable = {
   rememberKey: { code: 34, subject: 'sessions' },
   trimTopic: { code: 35, subject: 'floor' },
   moveFloor: { code: 36, subject: 'floor' },
+  deleteOffsets: { code: 38, subject: 'offsets' },
+  recordIdleTime: { code: 39, subject: 'offsets' },
 };
 const kindsByCode = new Map(
   Object.keys(commandKinds)
@@ -86,6 +90,7 @@ const codecs: { readonly [S in Subject]: Codec<Commands[S]> } = {
   leases: { write: writeLeasingCommand, read: readLeasingCommand },
   floor: { write: writeFloorCommand, read: readFloorCommand },
   settings: { write: writeSettingsCommand, read: readSettingsCommand },
+  offsets: { write: writeOffsetsCommand, read: readOffsetsCommand },
   pending: { write: writePendingCommand, read: readPendingCommand },
   classic: { write: writeClassicCommand, read: readClassicCommand },
   audit: { write: writeAuditCommand, read: readAuditCommand },

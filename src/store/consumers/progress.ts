@@ -107,6 +107,8 @@ export class QueueProgress {
    * like `offsets`, but commits are ignored until a consumer continues from the offset of a reset.
    */
   mode: (typeof modes)[number] = 'leases';
+  /** The idle time that a leader last recorded for the consumer group on this topic. Consuming resets it. */
+  idleMs = 0;
   /** The numbers of messages acknowledged and redelivered since the last history sample, which resets them. They are not stored. */
   recentlyConsumed = 0;
   recentlyRedelivered = 0;
@@ -132,6 +134,7 @@ export class QueueProgress {
   }
 
   applyLease(command: LeaseCommand | FifoLeaseCommand, generation: number, nowMs: number): void {
+    if (command.clientId !== '') this.idleMs = 0;
     const granted: number[] = [];
     const grant = (attempt: number, messageGroup: number): Lease => ({
       attempt,
@@ -220,6 +223,7 @@ export class QueueProgress {
     if (reason === 'commit') this.recentlyConsumed += Math.max(0, offset - this.next);
     this.mode = reason === 'fence' ? 'fenced' : 'offsets';
     this.next = offset;
+    if (reason === 'commit') this.idleMs = 0;
     this.leases.clear();
     this.attempts.clear();
     this.waiting = 0;
@@ -314,7 +318,8 @@ export class QueueProgress {
       writer.string(lease.clientId).string(lease.attemptId).string(lease.operationId);
       if (inGroup) writer.varint(lease.messageGroup);
     }
-    if (this.mode !== 'leases') writer.u8(modes.indexOf(this.mode));
+    if (this.mode !== 'leases' || this.idleMs > 0) writer.u8(modes.indexOf(this.mode));
+    if (this.idleMs > 0) writer.varint(this.idleMs);
     return writer.finish();
   }
 
@@ -329,6 +334,7 @@ export class QueueProgress {
       if (lease.attempt === 0) progress.#countWaiting(lease, 1);
     }
     if (reader.remaining > 0) progress.mode = pick(modes, reader.u8());
+    if (reader.remaining > 0) progress.idleMs = reader.varint();
     progress.#restoreAttempts();
     return progress;
   }

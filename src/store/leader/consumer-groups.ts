@@ -6,9 +6,11 @@ import { lagMs } from '../queues/backlog.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { setsPeriods, type GroupChange } from '../settings/group-settings.ts';
 import { changeOf, recordOf } from '../settings/groups.ts';
+import type { Discard } from '../retention/discards.ts';
 import { commandWork } from './command-work.ts';
 import type { SessionContext } from './context.ts';
-import { groupQueues, subscriptionsOf } from './group-queues.ts';
+import { offsetsKey } from './deletions.ts';
+import { groupLag, groupQueues, subscriptionsOf } from './group-queues.ts';
 import type { ReceiveProcessor } from './waiting-receives/receive-processor.ts';
 import type { Stalls } from './leases/stalls.ts';
 import { migrationGroup } from './decommission/dead-letter-migrator.ts';
@@ -116,6 +118,7 @@ export class ConsumerGroupProcessor {
       return reply(noFormat(this.#context.groupName, dataFormats.retention));
     const { groups } = deleting;
     let first = false;
+    let backlogs: readonly Discard[] = [];
     const forget = (): void => {
       if (first) groups.delete(change.group);
     };
@@ -124,6 +127,7 @@ export class ConsumerGroupProcessor {
       encode: (nowMs) => {
         first = change.kind === 'delete' && !groups.has(change.group);
         if (first) groups.add(change.group);
+        backlogs = first ? this.#backlogsOf(change.group) : [];
         const known = state.groups.records.get(change.group);
         return encodeCommand({
           kind: 'changeGroup',
@@ -133,6 +137,9 @@ export class ConsumerGroupProcessor {
       undo: forget,
       applied: () => {
         forget();
+        for (const backlog of backlogs)
+          if (state.topics.get(backlog.topic)?.groups.has(change.group) === false)
+            this.#context.discards.record(backlog);
         if (first && state.topics.get(retryKey(change.group))?.groups.has(change.group) === false)
           this.onDeleted(change.group);
         reply(done(result()));
@@ -140,6 +147,19 @@ export class ConsumerGroupProcessor {
       failed: reply,
     });
     workQueue.submit(work);
+  }
+
+  #backlogsOf(group: string): readonly Discard[] {
+    const { state, deleting } = this.#context;
+    return state.topics
+      .topicsOf(group)
+      .filter(({ config }) => !deleting.offsets.has(offsetsKey(config.name, group)))
+      .map((topic) => ({
+        topic: topic.config.name,
+        reader: group,
+        reason: 'deleted',
+        count: groupLag(this.#context, topic, group),
+      }));
   }
 
   #problem(change: GroupChange): Outcome<never> | undefined {

@@ -9,6 +9,7 @@ import type { EntryReader, QueueIndex, RecordReader } from '../sources.ts';
 import type { QueueProgress } from '../consumers/progress.ts';
 import type { ReplicatedState } from '../state.ts';
 import type { TopicState } from '../topics/topics.ts';
+import type { Deletions } from './deletions.ts';
 import type { SettingsSync } from './settings-sync.ts';
 import type { ClientLiveness } from './leases/clients.ts';
 import type { Avoidance } from './send/avoidance.ts';
@@ -78,8 +79,7 @@ export interface SessionContext extends StoreParts {
   readonly steadyClock: () => number;
   /** Set when the leader resigns. Every later request is refused. */
   closed: boolean;
-  /** Topics and consumer groups with a deletion in flight. */
-  readonly deleting: { readonly topics: Set<string>; readonly groups: Set<string> };
+  readonly deleting: Deletions;
   /**
    * The per-queue progress of the consumer groups that are being reset. Until the reset is applied, the leases in these objects
    * may be acknowledged or may expire, but must not change in any other way.

@@ -1,5 +1,6 @@
 import { ClassicActivity } from './classic/activity.ts';
 import { ClientTable } from './classic/client-table.ts';
+import { Deletions } from './deletions.ts';
 import { SettingsSync } from './settings-sync.ts';
 import { ClientLiveness } from './leases/clients.ts';
 import type { SessionContext, SessionOptions, StoreParts } from './context.ts';
@@ -46,7 +47,7 @@ export function createContext(
     clock,
     steadyClock,
     closed: false,
-    deleting: { topics: new Set(), groups: new Set() },
+    deleting: new Deletions(),
     resetting: new Set(),
     diskFull: false,
     copiesBelow: Infinity,

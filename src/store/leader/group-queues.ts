@@ -26,6 +26,12 @@ export function groupQueues(
   });
 }
 
+/** Counts the messages of a topic that the consumer group has not acknowledged. */
+export function groupLag({ queues }: SessionContext, topic: TopicState, group: string): number {
+  if (!topic.groups.has(group)) return 0;
+  return topic.queueIds.reduce((sum, queueId) => sum + unacknowledged(queues, topic, { group, queueId }), 0);
+}
+
 /**
  * Counts a consumer group's unexpired leases on one queue. A crashed consumer's leases therefore count only until they expire.
  * @param kept the queue's first retained offset; leases below this offset are ignored

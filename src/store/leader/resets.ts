@@ -130,6 +130,7 @@ export class ResetProcessor {
   #move(reset: Reset): void {
     const { topic, targets } = reset;
     let changes: readonly ResetQueue[] = [];
+    let skipped = 0;
     const mayBePrefetched = targets.some(({ progress }) =>
       [...(progress?.leases.values() ?? [])].some(({ attemptId }) => attemptId !== ''),
     );
@@ -143,6 +144,7 @@ export class ResetProcessor {
       ),
       emit: (draft) => {
         changes = changesOf(topic, targets);
+        skipped = this.#countSkipped(reset);
         const isSeen = targets.every((target) =>
           isAsSeen(this.#context, { ...reset, ...target, ...from(target) }),
         );
@@ -152,11 +154,32 @@ export class ResetProcessor {
         } else this.#end(reset, gone);
         return isSeen;
       },
-      applied: mayBePrefetched ? fence : end,
+      applied: () => {
+        this.#context.discards.record({
+          topic: topic.config.name,
+          reader: reset.group,
+          reason: 'deleted',
+          count: skipped,
+        });
+        return mayBePrefetched ? fence() : end();
+      },
       failed: (outcome) => this.#end(reset, outcome),
     };
     if (work.bytes > this.#context.limits.maxEntryBytes / 2) this.#end(reset, tooManyLeases);
     else this.#context.workQueue.submit(work);
+  }
+
+  /** Counts the unacknowledged messages below the targets. A new consumer group has no backlog to skip. */
+  #countSkipped({ topic, group, targets }: Reset): number {
+    if (!topic.groups.has(group)) return 0;
+    let count = 0;
+    for (const { queueId, queueOffset, progress } of targets) {
+      const first = minOffset(topic, this.#context.queues, queueId);
+      count += Math.max(0, queueOffset - Math.max(first, progress?.next ?? first));
+      for (const offset of progress?.leases.keys() ?? [])
+        if (offset >= first && offset < queueOffset) count += 1;
+    }
+    return count;
   }
 
   /**

@@ -38,6 +38,8 @@ import { TopicUpdateProcessor } from './topic-updates.ts';
 import type { SubscriptionConflict } from './waiting-receives/subscriptions.ts';
 import { TransactionProcessor } from './delays-and-transactions/transactions.ts';
 import { Stalls } from './leases/stalls.ts';
+import { IdleExpiry } from './idle/idle-expiry.ts';
+import { OffsetDeletions } from './idle/offset-deletions.ts';
 import { ResetProcessor } from './resets.ts';
 import { SharedGroupProcessor } from './mqtt/shared-groups.ts';
 import { SessionProcessors } from './sessions/sessions.ts';
@@ -93,6 +95,8 @@ export class LeaderSession implements BrokerGroupLeader {
   readonly brokerGroups: BrokerGroupProcessor;
   readonly deadLetters: DeadLetterProcessor;
   readonly consumerGroups: ConsumerGroupProcessor;
+  readonly offsetDeletions: OffsetDeletions;
+  readonly idleExpiry: IdleExpiry;
   readonly pendingDeadLetters: PendingDeadLetters;
   readonly redrives: RedriveProcessor;
   readonly resets: ResetProcessor;
@@ -152,6 +156,8 @@ export class LeaderSession implements BrokerGroupLeader {
       stalls,
       soon: options.soon,
     });
+    this.offsetDeletions = new OffsetDeletions(this.#context, this);
+    this.idleExpiry = new IdleExpiry(this.#context, this);
     this.pendingDeadLetters = new PendingDeadLetters(this.#context);
     this.redrives = new RedriveProcessor(this.#context, processors, this.pendingDeadLetters);
     this.resets = new ResetProcessor(this.#context, this.receives);
@@ -188,6 +194,7 @@ export class LeaderSession implements BrokerGroupLeader {
       this.#delays,
       this.checks,
       expiries,
+      this.idleExpiry,
       this.receives,
       this.messageReads,
       ...this.classic.processors,

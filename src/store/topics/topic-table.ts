@@ -176,10 +176,14 @@ export class TopicTable {
     for (const topic of this.topicsOf(group)) {
       if (groupOfDeadLetters(topic.config.name) === group) continue;
       removed.push(...(topic.groups.get(group) ?? []).filter((progress) => progress !== undefined));
-      topic.groups.delete(group);
-      this.#forgetGroup(group, topic);
+      this.deleteOffsets(topic, group);
     }
     return removed;
+  }
+
+  deleteOffsets(topic: TopicState, group: string): void {
+    topic.groups.delete(group);
+    this.#forgetGroup(group, topic);
   }
 
   /**

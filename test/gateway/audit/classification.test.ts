@@ -23,6 +23,7 @@ const adminChanges = new Map<AdminMethodName, AuditAction>([
   ['DeleteTopic', 'topic.delete'],
   ['SetGroup', 'group.set'],
   ['DeleteGroup', 'group.delete'],
+  ['DeleteGroupOffsets', 'group.delete'],
   ['ResetGroup', 'group.reset'],
   ['Redrive', 'group.redrive'],
   ['RedriveOne', 'group.redrive'],

@@ -74,6 +74,6 @@ export interface FoundMessage extends Omit<Message, 'value' | keyof Position> {
 }
 
 export interface InTopic extends CallOptions {
-  /** The topic in which to look for the message. @default all topics */
+  /** The topic to which the call is limited. @default all topics */
   readonly topic?: string | undefined;
 }

@@ -8,7 +8,7 @@ import {
   type Gateway,
   type GroupAdmin,
 } from '../../../gateway/api.ts';
-import { changedSettings } from '../../../model/groups.ts';
+import { changedSettings, type GroupTopic } from '../../../model/groups.ts';
 import { periodForJson } from '../../../model/periods.ts';
 import { empty, unaryMethod } from '../unary-method.ts';
 import { settingsFrom, settingsMessage } from '../../../proto/admin-wire.ts';
@@ -69,6 +69,11 @@ export function groupMethods(gateway: Gateway): UntypedServiceImplementation {
     DeleteGroup: unaryMethod(gateway, ({ change }, { group }: { group: string }, limits) =>
       change.group({ action: 'group.delete', name: group }, limits, (groups) =>
         empty(groups.delete(group, limits)),
+      ),
+    ),
+    DeleteGroupOffsets: unaryMethod(gateway, ({ change }, { group, topic }: GroupTopic, limits) =>
+      change.group({ action: 'group.delete', name: group, details: { topic } }, limits, (groups) =>
+        empty(groups.deleteOffsets({ group, topic }, limits)),
       ),
     ),
     ResetGroup: unaryMethod(gateway, async ({ change }, request: ResetGroupRequest__Output, limits) =>

@@ -31,6 +31,14 @@ export class ClassicActivity {
     return lastMs !== -Infinity && this.#clock() - lastMs < classicLimits.activeMs;
   }
 
+  /** Like `isActive`, but without a new leader's assumption that classic consumers are running. */
+  isConfirmed(topic: TopicState, group: string): boolean {
+    const progress = topic.groups.get(group);
+    return (
+      progress !== undefined && this.isActive(topic, group) && this.#lastMs.get(progress) !== this.#sinceMs
+    );
+  }
+
   touch(topic: TopicState, group: string): void {
     const progress = topic.groups.get(group);
     if (progress !== undefined) this.#lastMs.set(progress, this.#clock());

@@ -39,5 +39,5 @@ export function classicWork({ count, build, applied, failed }: CommandWrite): Wo
 
 /** Whether commands about the consumer group's progress on the topic may still be added to the log. */
 export function mayWriteProgress({ deleting }: SessionContext, topic: string, group: string): boolean {
-  return !deleting.topics.has(topic) && !deleting.groups.has(group);
+  return !deleting.topics.has(topic) && !deleting.hasOffsets(topic, group);
 }

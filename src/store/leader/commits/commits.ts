@@ -57,7 +57,7 @@ export class CommitProcessor {
   isHeld(transaction: Transaction, { ref, handle, count }: LeasedRun): boolean {
     const { state, deleting } = this.#deps.context;
     const progress = state.topics.get(ref.topic)?.progress(ref.group, ref.queueId);
-    if (progress === undefined || deleting.groups.has(ref.group)) return false;
+    if (progress === undefined || deleting.hasOffsets(ref.topic, ref.group)) return false;
     const isEnding = transaction.endingLeases(ref);
     for (let offset = handle.offset; offset < handle.offset + count; offset += 1) {
       const lease = progress.leases.get(offset);

@@ -1,5 +1,6 @@
 import { subscriptionsOf } from '../group-queues.ts';
 import { done } from '../../../errors/outcome.ts';
+import { several } from '../../../model/figures.ts';
 import { homeOf, shareOf } from '../../../model/placement.ts';
 import { remainsLimits, type BrokerGroupRemains, type RemainingBacklog } from '../../../model/remains.ts';
 import type { TopicConfig } from '../../../model/topics.ts';
@@ -76,17 +77,14 @@ export class RemainsProcessor {
   }
 
   #remains(): BrokerGroupRemains {
-    const { state, queues, groupName } = this.#context;
+    const { state, groupName } = this.#context;
     const topics = [...this.#topics()].toSorted((a, b) => (a.config.name < b.config.name ? -1 : 1));
     const held = topics.flatMap(({ config }) => {
       const reason = this.#reasonToStay(config);
       return reason === undefined ? [] : [{ topic: config.name, reason }];
     });
     const backlogs = topics.flatMap((topic) => this.#backlogsOf(topic));
-    let stored = 0;
-    for (const topic of topics)
-      for (const queueId of topic.queueIds)
-        stored += topic.maxOffset(queueId) - minOffset(topic, queues, queueId);
+    const stored = topics.reduce((sum, topic) => sum + this.#storedIn(topic), 0);
     return {
       mode: state.brokerGroups.modeOf(groupName),
       topics: topics.length,
@@ -123,7 +121,23 @@ export class RemainsProcessor {
       return 'this broker group still receives its new messages';
     if (homeOf(placement) === groupName) return 'this broker group is still its home';
     if (placement.formerOwners.length > 0) return 'it is in the 60-second cooldown after a move';
-    return undefined;
+    return state.brokerGroups.modeOf(groupName) === 'leaving' ? this.#retentionReason(name) : undefined;
+  }
+
+  /** Stored messages are not migrated, so a decommission must wait until a topic's own retention has released them. */
+  #retentionReason(name: string): string | undefined {
+    const topic = this.#context.state.topics.get(name);
+    const stored = topic?.config.retentionMs === undefined ? 0 : this.#storedIn(topic);
+    if (stored === 0) return undefined;
+    return `its retention still keeps ${several(stored, 'message')} here; wait, or shorten it with \`flotilla topic update ${name} --retention DURATION\``;
+  }
+
+  #storedIn(topic: TopicState): number {
+    const { queues } = this.#context;
+    return topic.queueIds.reduce(
+      (sum, queueId) => sum + topic.maxOffset(queueId) - minOffset(topic, queues, queueId),
+      0,
+    );
   }
 
   /**

@@ -19,6 +19,7 @@ interface SeenProgress {
  */
 export function isAsSeen({ deleting }: SessionContext, seen: SeenProgress): boolean {
   const { topic, group, queueId, progress, fromNext } = seen;
-  if (deleting.groups.has(group) || deleting.topics.has(topic.config.name) || topic.deleted) return false;
+  const { name } = topic.config;
+  if (deleting.hasOffsets(name, group) || deleting.topics.has(name) || topic.deleted) return false;
   return topic.progress(group, queueId) === progress && fromNext >= topic.baseOffset(queueId);
 }

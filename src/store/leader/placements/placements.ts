@@ -13,7 +13,7 @@ import {
   type Placement,
 } from '../../../model/placement.ts';
 import { growthProblem, isSharedInOrder, slicesOf, type TopicConfig } from '../../../model/topics.ts';
-import { dataFormats, formatToShare } from '../../../model/data-formats.ts';
+import { dataFormats, formatForRetention, formatToShare } from '../../../model/data-formats.ts';
 import type { Reply } from '../../api.ts';
 import type { SessionContext } from '../context.ts';
 import { BeginWork } from '../waiting-receives/begin-work.ts';
@@ -213,7 +213,7 @@ export class PlacementProcessor {
           `the placement of topic ${config.name} does not include broker group ${groupName}`,
         ),
       );
-    const needed = formatToShare(config.type);
+    const needed = Math.max(formatToShare(config.type), formatForRetention(config));
     if (format() < needed) return reply(noFormat(groupName, needed));
     if (this.#isDeletedHere(config)) return reply(noTopic(config.name));
     const known = state.topics.get(config.name);

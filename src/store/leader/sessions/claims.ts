@@ -1,4 +1,6 @@
 import { hash } from 'node:crypto';
+import { Writer } from '../../../bytes/bytes.ts';
+import type { GroupTopic } from '../../../model/groups.ts';
 import { done, mapDone, refused, type Outcome } from '../../../errors/outcome.ts';
 import {
   claimLimits,
@@ -111,6 +113,34 @@ export class ClaimProcessor {
       );
     if (names.length === 0) reply(done([]));
     else transact(this.#deps, { topic, bytes: names.length * 4 * commandBytes, run }, reply);
+  }
+
+  /**
+   * Ends the subscription that owns the consumer group, unless it has a consumer. A later sweep deletes the consumer group. Replies
+   * with true if this broker group stores no such subscription afterwards.
+   */
+  expire(offsets: GroupTopic, reply: Reply<boolean>): void {
+    const { context, projection } = this.#deps;
+    const row = this.#subscriptionRow(offsets);
+    if (row === undefined)
+      return context.reads.read(reply, () => done(this.#subscriptionRow(offsets) === undefined));
+    const run = (transaction: Transaction): Outcome<boolean> => {
+      const rows = new ClaimRows(transaction, projection, row.name);
+      if (rows.subscription?.group !== offsets.group) return done(true);
+      if (rows.holds().length > 0) return done(false);
+      rows.delete();
+      return done(true);
+    };
+    return transact(this.#deps, { topic: row.topic, bytes: 4 * commandBytes, run }, reply);
+  }
+
+  /** Compares bytes instead of decoding rows, because the table also holds MQTT sessions, whose fields have another encoding. */
+  #subscriptionRow({ topic, group }: GroupTopic): SessionRow | undefined {
+    const { sessions } = this.#deps.context.state;
+    const prefix = new Writer().string(topic).string(group).finish();
+    for (const name of sessions.topics())
+      for (const row of sessions.of(name).values()) if (row.fields[1]?.indexOf(prefix) === 0) return row;
+    return undefined;
   }
 
   #decide(attempt: Attempt): Verdict {

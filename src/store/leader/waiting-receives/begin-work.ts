@@ -66,7 +66,7 @@ export class BeginWork implements Work {
     const { deleting } = this.#context;
     const { topic, group } = this.#beginner;
     // The topic or consumer group is being deleted, so log nothing. The caller tries again once the deletion is applied.
-    if (deleting.topics.has(topic.config.name) || deleting.groups.has(group)) return true;
+    if (deleting.topics.has(topic.config.name) || deleting.hasOffsets(topic.config.name, group)) return true;
     if (!beginsAtTheEnd(this.#context, this.#beginner)) {
       // A start offset on one queue is enough to register the consumer group. The other queues default to their first message.
       addBeginning(draft, this.#beginner, topic.firstQueue, topic.baseOffset(topic.firstQueue));

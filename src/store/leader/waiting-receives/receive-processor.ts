@@ -150,6 +150,8 @@ export class ReceiveProcessor {
     if (request.isSelective === true) queue.hasSelectors = true;
     else this.#noteFilter(queue, { filter: filter.canonical, clientId: request.clientId });
     queue.lastUsedMs = nowMs;
+    queue.lastClientId = request.clientId;
+    queue.lastRequestMs = this.#context.steadyClock();
     queue.isEarly ||= request.isEarly === true;
     const drains = isDraining(request);
     queue.hasDrains ||= drains;
@@ -191,6 +193,11 @@ export class ReceiveProcessor {
     const { clients, clock } = this.#context;
     const nowMs = clock();
     return (clientId) => clients.isAlive(clientId, nowMs);
+  }
+
+  /** Returns the receive state of a consumer group on a topic, if it has been used recently. */
+  pollQueue(topic: TopicState, group: string): PollQueue | undefined {
+    return this.#table.find(topic, group);
   }
 
   /** Returns the filters of a consumer group's connected clients. */

@@ -91,6 +91,9 @@ export class PollQueue {
   /** The index of the queue to serve first. It rotates so that no queue starves. */
   rotation = 0;
   lastUsedMs = 0;
+  /** The client that sent the latest receive or peek, and the time of that request on the steady clock. */
+  lastClientId = '';
+  lastRequestMs = -Infinity;
   /** The number of broker groups that host the topic, and when that number last changed. */
   #parts: number;
   #grownAtMs = -Infinity;
@@ -163,6 +166,10 @@ export class PollTable {
       byGroup.set(group, queue);
     }
     return queue;
+  }
+
+  find(topic: TopicState, group: string): PollQueue | undefined {
+    return this.#queues.get(topic)?.get(group);
   }
 
   of(topic: TopicState): PollQueue[] {

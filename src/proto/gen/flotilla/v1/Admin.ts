@@ -13,6 +13,8 @@ import type { ClusterStatusRequest as _flotilla_v1_ClusterStatusRequest, Cluster
 import type { ClusterStatusResponse as _flotilla_v1_ClusterStatusResponse, ClusterStatusResponse__Output as _flotilla_v1_ClusterStatusResponse__Output } from '../../flotilla/v1/ClusterStatusResponse.ts';
 import type { CreateTopicRequest as _flotilla_v1_CreateTopicRequest, CreateTopicRequest__Output as _flotilla_v1_CreateTopicRequest__Output } from '../../flotilla/v1/CreateTopicRequest.ts';
 import type { CreateTopicResponse as _flotilla_v1_CreateTopicResponse, CreateTopicResponse__Output as _flotilla_v1_CreateTopicResponse__Output } from '../../flotilla/v1/CreateTopicResponse.ts';
+import type { DeleteGroupOffsetsRequest as _flotilla_v1_DeleteGroupOffsetsRequest, DeleteGroupOffsetsRequest__Output as _flotilla_v1_DeleteGroupOffsetsRequest__Output } from '../../flotilla/v1/DeleteGroupOffsetsRequest.ts';
+import type { DeleteGroupOffsetsResponse as _flotilla_v1_DeleteGroupOffsetsResponse, DeleteGroupOffsetsResponse__Output as _flotilla_v1_DeleteGroupOffsetsResponse__Output } from '../../flotilla/v1/DeleteGroupOffsetsResponse.ts';
 import type { DeleteGroupRequest as _flotilla_v1_DeleteGroupRequest, DeleteGroupRequest__Output as _flotilla_v1_DeleteGroupRequest__Output } from '../../flotilla/v1/DeleteGroupRequest.ts';
 import type { DeleteGroupResponse as _flotilla_v1_DeleteGroupResponse, DeleteGroupResponse__Output as _flotilla_v1_DeleteGroupResponse__Output } from '../../flotilla/v1/DeleteGroupResponse.ts';
 import type { DeleteRuleRequest as _flotilla_v1_DeleteRuleRequest, DeleteRuleRequest__Output as _flotilla_v1_DeleteRuleRequest__Output } from '../../flotilla/v1/DeleteRuleRequest.ts';
@@ -208,6 +210,21 @@ export interface AdminClient extends grpc.Client {
   deleteGroup(argument: _flotilla_v1_DeleteGroupRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_DeleteGroupResponse__Output>): grpc.ClientUnaryCall;
   deleteGroup(argument: _flotilla_v1_DeleteGroupRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_DeleteGroupResponse__Output>): grpc.ClientUnaryCall;
   deleteGroup(argument: _flotilla_v1_DeleteGroupRequest, callback: grpc.requestCallback<_flotilla_v1_DeleteGroupResponse__Output>): grpc.ClientUnaryCall;
+  
+  /**
+   * Deletes a consumer group's progress on one topic. It is refused while the group consumes that topic.
+   */
+  DeleteGroupOffsets(argument: _flotilla_v1_DeleteGroupOffsetsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_DeleteGroupOffsetsResponse__Output>): grpc.ClientUnaryCall;
+  DeleteGroupOffsets(argument: _flotilla_v1_DeleteGroupOffsetsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_DeleteGroupOffsetsResponse__Output>): grpc.ClientUnaryCall;
+  DeleteGroupOffsets(argument: _flotilla_v1_DeleteGroupOffsetsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_DeleteGroupOffsetsResponse__Output>): grpc.ClientUnaryCall;
+  DeleteGroupOffsets(argument: _flotilla_v1_DeleteGroupOffsetsRequest, callback: grpc.requestCallback<_flotilla_v1_DeleteGroupOffsetsResponse__Output>): grpc.ClientUnaryCall;
+  /**
+   * Deletes a consumer group's progress on one topic. It is refused while the group consumes that topic.
+   */
+  deleteGroupOffsets(argument: _flotilla_v1_DeleteGroupOffsetsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_DeleteGroupOffsetsResponse__Output>): grpc.ClientUnaryCall;
+  deleteGroupOffsets(argument: _flotilla_v1_DeleteGroupOffsetsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_DeleteGroupOffsetsResponse__Output>): grpc.ClientUnaryCall;
+  deleteGroupOffsets(argument: _flotilla_v1_DeleteGroupOffsetsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_DeleteGroupOffsetsResponse__Output>): grpc.ClientUnaryCall;
+  deleteGroupOffsets(argument: _flotilla_v1_DeleteGroupOffsetsRequest, callback: grpc.requestCallback<_flotilla_v1_DeleteGroupOffsetsResponse__Output>): grpc.ClientUnaryCall;
   
   DeleteRetained(argument: _flotilla_v1_MqttName, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_MqttDeletion__Output>): grpc.ClientUnaryCall;
   DeleteRetained(argument: _flotilla_v1_MqttName, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_MqttDeletion__Output>): grpc.ClientUnaryCall;
@@ -912,6 +929,11 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
    */
   DeleteGroup: grpc.handleUnaryCall<_flotilla_v1_DeleteGroupRequest__Output, _flotilla_v1_DeleteGroupResponse>;
   
+  /**
+   * Deletes a consumer group's progress on one topic. It is refused while the group consumes that topic.
+   */
+  DeleteGroupOffsets: grpc.handleUnaryCall<_flotilla_v1_DeleteGroupOffsetsRequest__Output, _flotilla_v1_DeleteGroupOffsetsResponse>;
+  
   DeleteRetained: grpc.handleUnaryCall<_flotilla_v1_MqttName__Output, _flotilla_v1_MqttDeletion>;
   
   /**
@@ -1137,6 +1159,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   ClusterStatus: MethodDefinition<_flotilla_v1_ClusterStatusRequest, _flotilla_v1_ClusterStatusResponse, _flotilla_v1_ClusterStatusRequest__Output, _flotilla_v1_ClusterStatusResponse__Output>
   CreateTopic: MethodDefinition<_flotilla_v1_CreateTopicRequest, _flotilla_v1_CreateTopicResponse, _flotilla_v1_CreateTopicRequest__Output, _flotilla_v1_CreateTopicResponse__Output>
   DeleteGroup: MethodDefinition<_flotilla_v1_DeleteGroupRequest, _flotilla_v1_DeleteGroupResponse, _flotilla_v1_DeleteGroupRequest__Output, _flotilla_v1_DeleteGroupResponse__Output>
+  DeleteGroupOffsets: MethodDefinition<_flotilla_v1_DeleteGroupOffsetsRequest, _flotilla_v1_DeleteGroupOffsetsResponse, _flotilla_v1_DeleteGroupOffsetsRequest__Output, _flotilla_v1_DeleteGroupOffsetsResponse__Output>
   DeleteRetained: MethodDefinition<_flotilla_v1_MqttName, _flotilla_v1_MqttDeletion, _flotilla_v1_MqttName__Output, _flotilla_v1_MqttDeletion__Output>
   DeleteRule: MethodDefinition<_flotilla_v1_DeleteRuleRequest, _flotilla_v1_DeleteRuleResponse, _flotilla_v1_DeleteRuleRequest__Output, _flotilla_v1_DeleteRuleResponse__Output>
   DeleteSession: MethodDefinition<_flotilla_v1_MqttName, _flotilla_v1_MqttDeletion, _flotilla_v1_MqttName__Output, _flotilla_v1_MqttDeletion__Output>

@@ -1,0 +1,45 @@
+import { done } from '../../errors/outcome.ts';
+import { dataFormats } from '../../model/data-formats.ts';
+import type { GroupTopic } from '../../model/groups.ts';
+import type { OffsetDeletion } from '../../store/leader/idle/offset-deletions.ts';
+import { flag, nothing, struct, text } from './codecs.ts';
+import type { Operation } from './operation.ts';
+
+export const deleteOffsets: Operation<OffsetDeletion, null> = {
+  name: 'deleteOffsets',
+  code: 170,
+  since: dataFormats.retention,
+  route: { to: 'topic', topic: ({ topic }) => topic, shared: { to: 'parts', join: () => null } },
+  changes: true,
+  request: struct({ group: text, topic: text, dryRun: flag }),
+  result: nothing,
+  run: ({ offsetDeletions }, request, reply) => offsetDeletions.delete(request, reply),
+};
+
+/** Returns whether a consumer group has reached its idle expiry in all of a topic's broker groups. */
+export const offsetsExpired: Operation<GroupTopic, boolean> = {
+  name: 'offsetsExpired',
+  code: 171,
+  since: dataFormats.retention,
+  route: {
+    to: 'topic',
+    topic: ({ topic }) => topic,
+    shared: { to: 'parts', join: (results) => results.every(Boolean) },
+  },
+  changes: false,
+  request: struct({ group: text, topic: text }),
+  result: flag,
+  run: ({ idleExpiry }, request, reply) => idleExpiry.hasExpired(request, reply),
+};
+
+/** Ends the JMS subscription that owns a consumer group. Returns false if the subscription has a consumer. */
+export const expireSubscription: Operation<GroupTopic, boolean> = {
+  name: 'expireSubscription',
+  code: 172,
+  since: dataFormats.retention,
+  route: { to: 'all', join: (results) => done(results.every(Boolean)) },
+  changes: true,
+  request: struct({ group: text, topic: text }),
+  result: flag,
+  run: ({ sessions }, request, reply) => sessions.claims.expire(request, reply),
+};

@@ -1,0 +1,22 @@
+import { isSubscriptionGroup } from './generated-groups.ts';
+import type { MessageFields } from './message/decode-message.ts';
+import { groupOfDeadLetters, resourceKey, splitKey } from './resource-key.ts';
+
+export const queuePrefix = 'queue-';
+
+/** Returns the consumer group of a queue. On a dead-letter topic, it is the group whose progress records the handled dead letters. */
+export function queueGroup(topic: string): string {
+  const { namespace, name } = splitKey(topic);
+  return groupOfDeadLetters(topic) ?? resourceKey({ namespace, name: queuePrefix + name });
+}
+
+/** Whether the consumer group belongs to a JMS queue or subscription, whose consumers skip expired messages. */
+export function isJmsGroup(topic: string, group: string): boolean {
+  return group === queueGroup(topic) || isSubscriptionGroup(topic, group);
+}
+
+/** Returns when a message's time to live ends, in ms since 1970. Dead letters have none, so that they can still be inspected. */
+export function jmsExpiryOf({ properties, deadLetterTopic }: MessageFields): number | undefined {
+  const expiration = deadLetterTopic === undefined ? Number(properties['JMSExpiration'] ?? 0) : 0;
+  return Number.isSafeInteger(expiration) && expiration > 0 ? expiration : undefined;
+}

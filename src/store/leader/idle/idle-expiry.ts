@@ -1,0 +1,220 @@
+import { done } from '../../../errors/outcome.ts';
+import { dataFormats } from '../../../model/data-formats.ts';
+import { isSubscriptionGroup } from '../../../model/generated-groups.ts';
+import type { GroupTopic } from '../../../model/groups.ts';
+import { queueGroup } from '../../../model/jms.ts';
+import { isSharedGroup } from '../../../model/mqtt/shared-groups.ts';
+import { groupOfDeadLetters, groupOfRetries, isPerBrokerGroup } from '../../../model/resource-key.ts';
+import type { Reply } from '../../api.ts';
+import type { QueueProgress } from '../../consumers/progress.ts';
+import type { TopicState } from '../../topics/topics.ts';
+import { fixedWork } from '../command-work.ts';
+import type { SessionContext } from '../context.ts';
+import { migrationGroup } from '../decommission/dead-letter-migrator.ts';
+import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
+import { isProcessing, isReceiving } from './consumers.ts';
+import type { OffsetDeletions } from './offset-deletions.ts';
+
+interface Parts {
+  readonly receives: ReceiveProcessor;
+  readonly offsetDeletions: OffsetDeletions;
+}
+
+/** `active` means that a JMS subscriber is connected, although it requests no messages. */
+export type ExpiryVerdict = 'expired' | 'active' | 'unconfirmed';
+
+type TopicProgress = readonly (QueueProgress | undefined)[];
+
+/** What the leader knows about the consumers of one consumer group on one topic. The times are on the steady clock. */
+interface Watch {
+  readonly topic: TopicState;
+  readonly group: string;
+  readonly progress: TopicProgress;
+  activeAtMs: number;
+  /** The time of the latest receive that has been taken into account. */
+  requestMs: number;
+  /** The client that sent that receive, while it stays connected. */
+  clientId: string | undefined;
+  /** The earliest time for the next attempt to expire the offsets. */
+  notBeforeMs: number;
+  isBusy: boolean;
+}
+
+const sweepMs = 1000;
+/** How long consumers have to reach a new leader, and the delay before an unconfirmed expiry is retried. A shorter expiry limits both. */
+const graceMs = 60_000;
+/** How often the idle time is recorded within an expiry. A leader change loses the time since the last record. */
+const recordsPerExpiry = 16;
+const recordEveryMsMax = 3_600_000;
+/** The maximum number of expiries and idle time records in flight. */
+const inFlightMax = 256;
+
+/**
+ * Deletes a consumer group's offsets on a topic once it has had no consumer there for its idle expiry (S24). Idle time is
+ * accumulated on the leaders' steady clocks, so neither an outage nor a clock jump counts.
+ */
+export class IdleExpiry {
+  /** Confirms an expiry that involves other broker groups, and ends the JMS subscription if the consumer group belongs to one. */
+  confirm: (offsets: GroupTopic) => Promise<ExpiryVerdict> = () => Promise.resolve('unconfirmed');
+  readonly #context: SessionContext;
+  readonly #parts: Parts;
+  /** A recreated consumer group has a new progress array, so it inherits no idle time. */
+  #watches = new Map<TopicProgress, Watch>();
+  #sweepAtMs: number | undefined;
+  #inFlight = 0;
+
+  constructor(context: SessionContext, parts: Parts) {
+    this.#context = context;
+    this.#parts = parts;
+  }
+
+  tick(): void {
+    const { state, steadyClock, format } = this.#context;
+    if (steadyClock() < (this.#sweepAtMs ?? -Infinity) || format() < dataFormats.retention) return;
+    const watches = new Map<TopicProgress, Watch>();
+    for (const group of this.#candidates())
+      for (const topic of state.topics.topicsOf(group)) {
+        const progress = topic.groups.get(group) ?? [];
+        if (this.#expiryOf(topic, group) === Infinity && recordedMs(progress) === 0) continue;
+        watches.set(progress, this.#watches.get(progress) ?? this.#watch(topic, group, progress));
+      }
+    this.#watches = watches;
+    this.#sweepAtMs = steadyClock() + sweepMs;
+    for (const watch of watches.values()) this.#check(watch);
+  }
+
+  /** Replies whether the offsets have expired in this broker group, or do not exist here. */
+  hasExpired({ topic, group }: GroupTopic, reply: Reply<boolean>): void {
+    this.#context.settingsSync.read(reply, () => {
+      const progress = this.#context.state.topics.get(topic)?.groups.get(group);
+      const watch = progress && this.#watches.get(progress);
+      return done(watch === undefined ? progress === undefined : this.#isDue(watch));
+    });
+  }
+
+  /** Returns the consumer groups that may have an idle expiry or a recorded idle time. */
+  #candidates(): Iterable<string> {
+    const { state, limits } = this.#context;
+    if (this.#sweepAtMs === undefined || limits.idleExpiryMs !== Infinity) return state.topics.consumers();
+    const groups = new Set<string>();
+    for (const [group, { idleExpiryMs }] of state.groups.configured)
+      if (idleExpiryMs !== undefined) groups.add(group);
+    for (const { group } of this.#watches.values()) groups.add(group);
+    return groups;
+  }
+
+  #expiryOf({ config: { name } }: TopicState, group: string): number {
+    const { state, limits } = this.#context;
+    const { idleExpiryMs } = state.groups.settings(group);
+    if ((idleExpiryMs ?? limits.idleExpiryMs) === Infinity) return Infinity;
+    // An MQTT shared subscription ends with its sessions. The other two kinds of offsets track dead letters.
+    if (isSharedGroup(name, group) || groupOfDeadLetters(name) === group || group === migrationGroup)
+      return Infinity;
+    // A JMS queue must keep its messages without a consumer, so the broker's default does not apply to it.
+    return idleExpiryMs ?? (group === queueGroup(name) ? Infinity : limits.idleExpiryMs);
+  }
+
+  #watch(topic: TopicState, group: string, progress: TopicProgress): Watch {
+    const nowMs = this.#context.steadyClock();
+    const expiryMs = this.#expiryOf(topic, group);
+    const activeAtMs = nowMs - recordedMs(progress);
+    const notBeforeMs = activeAtMs === nowMs ? nowMs : nowMs + Math.min(graceMs, expiryMs);
+    return {
+      topic,
+      group,
+      progress,
+      activeAtMs,
+      notBeforeMs,
+      requestMs: -Infinity,
+      clientId: undefined,
+      isBusy: false,
+    };
+  }
+
+  /** Takes the consumers' latest activity into account, and returns the idle time. */
+  #observe(watch: Watch): number {
+    const { clients, clock, steadyClock } = this.#context;
+    const { topic, group } = watch;
+    const polls = this.#parts.receives.pollQueue(topic, group);
+    const nowMs = steadyClock();
+    if (polls !== undefined && polls.lastRequestMs > watch.requestMs) {
+      watch.requestMs = polls.lastRequestMs;
+      watch.clientId = polls.lastClientId;
+    }
+    if (watch.clientId !== undefined || isReceiving(this.#context, topic, group, polls))
+      watch.activeAtMs = nowMs;
+    if (watch.clientId !== undefined && !clients.isAlive(watch.clientId, clock())) watch.clientId = undefined;
+    return nowMs - watch.activeAtMs;
+  }
+
+  #check(watch: Watch): void {
+    const { topic, group, progress } = watch;
+    const expiryMs = this.#expiryOf(topic, group);
+    if (expiryMs === Infinity) watch.activeAtMs = this.#context.steadyClock();
+    const idleMs = expiryMs === Infinity ? 0 : Math.min(this.#observe(watch), expiryMs);
+    if (watch.isBusy || this.#inFlight >= inFlightMax) return;
+    if (idleMs === expiryMs && this.#context.steadyClock() >= watch.notBeforeMs) return this.#expire(watch);
+    const unrecordedMs = idleMs - recordedMs(progress);
+    if (unrecordedMs >= 0 && unrecordedMs < Math.min(expiryMs / recordsPerExpiry, recordEveryMsMax)) return;
+    // Scanning the leases is too expensive for every sweep.
+    if (unrecordedMs > 0 && this.#observeLeases(watch)) return;
+    const command = {
+      kind: 'recordIdleTime',
+      topic: topic.config.name,
+      group,
+      idleMs: Math.floor(idleMs),
+    } as const;
+    this.#context.workQueue.submit(fixedWork([command], this.#begin(watch)));
+  }
+
+  /** Returns whether a consumer is processing a message, which restarts the idle time. */
+  #observeLeases(watch: Watch): boolean {
+    const isActive = isProcessing(this.#context, watch.topic, watch.group);
+    if (isActive) watch.activeAtMs = this.#context.steadyClock();
+    return isActive;
+  }
+
+  #isDue(watch: Watch): boolean {
+    const { state, settingsSync } = this.#context;
+    const { topic, group, progress } = watch;
+    if (topic.groups.get(group) !== progress || settingsSync.isComparing) return false;
+    if (this.#observe(watch) < this.#expiryOf(topic, group) || this.#observeLeases(watch)) return false;
+    // A retry topic holds messages of all the consumer group's topics, so it expires last.
+    return (
+      groupOfRetries(topic.config.name) !== group ||
+      state.topics.topicsOf(group).every(({ config }) => isPerBrokerGroup(config.name))
+    );
+  }
+
+  #expire(watch: Watch): void {
+    if (!this.#isDue(watch)) return;
+    const { topic, group } = watch;
+    const { name, placement } = topic.config;
+    watch.notBeforeMs = this.#context.steadyClock() + Math.min(graceMs, this.#expiryOf(topic, group));
+    const end = this.#begin(watch);
+    const isAllowed = (): boolean => this.#isDue(watch);
+    const finish = (verdict: ExpiryVerdict): void => {
+      if (verdict === 'active') watch.activeAtMs = this.#context.steadyClock();
+      if (verdict === 'expired')
+        this.#parts.offsetDeletions.submit({ topic, group, reason: 'idle-expiry', isAllowed }, end);
+      else end();
+    };
+    if (placement === undefined && !isSubscriptionGroup(name, group)) finish('expired');
+    else void this.confirm({ topic: name, group }).then(finish);
+  }
+
+  /** Marks the watch as busy until the returned function is called. After a failure, a later sweep retries. */
+  #begin(watch: Watch): () => void {
+    watch.isBusy = true;
+    this.#inFlight += 1;
+    return () => {
+      watch.isBusy = false;
+      this.#inFlight -= 1;
+    };
+  }
+}
+
+/** Returns the minimum over the queues, because consuming resets the idle time of only one queue. */
+function recordedMs(byQueue: TopicProgress): number {
+  return byQueue.reduce((least, progress) => Math.min(least, progress?.idleMs ?? least), Infinity);
+}
