@@ -260,7 +260,7 @@ export const recoveryMutants: readonly Mutant[] = [
     name: 'readers stay below a floor that is decided',
     rule: 'S20',
     file: 'src/store/state.ts',
-    old: '    this.#queues.advanceFloor(position);\n',
+    old: '    else this.#queues.advanceFloor(position);\n',
     new: '',
   },
   {

@@ -8,6 +8,7 @@ import type { BatchInfo } from '../raft/driver/raft-log.ts';
 import { AccessTable } from './settings/access.ts';
 import type { AccessChange } from './settings/access-codec.ts';
 import { applyOffsetsCommand } from './topics/apply-offsets-command.ts';
+import { applyRetentionCommand } from './topics/apply-retention-command.ts';
 import { applyTopicCommand } from './topics/apply-topic-command.ts';
 import { AuditTable } from './audit/audit-table.ts';
 import { BrokerGroupTable } from './settings/broker-groups.ts';
@@ -229,9 +230,9 @@ export class ReplicatedState {
   }
 
   #applyRetention(command: FloorCommand): void {
-    if (command.kind !== 'trimTopic') return this.#advanceFloor(command);
-    const topic = this.topics.get(command.name);
-    if (topic?.trim(command.firstOffsets) === true) this.#touch(topic);
+    if ('position' in command) return this.#advanceFloor(command);
+    const topic = applyRetentionCommand(this, command);
+    if (topic !== undefined) this.#touch(topic);
   }
 
   /**
@@ -244,8 +245,8 @@ export class ReplicatedState {
     // message is still below the new floor, ignore the command so that the message is not lost.
     if (this.hasPendingBelow(position)) return;
     this.floor = { index: toIndex(index), position };
-    if (kind === 'moveFloor') return this.topics.keepBelowFloor();
-    this.#queues.advanceFloor(position);
+    if (kind === 'moveFloor') this.topics.keepBelowFloor();
+    else this.#queues.advanceFloor(position);
     for (const topic of this.topics.all()) if (topic.forgetGrowths(position)) this.dirtyTopics.add(topic);
   }
 
@@ -302,7 +303,7 @@ export class ReplicatedState {
   }
 
   #lease(command: LeaseCommand | FifoLeaseCommand, nowMs: number): void {
-    const progress = this.topics.progressFor(command, command.fromNext);
+    const progress = this.topics.progressFor(command, command.fromNext, this.dirtyTopics);
     this.generation += 1;
     if (progress === undefined) return;
     if (progress.mode !== 'leases' && command.clientId !== '') this.#switchToLeases(command);
@@ -336,7 +337,7 @@ export class ReplicatedState {
     if (command.kind === 'lock') return this.locks.apply(command);
     const isNew = this.topics.get(command.topic)?.progress(command.group, command.queueId) === undefined;
     if (command.kind === 'setOffset' && command.reason === 'begin' && !isNew) return;
-    const progress = this.topics.progressFor(command, command.offset);
+    const progress = this.topics.progressFor(command, command.offset, this.dirtyTopics);
     if (progress === undefined) return;
     if (command.kind === 'reopen') progress.applyReopen(command, (this.generation += 1));
     else progress.applyOffset(command);

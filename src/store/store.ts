@@ -227,7 +227,7 @@ export class Store implements AsyncDisposable {
     this.#replaced = false;
     this.#persisted = next.index;
     // The topic deletions are now durable, so remove their ConsumeQueues. Skip any topic that has been recreated since.
-    const deleted = new Set(next.deletedTopics.filter((topic) => state.topics.isDeleted(topic)));
+    const deleted = new Set(next.deletedTopics.filter((topic) => !state.topics.live.has(topic)));
     if (deleted.size > 0) this.queues.drop((topic) => deleted.has(topic));
   }
 

@@ -15,6 +15,7 @@ const maxAgeMs = 60_000;
 interface Past {
   /** How long ago all segments were written. */
   readonly idleMs?: number;
+  readonly hasQueueFiles?: boolean;
   readonly logger?: LogSink;
 }
 
@@ -26,7 +27,7 @@ interface Leader {
 }
 
 /** A leader of a log of six segments. */
-function lead({ idleMs = 0, logger = silentSink }: Past = {}): Leader {
+function lead({ idleMs = 0, logger = silentSink, hasQueueFiles = false }: Past = {}): Leader {
   const clock = new FakeClock();
   const writtenMs = clock.wallMs() - idleMs;
   const floors: number[] = [];
@@ -49,6 +50,7 @@ function lead({ idleMs = 0, logger = silentSink }: Past = {}): Leader {
     log: {
       boundaries: () => [1, 2, 3, 4, 5].map((i) => ({ index: toIndex(10 * i), position: segmentBytes * i })),
       floor: { index: toIndex(0), term: toTerm(0), end: 0, chain: Buffer.alloc(8), config: noConfig },
+      bytesBetween: (from, to) => to - from,
       read: async (from) => [began(from)],
       stats: { ...noStats, endPosition: 5.5 * segmentBytes },
     },
@@ -57,8 +59,11 @@ function lead({ idleMs = 0, logger = silentSink }: Past = {}): Leader {
     logger,
     session: () => ({
       advanceFloor: ({ position }) => void floors.push(position),
+      moveFloor: ({ position }) => void floors.push(position),
+      trims: { isEnabled: hasQueueFiles, force: () => undefined, release: () => undefined },
       storePendingAgain: (_below, reply) => reply(true),
     }),
+    space: { needsCleanup: false, roomBytes: 100 * segmentBytes },
     spaceShort: () => false,
     neededFrom: () => undefined,
   });
@@ -101,6 +106,17 @@ test('S10 B47 a wall clock that jumps ahead deletes nothing', async (t) => {
   await pass(clock, 5000);
   t.deepEqual(floors, []);
   t.regex(retention.clockDoubt ?? '', /moved by 600000 ms/);
+  retention[Symbol.dispose]();
+});
+
+test('S10 with queue files, segments reach the age limit in real time despite a clock jump', async (t) => {
+  const { clock, retention, floors } = lead({ hasQueueFiles: true });
+  await pass(clock, 3000);
+  clock.suspend(10 * maxAgeMs);
+  await pass(clock, maxAgeMs - 4000);
+  t.deepEqual(floors, []);
+  await pass(clock, 3000);
+  t.deepEqual(floors, [5 * segmentBytes]);
   retention[Symbol.dispose]();
 });
 

@@ -88,6 +88,7 @@ export function startStorageServices(
       segmentBytes: config.commitLog.segmentBytes,
       settings: config.commitLog.retention,
       session: () => replica.session,
+      space,
       spaceShort: () => node.diskFull !== 'none',
       neededFrom: () => node.status().seedFloor,
     }),

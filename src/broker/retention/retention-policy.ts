@@ -54,3 +54,33 @@ export function nextFloor(settings: RetentionSettings, view: RetentionView): Bou
         boundary.index <= view.indexMax && boundary.position <= view.unconsumedFrom && due(boundary, i),
     );
 }
+
+/** The facts from which the leader moves the floor in data format 7, where readers do not hold it and segments vary in size. */
+export interface MoveView extends Pick<
+  RetentionView,
+  'boundaries' | 'end' | 'oldTo' | 'indexMax' | 'pendingBytes'
+> {
+  /** The current floor's position. */
+  readonly start: number;
+  bytesBetween(from: number, to: number): number;
+  pendingBytesBelow(position: number): number;
+  /** How many bytes may be deleted by age now (S10). */
+  readonly oldBytesMax: number;
+  /** How many bytes should be freed because the disk is filling up. */
+  readonly wantedBytes: number;
+}
+
+/** Returns the segment boundary to which the floor should move, if any. `minSegments` limits only the deletion by `maxBytes`. */
+export function nextMove({ maxBytes, minSegments }: RetentionSettings, view: MoveView): Boundary | undefined {
+  const { boundaries, start, end } = view;
+  const gains = 2 * view.pendingBytes <= view.bytesBetween(start, end);
+  return boundaries.findLast(({ index, position }, i) => {
+    if (index > view.indexMax) return false;
+    const base = boundaries[i - 1]?.position ?? start;
+    const bytes = view.bytesBetween(start, position);
+    if (position <= view.oldTo && bytes <= view.oldBytesMax) return true;
+    if (gains && i < boundaries.length - minSegments && view.bytesBetween(base, end) > maxBytes) return true;
+    const isWanted = view.bytesBetween(start, base) < view.wantedBytes;
+    return isWanted && (gains || (i === 0 && 2 * view.pendingBytesBelow(position) <= bytes));
+  });
+}

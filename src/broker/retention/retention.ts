@@ -8,7 +8,8 @@ import type { LeaderSession } from '../../store/leader/session.ts';
 import type { Store } from '../../store/store.ts';
 import { oldestUnconsumed } from '../../store/queues/unconsumed.ts';
 import { ClockFence, type Moment } from './clock-fence.ts';
-import { nextFloor, type RetentionView } from './retention-policy.ts';
+import { nextFloor, nextMove, type RetentionView } from './retention-policy.ts';
+import { Trimmer, type Trims } from './trimmer.ts';
 
 const tickMs = 1000;
 const segmentsPerMinute = 10;
@@ -20,19 +21,27 @@ const minuteMs = 60_000;
  * broker becomes leader after a few minutes without writes.
  */
 const doubtWarningMs = 10 * minuteMs;
+/** The fraction of the disk's room that one cleanup frees, in addition to what was written since the previous one. */
+const cleanupShare = 1 / 16;
+/** The fraction of the disk's room, or of `maxBytes`, that topics without a consumer may keep. */
+const noConsumerShare = 1 / 10;
 
-type FloorSession = Pick<LeaderSession, 'advanceFloor' | 'storePendingAgain'>;
+interface FloorSession extends Pick<LeaderSession, 'advanceFloor' | 'moveFloor' | 'storePendingAgain'> {
+  readonly trims: Trims;
+}
 
 interface RetentionDeps {
   readonly clock: Clock;
-  readonly log: Pick<CommitLog, 'boundaries' | 'floor' | 'read' | 'stats'>;
+  readonly log: Pick<CommitLog, 'boundaries' | 'bytesBetween' | 'floor' | 'read' | 'stats'>;
   readonly segmentBytes: number;
   readonly store: Pick<Store, 'log' | 'persistedIndex' | 'queues' | 'state'>;
   readonly settings: RetentionSettings;
   readonly logger: LogSink;
   /** Returns the leader session, through which retention proposes a new floor. Returns undefined if this broker is not the leader. */
   session(): FloorSession | undefined;
+  /** Whether the disk has reached its soft limit. */
   spaceShort(): boolean;
+  readonly space: { readonly needsCleanup: boolean; readonly roomBytes: number };
   /**
    * Returns the highest log index that retention may delete while a follower is receiving a snapshot (seed) or catching up after
    * one. Returns undefined if no follower is doing so.
@@ -42,16 +51,22 @@ interface RetentionDeps {
 
 /**
  * Decides which old log segments to delete. Once a second, the leader evaluates the retention settings, and proposes a new floor
- * through Raft if segments are due for deletion (S9).
+ * through Raft if segments are due for deletion (S9). From data format 7 on, it first trims the messages that nothing holds, and the
+ * others move to queue files (S25). In older formats, the floor waits for the oldest unconsumed message.
  */
 export class Retention implements Disposable {
   readonly #deps: RetentionDeps;
   readonly #timer: Disposable;
+  readonly #trimmer: Trimmer;
   #fence: ClockFence | undefined;
+  #hasLed = false;
+  #isClosed = false;
+  /** The end of the log when the disk last had enough room or the floor last moved. */
+  #relievedAt = Infinity;
   #doubt: string | undefined;
   /** Set while retention distrusts the wall clock. Holds the monotonic time at which that began, and whether a warning was logged. */
   #doubted: { readonly sinceMs: number; readonly isLogged: boolean } | undefined;
-  /** The newest timestamp that the log held before this broker became leader. */
+  /** The newest timestamp that the log held when this broker last was a follower. */
   #storedBeforeMs: number;
   #busy = false;
   /** How many segments retention may delete now. This is a token bucket that refills at `segmentsPerMinute`. */
@@ -66,15 +81,17 @@ export class Retention implements Disposable {
     this.#deps = deps;
     this.#storedBeforeMs = deps.store.state.lastTimestampMs;
     this.#allowanceAtMs = deps.clock.monotonicMs();
+    this.#trimmer = new Trimmer(deps, () => !this.#isClosed && deps.session() !== undefined);
     this.#timer = deps.clock.every(tickMs, () => this.#tick());
   }
 
   [Symbol.dispose](): void {
+    this.#isClosed = true;
     this.#timer[Symbol.dispose]();
   }
 
   /**
-   * The reason why this leader distrusts its wall clock and has suspended age-based retention. Undefined if the clock is trusted
+   * The reason why this leader distrusts its wall clock and may delay age-based retention. Undefined if the clock is trusted
    * or this broker is not the leader.
    */
   get clockDoubt(): string | undefined {
@@ -85,19 +102,29 @@ export class Retention implements Disposable {
     const { settings, logger } = this.#deps;
     const session = this.#deps.session();
     const now = this.#now();
+    const fence = (this.#fence ??= new ClockFence(
+      { ...now, storedMs: this.#storedBeforeMs },
+      settings.maxAgeMs,
+    ));
+    const doubt = fence.doubt(now);
     if (session === undefined) {
-      this.#fence = undefined;
       this.#doubt = undefined;
       this.#doubted = undefined;
+      this.#relievedAt = Infinity;
+      // Once this broker has led, the log may carry its own time, which cannot confirm its clock.
+      if (!this.#hasLed && now.storedMs !== this.#storedBeforeMs) fence.compare(now);
       this.#storedBeforeMs = now.storedMs;
       return;
     }
-    this.#fence ??= new ClockFence({ ...now, storedMs: this.#storedBeforeMs }, settings.maxAgeMs);
-    this.#doubt = this.#fence.doubt(now);
+    this.#hasLed = true;
+    this.#doubt = doubt;
     this.#logDoubt(now.monotonicMs);
     if (this.#busy) return;
     this.#busy = true;
-    this.#decide(session, now)
+    const deciding = session.trims.isEnabled
+      ? this.#trimAndMove(session, now, fence)
+      : this.#decide(session, now);
+    deciding
       .catch((error: unknown) => logger.warn({ err: error }, 'the retention check failed'))
       .finally(() => {
         this.#busy = false;
@@ -118,7 +145,7 @@ export class Retention implements Disposable {
     this.#doubted = { sinceMs, isLogged: true };
     logger.warn(
       { doubt },
-      'the clock may be wrong; age-based retention is suspended until it is trusted again',
+      'the clock may be wrong; age-based retention is delayed until it is trusted again',
     );
   }
 
@@ -129,6 +156,54 @@ export class Retention implements Disposable {
       monotonicMs: clock.monotonicMs(),
       storedMs: store.state.lastTimestampMs,
     };
+  }
+
+  async #trimAndMove(session: FloorSession, now: Moment, fence: ClockFence): Promise<void> {
+    const { log, store, settings, space, segmentBytes } = this.#deps;
+    const { maxAgeMs, maxBytes } = settings;
+    const { endPosition } = log.stats;
+    const floor = await this.#nextMove(now, fence.cutoffMs(now, maxAgeMs));
+    if (floor === undefined && !this.#trimmer.isDue) return;
+    const isTrimmed = await this.#trimmer.trim(session.trims, {
+      position: (floor ?? store.state.floor).position,
+      maxAgeMs,
+      noConsumerBytes: Math.min(space.roomBytes, maxBytes) * noConsumerShare,
+      nowMs: fence.trustedMs(now, Infinity),
+      cutoffMs: (ageMs) => fence.cutoffMs(now, ageMs),
+    });
+    if (floor === undefined || !isTrimmed || !(await this.#trimmer.adoptFloor(session.trims))) return;
+    if (!(await storePendingAgain(session, floor.position))) return;
+    const segments = log.bytesBetween(log.floor.end, floor.position) / segmentBytes;
+    await new Promise((resolve) => session.moveFloor(floor, resolve));
+    this.#allowance = Math.max(0, this.#allowance - segments);
+    this.#relievedAt = endPosition;
+  }
+
+  async #nextMove(now: Moment, oldBeforeMs: number): Promise<Boundary | undefined> {
+    const { log, store, settings, space, segmentBytes } = this.#deps;
+    const [start, end] = [log.floor.end, log.stats.endPosition];
+    const isFull = this.#deps.spaceShort();
+    const needsCleanup = isFull || space.needsCleanup;
+    if (!needsCleanup || this.#relievedAt > end) this.#relievedAt = end;
+    // Wait until the segments below the last decided floor have been deleted.
+    if (store.state.floor.position > start) return undefined;
+    const boundaries = log.boundaries();
+    const stepBytes = Math.max(1, space.roomBytes * cleanupShare);
+    const writtenBytes = log.bytesBetween(this.#relievedAt, end);
+    // A seed may delay a cleanup, but not until sends have to be refused.
+    const isUrgent = isFull || writtenBytes > stepBytes;
+    return nextMove(settings, {
+      boundaries,
+      start,
+      end,
+      oldTo: await this.#oldTo(boundaries, oldBeforeMs),
+      oldBytesMax: this.#refillAllowance(now.monotonicMs) * segmentBytes,
+      wantedBytes: needsCleanup ? stepBytes + writtenBytes : 0,
+      indexMax: Math.min(store.persistedIndex, isUrgent ? Infinity : this.#needed(boundaries, now)),
+      pendingBytes: store.state.delays.bytes + store.state.transactions.messages.bytes,
+      bytesBetween: (from, to) => log.bytesBetween(from, to),
+      pendingBytesBelow: (position) => this.#pendingBytesBelow(position),
+    });
   }
 
   async #decide(session: FloorSession, now: Moment): Promise<void> {

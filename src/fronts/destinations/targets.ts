@@ -8,6 +8,7 @@ import {
   writtenName,
   type CallLimits,
 } from '../../gateway/api.ts';
+import { queueGroup, queuePrefix } from '../../model/jms.ts';
 import { groupOfDeadLetters, isPerBrokerGroup, resourceKey, splitKey } from '../../model/resource-key.ts';
 import type { TopicConfig, TopicType } from '../../model/topics.ts';
 import { isTemporary } from './address.ts';
@@ -23,14 +24,7 @@ export interface Target {
   readonly tag?: string;
 }
 
-const queuePrefix = 'queue-';
 const neededPermission = { pub: 'WRITE', sub: 'READ' } as const;
-
-/** Returns the consumer group of a queue. On a dead-letter topic, it is the group whose progress records the handled dead letters. */
-export function queueGroup(topic: string): string {
-  const { namespace, name } = splitKey(topic);
-  return groupOfDeadLetters(topic) ?? resourceKey({ namespace, name: queuePrefix + name });
-}
 
 /** Returns the name by which clients address a topic. */
 export function destinationName(topic: string): string {

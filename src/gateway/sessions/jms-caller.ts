@@ -1,5 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { done, type Outcome } from '../../errors/outcome.ts';
+import { dataFormats } from '../../model/data-formats.ts';
+import { queueGroup } from '../../model/jms.ts';
 import type { TopicConfig } from '../../model/topics.ts';
 import { deadLetterTopicConfig } from '../../store/messages/dead-letter.ts';
 import { hostedPrefix } from '../../store/consumers/lease-limits.ts';
@@ -13,6 +15,7 @@ import { createTopic } from '../operations/topics.ts';
 import type { FeedOptions } from '../receive/feed.ts';
 import { HostedConsumer, type ConsumerHost } from '../receive/hosted-consumer.ts';
 import type { Subscription } from '../receive/subscription.ts';
+import { formatOf } from '../view/formats.ts';
 import { groupsWith } from '../view/topics.ts';
 
 interface ConsumerOptions extends Pick<FeedOptions, 'filter' | 'isSelective'> {
@@ -60,6 +63,16 @@ export class JmsCaller {
     if (found.kind !== 'done') return found;
     const [host] = groupsWith(origin, this.#backend.view.groups);
     return this.#backend.call(sentTo(createTopic, host?.name), deadLetterTopicConfig(name), limits);
+  }
+
+  /** Makes a queue that has no consumer group keep its messages. Requires the right `pub` on the topic. */
+  async keepQueue(topic: string, limits: CallLimits): Promise<Outcome<null>> {
+    // An older data format would start an ordinary consumer group, even beside others.
+    const hosts = groupsWith(this.#backend.view, topic);
+    const groups = hosts.length > 0 ? hosts : this.#backend.view.groups;
+    if (groups.some((group) => formatOf(group) < dataFormats.retention)) return done(null);
+    const refusal = authorize(this.#rights, 'pub', 'topic', topic);
+    return refusal ?? this.#backend.call(beginGroup, { topic, group: queueGroup(topic) }, limits);
   }
 
   /**

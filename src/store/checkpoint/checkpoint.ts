@@ -131,7 +131,7 @@ export class StateFile implements AsyncDisposable {
     const writes: StateWrite[] = [];
     const deletedTopics: string[] = [];
     for (const topic of state.dirtyTopics) {
-      writes.push({ type: 'put', key: topicKey(topic), value: topic.encode() });
+      writes.push(topicWrite(state, topic));
       if (topic.deleted) deletedTopics.push(topic.config.name);
     }
     for (const progress of state.dirtyProgress) {
@@ -225,6 +225,12 @@ export class StateFile implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#db[Symbol.asyncDispose]();
   }
+}
+
+/** The topic's tombstone may have been removed, and a new topic may have taken its name since. */
+function topicWrite({ topics }: ReplicatedState, topic: TopicState): StateWrite {
+  const [key, stored] = [topicKey(topic), topics.stored(topic.config.name)];
+  return stored === undefined ? { type: 'del', key } : { type: 'put', key, value: stored.encode() };
 }
 
 /** Returns a database write for each record that is named in `dirty`, and clears `dirty`. */

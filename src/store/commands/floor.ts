@@ -18,24 +18,34 @@ export interface QueueOffset {
 }
 
 /** Raises the first offsets of a topic's queues, which deletes the messages below them. */
-export interface TrimTopicCommand {
+interface TrimTopicCommand {
   readonly kind: 'trimTopic';
   readonly name: string;
   readonly firstOffsets: readonly QueueOffset[];
 }
 
-export type FloorCommand = AdvanceFloorCommand | TrimTopicCommand;
+export type TopicRetentionCommand =
+  | TrimTopicCommand
+  /** Removes the tombstone of a deleted topic. */
+  | { readonly kind: 'forgetTopic'; readonly name: string }
+  /** Records that the consumer group of the topic's JMS queue was started for a sender, and has had no consumer yet. */
+  | { readonly kind: 'markImplicitGroup'; readonly name: string };
+
+export type FloorCommand = AdvanceFloorCommand | TopicRetentionCommand;
 
 export function writeFloorCommand(writer: Writer, command: FloorCommand): void {
-  if (command.kind === 'trimTopic') {
-    writer.string(command.name).varint(command.firstOffsets.length);
-    for (const { queueId, offset } of command.firstOffsets) writer.varint(queueId).varint(offset);
-  } else writer.varint(command.index).varint(command.position);
+  if ('position' in command) writer.varint(command.index).varint(command.position);
+  else writer.string(command.name);
+  if (command.kind !== 'trimTopic') return;
+  writer.varint(command.firstOffsets.length);
+  for (const { queueId, offset } of command.firstOffsets) writer.varint(queueId).varint(offset);
 }
 
 export function readFloorCommand(kind: FloorCommand['kind'], reader: Reader): FloorCommand {
-  if (kind !== 'trimTopic') return { kind, index: reader.varint(), position: reader.varint() };
+  if (kind === 'advanceFloor' || kind === 'moveFloor')
+    return { kind, index: reader.varint(), position: reader.varint() };
   const name = reader.string();
+  if (kind !== 'trimTopic') return { kind, name };
   const firstOffsets = Array.from({ length: reader.count(2) }, () => ({
     queueId: reader.varint(),
     offset: reader.varint(),

@@ -128,7 +128,12 @@ export class ResetProcessor {
   }
 
   #move(reset: Reset): void {
-    const { topic, targets } = reset;
+    const { topic } = reset;
+    // A trim that was in flight when the reset began may have deleted the messages at the targets.
+    const targets = reset.targets.map((target) => ({
+      ...target,
+      queueOffset: Math.max(target.queueOffset, topic.trimmedTo(target.queueId)),
+    }));
     let changes: readonly ResetQueue[] = [];
     let skipped = 0;
     const mayBePrefetched = targets.some(({ progress }) =>

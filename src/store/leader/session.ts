@@ -8,6 +8,9 @@ import { AccessProcessor } from './access.ts';
 import { AuditProcessor } from './audit.ts';
 import type { SettingsSync } from './settings-sync.ts';
 import { AckProcessor } from './leases/acks.ts';
+import { fixedWork } from './command-work.ts';
+import { Tombstones } from './retention/tombstones.ts';
+import { TrimProcessor } from './retention/trims.ts';
 import { proposeFloor } from './floor-work.ts';
 import { BrokerGroupProcessor } from './broker-groups.ts';
 import { ConsumerGroupProcessor } from './consumer-groups.ts';
@@ -99,6 +102,7 @@ export class LeaderSession implements BrokerGroupLeader {
   readonly idleExpiry: IdleExpiry;
   readonly pendingDeadLetters: PendingDeadLetters;
   readonly redrives: RedriveProcessor;
+  readonly trims: TrimProcessor;
   readonly resets: ResetProcessor;
   readonly history: HistoryProcessor;
   readonly recalls: RecallProcessor;
@@ -124,6 +128,8 @@ export class LeaderSession implements BrokerGroupLeader {
     this.#clocks = new SessionClocks(options.now, store.state.lastTimestampMs);
     this.#context = createContext(store, options, this.#clocks);
     this.settingsSync = this.#context.settingsSync;
+    const deletedLeases = new LeasesBelowFloor(this.#context);
+    this.trims = new TrimProcessor(this.#context, (topic) => deletedLeases.scan(topic));
     this.sends = new SendProcessor(this.#context);
     this.redirects = new RedirectProcessor(this.sends);
     this.acks = new AckProcessor(this.#context);
@@ -202,7 +208,8 @@ export class LeaderSession implements BrokerGroupLeader {
       this.sharedGroups,
       this.barriers,
       this.resets,
-      new LeasesBelowFloor(this.#context),
+      deletedLeases,
+      new Tombstones(this.#context),
       this.#doubtfulLeases,
       this.history,
       this.#context.reads,
@@ -330,6 +337,10 @@ export class LeaderSession implements BrokerGroupLeader {
   /** Commits a new floor, which lets every replica delete the segments below it. Only retention calls this method. */
   advanceFloor(floor: { readonly index: number; readonly position: number }, reply: Reply<null>): void {
     proposeFloor(this.#context, this.classic.retries, floor, reply);
+  }
+  /** Like `advanceFloor`, but replicas keep the readable messages in queue files. Requires data format 7. */
+  moveFloor(floor: { readonly index: number; readonly position: number }, reply: Reply<null>): void {
+    this.#context.workQueue.submit(fixedWork([{ kind: 'moveFloor', ...floor }], reply));
   }
   clientAlive(clientId: string): void {
     this.#context.clients.reportedAlive(clientId, this.#context.clock());

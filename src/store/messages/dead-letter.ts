@@ -16,7 +16,7 @@ import { deadLetterQueueTag, messageTag, propertyTag, systemTag } from '../../mo
 
 /**
  * Returns the configuration with which the server creates a topic for retries, dead letters or expired transactions. A dead-letter topic
- * is read-only for clients, and its unconsumed messages do not hold back retention.
+ * is read-only for clients, and keeps its pending messages only for the consumer group's dead-letter retention.
  */
 export function deadLetterTopicConfig(name: string): TopicConfig {
   if (groupOfRetries(name) !== undefined) return { name, type: 'MIXED', queues: 1, permission: 'READ_WRITE' };

@@ -1,4 +1,5 @@
-import { groupOfDeadLetters } from '../../model/resource-key.ts';
+import { defaultDeadLetterRetentionMs } from '../../model/groups.ts';
+import { groupOfDeadLetters, isExpiredTopic } from '../../model/resource-key.ts';
 import { oldestSession } from '../sessions/oldest-session.ts';
 import { minOffset, type QueueIndex } from '../sources.ts';
 import type { ReplicatedState } from '../state.ts';
@@ -7,7 +8,7 @@ import type { TopicState } from '../topics/topics.ts';
 /** A reader or setting for which a queue's messages are kept after their segment is due. */
 export interface Holder {
   readonly kind: 'group' | 'session' | 'retention' | 'dead-letters' | 'no-consumer';
-  /** The name of the consumer group or session. It is empty for `retention` and `no-consumer`. */
+  /** The name of the consumer group or session. It is empty if there is none. */
   readonly name: string;
   /** The first offset that is held. It is always the offset of a readable message. */
   readonly offset: number;
@@ -18,11 +19,13 @@ export interface HolderSource {
   readonly queues: QueueIndex;
 }
 
-/** Yields everything that holds at least one message of the queue. The readers of a topic that drops unconsumed messages hold none. */
+/** Yields everything that holds at least one message of the queue. With `unconsumed: 'drop'`, consumers and sessions hold none. */
 export function* holdersOf(store: HolderSource, topic: TopicState, queueId: number): Iterable<Holder> {
   const first = minOffset(topic, store.queues, queueId);
   if (first >= topic.maxOffset(queueId)) return;
   if (topic.config.unconsumed !== 'drop') yield* readersOf(store, topic, queueId);
+  else
+    for (const reader of readersOf(store, topic, queueId)) if (reader.kind === 'dead-letters') yield reader;
   if (topic.config.retentionMs !== undefined) yield { kind: 'retention', name: '', offset: first };
 }
 
@@ -39,10 +42,29 @@ function* positionsOf(store: HolderSource, topic: TopicState, queueId: number): 
   const committed = (group: string): number => topic.progress(group, queueId)?.committed ?? 0;
   const owner = groupOfDeadLetters(topic.config.name);
   for (const name of topic.groups.keys())
-    if (name !== owner) yield { kind: 'group', name, offset: committed(name) };
+    if (name !== owner) yield { kind: kindOf(topic, name), name, offset: committed(name) };
   if (owner !== undefined) yield { kind: 'dead-letters', name: owner, offset: committed(owner) };
   else if (store.state.sessions.isPinned(topic.config.name)) {
     const session = oldestSession(store, topic);
     if (session !== undefined) yield { kind: 'session', name: session.name, offset: session.position };
-  } else if (topic.groups.size === 0) yield { kind: 'no-consumer', name: '', offset: 0 };
+  } else if (topic.groups.size === 0 && topic.config.index !== 'levels')
+    yield { kind: isExpiredTopic(topic.config.name) ? 'dead-letters' : 'no-consumer', name: '', offset: 0 };
+}
+
+/** If others consume the topic, its senders may never have meant a JMS queue, whose backlog must then not fill the disk. */
+function kindOf(topic: TopicState, group: string): Holder['kind'] {
+  return group === topic.implicitGroup && topic.groups.size > 1 ? 'no-consumer' : 'group';
+}
+
+/** Returns how long a topic keeps pending dead letters or expired transactions, or undefined if it stores neither. */
+export function deadLetterRetentionOf(
+  { groups }: ReplicatedState,
+  { config }: TopicState,
+): number | undefined {
+  const { name, unconsumed, retentionMs } = config;
+  const owner = groupOfDeadLetters(name);
+  const fallbackMs = retentionMs ?? defaultDeadLetterRetentionMs;
+  if (owner === undefined) return isExpiredTopic(name) ? fallbackMs : undefined;
+  if (unconsumed !== 'drop') return Infinity;
+  return Math.max(groups.settings(owner).deadLetterRetentionMs ?? fallbackMs, retentionMs ?? 0);
 }

@@ -6,6 +6,7 @@ import { groupOfDeadLetters } from '../../model/resource-key.ts';
 import type { QueueEnd, TakenQueue } from '../codecs/queue-ends.ts';
 import type { QueueRef } from '../commands/leases.ts';
 import { QueueProgress } from '../consumers/progress.ts';
+import { StartOffsets } from './start-offsets.ts';
 import { TopicState } from './topics.ts';
 
 /** All topics, and the consumer groups' progress on them. */
@@ -18,6 +19,7 @@ export class TopicTable {
   /** Increases whenever a topic is created, changed or deleted. */
   version = 0;
   #keepsBelowFloor = false;
+  readonly #starts = new StartOffsets();
 
   get keepsBelowFloor(): boolean {
     return this.#keepsBelowFloor;
@@ -80,7 +82,7 @@ export class TopicTable {
     const known = this.#all.get(config.name);
     if (known?.deleted === false) return known;
     if (known !== undefined) known.recreate(config, part);
-    const topic = known ?? new TopicState(config, { part });
+    const topic = known ?? new TopicState(config, { part, start: this.#starts.of(config.name) });
     this.restore(topic);
     this.version += 1;
     return topic;
@@ -189,10 +191,15 @@ export class TopicTable {
   /**
    * Returns a consumer group's progress on a queue. If there is none, creates progress that starts at the offset `next`. A
    * consumer group is therefore created implicitly by its first lease command.
+   * @param changed receives the topic if its implicit group becomes an ordinary one
    */
-  progressFor(ref: QueueRef, next: number): QueueProgress | undefined {
+  progressFor(ref: QueueRef, next: number, changed?: Set<TopicState>): QueueProgress | undefined {
     const topic = this.get(ref.topic);
     if (topic === undefined) return undefined;
+    if (topic.implicitGroup === ref.group) {
+      topic.implicitGroup = undefined;
+      changed?.add(topic);
+    }
     const known = topic.progress(ref.group, ref.queueId);
     if (known !== undefined) return known;
     const { group, topic: name, queueId } = ref;
@@ -201,13 +208,40 @@ export class TopicTable {
     return progress;
   }
 
+  /** Removes and returns the progress of the topic's implicit group. */
+  removeImplicitGroup(topic: TopicState): QueueProgress[] {
+    const group = topic.implicitGroup;
+    if (group === undefined) return [];
+    const removed = (topic.groups.get(group) ?? []).filter((progress) => progress !== undefined);
+    topic.implicitGroup = undefined;
+    topic.groups.delete(group);
+    this.#forgetGroup(group, topic);
+    return removed;
+  }
+
+  /** Returns a topic or its tombstone. */
+  stored(name: string): TopicState | undefined {
+    return this.#all.get(name);
+  }
+
+  /** Removes and returns the tombstone of a deleted topic. */
+  forget(name: string): TopicState | undefined {
+    const topic = this.#all.get(name);
+    if (topic?.deleted !== true) return undefined;
+    this.#starts.raise(name, topic.highestEnd);
+    this.#all.delete(name);
+    return topic;
+  }
+
   /** Encodes the table's own fields. The result is empty until a command of data format 7 has changed them. */
   encodeRetention(): Buffer {
-    return this.#keepsBelowFloor ? new Writer().u8(1).finish() : Buffer.alloc(0);
+    if (!this.#keepsBelowFloor && this.#starts.size === 0) return Buffer.alloc(0);
+    return this.#starts.write(new Writer().u8(Number(this.#keepsBelowFloor))).finish();
   }
 
   readRetention(reader: Reader): void {
     if (reader.u8() === 1) this.keepBelowFloor();
+    this.#starts.read(reader);
   }
 
   restore(topic: TopicState): void {

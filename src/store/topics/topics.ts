@@ -4,6 +4,7 @@ import type { QueueOffset } from '../commands/floor.ts';
 import { QueueBarriers } from './ordering-barriers.ts';
 import { readGrowths, writeGrowths, type Growth } from './growth.ts';
 import type { QueueProgress } from '../consumers/progress.ts';
+import { queueGroup } from '../../model/jms.ts';
 import { firstQueueOf, ownerOf, readPlacement, versionOf, writePlacement } from '../../model/placement.ts';
 import {
   changedTopic,
@@ -16,13 +17,14 @@ import {
 /** The start and end offsets of a topic's queues. */
 interface QueueEnds {
   readonly part?: number;
+  readonly start?: number;
   readonly base?: number[];
   readonly max?: number[];
   readonly former?: Map<number, number[]>;
 }
 
 /** The flag bits of an encoded topic. */
-const stateFlag = { deleted: 1, trimmed: 2 } as const;
+const stateFlag = { deleted: 1, trimmed: 2, start: 4, implicitGroup: 8 } as const;
 
 /** One topic in the replicated state. A deleted topic remains as a tombstone, so that its queue offsets are never reused. */
 export class TopicState {
@@ -40,6 +42,10 @@ export class TopicState {
   #trimmed: number[] = [];
   /** A copy of `TopicTable.keepsBelowFloor`. It is not stored with the topic. */
   keepsBelowFloor = false;
+  /** The offset at which a new queue starts. It exceeds the offsets of earlier topics of this name that have no tombstone. */
+  readonly #start: number;
+  /** The consumer group of the topic's JMS queue, if a sender has started it and no consumer has used it yet. */
+  implicitGroup: string | undefined;
   /** The next offset of each queue, in queue id order. */
   #max: number[];
   /**
@@ -59,10 +65,14 @@ export class TopicState {
   /** Maps each consumer group to its progress on each queue, in queue id order. */
   readonly groups = new Map<string, (QueueProgress | undefined)[]>();
 
-  constructor(config: TopicConfig, { part = 0, base = [], max = [], former = new Map() }: QueueEnds = {}) {
+  constructor(
+    config: TopicConfig,
+    { part = 0, start = 0, base = [], max = [], former = new Map() }: QueueEnds = {},
+  ) {
     this.config = config;
     this.nameBytes = Buffer.from(config.name);
     this.#part = part;
+    this.#start = start;
     this.#base = base;
     this.#max = max;
     this.#former = former;
@@ -75,6 +85,7 @@ export class TopicState {
     if (part !== this.#part) this.#become(part);
     this.deleted = false;
     this.#trimmed = [];
+    this.implicitGroup = undefined;
     this.growths = [];
     this.barriers.clear();
     this.cooldownElapsedMs = 0;
@@ -156,6 +167,8 @@ export class TopicState {
    * retention has deleted all messages that precede them. Returns whether any entry was removed.
    */
   forgetGrowths(position: number): boolean {
+    // Queue files may still hold the earlier messages, so only the first offsets count.
+    if (this.keepsBelowFloor) return this.trim([]);
     const kept = this.growths.filter((growth) => growth.position > position);
     const forgot = kept.length < this.growths.length;
     this.growths = kept;
@@ -178,6 +191,19 @@ export class TopicState {
     return isRaised || this.growths.length < before;
   }
 
+  /** Whether the log records that a consumer of the group has used the topic. */
+  isConsumedBy(group: string): boolean {
+    return this.groups.has(group) && group !== this.implicitGroup;
+  }
+
+  markImplicitGroup(): void {
+    this.implicitGroup = queueGroup(this.config.name);
+  }
+
+  /** The highest end offset of any queue that the topic has ever had in this broker group. */
+  get highestEnd(): number {
+    return [this.#max, ...this.#former.values()].flat().reduce((a, b) => Math.max(a, b), 0);
+  }
   get firstQueue(): number {
     return firstQueueOf(this.#part);
   }
@@ -193,7 +219,11 @@ export class TopicState {
   }
   /** Returns the offset below which the queue's messages have been deleted. Readers use `minOffset`, which also covers older formats. */
   firstOffset(queueId: number): number {
-    return Math.max(this.baseOffset(queueId), this.#trimmed[queueId - this.firstQueue] ?? 0);
+    return Math.max(this.baseOffset(queueId), this.trimmedTo(queueId));
+  }
+  /** Returns the offset of the queue's latest trim since the topic was created, or 0 if there was none. */
+  trimmedTo(queueId: number): number {
+    return this.#trimmed[queueId - this.firstQueue] ?? 0;
   }
   has(queueId: number): boolean {
     return queueId >= this.firstQueue && queueId < this.firstQueue + this.config.queues;
@@ -222,8 +252,8 @@ export class TopicState {
   #extend(): void {
     const { firstQueue } = this;
     this.queueIds = Array.from({ length: this.config.queues }, (_, at) => firstQueue + at);
-    while (this.#max.length < this.config.queues) this.#max.push(0);
-    while (this.#base.length < this.#max.length) this.#base.push(0);
+    while (this.#max.length < this.config.queues) this.#max.push(this.#start);
+    while (this.#base.length < this.#max.length) this.#base.push(this.#start);
   }
 
   encode(): Buffer {
@@ -240,10 +270,16 @@ export class TopicState {
 
   #writeOffsets(writer: Writer): void {
     const isTrimmed = this.#trimmed.length > 0;
-    writer.u8((this.deleted ? stateFlag.deleted : 0) + (isTrimmed ? stateFlag.trimmed : 0));
+    writer.u8(
+      (this.deleted ? stateFlag.deleted : 0) +
+        (isTrimmed ? stateFlag.trimmed : 0) +
+        (this.#start > 0 ? stateFlag.start : 0) +
+        (this.implicitGroup === undefined ? 0 : stateFlag.implicitGroup),
+    );
+    if (this.#start > 0) writer.varint(this.#start);
     writer.varint(this.#max.length);
     for (const [at, max] of this.#max.entries()) writer.varint(this.#base[at] ?? 0).varint(max);
-    if (isTrimmed) for (const at of this.#max.keys()) writer.varint(this.#trimmed[at] ?? 0);
+    for (const at of isTrimmed ? this.#max.keys() : []) writer.varint(this.#trimmed[at] ?? 0);
   }
 
   #writeParts(writer: Writer): void {
@@ -263,6 +299,7 @@ export class TopicState {
     const reader = new Reader(data);
     const config = readTopic(reader);
     const flags = reader.u8();
+    const start = (flags & stateFlag.start) === 0 ? 0 : reader.varint();
     const base: number[] = [];
     const max: number[] = [];
     for (let count = reader.varint(); count > 0; count--) {
@@ -274,9 +311,10 @@ export class TopicState {
     const indexed = changedTopic(config, { name: config.name, index: readIndex(reader) });
     const parts = reader.remaining > 0 ? readParts(reader) : {};
     const whole = reader.remaining > 0 ? { ...indexed, placement: readPlacement(reader) } : indexed;
-    const topic = new TopicState(whole, { ...parts, base, max });
+    const topic = new TopicState(whole, { ...parts, start, base, max });
     topic.deleted = (flags & stateFlag.deleted) !== 0;
     topic.#trimmed = trimmed;
+    if ((flags & stateFlag.implicitGroup) !== 0) topic.markImplicitGroup();
     topic.growths = growths;
     if (reader.remaining > 0) topic.barriers.read(reader);
     if (reader.remaining > 0) topic.cooldownElapsedMs = reader.varint();

@@ -2,13 +2,14 @@ import { done, mapDone, refused, type Outcome, type Refusal } from '../../../err
 import { writtenName } from '../../../gateway/api.ts';
 import type { FilterExpression } from '../../../model/filter/message-filter.ts';
 import { compileSelector } from '../../../model/filter/selector.ts';
+import { queueGroup } from '../../../model/jms.ts';
 import type { TopicConfig } from '../../../model/topics.ts';
 import { isTemporary } from '../address.ts';
 import type { ConsumerListener, ConsumerOptions, NamedSubscription } from '../contracts.ts';
 import type { ClientScope, OpenedConsumer } from '../scope.ts';
 import type { StoredMessage } from '../stored/decode.ts';
 import { joinSubscription } from '../subscriptions.ts';
-import { openTopic, queueGroup } from '../targets.ts';
+import { openTopic } from '../targets.ts';
 import type { Temporaries } from '../temporaries.ts';
 import { BrowseCursor, TopicCursor } from './cursors.ts';
 import { GroupConsumer } from './group-consumer.ts';

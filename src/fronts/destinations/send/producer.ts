@@ -5,6 +5,7 @@ import { destinationLimits } from '../limits.ts';
 import { sizeOf, toStorable } from '../stored/encode.ts';
 import { findTarget, type Target } from '../targets.ts';
 import type { OpenTransaction } from '../transaction.ts';
+import { QueueKeeper } from './queue-keeper.ts';
 import { TopicWriter } from './topic-writer.ts';
 
 interface Send {
@@ -18,6 +19,7 @@ interface Send {
 /** Routes one connection's messages, in order, to their topics or transactions. */
 export class Producer {
   readonly #context: ClientContext;
+  readonly #queues: QueueKeeper;
   readonly #onReady: () => void;
   /** The recently used destinations, by name. */
   readonly #targets = new Map<string, Checked<Target>>();
@@ -30,6 +32,7 @@ export class Producer {
 
   constructor(context: ClientContext, onReady: () => void) {
     this.#context = context;
+    this.#queues = new QueueKeeper(context);
     this.#onReady = onReady;
   }
 
@@ -38,6 +41,7 @@ export class Producer {
   }
 
   async open(destination: Destination): Promise<Outcome<null>> {
+    this.#queues.reset();
     return mapDone(await this.#lookUp(destination), () => null);
   }
 
@@ -69,6 +73,7 @@ export class Producer {
 
   /** Empties the caches, so that they stay small and a deleted or changed destination is noticed. */
   tick(): void {
+    this.#queues.tick();
     this.#targets.clear();
     for (const [topic, { running }] of this.#writers) if (running === undefined) this.#writers.delete(topic);
   }
@@ -85,6 +90,7 @@ export class Producer {
     if (target.kind === 'unknown') return refused('NO_LEADER', target.message);
     if (target.kind === 'refused') return target;
     this.#targets.set(destination.name, target);
+    if (destination.kind === 'queue' && target.value.tag === undefined) this.#queues.keep(target.value.topic);
     this.#context.tracked.produces(target.value.topic);
     return target;
   }

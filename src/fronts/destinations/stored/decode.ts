@@ -1,3 +1,4 @@
+import { jmsExpiryOf } from '../../../model/jms.ts';
 import { MessageFields } from '../../../model/message/decode-message.ts';
 import { messageView } from '../../../model/message/message-record.ts';
 import { isPack } from '../../../model/message/pack/layout.ts';
@@ -22,12 +23,10 @@ export class StoredMessage {
     this.fields = new MessageFields(encoded);
     this.bornMs = bornMs ?? this.fields.bornMs;
     this.#encoded = encoded;
-    const { jms, properties, deadLetterTopic } = this.fields;
+    const { jms } = this.fields;
     this.#envelope =
       jms === undefined || jms.length > destinationLimits.envelopeBytes ? undefined : decodeEnvelope(jms);
-    // Dead letters do not expire, so that they remain available for inspection.
-    const expiration = deadLetterTopic === undefined ? Number(properties['JMSExpiration'] ?? 0) : 0;
-    this.#expiresAtMs = Number.isSafeInteger(expiration) && expiration > 0 ? expiration : undefined;
+    this.#expiresAtMs = jmsExpiryOf(this.fields);
   }
 
   get bytes(): number {

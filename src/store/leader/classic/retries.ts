@@ -12,6 +12,8 @@ import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
 import type { MigrationProcessor } from '../decommission/migrations.ts';
+import { firstOffsetAhead } from '../retention/in-flight.ts';
+import type { DraftBuilder } from '../work-queue.ts';
 import type { TopicProcessor } from '../topics.ts';
 import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
 import type { LookupProcessor } from './lookups.ts';
@@ -50,7 +52,7 @@ export class RetryProcessor {
   readonly #busy = new Set<string>();
   #retryTopics: { readonly version: number; readonly names: readonly string[] } = { version: -1, names: [] };
   #sweepAtMs = 0;
-  /** The newest floor that this leader has proposed. No message below it may be leased again. */
+  /** The newest floor that this leader has proposed with `advanceFloor`. No message below it may be leased again. */
   #floor = 0;
   /** The lowest CommitLog position of a message that was leased again since retention last proposed a floor. */
   #lowestReopened = Infinity;
@@ -164,11 +166,11 @@ export class RetryProcessor {
       if (stored.kind !== 'done') return stored;
     }
     let isWritten = false;
-    const build = (): Command[] => {
+    const build = (draft: DraftBuilder): Command[] => {
       const isNext =
         mayWriteProgress(this.#context, retries.config.name, group) &&
         this.#nextRetry(retries, group) === offset;
-      const commands = isNext ? (reopen === undefined ? [] : reopen()) : undefined;
+      const commands = isNext ? (reopen === undefined ? [] : reopen(draft)) : undefined;
       if (commands === undefined) return [];
       isWritten = true;
       return [
@@ -195,7 +197,7 @@ export class RetryProcessor {
     topic: TopicState,
     group: string,
     { origin, reconsumeTimes: attempt }: ClassicContent,
-  ): Promise<(() => Command[] | undefined) | undefined> {
+  ): Promise<((draft: DraftBuilder) => Command[] | undefined) | undefined> {
     const progress = origin && topic.progress(group, origin.queueId);
     const original = origin && (await this.#parts.lookups.message(topic, origin.queueId, origin.queueOffset));
     if (
@@ -206,7 +208,9 @@ export class RetryProcessor {
     )
       return undefined;
     const messageGroup = topic.config.type === 'FIFO' ? (messageGroupHash(original.record, 0) ?? 0) : -1;
-    return () => {
+    return (draft) => {
+      if (origin.queueOffset < firstOffsetAhead(this.#context, draft, topic, origin.queueId))
+        return undefined;
       const isCurrent =
         mayWriteProgress(this.#context, topic.config.name, group) &&
         topic.progress(group, origin.queueId) === progress;

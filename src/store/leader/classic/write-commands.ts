@@ -4,7 +4,7 @@ import type { Reply } from '../../api.ts';
 import { encodeCommand, type Command } from '../../commands/commands.ts';
 import { addRecord } from '../command-work.ts';
 import type { SessionContext } from '../context.ts';
-import type { Work } from '../work-queue.ts';
+import type { DraftBuilder, Work } from '../work-queue.ts';
 
 /** The space to reserve in a log entry for one command, which holds a topic name, a group name and up to two client ids. */
 const commandBytes = 512;
@@ -18,7 +18,7 @@ interface CommandWrite {
   /** The maximum number of commands that `build` returns. */
   readonly count: number;
   /** Called when the log entry is built. With no commands, the write still waits for all earlier log entries. */
-  readonly build: () => readonly Command[];
+  readonly build: (draft: DraftBuilder) => readonly Command[];
   readonly applied: () => void;
   readonly failed: Reply<never>;
 }
@@ -29,7 +29,7 @@ export function classicWork({ count, build, applied, failed }: CommandWrite): Wo
     since: dataFormats.classic,
     bytes: Math.max(1, count) * commandBytes,
     emit(draft) {
-      for (const command of build()) addRecord(draft, encodeCommand(command));
+      for (const command of build(draft)) addRecord(draft, encodeCommand(command));
       return true;
     },
     applied,

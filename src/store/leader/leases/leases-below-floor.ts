@@ -14,7 +14,7 @@ const entriesMax = 1000;
  * unconsumed messages. The topic's `unconsumed` setting may have been `drop` earlier, or a consumer group may have started while
  * the floor was being advanced.
  *
- * New messages wait behind the ones that selectors have skipped, so a new floor or a full command starts the next scan early.
+ * New messages wait behind the ones that selectors have skipped, so a new floor, a trim or a full command starts the next scan early.
  */
 export class LeasesBelowFloor {
   readonly #context: SessionContext;
@@ -31,10 +31,12 @@ export class LeasesBelowFloor {
     if (position === this.#scannedFloor && nowMs - this.#scannedMs < checkIntervalMs) return;
     this.#scannedFloor = position;
     this.#scannedMs = nowMs;
-    for (const topic of this.#context.state.topics.all()) {
-      for (const byQueue of topic.groups.values())
-        for (const progress of byQueue) if (progress !== undefined) this.#end(topic, progress);
-    }
+    for (const topic of this.#context.state.topics.all()) this.scan(topic);
+  }
+
+  scan(topic: TopicState): void {
+    for (const byQueue of topic.groups.values())
+      for (const progress of byQueue) if (progress !== undefined) this.#end(topic, progress);
   }
 
   #end(topic: TopicState, { ref, leases }: QueueProgress): void {

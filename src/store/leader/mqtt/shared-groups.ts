@@ -1,4 +1,6 @@
 import { done, refused, type Failure, type Outcome } from '../../../errors/outcome.ts';
+import { dataFormats } from '../../../model/data-formats.ts';
+import { queueGroup } from '../../../model/jms.ts';
 import { parseShared } from '../../../model/mqtt/names.ts';
 import {
   isSharedGroup,
@@ -12,6 +14,7 @@ import type { TopicState } from '../../topics/topics.ts';
 import type { ConsumerGroupProcessor } from '../consumer-groups.ts';
 import type { SessionContext } from '../context.ts';
 import { noTopic, notLeader } from '../refusals.ts';
+import { beginImplicitGroup } from '../retention/implicit-group.ts';
 import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
 
 interface Parts {
@@ -69,6 +72,8 @@ export class SharedGroupProcessor {
 
   /** Commits the start offsets of any consumer group that is new to the topic, so that retention keeps its messages. */
   begin({ topic, group }: Pick<PeekRequest, 'topic' | 'group'>, reply: Reply<null>): void {
+    if (group === queueGroup(topic) && this.#context.format() >= dataFormats.retention)
+      return beginImplicitGroup(this.#context, topic, reply);
     this.#inSequence(group, async () => {
       const clientId = `begin/${group}`;
       const failure = await this.#begin({ topic, group, clientId, filter: { kind: 'tag', expression: '*' } });

@@ -19,7 +19,9 @@ export function growthAhead(topic: TopicState, group: string): Growth | undefine
 
 function isPassed(topic: TopicState, group: string, { ends }: Growth): boolean {
   const byQueue = topic.groups.get(group);
-  return ends.every((end, queueId) => (byQueue?.[queueId]?.committed ?? topic.baseOffset(queueId)) >= end);
+  return ends.every(
+    (end, queueId) => Math.max(byQueue?.[queueId]?.committed ?? 0, topic.firstOffset(queueId)) >= end,
+  );
 }
 
 /**

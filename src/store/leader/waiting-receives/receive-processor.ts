@@ -91,7 +91,7 @@ export class ReceiveProcessor {
     const { queue, filter, deadlineMs } = admitted;
     const { topic, group } = queue;
     queue.hasBegunElsewhere ||= request.hasBegunElsewhere === true;
-    const hasBegun = topic.groups.has(group) && !queue.beginning;
+    const hasBegun = topic.isConsumedBy(group) && !queue.beginning;
     if (queue.attempts.has(request.attemptId) || this.#findRetryQueues(request, topic).length > 0)
       reply(done({ has: 'attempt', queueId: 0 }));
     else if (request.pollMs <= 0 && hasBegun && !isDraining(request))
@@ -280,7 +280,7 @@ export class ReceiveProcessor {
       this.#endAll(queue, noTopic(queue.topic.config.name), (poll) => !poll.active);
       return;
     }
-    if (!queue.topic.groups.has(queue.group)) return this.#begin(queue);
+    if (!queue.topic.isConsumedBy(queue.group)) return this.#begin(queue);
     const ready = this.#availability.of(queue);
     this.#startJobs(queue, ready);
     this.#notifyReceivers(queue, ready.open);

@@ -1,0 +1,161 @@
+import { groupOfDeadLetters } from '../../model/resource-key.ts';
+import type { TopicState } from '../topics/topics.ts';
+import { deadLetterRetentionOf, readersOf, type Holder, type HolderSource } from './holders.ts';
+import { QueueProbe, type ProbeSource } from './queue-probe.ts';
+import { releasedTo, skipsExpired, type QueueRelease, type TopicRelease } from './release.ts';
+
+/** The limits of time and space for one pass over all topics. */
+export interface ReleaseLimits {
+  /** The floor, or the position to which it is about to move. */
+  readonly position: number;
+  readonly maxAgeMs: number;
+  /** How much all topics without a consumer may keep together. */
+  readonly noConsumerBytes: number;
+  /** The time with which JMS expiration times are compared. */
+  readonly nowMs: number;
+  /** Returns the newest store time of the messages that have certainly reached an age. */
+  cutoffMs(ageMs: number): number;
+}
+
+interface PlannerHooks {
+  /** Yields to the event loop, and resolves to false if the pass should stop. */
+  pause(): Promise<boolean>;
+  onFailed(error: unknown, topic: string): void;
+}
+
+interface Planned extends TopicRelease {
+  /** The topic's size, if it keeps due messages only because nobody has consumed it yet. */
+  readonly noConsumerBytes: number;
+}
+
+const queuesPerTurn = 128;
+/** Limits the search for expired messages in one queue, so that it cannot delay the floor for long. The next pass continues it. */
+const expiryTurnsMax = 512;
+
+/** Finds the messages that retention may delete (docs/retention.md). */
+export class ReleasePlanner {
+  readonly #store: HolderSource & ProbeSource;
+  readonly #hooks: PlannerHooks;
+  readonly #probes = new WeakMap<TopicState, Map<number, QueueProbe>>();
+
+  constructor(store: HolderSource & ProbeSource, hooks: PlannerHooks) {
+    this.#store = store;
+    this.#hooks = hooks;
+  }
+
+  /** Returns the topics that have something to trim. Calls must not overlap. */
+  async plan(limits: ReleaseLimits): Promise<readonly TopicRelease[]> {
+    const planned: Planned[] = [];
+    let visited = 0;
+    for (const topic of this.#store.state.topics.all()) {
+      const probes = this.#probesOf(topic);
+      try {
+        if (probes.length > 0) planned.push(await this.#topic(topic, probes, limits));
+      } catch (error) {
+        this.#hooks.onFailed(error, topic.config.name);
+      }
+      visited += probes.length;
+      if (visited < queuesPerTurn) continue;
+      visited = 0;
+      if (!(await this.#hooks.pause())) return [];
+    }
+    return withinBudget(planned, limits.noConsumerBytes).filter(({ topic, queues }) =>
+      queues.some((queue) => releasedTo(this.#store, topic, queue) > topic.firstOffset(queue.queueId)),
+    );
+  }
+
+  /** Returns a probe for each queue that has messages. */
+  #probesOf(topic: TopicState): readonly QueueProbe[] {
+    const filled = topic.queueIds.filter((queueId) => topic.firstOffset(queueId) < topic.maxOffset(queueId));
+    if (topic.deleted || filled.length === 0) {
+      this.#probes.delete(topic);
+      return [];
+    }
+    const probes = this.#probes.get(topic) ?? new Map<number, QueueProbe>();
+    this.#probes.set(topic, probes);
+    return filled.map((queueId) => {
+      const probe = probes.get(queueId) ?? new QueueProbe(this.#store, topic, queueId);
+      probes.set(queueId, probe);
+      return probe;
+    });
+  }
+
+  async #topic(topic: TopicState, probes: readonly QueueProbe[], limits: ReleaseLimits): Promise<Planned> {
+    const { config } = topic;
+    const deadLetterRetentionMs = deadLetterRetentionOf(this.#store.state, topic);
+    const unreadMs = deadLetterRetentionMs ?? noConsumerMs(topic, limits);
+    const queues: QueueRelease[] = [];
+    let needsBudget = false;
+    for (const probe of probes) {
+      const { queueId } = probe;
+      const dueTo = await this.#dueTo(probe, unreadMs, limits);
+      if (dueTo <= probe.first) continue;
+      const behind = [...readersOf(this.#store, topic, queueId)].filter(({ offset }) => offset < dueTo);
+      const timed = behind.find(({ kind }) => kind === 'dead-letters' || kind === 'no-consumer');
+      const unreadTo = timed === undefined ? 0 : await probe.offsetAfter(limits.cutoffMs(unreadMs), 'unread');
+      needsBudget ||= timed?.kind === 'no-consumer' && unreadTo < dueTo;
+      const expired = await this.#expired(probe, behind, dueTo, limits);
+      queues.push({ queueId, dueTo, unreadTo, expired });
+    }
+    const noConsumerBytes = needsBudget ? await sizeOf(probes) : 0;
+    return { topic, config, deadLetterRetentionMs, queues, noConsumerBytes };
+  }
+
+  async #dueTo(probe: QueueProbe, unreadMs: number, limits: ReleaseLimits): Promise<number> {
+    const { name, retentionMs, unconsumed } = probe.topic.config;
+    if (retentionMs !== undefined) return probe.offsetAfter(limits.cutoffMs(retentionMs), 'topic');
+    const owner = groupOfDeadLetters(name);
+    const dueTo = await probe.offsetAt(limits.position);
+    if (owner === undefined) {
+      // Index entries have no checksums, and nothing but their positions protects the unread messages of such a topic.
+      const mustVerify = unconsumed === 'drop' && dueTo > probe.first;
+      return mustVerify && (await probe.storedMs(dueTo - 1)) === undefined ? 0 : dueTo;
+    }
+    // The default only extends the life of dead letters, but an explicit setting can also shorten it.
+    if (this.#store.state.groups.settings(owner).deadLetterRetentionMs === undefined) return dueTo;
+    return Math.max(dueTo, await probe.offsetAfter(limits.cutoffMs(unreadMs), 'unread'));
+  }
+
+  async #expired(
+    probe: QueueProbe,
+    behind: readonly Holder[],
+    dueTo: number,
+    { nowMs }: ReleaseLimits,
+  ): Promise<QueueRelease['expired']> {
+    const from = behind.reduce(
+      (lowest, reader) =>
+        reader.offset < lowest && skipsExpired(probe.topic, reader) ? reader.offset : lowest,
+      dueTo,
+    );
+    let to = from;
+    for (let turn = 0; turn < expiryTurnsMax && to < dueTo; turn++) {
+      const before = to;
+      to = await probe.expiredTo(from, dueTo, nowMs);
+      if (to === before || !(await this.#hooks.pause())) break;
+    }
+    return { from, to };
+  }
+}
+
+/** A JMS queue that awaits its first consumer beside other consumer groups is limited only by its size. */
+function noConsumerMs({ config, groups }: TopicState, { maxAgeMs }: ReleaseLimits): number {
+  return config.retentionMs ?? (groups.size > 0 ? Infinity : maxAgeMs);
+}
+
+async function sizeOf(probes: readonly QueueProbe[]): Promise<number> {
+  let bytes = 0;
+  for (const probe of probes) bytes += await probe.bytes();
+  return bytes;
+}
+
+/** Lets the smallest topics without a consumer keep their due messages, and releases those of the others. */
+function withinBudget(planned: readonly Planned[], budgetBytes: number): readonly TopicRelease[] {
+  let total = 0;
+  return planned
+    .toSorted((a, b) => a.noConsumerBytes - b.noConsumerBytes)
+    .map((release) => {
+      total += release.noConsumerBytes;
+      if (release.noConsumerBytes === 0 || total <= budgetBytes) return release;
+      return { ...release, queues: release.queues.map((queue) => ({ ...queue, unreadTo: queue.dueTo })) };
+    });
+}
