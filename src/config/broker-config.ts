@@ -92,6 +92,9 @@ function checkTimeouts(values: BrokerValues): void {
 function checkDiskLimits(values: BrokerValues): void {
   const soft = values['commitLog.disk.softLimit'];
   const hard = values['commitLog.disk.hardLimit'];
+  const cleanup = values['commitLog.disk.cleanupLimit'];
+  if (cleanup !== undefined && cleanup >= soft)
+    refuse(`commitLog.disk.cleanupLimit ${cleanup}% is not below commitLog.disk.softLimit ${soft}%`);
   if (soft >= hard)
     refuse(`commitLog.disk.softLimit ${soft}% is not below commitLog.disk.hardLimit ${hard}%`);
 }
@@ -138,6 +141,9 @@ export function resolveBrokerConfig(sources: Sources): BrokerConfig & ProcessSet
         minSegments: values['commitLog.retention.minSegments'],
       },
       disk: {
+        ...(values['commitLog.disk.cleanupLimit'] !== undefined && {
+          cleanupLimitPercent: values['commitLog.disk.cleanupLimit'],
+        }),
         softLimitPercent: values['commitLog.disk.softLimit'],
         hardLimitPercent: values['commitLog.disk.hardLimit'],
         ballastBytes: values['commitLog.disk.ballastBytes'],

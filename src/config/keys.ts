@@ -297,10 +297,15 @@ export const brokerKeys = {
     about: 'Minimum number of sealed segments that retention keeps.',
     fallback: '2',
   }),
-  'commitLog.disk.softLimit': key(PERCENT, {
+  'commitLog.disk.cleanupLimit': key(PERCENT.optional(), {
     type: 'percent',
     about:
-      'Disk usage at which the broker refuses messages with DISK_FULL and deletes the oldest fully consumed segments, regardless of their age.',
+      'Disk usage at which consumed messages are deleted regardless of their age. Must be below commitLog.disk.softLimit. Default: 54% of a small dedicated volume, rising to 76% of a large one.',
+    show: (percent) => `${percent}%`,
+  }),
+  'commitLog.disk.softLimit': key(PERCENT, {
+    type: 'percent',
+    about: 'Disk usage at which the broker refuses the messages of all topics with DISK_FULL.',
     fallback: '90%',
     show: (percent) => `${percent}%`,
   }),

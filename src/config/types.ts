@@ -67,7 +67,9 @@ export interface RetentionSettings {
 
 /** Usage limits for the file system that holds the data directory. */
 export interface DiskSettings {
-  /** The disk usage at which the broker refuses new messages and deletes its oldest segments regardless of their age. @default 90 */
+  /** The disk usage at which consumed messages are deleted regardless of their age. By default, it depends on the volume. */
+  readonly cleanupLimitPercent?: number;
+  /** The disk usage at which the broker refuses all new messages. @default 90 */
   readonly softLimitPercent: number;
   /** Disk usage at which the broker transfers its leadership. @default 95 */
   readonly hardLimitPercent: number;

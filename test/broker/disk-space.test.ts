@@ -57,6 +57,7 @@ test('S16 each disk limit is reported once, and is cleared only well below its t
     dir: created.dir,
     settings: { ...settings, ballastBytes: 0 },
     logger: silentSink,
+    dataBytes: () => 0,
     onLevel: (level) => levels.push(level),
   });
   const at = (used: number): string => {
@@ -94,6 +95,7 @@ test('S16 the ballast is released at the hard limit and restored when space is f
     dir: created.dir,
     settings,
     logger: silentSink,
+    dataBytes: () => 0,
     onLevel: () => undefined,
   });
   const whole = (): boolean =>
@@ -121,6 +123,7 @@ test('the ballast takes at most 1% of a small disk, and is not retried if the di
     dir: created.dir,
     settings: { ...settings, ballastBytes: 1 << 30 },
     logger: { ...silentSink, warn: (_fields, message) => warnings.push(message) },
+    dataBytes: () => 0,
     onLevel: () => undefined,
   });
   await until(t, clock, () => warnings.length > 0);

@@ -1,9 +1,11 @@
 import { join } from 'node:path';
 import type { LogSink } from '../../commitlog/log-sink.ts';
 import type { DiskSettings } from '../../config/types.ts';
+import type { DiskBudget } from '../../model/disk-usage.ts';
 import type { DiskFullLevel } from '../../raft/core/types.ts';
 import { delay, type Clock } from '../../runtime/clock.ts';
 import type { Disk } from '../../runtime/disk.ts';
+import { budgetOf } from './disk-budget.ts';
 
 const checkIntervalMs = 1000;
 /**
@@ -24,6 +26,8 @@ interface DiskSpaceDeps {
   readonly dir: string;
   readonly settings: DiskSettings;
   readonly logger: LogSink;
+  /** Returns the size of the log and the queue files. */
+  readonly dataBytes: () => number;
   readonly onLevel: (level: DiskFullLevel) => void;
 }
 
@@ -31,8 +35,7 @@ function ballastPath(dir: string): string {
   return join(dir, 'ballast');
 }
 
-function usedPercent(disk: Disk, dir: string): number {
-  const { freeBytes, totalBytes } = disk.space(dir);
+function usedPercent({ freeBytes, totalBytes }: ReturnType<Disk['space']>): number {
   return totalBytes === 0 ? 0 : 100 * (1 - freeBytes / totalBytes);
 }
 
@@ -41,7 +44,7 @@ function usedPercent(disk: Disk, dir: string): number {
  * do this before opening the data directory, because startup also needs free space.
  */
 export async function makeRoom(disk: Disk, dir: string, settings: DiskSettings): Promise<void> {
-  if (!disk.exists(ballastPath(dir)) || usedPercent(disk, dir) < settings.hardLimitPercent) return;
+  if (!disk.exists(ballastPath(dir)) || usedPercent(disk.space(dir)) < settings.hardLimitPercent) return;
   await disk.removeTree(ballastPath(dir));
 }
 
@@ -56,6 +59,7 @@ export class DiskSpace implements AsyncDisposable {
   readonly #abort = new AbortController();
   #level: DiskFullLevel = 'none';
   #usedPercent = 0;
+  #budget: DiskBudget = { roomBytes: Number.MAX_SAFE_INTEGER, cleanupBytes: Number.MAX_SAFE_INTEGER };
   #unreadable = false;
   /** True after a failure to write the ballast (reserved space) file. The write is not retried until `#level` changes. */
   #ballastFailed = false;
@@ -76,6 +80,16 @@ export class DiskSpace implements AsyncDisposable {
     return this.#usedPercent;
   }
 
+  /** The size that the log and the queue files can reach before the soft limit applies. */
+  get roomBytes(): number {
+    return this.#budget.roomBytes;
+  }
+
+  /** Whether consumed messages must be deleted regardless of their age. */
+  get needsCleanup(): boolean {
+    return this.#level !== 'none' || this.#deps.dataBytes() >= this.#budget.cleanupBytes;
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.#timer[Symbol.dispose]();
     this.#abort.abort();
@@ -85,7 +99,9 @@ export class DiskSpace implements AsyncDisposable {
   #check(): void {
     const { disk, dir, logger, onLevel } = this.#deps;
     try {
-      this.#usedPercent = usedPercent(disk, dir);
+      const volume = { ...disk.space(dir), dataBytes: this.#deps.dataBytes() };
+      this.#usedPercent = usedPercent(volume);
+      if (volume.totalBytes > 0) this.#budget = budgetOf(volume, this.#deps.settings);
       this.#unreadable = false;
     } catch (error) {
       if (!this.#unreadable) logger.warn({ err: error }, 'cannot read the free disk space');

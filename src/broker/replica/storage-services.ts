@@ -64,6 +64,7 @@ export function startStorageServices(
       dir: config.dataDir,
       settings: config.commitLog.disk,
       logger,
+      dataBytes: () => log.bytesBetween(0, Infinity) + replica.queueFiles.totalBytes,
       onLevel: (level) => node.notify({ kind: 'diskFull', level }),
     }),
   );
