@@ -1,4 +1,4 @@
-import { assert, FlotillaError } from '../errors/flotilla-error.ts';
+import { assert } from '../errors/flotilla-error.ts';
 import {
   type EntryKind,
   type Floor,
@@ -12,7 +12,7 @@ import {
 } from '../raft/core/types.ts';
 import type { BatchDraft, BatchInfo, RaftLog } from '../raft/driver/raft-log.ts';
 import { chainAt, frameBatch, parseBatches } from './format/batch.ts';
-import { batchBytesMax, placeBatch, segmentBase } from './format/geometry.ts';
+import { batchBytesMax, segmentBase } from './format/geometry.ts';
 import { batchHeader } from './format/layout.ts';
 import type { Boundary, LogEnd } from './read/log-facts.ts';
 import { LogReads } from './read/log-reads.ts';
@@ -24,6 +24,7 @@ import { FloorMover } from './floor/floor-mover.ts';
 import { decodeSeedOffer } from './floor/seed-payload.ts';
 import type { DataDir } from './format/paths.ts';
 import type { EntryPlace } from './read/sparse-index.ts';
+import { BatchPlacer } from './write/batch-placer.ts';
 import { SegmentSeals } from './write/segment-seals.ts';
 import { encodeFloor, type LogFloor } from './format/state-files.ts';
 import { TailCache } from './read/tail-cache.ts';
@@ -46,6 +47,7 @@ export class CommitLog implements RaftLog, AsyncDisposable {
   identity: IdentityFile;
   readonly restored: RestoredState;
   readonly repair: LogRepair;
+  readonly placer: BatchPlacer;
   onWritten: (seq: Seq) => void = () => undefined;
   onFailed: (error: Error) => void = () => undefined;
 
@@ -83,6 +85,7 @@ export class CommitLog implements RaftLog, AsyncDisposable {
       commit: () => this.#commit,
       onFailed: (error) => this.#failed(error),
     });
+    this.placer = new BatchPlacer(opened.facts, () => this.floor.config);
     this.#seals = new SegmentSeals(options, opened.facts, opened.logger);
     this.#writer = options.writer(opened.writerStart, {
       onWritten: (seq) => this.#written(seq),
@@ -249,7 +252,7 @@ export class CommitLog implements RaftLog, AsyncDisposable {
     at: { index: Index; term: Term; kind: EntryKind; commit: Index },
   ): BatchInfo {
     const { last } = this.#opened.facts;
-    const offset = this.#place(draft.bytes + batchHeader.bytes);
+    const offset = this.placer.placeOwn(draft.bytes + batchHeader.bytes);
     const batch = frameBatch(draft, { offset, previousChain: last.chain, ...at });
     this.#add(seq, batch, true);
     return batch;
@@ -330,19 +333,11 @@ export class CommitLog implements RaftLog, AsyncDisposable {
     return this[Symbol.asyncDispose]();
   }
 
-  #place(bytes: number): number {
-    if (bytes > this.batchBytesMax)
-      throw new FlotillaError('LIMIT_EXCEEDED', `a batch of ${bytes} bytes is too large for a segment`, {
-        details: { bytes, limit: this.batchBytesMax },
-      });
-    return placeBatch(this.#opened.facts.last.end, bytes, this.#segmentBytes);
-  }
-
   /** Caches a batch (one Raft entry) and queues it for writing. @param complete true for the last batch of the append `seq` */
   #add(seq: Seq, batch: BatchInfo, complete: boolean): void {
     const { facts } = this.#opened;
     const { last } = facts;
-    facts.checkNext(batch, this.#place(batch.bytes));
+    facts.checkNext(batch, this.placer.expectedPosition(batch));
     this.#sealBefore(batch, last);
     facts.note(batch);
     this.#cache.push(batch);
@@ -367,8 +362,8 @@ export class CommitLog implements RaftLog, AsyncDisposable {
   #sealBefore(batch: BatchInfo, last: LogEnd): void {
     const base = segmentBase(last.end, this.#segmentBytes);
     if (batch.offset < base + this.#segmentBytes) return;
-    const { position, data } = this.#seals.seal(base, last);
-    this.#writer.push({ ...emptyOp, kind: opKind.data, data, position });
+    const { position, data } = this.#seals.seal(base, last, batch.bytes);
+    this.#writer.push({ ...emptyOp, kind: opKind.seal, data, position });
   }
 
   #written(seq: Seq): void {

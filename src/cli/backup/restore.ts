@@ -38,11 +38,13 @@ function check(home: DataDir): Verified {
 
 function verified(home: DataDir): Verified {
   using progress = new Progress();
+  let logBytes = 0;
   let newestMs: number | undefined;
   const report = verifyLog(
     home,
     (done, of) => progress.show(() => `checked ${count(done)} of ${several(of, 'segment')}`),
-    ({ storeTimestampMs }) => {
+    ({ storeTimestampMs, bytes }) => {
+      logBytes += bytes;
       newestMs = storeTimestampMs;
     },
   );
@@ -60,7 +62,7 @@ function verified(home: DataDir): Verified {
     segmentBytes: identity.segmentBytes,
     lastIndex: report.last.index,
     storedUntil: newestMs === undefined ? null : new Date(newestMs).toISOString(),
-    bytes: report.position - (floor?.end ?? 0),
+    bytes: logBytes,
   };
 }
 

@@ -3,7 +3,7 @@ import { toIndex, toTerm } from '../../raft/core/types.ts';
 import { type DiskFile, withFile, writeWholeDurably } from '../../runtime/disk.ts';
 import { chainAt, parseBatches, previousChainAt } from '../format/batch.ts';
 import { encodeFooter } from '../format/footer.ts';
-import { footerPosition, segmentBase } from '../format/geometry.ts';
+import { sealPosition, segmentBase } from '../format/geometry.ts';
 import { listSegments, paths, type DataDir } from '../format/paths.ts';
 import {
   floorSlots,
@@ -106,7 +106,7 @@ export class BackupDir implements Disposable {
           'DATA_CORRUPT',
           `the log of the broker group diverges from this backup at entry ${index}, which happens after a recovery or a restore; back up into a new folder`,
         );
-      const { file, base } = this.#segment(offset);
+      const { file, base } = this.#segment(offset, bytes);
       file.write(data, offset - base);
       this.#last = { index, term, end: offset + bytes, chain: Buffer.from(chainAt(data)) };
     }
@@ -139,13 +139,13 @@ export class BackupDir implements Disposable {
    * Returns the open segment file that contains a CommitLog position. If the position is in a new segment, first seals the
    * previous segment by writing its footer.
    */
-  #segment(position: number): { readonly base: number; readonly file: DiskFile } {
+  #segment(position: number, batchBytes: number): { readonly base: number; readonly file: DiskFile } {
     const { segmentBytes } = this.identity;
     const base = segmentBase(position, segmentBytes);
     if (this.#open?.base === base) return this.#open;
     const { disk, dir } = this.#home;
     const before = segmentBase(this.#last.end - 1, segmentBytes);
-    if (before >= 0 && before < base && disk.exists(paths.segment(dir, before))) this.#seal(before);
+    if (before >= 0 && before < base && disk.exists(paths.segment(dir, before))) this.#seal(before, batchBytes);
     this[Symbol.dispose]();
     const path = paths.segment(dir, base);
     const isNew = !disk.exists(path);
@@ -154,14 +154,14 @@ export class BackupDir implements Disposable {
     return this.#open;
   }
 
-  #seal(base: number): void {
+  #seal(base: number, nextBytes: number): void {
     const { segmentBytes } = this.identity;
     const { index: lastIndex, term: lastTerm, end, chain } = this.#last;
     using segment = new SegmentFile(this.#home, base);
     const firstIndex = readWalked(segment, base, false).index;
     const footer = encodeFooter({ firstIndex, lastIndex, lastTerm, end, chain });
     withFile(this.#home.disk, paths.segment(this.#home.dir, base), 'write', (file) => {
-      file.write(footer, footerPosition(base, segmentBytes) - base);
+      file.write(footer, sealPosition(end, nextBytes, segmentBytes) - base);
       file.sync();
     });
   }

@@ -3,7 +3,7 @@ import { type Index, type Term, toIndex, toTerm } from '../../raft/core/types.ts
 import { isSafeU64, readU64, writeU64 } from '../../bytes/u64.ts';
 import { footerBytes } from './geometry.ts';
 
-/** The byte offsets of the fields in a segment footer, which is the last 64 bytes of a full segment. Numbers are little-endian. */
+/** The byte offsets of the fields in a segment footer, which is the last 64 bytes of a sealed segment's file. Numbers are little-endian. */
 const footerLayout = {
   /** u32 "FLF1" */ magic: 0,
   /** u32 = 1 */ version: 4,

@@ -23,7 +23,7 @@ interface SegmentSummary {
   readonly base: number;
   readonly path: string;
   readonly fileBytes: number;
-  /** The footer that marks the segment as full, or undefined if the segment has no valid footer. */
+  /** The footer that marks the segment as sealed, or undefined if the segment has no valid footer. */
   readonly footer: Footer | undefined;
   readonly hasIndexFile: boolean;
 }

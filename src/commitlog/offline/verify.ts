@@ -1,7 +1,7 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
 import type { Footer } from '../format/footer.ts';
-import { footerPosition, segmentBase } from '../format/geometry.ts';
+import { segmentBase } from '../format/geometry.ts';
 import { inspectLog, type LogSummary } from './inspect.ts';
 import { LogFacts, type LogEnd } from '../read/log-facts.ts';
 import type { DataDir } from '../format/paths.ts';
@@ -107,7 +107,7 @@ export function walkLog(
     if (damaged) break;
     if (!footerFits(footer, last, hasNext))
       problems.push({
-        position: footerPosition(base, segmentBytes),
+        position: file.footerStart(segmentBytes),
         what: 'the footer does not match the batches of its segment',
       });
   }
@@ -121,7 +121,7 @@ function junkAfter(
 ): string | undefined {
   const end = !segment.sealed
     ? file.base + segment.segmentBytes
-    : footerPosition(file.base, segment.segmentBytes);
+    : file.footerStart(segment.segmentBytes);
   const junk = file.firstNonZero(position, end);
   return junk < 0 ? undefined : `unexpected bytes at ${junk} after the last batch`;
 }

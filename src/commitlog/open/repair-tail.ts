@@ -2,11 +2,11 @@ import { mark } from '../../marks/marks.ts';
 import { withFileInSteps, writeDurably } from '../file-io.ts';
 import { withFile } from '../../runtime/disk.ts';
 import { encodeFooter, type Footer } from '../format/footer.ts';
-import { footerPosition, segmentBase, segmentFileBytes } from '../format/geometry.ts';
+import { footerBytes, sealPosition, segmentBase, segmentFileBytes } from '../format/geometry.ts';
 import type { LogSink } from '../log-sink.ts';
 import { listSegments, paths, type DataDir } from '../format/paths.ts';
 import type { Recovered } from './recovery.ts';
-import { SegmentFile } from '../read/scan.ts';
+import { readWalked, SegmentFile } from '../read/scan.ts';
 import type { Steps } from '../steps.ts';
 
 interface Context extends DataDir {
@@ -26,7 +26,8 @@ export function* repairTail(context: Context, recovered: Recovered): Steps<void>
   }
   const { end } = recovered.facts.last;
   if (verdict === 'torn') yield* cutTail(context, recovered);
-  for (const [base, footer] of recovered.footers) writeFooter(context, base, footer);
+  // If the first batch of the next segment was torn, the segment is the active one again and must not have a footer.
+  for (const [base, footer] of recovered.footers) if (footer.end < end) writeFooter(context, base, footer);
   removeLaterSegments(context, end);
   resizeActive(context, end);
   yield* rewrite(context, recovered.unmarkedFrom, end);
@@ -80,8 +81,11 @@ function removeLaterSegments(context: Context, end: number): void {
 }
 
 function writeFooter({ disk, dir, segmentBytes, logger }: Context, base: number, footer: Footer): void {
+  using next = new SegmentFile({ disk, dir }, base + segmentBytes);
+  const at = sealPosition(footer.end, readWalked(next, next.base, false).bytes, segmentBytes) - base;
   withFile(disk, paths.segment(dir, base), 'write', (file) => {
-    file.write(encodeFooter(footer), footerPosition(base, segmentBytes) - base);
+    file.truncate(at + footerBytes);
+    file.write(encodeFooter(footer), at);
     file.sync();
   });
   logger.warn({ base }, 'rewrote the missing footer of a sealed segment');
@@ -107,7 +111,7 @@ function* rewrite({ disk, dir, segmentBytes }: Context, from: number, end: numbe
   for (let base = segmentBase(from, segmentBytes); base < end; base += segmentBytes) {
     const path = paths.segment(dir, base);
     if (!disk.exists(path)) continue;
-    const part = { base, from: Math.max(from, base), to: Math.min(end, base + segmentBytes) };
+    const part = { base, from: Math.max(from, base), to: Math.min(end, base + disk.size(path)) };
     yield* withFileInSteps(disk, path, 'write', (file) => writeDurably(file, part, 'same'));
   }
 }

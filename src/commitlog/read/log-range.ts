@@ -1,5 +1,4 @@
 import { type Index, toIndex } from '../../raft/core/types.ts';
-import { footerPosition, segmentBase } from '../format/geometry.ts';
 import type { LogFacts } from './log-facts.ts';
 import type { EntryPlace } from './sparse-index.ts';
 
@@ -10,7 +9,7 @@ import type { EntryPlace } from './sparse-index.ts';
 export interface LogRange {
   readonly first: EntryPlace;
   readonly last: Index;
-  /** The CommitLog position after entry `last`. For the last range of a full segment, it is the position of the segment's footer. */
+  /** The CommitLog position after entry `last`. */
   readonly limit: number;
   /**
    * The first entry after the range. A repair needs that entry's header, because it contains the hash that the range must match.
@@ -24,14 +23,13 @@ export interface LogRange {
 
 /** Returns the log range (run of entries) that contains a CommitLog position, or undefined if the position is outside the log. */
 export function rangeAt(facts: LogFacts, position: number): LogRange | undefined {
-  const { sparse, segmentBytes, floorEnd, last } = facts;
+  const { sparse, floorEnd, last } = facts;
   const first = sparse.beforePosition(position);
   if (first === undefined || position < floorEnd.end || position >= last.end) return undefined;
   const next = sparse.after(first);
   const endChain = last.chain;
   if (next === undefined)
     return { first, last: last.index, limit: last.end, next, endChain, writtenAt: last.end };
-  const room = footerPosition(segmentBase(first.position, segmentBytes), segmentBytes);
-  const limit = Math.min(next.position, room);
+  const limit = Math.min(next.position, facts.segmentEnd(first.position));
   return { first, last: toIndex(next.index - 1), limit, next, endChain, writtenAt: next.position };
 }

@@ -213,10 +213,12 @@ export class LogReads {
     const bound: EntryPlace = { index: toIndex(this.#facts.last.index + 1), position: this.#facts.last.end };
     const next = this.#facts.sparse.after(start) ?? bound;
     const far = this.#facts.sparse.beforePosition(start.position + bytesMax) ?? start;
-    const end = bound.position <= start.position + bytesMax ? bound : far;
-    if (end.index <= from) return { count: 1, bytes: next.position - start.position };
+    const bytesTo = ({ position }: EntryPlace): number => this.#facts.bytesBetween(start.position, position);
+    const beyond = this.#facts.sparse.after(far) ?? bound;
+    const end = bytesTo(beyond) <= bytesMax ? beyond : far;
+    if (end.index <= from) return { count: 1, bytes: bytesTo(next) };
     const count = Math.min(end.index - from, last - from + 1);
-    return { count, bytes: end.position - start.position };
+    return { count, bytes: bytesTo(end) };
   }
 
   /**
@@ -298,7 +300,7 @@ export class LogReads {
     const { sparse, last, segmentBytes } = this.#facts;
     const following = sparse.after(sparse.beforePosition(offset + recordReadBytes) ?? near);
     const end = following?.position ?? last.end;
-    const bytes = end - near.position;
+    const bytes = this.#facts.bytesBetween(near.position, end);
     const to = following === undefined ? last.index : toIndex(following.index - 1);
     const read = this.#readFile(near, { from: near.index, to, bytesMax: bytes, chunkBytes: bytes });
     const load: Load = {

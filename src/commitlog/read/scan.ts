@@ -48,8 +48,17 @@ export class SegmentFile implements Disposable {
     return this.#window.subarray(0, length);
   }
 
+  /** Returns the position of the file's last bytes, which hold the footer if the segment is sealed. */
+  footerStart(segmentBytes: number): number {
+    return this.base + Math.max(0, Math.min(this.#file.size, segmentBytes) - footerBytes);
+  }
+
   footer(segmentBytes: number): Footer | undefined {
-    return decodeFooter(this.#file.read(segmentBytes - footerBytes, footerBytes));
+    const position = this.footerStart(segmentBytes);
+    const footer = decodeFooter(this.#file.read(position - this.base, footerBytes));
+    // A backup's last file ends with a message, whose body may be a copy of some other footer.
+    const isInPlace = position === footerPosition(this.base, segmentBytes) || position - H.bytes === footer?.end;
+    return isInPlace ? footer : undefined;
   }
 
   /** Returns the first position in [from, to) with a non-zero byte, or -1. */

@@ -4,7 +4,7 @@ import { withAsyncFile } from '../../runtime/disk.ts';
 import { unlessRefused } from '../../runtime/disk-error.ts';
 import { chainAt } from '../format/batch.ts';
 import { encodeFooter } from '../format/footer.ts';
-import { footerPosition, segmentBase } from '../format/geometry.ts';
+import { footerPosition, sealPosition, segmentBase } from '../format/geometry.ts';
 import type { LogFacts } from '../read/log-facts.ts';
 import { rangeAt, type LogRange } from '../read/log-range.ts';
 import type { LogReads } from '../read/log-reads.ts';
@@ -31,7 +31,7 @@ interface LogScrubDeps extends DataDir {
 }
 
 /**
- * The scrubber, which repeatedly reads all full segments at a limited rate. It finds damage early, while other replicas still
+ * The scrubber, which repeatedly reads all sealed segments at a limited rate. It finds damage early, while other replicas still
  * have intact copies.
  */
 export class LogScrub {
@@ -98,7 +98,7 @@ export class LogScrub {
   }
 
   /**
-   * Rewrites the zero padding and the footer at the end of a full segment if they are damaged. This repair needs no other
+   * Rewrites the zero padding and the footer at the end of a sealed segment if they are damaged. This repair needs no other
    * replica, because the padding and footer can be derived from the segment's own batches.
    */
   async #seal(base: number): Promise<void> {
@@ -126,7 +126,7 @@ export class LogScrub {
   }
 
   /**
-   * Checks the zero padding and the footer at the end of a full segment. If they are wrong, returns the correct bytes and their
+   * Checks the zero padding and the footer at the end of a sealed segment. If they are wrong, returns the correct bytes and their
    * CommitLog position. Returns undefined if they are correct, may still change, or cannot be derived.
    */
   async #wrongEnd(base: number): Promise<{ position: number; bytes: Buffer } | undefined> {
@@ -148,10 +148,19 @@ export class LogScrub {
       end,
       chain: chainAt(last.data),
     });
-    const bytes = Buffer.concat([Buffer.alloc(footerPosition(base, segmentBytes) - end), footer]);
+    const nextBytes = await this.#nextBatchBytes(range);
+    if (nextBytes === undefined) return undefined;
+    const bytes = Buffer.concat([Buffer.alloc(sealPosition(end, nextBytes, segmentBytes) - end), footer]);
     const found = await withAsyncFile(disk, paths.segment(dir, base), 'read', (file) =>
       file.read(end - base, bytes.length),
     );
     return bytes.equals(found) ? undefined : { position: end, bytes };
+  }
+
+  /** Returns the size of the batch that follows the range, or undefined if that batch is unreadable. */
+  async #nextBatchBytes({ next }: LogRange): Promise<number | undefined> {
+    if (next === undefined) return undefined;
+    const entry = { first: next, last: next.index, limit: next.position };
+    return (await this.#deps.reads.verify(entry).catch(() => [])).at(0)?.bytes;
   }
 }

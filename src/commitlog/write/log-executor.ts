@@ -127,6 +127,12 @@ export class LogExecutor {
         this.#setDamagedAside();
         this.#data(op, start, bytes);
         break;
+      case opKind.seal:
+        this.#setDamagedAside();
+        this.writeRun();
+        this.#segments.seal(op.data.subarray(start, start + bytes), op.position);
+        this.#count(counter.bytes, bytes);
+        break;
       case opKind.hardState:
         this.#saveHardState(op, start, bytes);
         break;

@@ -1,12 +1,12 @@
 import { encodeFooter, type Footer } from '../format/footer.ts';
-import { footerPosition } from '../format/geometry.ts';
+import { sealPosition } from '../format/geometry.ts';
 import type { LogEnd, LogFacts } from '../read/log-facts.ts';
 import type { LogSink } from '../log-sink.ts';
 import type { DataDir } from '../format/paths.ts';
 import { removeSegmentIndex, saveSegmentIndex } from '../read/segment-index.ts';
 
 /**
- * Seals a segment when it is full. This class creates the segment's footer at once, and writes the segment's index file after the
+ * Seals a segment when the next one starts. This class creates the segment's footer at once, and writes the segment's index file after the
  * log writer has started the next segment.
  */
 export class SegmentSeals {
@@ -21,7 +21,8 @@ export class SegmentSeals {
     this.#logger = logger;
   }
 
-  seal(base: number, last: LogEnd): { position: number; data: Buffer } {
+  /** @param nextBytes the size of the batch that starts the next segment */
+  seal(base: number, last: LogEnd, nextBytes: number): { position: number; data: Buffer } {
     const { segmentBytes, sparse } = this.#facts;
     const [first] = sparse.within(base, base + segmentBytes);
     const footer: Footer = {
@@ -32,7 +33,7 @@ export class SegmentSeals {
       chain: last.chain,
     };
     this.#sealed.set(base, footer);
-    return { position: footerPosition(base, segmentBytes), data: encodeFooter(footer) };
+    return { position: sealPosition(last.end, nextBytes, segmentBytes), data: encodeFooter(footer) };
   }
 
   /** Called when the writer starts the segment at `base`. Writes the index files of the earlier segments, which are complete. */
@@ -52,7 +53,7 @@ export class SegmentSeals {
   }
 
   /**
-   * Called when the log is truncated at position `end`. Discards the pending footers of the segments that are no longer full, and
+   * Called when the log is truncated at position `end`. Discards the pending footers of the segments that are no longer sealed, and
    * deletes the index file of the segment that contains `end`.
    */
   cut(end: number): void {

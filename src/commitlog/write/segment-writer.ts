@@ -55,6 +55,16 @@ export class SegmentWriter {
     zeroRange(file, end, this.#allocated);
   }
 
+  /** Writes a segment's footer and ends the file there, which releases the space that was allocated in advance. */
+  seal(footer: Uint8Array, position: number): void {
+    const base = segmentBase(position, this.#options.segmentBytes);
+    const file = this.#segment(base);
+    this.#dirty = true;
+    this.#fileBytes = position - base + footer.length;
+    file.truncate(this.#fileBytes);
+    file.write(footer, position - base);
+  }
+
   sync(): void {
     if (!this.#dirty) return;
     const { clock, onSync } = this.#options;

@@ -12,6 +12,7 @@ export const opKind = {
   replace: 7,
   claim: 8,
   idle: 9,
+  seal: 10,
 } as const;
 
 /** A storage operation that the main thread queues for the log writer, such as an append or a truncation. */
@@ -24,12 +25,12 @@ export interface WriterOp {
    */
   readonly seq: number;
   /**
-   * The payload, which depends on the kind of operation: the bytes to write for `data`, the vote for `hardState`, and the result
+   * The payload, which depends on the kind of operation: the bytes to write for `data` and `seal`, the vote for `hardState`, and the result
    * of encodeFloor for `floor` and `replace`.
    */
   readonly data: Buffer;
   /**
-   * A CommitLog position. A `data` operation writes there, a `truncate` operation cuts the log there, and a `floor` or `replace`
+   * A CommitLog position. A `data` or `seal` operation writes there, a `truncate` operation cuts the log there, and a `floor` or `replace`
    * operation makes the log start there.
    */
   readonly position: number;

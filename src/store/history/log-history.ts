@@ -47,7 +47,8 @@ export class LogHistory {
   async entriesAt(position: number, bytesMax: number): Promise<readonly BatchInfo[]> {
     const near = this.#entryNear(position);
     for (let from = near?.index; from !== undefined;) {
-      const before = Math.max(0, position - (near?.position ?? 0));
+      // The distance is capped because it can include the unused positions of a segment that ended early.
+      const before = Math.min(stepBytes, Math.max(0, position - (near?.position ?? 0)));
       const entries = await this.#log.read(from, this.#applied(), before + Math.max(bytesMax, leastBytes));
       const found = entries.filter(({ offset, bytes }) => offset + bytes > position);
       const last = entries.at(-1);
@@ -90,12 +91,13 @@ export class LogHistory {
   ): Promise<{ readonly position: number; readonly entry?: BatchInfo }> {
     let low = this.oldest;
     let high = this.newest;
-    for (;;) {
-      const middle = this.#log.entryNear((low + high) / 2)?.position ?? low;
-      if (middle <= low) break;
-      const [entry] = await this.entriesAt(middle, 1);
-      if (entry === undefined || isIt(entry)) high = middle;
-      else low = middle;
+    // No indexed entry starts between `low` and `searched`. The two are far apart after a segment that ended early.
+    for (let searched = low; high - searched > 1; ) {
+      const probe = searched + Math.floor((high - searched) / 2);
+      const middle = this.#log.entryNear(probe)?.position ?? low;
+      const isMatch = middle > low && (await this.entriesAt(middle, 1)).slice(0, 1).every(isIt);
+      if (isMatch) high = Math.min(middle, probe);
+      else [low, searched] = [Math.max(low, middle), probe];
     }
     for (;;) {
       const entries = await this.entriesAt(low, stepBytes);
