@@ -230,6 +230,7 @@ export class ReplicatedState {
   }
 
   #applyRetention(command: FloorCommand): void {
+    if (command.kind === 'beginSegment') return;
     if ('position' in command) return this.#advanceFloor(command);
     const topic = applyRetentionCommand(this, command);
     if (topic !== undefined) this.#touch(topic);

@@ -61,6 +61,8 @@ export class Store implements AsyncDisposable {
   readonly #file: StateFile;
   readonly #boundaries: BoundaryStates;
   readonly #segmentBytes: number;
+  /** The number of message ids that had been stored when this process last applied the first entry of a segment. */
+  #idsAtBoundary = 0;
   #state: ReplicatedState;
   /**
    * The decoded state that is waiting to replace the current state, for example during a seed. `prepare` sets this field, and
@@ -148,6 +150,10 @@ export class Store implements AsyncDisposable {
   get unsavedBytes(): number {
     return this.#unsavedBytes;
   }
+  /** Whether the newest applied segment has messages. After a restart, messages in earlier segments count until the segment ends. */
+  get segmentHasMessages(): boolean {
+    return this.#state.ids.end > this.#idsAtBoundary;
+  }
   get topics(): ReadonlyMap<string, TopicConfig> {
     return this.state.topics.live;
   }
@@ -159,8 +165,10 @@ export class Store implements AsyncDisposable {
   /** Applies the next committed log entry synchronously. */
   apply(batch: BatchInfo): void {
     const { offset } = batch;
-    if (offset > 0 && offset % this.#segmentBytes === 0)
+    if (offset > 0 && offset % this.#segmentBytes === 0) {
       this.#boundaries.save(offset, encodeImage(this.#state));
+      this.#idsAtBoundary = this.#state.ids.end;
+    }
     this.#state.apply(batch);
     this.#unsavedBytes += batch.bytes;
   }

@@ -1,5 +1,4 @@
 import test from 'ava';
-import { footerBytes } from '../../src/commitlog/format/geometry.ts';
 import { paths } from '../../src/commitlog/format/paths.ts';
 import type { RepairSource } from '../../src/commitlog/repair/log-repair.ts';
 import { toIndex } from '../../src/raft/core/types.ts';
@@ -63,7 +62,8 @@ test('damage that the scrubber first meets while it checks a footer does not sto
         async read(position, length) {
           const bytes = await file.read(position, length);
           // The scrubber has verified all entries of the segment, and reads the last ones again to derive the footer.
-          if (log.log.repair.stats.scrubbedBytes < segmentBytes - footerBytes || isDamaged) return bytes;
+          if (log.log.repair.stats.scrubbedBytes < log.log.bytesBetween(0, segmentBytes) || isDamaged)
+            return bytes;
           isDamaged = true;
           return bytes.fill(0xff, 500, 510);
         },

@@ -13,6 +13,7 @@ import type { LeaderSession } from '../../store/leader/session.ts';
 import type { Store } from '../../store/store.ts';
 import { FloorApplier } from '../retention/floor-applier.ts';
 import { Retention } from '../retention/retention.ts';
+import { SegmentRoller } from '../segments/segment-roller.ts';
 import { Checkpointer } from './checkpointer.ts';
 import { DiskSpace } from './disk-space.ts';
 
@@ -78,6 +79,19 @@ export function startStorageServices(
       logger,
       onAdvanced: (floor) => node.notify({ kind: 'floorAdvanced', floor }),
       onFailed: onFatal,
+    }),
+  );
+  stack.use(
+    new SegmentRoller({
+      clock,
+      log,
+      store,
+      boundaries,
+      space,
+      logger,
+      retention: config.commitLog.retention,
+      format: () => node.config.format,
+      session: () => replica.session,
     }),
   );
   const retention = stack.use(

@@ -145,7 +145,8 @@ export class BackupDir implements Disposable {
     if (this.#open?.base === base) return this.#open;
     const { disk, dir } = this.#home;
     const before = segmentBase(this.#last.end - 1, segmentBytes);
-    if (before >= 0 && before < base && disk.exists(paths.segment(dir, before))) this.#seal(before, batchBytes);
+    if (before >= 0 && before < base && disk.exists(paths.segment(dir, before)))
+      this.#seal(before, batchBytes);
     this[Symbol.dispose]();
     const path = paths.segment(dir, base);
     const isNew = !disk.exists(path);

@@ -35,6 +35,8 @@ export class BoundaryStates {
   #pendingBytes = 0;
   /** The start positions of the segments whose state snapshots are not durable yet. */
   readonly #pending = new Set<number>();
+  /** A cache of snapshot file sizes, keyed by the start position of the segment. */
+  readonly #sizes = new Map<number, number>();
   #failure: Error | undefined;
 
   constructor(home: DataDir) {
@@ -57,6 +59,7 @@ export class BoundaryStates {
     const bytes = parts.reduce((sum, part) => sum + part.length, 0);
     this.#pendingBytes += bytes;
     this.#pending.add(base);
+    this.#rememberSize(base, layout.header + bytes);
     this.#writing = this.#writing
       .then(() => this.#write(base, parts, bytes))
       .catch((error: unknown) => {
@@ -74,6 +77,25 @@ export class BoundaryStates {
     return (
       !this.#pending.has(base) && unlessRefusedSync(() => disk.exists(paths.boundaryState(dir, base)), false)
     );
+  }
+
+  /** Returns the size of the snapshot file for the segment that starts at `base`, or undefined if the file is not available. */
+  bytesAt(base: number): number | undefined {
+    const known = this.#sizes.get(base);
+    if (known !== undefined || base === 0 || !this.has(base)) return known;
+    const { disk, dir } = this.#home;
+    const bytes = unlessRefusedSync(() => disk.size(paths.boundaryState(dir, base)), undefined);
+    if (bytes !== undefined) this.#rememberSize(base, bytes);
+    return bytes;
+  }
+
+  /** Also forgets the oldest sizes if retention has deleted their files. */
+  #rememberSize(base: number, bytes: number): void {
+    for (const old of this.#sizes.keys()) {
+      if (this.#pending.has(old) || this.has(old)) break;
+      this.#sizes.delete(old);
+    }
+    this.#sizes.set(base, bytes);
   }
 
   /**

@@ -119,9 +119,7 @@ function junkAfter(
   position: number,
   segment: { segmentBytes: number; sealed: boolean },
 ): string | undefined {
-  const end = !segment.sealed
-    ? file.base + segment.segmentBytes
-    : file.footerStart(segment.segmentBytes);
+  const end = !segment.sealed ? file.base + segment.segmentBytes : file.footerStart(segment.segmentBytes);
   const junk = file.firstNonZero(position, end);
   return junk < 0 ? undefined : `unexpected bytes at ${junk} after the last batch`;
 }

@@ -57,7 +57,8 @@ export class SegmentFile implements Disposable {
     const position = this.footerStart(segmentBytes);
     const footer = decodeFooter(this.#file.read(position - this.base, footerBytes));
     // A backup's last file ends with a message, whose body may be a copy of some other footer.
-    const isInPlace = position === footerPosition(this.base, segmentBytes) || position - H.bytes === footer?.end;
+    const isInPlace =
+      position === footerPosition(this.base, segmentBytes) || position - H.bytes === footer?.end;
     return isInPlace ? footer : undefined;
   }
 

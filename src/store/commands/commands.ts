@@ -71,6 +71,7 @@ export const commandKinds: KindTable = {
   rememberKey: { code: 34, subject: 'sessions' },
   trimTopic: { code: 35, subject: 'floor' },
   moveFloor: { code: 36, subject: 'floor' },
+  beginSegment: { code: 43, subject: 'floor' },
   forgetTopic: { code: 37, subject: 'floor' },
   markImplicitGroup: { code: 42, subject: 'floor' },
   deleteOffsets: { code: 38, subject: 'offsets' },

@@ -31,9 +31,15 @@ export type TopicRetentionCommand =
   /** Records that the consumer group of the topic's JMS queue was started for a sender, and has had no consumer yet. */
   | { readonly kind: 'markImplicitGroup'; readonly name: string };
 
-export type FloorCommand = AdvanceFloorCommand | TopicRetentionCommand;
+/** Changes no state. A segment ends only when an entry starts the next one, and an idle leader has nothing else to write. */
+interface BeginSegmentCommand {
+  readonly kind: 'beginSegment';
+}
+
+export type FloorCommand = BeginSegmentCommand | AdvanceFloorCommand | TopicRetentionCommand;
 
 export function writeFloorCommand(writer: Writer, command: FloorCommand): void {
+  if (command.kind === 'beginSegment') return;
   if ('position' in command) writer.varint(command.index).varint(command.position);
   else writer.string(command.name);
   if (command.kind !== 'trimTopic') return;
@@ -42,6 +48,7 @@ export function writeFloorCommand(writer: Writer, command: FloorCommand): void {
 }
 
 export function readFloorCommand(kind: FloorCommand['kind'], reader: Reader): FloorCommand {
+  if (kind === 'beginSegment') return { kind };
   if (kind === 'advanceFloor' || kind === 'moveFloor')
     return { kind, index: reader.varint(), position: reader.varint() };
   const name = reader.string();

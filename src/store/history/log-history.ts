@@ -92,7 +92,7 @@ export class LogHistory {
     let low = this.oldest;
     let high = this.newest;
     // No indexed entry starts between `low` and `searched`. The two are far apart after a segment that ended early.
-    for (let searched = low; high - searched > 1; ) {
+    for (let searched = low; high - searched > 1;) {
       const probe = searched + Math.floor((high - searched) / 2);
       const middle = this.#log.entryNear(probe)?.position ?? low;
       const isMatch = middle > low && (await this.entriesAt(middle, 1)).slice(0, 1).every(isIt);

@@ -1,5 +1,6 @@
 import { ClassicProcessors } from './classic/classic.ts';
 import type { ErrorCode } from '../../errors/codes.ts';
+import { dataFormats } from '../../model/data-formats.ts';
 import type { Index } from '../../raft/core/types.ts';
 import type { BatchDraft } from '../../raft/driver/raft-log.ts';
 import type { Reply } from '../api.ts';
@@ -50,6 +51,7 @@ import { HistoryProcessor } from './history.ts';
 import { DoubtfulLeases } from './leases/doubtful-leases.ts';
 import { SessionClocks } from './leader-time.ts';
 import type { Processor } from './processor.ts';
+import { fixedWork } from './command-work.ts';
 import { createContext } from './create-context.ts';
 
 /** A type of request that a broker group's leader serves. `run` passes the request to the responsible processor. */
@@ -341,6 +343,11 @@ export class LeaderSession implements BrokerGroupLeader {
   /** Like `advanceFloor`, but replicas keep the readable messages in queue files. Requires data format 7. */
   moveFloor(floor: { readonly index: number; readonly position: number }, reply: Reply<null>): void {
     this.#context.workQueue.submit(fixedWork([{ kind: 'moveFloor', ...floor }], reply));
+  }
+  /** Writes an entry that changes no state, so that the log can start a new segment with it. */
+  beginSegment(reply: Reply<null>): void {
+    const work = fixedWork([{ kind: 'beginSegment' }], reply);
+    this.#context.workQueue.submit({ since: dataFormats.retention, ...work });
   }
   clientAlive(clientId: string): void {
     this.#context.clients.reportedAlive(clientId, this.#context.clock());
