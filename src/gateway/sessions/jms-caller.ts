@@ -68,7 +68,7 @@ export class JmsCaller {
   /** Makes a queue that has no consumer group keep its messages. Requires the right `pub` on the topic. */
   async keepQueue(topic: string, limits: CallLimits): Promise<Outcome<null>> {
     // An older data format would start an ordinary consumer group, even beside others.
-    const hosts = groupsWith(this.#backend.view, topic);
+    const hosts = groupsWith(topic, this.#backend.view.groups);
     const groups = hosts.length > 0 ? hosts : this.#backend.view.groups;
     if (groups.some((group) => formatOf(group) < dataFormats.retention)) return done(null);
     const refusal = authorize(this.#rights, 'pub', 'topic', topic);
