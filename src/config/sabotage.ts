@@ -14,6 +14,7 @@ export const grpcSabotageKinds = [
 
 export const sabotageKinds: readonly Sabotage[] = [
   ...grpcSabotageKinds,
+  'drop-before-sync',
   'ack-wrong-offset',
   'resume-at-end',
   'drop-retries',

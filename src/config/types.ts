@@ -133,6 +133,8 @@ export type Sabotage =
   | 'ack-early'
   /** The broker never syncs its log to disk, but reports the log as synced. */
   | 'no-fsync'
+  /** The broker deletes a segment without syncing the queue files that hold its retained messages. */
+  | 'drop-before-sync'
   /** The leader commits entries that are stored only on its own disk. */
   | 'quorum-1'
   /** Followers treat every entry that they receive as committed. */

@@ -4,7 +4,7 @@ import type { TopicState } from './topics/topics.ts';
 
 /**
  * The result of reading consecutive ConsumeQueue entries, which the code calls units. It may hold fewer entries than requested.
- * It is empty if the first requested entry is below the floor or does not exist yet.
+ * It is empty if the first requested entry has been deleted or does not exist yet.
  */
 export interface QueueUnits {
   /** The queue offset of the first entry. */
@@ -15,6 +15,8 @@ export interface QueueUnits {
   recordBytes(i: number): number;
   /** Returns the 8-byte hash of the i-th message's tag. The hash is zero for a message without a tag. */
   tagHash(i: number): Buffer;
+  /** Returns the stored record or pack. Only entries from queue files have this method, because their records have left the log. */
+  record?(i: number): Buffer;
 }
 
 /** The store's interface to the ConsumeQueues. */
@@ -58,6 +60,12 @@ export function minOffset(topic: TopicState, queues: Pick<QueueIndex, 'minOffset
   if (topic.keepsBelowFloor) return topic.firstOffset(queueId);
   const kept = Math.max(topic.firstOffset(queueId), queues.minOffset(topic.config.name, queueId));
   return Math.min(kept, topic.maxOffset(queueId));
+}
+
+/** Whether a read of this offset must either return the message or fail, wherever the message is stored (S30). */
+export function mustBeReadable(topic: TopicState, queueId: number, offset: number): boolean {
+  const isRetained = offset >= topic.firstOffset(queueId) && offset < topic.maxOffset(queueId);
+  return isRetained && topic.keepsBelowFloor && !topic.deleted;
 }
 
 /** The store's interface for reading records from the CommitLog. */

@@ -34,7 +34,10 @@ function open(t: ExecutionContext): Rig {
   const reconciler = new FloorApplier({
     clock,
     logger: silentSink,
+    copier: { copy: async () => t.fail('older data formats have no queue files') },
+    persist: async () => undefined,
     log: {
+      boundaries: () => [],
       get floor() {
         return floor;
       },
@@ -54,6 +57,7 @@ function open(t: ExecutionContext): Rig {
       state,
     },
     queues: {
+      advanceFloor: () => void done.push('reads'),
       *dropFiles() {
         done.push('files');
         yield;

@@ -1,6 +1,6 @@
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import type { Index } from '../../raft/core/types.ts';
-import type { Clock, Scheduled } from '../../runtime/clock.ts';
+import { delay, type Clock, type Scheduled } from '../../runtime/clock.ts';
 import type { Store } from '../../store/store.ts';
 
 /**
@@ -9,6 +9,7 @@ import type { Store } from '../../store/store.ts';
  */
 const unsavedBytesMax = 256 * 1024 * 1024;
 const checkIntervalMs = 500;
+const persistPollMs = 20;
 /** How long a shutdown waits for the final checkpoint. If the checkpoint is abandoned, the next start replays more of the log. */
 const stopMaxMs = 5000;
 
@@ -50,6 +51,17 @@ export class Checkpointer implements AsyncDisposable {
     await store.checkpoint(this.#deps.durable()).catch((error: unknown) => {
       if (!FlotillaError.is(error, 'CLOSED')) throw error;
     });
+  }
+
+  /** Starts checkpoints ahead of schedule until one includes the applied entry `index`. Rejects with CLOSED if `signal` aborts. */
+  async persist(index: Index, signal: AbortSignal): Promise<void> {
+    const { store, clock } = this.#deps;
+    while (store.persistedIndex < index) {
+      if (signal.aborted) throw new FlotillaError('CLOSED', 'the broker is stopping');
+      this.#begunMs = -Infinity;
+      this.#check();
+      await delay(clock, persistPollMs, signal);
+    }
   }
 
   #check(): void {

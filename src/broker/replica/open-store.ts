@@ -18,6 +18,7 @@ import { MessageIndex } from '../../store/history/message-index.ts';
 import type { StoreLimits } from '../../store/limits.ts';
 import type { OpenStateDb } from '../../store/checkpoint/state-db.ts';
 import { Store } from '../../store/store.ts';
+import { readerBelowFloor } from '../queue-files/below-floor.ts';
 
 export interface OpenStoreOptions {
   readonly disk: Disk;
@@ -28,6 +29,8 @@ export interface OpenStoreOptions {
   readonly segmentBytes: number;
   readonly log: CommitLog;
   readonly logger: LogSink;
+  /** Injects a fault for tests. */
+  readonly skipQueueFileSync?: boolean;
   readonly limits?: Partial<StoreLimits> | undefined;
 }
 
@@ -84,7 +87,7 @@ async function open(options: OpenStoreOptions): Promise<OpenedStore> {
   const floor = { index: log.floor.index, position: log.floor.end };
   await using stack = new ResourceStack();
   const queues = stack.use(await ConsumeQueues.open({ disk, random, dir, floor: floor.position }));
-  const queueFiles = stack.use(new QueueFiles({ disk, dir }));
+  const queueFiles = stack.use(new QueueFiles({ disk, dir, skipFsync: options.skipQueueFileSync ?? false }));
   const boundaries = new BoundaryStates({ disk, dir });
   const store = stack.use(
     await Store.open({
@@ -100,6 +103,7 @@ async function open(options: OpenStoreOptions): Promise<OpenedStore> {
       maxEntryBytes: log.recordBytesMax,
     }),
   );
+  queues.readBelowFloor = readerBelowFloor(store, queueFiles);
   return { queues, queueFiles, boundaries, store, resources: stack.move() };
 }
 

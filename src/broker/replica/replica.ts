@@ -132,6 +132,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
       segmentBytes: config.commitLog.segmentBytes,
       log,
       logger,
+      skipQueueFileSync: config.sabotage.includes('drop-before-sync'),
       limits: {
         ...config.transactions,
         avoid: config.avoid ?? defaultAvoidTable,

@@ -11,6 +11,8 @@ import type { Clock } from '../../runtime/clock.ts';
 import type { Disk } from '../../runtime/disk.ts';
 import type { LeaderSession } from '../../store/leader/session.ts';
 import type { Store } from '../../store/store.ts';
+import { FileCleaner } from '../queue-files/file-cleaner.ts';
+import { SegmentCopier } from '../queue-files/segment-copier.ts';
 import { FloorApplier } from '../retention/floor-applier.ts';
 import { Retention } from '../retention/retention.ts';
 import { SegmentRoller } from '../segments/segment-roller.ts';
@@ -50,7 +52,7 @@ export function startStorageServices(
   const { node, log, store } = replica;
   const { config, queues, boundaries, platform, logger, onFatal } = deps;
   const { clock } = platform;
-  stack.use(
+  const checkpointer = stack.use(
     new Checkpointer(config.checkpointMs, {
       clock,
       store,
@@ -69,8 +71,15 @@ export function startStorageServices(
       onLevel: (level) => node.notify({ kind: 'diskFull', level }),
     }),
   );
+  const persist = checkpointer.persist.bind(checkpointer);
+  const files = { disk: platform.disk, dir: config.dataDir, queueFiles: replica.queueFiles, clock, logger };
+  const copier = new SegmentCopier({ log, queues, boundaries, ...files });
+  const isSeeding = (): boolean => node.status().seeding !== undefined;
+  stack.use(new FileCleaner({ store, persist, isSeeding, onFailed: onFatal, ...files }));
   stack.use(
     new FloorApplier({
+      copier,
+      persist,
       clock,
       log,
       store,

@@ -3,6 +3,7 @@ import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import { unlessRefusedSync } from '../../runtime/disk-error.ts';
 import { isSafeU64, readU64, writeU64 } from '../../bytes/u64.ts';
 import { withAsyncFile, withFile } from '../../runtime/disk.ts';
+import type { Pacer } from '../../runtime/pacer.ts';
 import { paths, type DataDir } from '../format/paths.ts';
 
 /** The byte offsets of the fields in a state snapshot file's header. Numbers are little-endian. The snapshot follows the header. */
@@ -114,6 +115,19 @@ export class BoundaryStates {
     return loadState(this.#home, paths.boundaryState(this.#home.dir, base), base);
   }
 
+  /** Like `load`, but does not block the event loop. */
+  async loadPaced(base: number, pacer: Pacer): Promise<Buffer> {
+    const { disk, dir } = this.#home;
+    const path = paths.boundaryState(dir, base);
+    const file = await withAsyncFile(disk, path, 'read', (opened) => opened.read(0, disk.size(path)));
+    let crc = 0;
+    for (const chunk of chunksOf([file.subarray(layout.header)])) {
+      crc = crc32(chunk, crc);
+      await pacer.pause();
+    }
+    return checkedState(file, { path, base, crc });
+  }
+
   async #write(base: number, parts: readonly Buffer[], bytes: number): Promise<void> {
     const { disk, dir } = this.#home;
     const path = paths.boundaryState(dir, base);
@@ -180,6 +194,13 @@ export function describeState({ disk }: DataDir, path: string): StateDescriptor 
 export function loadState({ disk }: DataDir, path: string, base: number): Buffer {
   if (!disk.exists(path)) throw new FlotillaError('DATA_CORRUPT', `${path} is missing`);
   const file = withFile(disk, path, 'read', (opened) => opened.read(0, opened.size));
+  return checkedState(file, { path, base, crc: crc32(file.subarray(layout.header)) });
+}
+
+function checkedState(
+  file: Buffer,
+  { path, base, crc }: { path: string; base: number; crc: number },
+): Buffer {
   const state = file.subarray(layout.header);
   const whole =
     file.length >= layout.header &&
@@ -188,7 +209,7 @@ export function loadState({ disk }: DataDir, path: string, base: number): Buffer
     readU64(file, layout.bytes) === state.length &&
     isSafeU64(file, layout.base) &&
     readU64(file, layout.base) === base &&
-    crc32(state) === file.readUInt32LE(layout.crc);
+    crc === file.readUInt32LE(layout.crc);
   if (!whole)
     throw new FlotillaError('DATA_CORRUPT', `${path} is not a valid state snapshot for position ${base}`);
   return state;

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { assert } from '../../errors/flotilla-error.ts';
 import type { Disk } from '../../runtime/disk.ts';
 import { isDiskError } from '../../runtime/disk-error.ts';
-import { readU64, writeU64 } from '../../bytes/u64.ts';
+import { isSafeU64, readU64, writeU64 } from '../../bytes/u64.ts';
 import { positionName } from '../format/bytes.ts';
 import { withFile } from '../../runtime/disk.ts';
 import { consumeQueueUnit as U } from '../format/layout.ts';
@@ -30,6 +30,10 @@ export class Units {
   /** Returns the CommitLog position of the record that the i-th unit (index entry) points to. */
   recordOffset(i: number): number {
     return readU64(this.#bytes, i * U.bytes + U.offset);
+  }
+  /** Unlike `recordOffset`, this check does not throw for a damaged unit. */
+  startsAtOrAbove(position: number): boolean {
+    return this.count > 0 && (!isSafeU64(this.#bytes, U.offset) || this.recordOffset(0) >= position);
   }
   recordBytes(i: number): number {
     return this.#bytes.readUInt32LE(i * U.bytes + U.size);

@@ -5,6 +5,8 @@ import { isMissingFile, storageError, unlessRefused } from '../../runtime/disk-e
 import type { Disk } from '../../runtime/disk.ts';
 import type { Random } from '../../runtime/random.ts';
 import { ConsumeQueue, Units } from './consume-queue.ts';
+import type { BlockUnits } from '../queue-files/block-units.ts';
+import type { QueueName } from '../queue-files/queue-file.ts';
 import { FilePool } from '../read/file-pool.ts';
 import { consumeQueueUnit, recordKind, recordPrefix } from '../format/layout.ts';
 import { topicFolder } from '../format/paths.ts';
@@ -16,6 +18,8 @@ const syncFilesShare = 1 / 16;
 const syncsMax = 8;
 /** The memory limit for caching units (index entries) that are already on disk. */
 const retainedBytesMax = 16 * 1024 * 1024;
+
+type AnyUnits = Units | BlockUnits;
 
 interface ConsumeQueuesOptions {
   /** The broker's data directory. The queues are stored in its `consumequeue` folder. */
@@ -34,6 +38,11 @@ interface ConsumeQueuesOptions {
 export class ConsumeQueues implements AsyncDisposable {
   /** Called when a queue is first marked as damaged. The broker rebuilds that queue at its next start. */
   onDistrust: (topic: string, queueId: number) => void = () => undefined;
+  /** Replaces the result of a read if it is empty or points below the floor. A broker serves such reads from its queue files. */
+  readBelowFloor: (queue: QueueName, indexed: Units, maxUnits: number) => AnyUnits | Promise<AnyUnits> = (
+    _queue,
+    indexed,
+  ) => indexed;
   readonly #disk: Disk;
   readonly #random: Random;
   readonly #root: string;
@@ -88,10 +97,23 @@ export class ConsumeQueues implements AsyncDisposable {
    * If the units are not in memory, returns a promise and reads them from one file, so the result may be shorter. The promise
    * rejects with DATA_CORRUPT if the units are missing from the file.
    */
-  read(topic: string, queueId: number, from: number, maxUnits: number): Units | Promise<Units> {
-    return (
-      this.#kept(topic, queueId).readMemory(from, maxUnits) ?? this.#readFile(topic, queueId, from, maxUnits)
+  read(topic: string, queueId: number, from: number, maxUnits: number): AnyUnits | Promise<AnyUnits> {
+    const units = this.#kept(topic, queueId).readMemory(from, maxUnits);
+    if (units !== undefined) return this.#orBelowFloor(topic, queueId, units, maxUnits);
+    return this.#readFile(topic, queueId, from, maxUnits).then((read) =>
+      this.#orBelowFloor(topic, queueId, read, maxUnits),
     );
+  }
+
+  #orBelowFloor(
+    topic: string,
+    queueId: number,
+    units: Units,
+    maxUnits: number,
+  ): AnyUnits | Promise<AnyUnits> {
+    return units.startsAtOrAbove(this.#floor)
+      ? units
+      : this.readBelowFloor({ topic, queueId }, units, maxUnits);
   }
 
   skipTo(topic: string, queueId: number, offset: number): void {

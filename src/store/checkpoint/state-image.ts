@@ -7,6 +7,7 @@ import { decodeGroup, encodeGroup } from '../settings/groups.ts';
 import { QueueProgress } from '../consumers/progress.ts';
 import { decodeSessionImage, encodeSessionImage } from '../sessions/session-state.ts';
 import type { ReplicatedState } from '../state.ts';
+import { TopicTable } from '../topics/topic-table.ts';
 import { TopicState } from '../topics/topics.ts';
 
 const firstVersion = 4;
@@ -74,7 +75,7 @@ function writeHeader(writer: Writer, version: number, { topics }: ReplicatedStat
 }
 
 /** Returns the image's version. */
-function readHeader(reader: Reader, { topics }: ReplicatedState): number {
+function readHeader(reader: Reader, { topics }: Pick<ReplicatedState, 'topics'>): number {
   const byte = reader.u8();
   const version = byte % retentionFlag;
   const isKnown = version >= firstVersion && version <= sessionsVersion;
@@ -102,15 +103,37 @@ function order(a: string, b: string): number {
   return a < b ? -1 : Number(a > b);
 }
 
+type Counters = Pick<ReplicatedState, 'appliedIndex' | 'lastTimestampMs' | 'generation' | 'floor'>;
+
+/** `first` and `end` are the bounds of the dedup window. */
+function readCounters(reader: Reader): Counters & { first: number; end: number } {
+  return {
+    appliedIndex: toIndex(reader.varint()),
+    lastTimestampMs: reader.varint(),
+    generation: reader.varint(),
+    floor: { index: toIndex(reader.varint()), position: reader.varint() },
+    first: reader.varint(),
+    end: reader.varint(),
+  };
+}
+
+/** Decodes only the topics of an image, without their consumer groups' progress. */
+export function* topicsOfImage(image: Buffer): Generator<TopicState> {
+  const reader = new Reader(image);
+  readHeader(reader, { topics: new TopicTable() });
+  readCounters(reader);
+  for (let topics = reader.varint(); topics > 0; topics--) {
+    yield TopicState.decode(reader.bytes());
+    for (let count = reader.varint(); count > 0; count--) reader.bytes();
+  }
+}
+
 /** Loads the output of `encodeImage` into `state`, which must be empty. */
 export function decodeImage(image: Buffer, state: ReplicatedState): void {
   const reader = new Reader(image);
   const version = readHeader(reader, state);
-  state.appliedIndex = toIndex(reader.varint());
-  state.lastTimestampMs = reader.varint();
-  state.generation = reader.varint();
-  state.floor = { index: toIndex(reader.varint()), position: reader.varint() };
-  const [first, end] = [reader.varint(), reader.varint()];
+  const { first, end, ...counters } = readCounters(reader);
+  Object.assign(state, counters);
   for (let topics = reader.varint(); topics > 0; topics--) {
     state.topics.restore(TopicState.decode(reader.bytes()));
     for (let count = reader.varint(); count > 0; count--)

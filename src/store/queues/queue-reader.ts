@@ -3,7 +3,13 @@ import { packRecord, isPack } from '../../model/message/pack/layout.ts';
 import { cutPack } from '../../model/message/pack/pack-reader.ts';
 import { hasTopic, isMessageAt } from '../../model/message/record-fields.ts';
 import { PackedRecords } from '../messages/packed-records.ts';
-import { minOffset, type QueueIndex, type QueueUnits, type RecordReader } from '../sources.ts';
+import {
+  minOffset,
+  mustBeReadable,
+  type QueueIndex,
+  type QueueUnits,
+  type RecordReader,
+} from '../sources.ts';
 import type { TopicState } from '../topics/topics.ts';
 import { messageView } from '../../model/message/message-record.ts';
 
@@ -53,7 +59,7 @@ export class QueueReader {
   }
 
   /**
-   * Returns the message that the i-th ConsumeQueue entry points to, or undefined if the message is below the floor. Returns a
+   * Returns the message that the i-th ConsumeQueue entry points to, or undefined if the message has been deleted. Returns a
    * promise only if the record is not in memory. Throws or rejects with DATA_CORRUPT if the data is damaged.
    */
   record(
@@ -63,7 +69,10 @@ export class QueueReader {
     i: number,
   ): Buffer | Promise<Buffer | undefined> {
     const place = placeOf(topic, queueId, units, i);
-    return this.#neighbour(place) ?? this.#read(place, (stored) => this.#messageAt(stored, place));
+    return (
+      this.#neighbour(place) ??
+      this.#read(place, units.record?.(i), (stored) => this.#messageAt(stored, place))
+    );
   }
 
   /**
@@ -77,7 +86,7 @@ export class QueueReader {
     { i, most }: { readonly i: number; readonly most: number },
   ): StoredRun | Promise<StoredRun | undefined> {
     const place = placeOf(topic, queueId, units, i);
-    return this.#read(place, (stored) => {
+    return this.#read(place, units.record?.(i), (stored) => {
       if (!isPack(stored)) return { record: this.#messageAt(stored, place), count: 1 };
       const index = place.queueOffset - messageView.queueOffset(stored, 0);
       const count = Math.min(most, stored.readUInt32LE(packRecord.count) - index);
@@ -86,7 +95,7 @@ export class QueueReader {
     });
   }
 
-  /** Passes the messages at the ascending offsets to `visit`, until it returns false. Omits messages below the floor. */
+  /** Passes the messages at the ascending offsets to `visit`, until it returns false. Omits deleted messages. */
   async each(
     { topic, queueId }: Pick<Place, 'topic' | 'queueId'>,
     offsets: readonly number[],
@@ -115,7 +124,13 @@ export class QueueReader {
     return this.#open?.place.at === at ? at + units.from + i - this.#open.pack.firstOffset : at;
   }
 
-  #read<T>(place: Place, take: (stored: Buffer) => T): T | Promise<T | undefined> {
+  /** @param carried the record, if it came from a queue file together with its entry */
+  #read<T>(
+    place: Place,
+    carried: Buffer | undefined,
+    take: (stored: Buffer) => T,
+  ): T | Promise<T | undefined> {
+    if (carried !== undefined) return take(carried);
     const { topic, queueId, at, bytes } = place;
     let record: Buffer | undefined;
     try {
@@ -125,11 +140,21 @@ export class QueueReader {
     }
     if (record !== undefined) return take(record);
     return this.#log.loadRecord(at, bytes).then(
-      (loaded) => (loaded === undefined ? this.#confirmDeleted(place) : take(loaded)),
+      (loaded) => (loaded === undefined ? this.#readMoved(place, take) : take(loaded)),
       (error: unknown) => {
         throw this.#blame(error, topic, queueId);
       },
     );
+  }
+
+  /** Reads a record whose segment was deleted after its ConsumeQueue entry had been read. It may now be in a queue file (S30). */
+  async #readMoved<T>(place: Place, take: (stored: Buffer) => T): Promise<T | undefined> {
+    const { topic, queueId, queueOffset } = place;
+    if (!topic.keepsBelowFloor) return this.#confirmDeleted(place);
+    const units = await this.#queues.read(topic.config.name, queueId, queueOffset, 1);
+    if (units.record !== undefined) return take(units.record(0));
+    if (mustBeReadable(topic, queueId, queueOffset)) throw this.#distrusted(topic, queueId);
+    return undefined;
   }
 
   /**

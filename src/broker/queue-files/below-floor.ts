@@ -1,0 +1,38 @@
+import { QueueFileReader } from '../../commitlog/queue-files/file-reader.ts';
+import type { QueueName } from '../../commitlog/queue-files/queue-file.ts';
+import type { QueueFiles } from '../../commitlog/queue-files/queue-files.ts';
+import type { ConsumeQueues } from '../../commitlog/queues/consume-queues.ts';
+import { storageError } from '../../runtime/disk-error.ts';
+import { toError } from '../../errors/flotilla-error.ts';
+import { mustBeReadable } from '../../store/sources.ts';
+import type { Store } from '../../store/store.ts';
+
+/** Returns the function that serves reads below the local floor. It fails for a retained message that it cannot read (S30). */
+export function readerBelowFloor(
+  store: Pick<Store, 'state'>,
+  files: QueueFiles,
+): ConsumeQueues['readBelowFloor'] {
+  const reader = new QueueFileReader(files);
+  const isRetained = ({ topic, queueId }: QueueName, offset: number): boolean => {
+    const state = store.state.topics.get(topic);
+    return state !== undefined && mustBeReadable(state, queueId, offset);
+  };
+  return (queue, indexed, maxUnits) => {
+    const { from } = indexed;
+    if (maxUnits <= 0 || !isRetained(queue, from)) return indexed;
+    try {
+      // A damaged ConsumeQueue entry can point below the floor. The reader of its record reports that damage.
+      if (indexed.count > 0 && files.find(queue, from) === undefined) return indexed;
+      const units = reader.read(queue, from, maxUnits);
+      if (!(units instanceof Promise)) return units;
+      return units.catch((error: unknown) => {
+        if (isRetained(queue, from)) throw error;
+        return indexed;
+      });
+    } catch (error) {
+      return Promise.reject(
+        toError(storageError(error, `the queue files of ${queue.topic} cannot be listed at the moment`)),
+      );
+    }
+  };
+}

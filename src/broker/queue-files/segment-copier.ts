@@ -1,0 +1,173 @@
+import type { CommitLog } from '../../commitlog/commit-log.ts';
+import type { BoundaryStates } from '../../commitlog/floor/boundary-states.ts';
+import { recordKind } from '../../commitlog/format/layout.ts';
+import { forEachRecord } from '../../commitlog/format/record.ts';
+import type { LogSink } from '../../commitlog/log-sink.ts';
+import { endOffsetOf } from '../../commitlog/queue-files/file-format.ts';
+import type { OffsetRange, QueueName } from '../../commitlog/queue-files/queue-file.ts';
+import { FlotillaError, InvariantError } from '../../errors/flotilla-error.ts';
+import { messageView } from '../../model/message/message-record.ts';
+import type { BatchInfo } from '../../raft/driver/raft-log.ts';
+import type { Clock } from '../../runtime/clock.ts';
+import type { Pacer } from '../../runtime/pacer.ts';
+import { topicsOfImage } from '../../store/checkpoint/state-image.ts';
+import type { QueueIndex } from '../../store/sources.ts';
+import type { ReplicatedState } from '../../store/state.ts';
+import { FileOutput, type OutputDeps } from './file-output.ts';
+import { SegmentScan } from './segment-scan.ts';
+import { isStorageFailure, storageFailureLogger, trySync } from './storage-failures.ts';
+
+const unitsStep = 16_384;
+
+type Boundary = ReplicatedState['floor'];
+export type QueueRange = QueueName & OffsetRange;
+/** Ranges of queue offsets, by topic and queue id. */
+export type RetainedRanges = ReadonlyMap<string, ReadonlyMap<number, QueueRange>>;
+
+interface SegmentCopierDeps extends OutputDeps {
+  readonly clock: Clock;
+  readonly log: Pick<CommitLog, 'floor' | 'entryNear' | 'read'>;
+  readonly queues: Pick<QueueIndex, 'read' | 'minOffset'>;
+  readonly boundaries: Pick<BoundaryStates, 'loadPaced'>;
+  readonly logger: LogSink;
+}
+
+/** Returns the retained offsets of every queue that is not empty. */
+export async function retainedRanges({ topics }: ReplicatedState, pacer: Pacer): Promise<RetainedRanges> {
+  const retained = new Map<string, Map<number, QueueRange>>();
+  for (const state of topics.all()) {
+    if (pacer.isDue) await pacer.pause();
+    if (state.deleted) continue;
+    const topic = state.config.name;
+    const ranges = state.queueIds
+      .map((queueId) => ({ topic, queueId, from: state.firstOffset(queueId), to: state.maxOffset(queueId) }))
+      .filter(({ from, to }) => from < to);
+    if (ranges.length > 0) retained.set(topic, new Map(ranges.map((range) => [range.queueId, range])));
+  }
+  return retained;
+}
+
+/**
+ * Copies the retained messages of the oldest segment to queue files (S29). The state snapshot at the segment's end determines which
+ * offsets the files must hold. ConsumeQueues have no checksums, so they only suggest which parts of the segment to read. If an
+ * offset is still missing afterwards, the copier reads the whole segment.
+ */
+export class SegmentCopier {
+  readonly #deps: SegmentCopierDeps;
+  readonly #onFailure: (error: unknown) => void;
+  #stalled: readonly QueueRange[] = [];
+
+  constructor(deps: SegmentCopierDeps) {
+    this.#deps = deps;
+    this.#onFailure = storageFailureLogger(
+      deps,
+      'could not copy retained messages to queue files; the broker keeps their segment and retries',
+    );
+  }
+
+  /**
+   * The offsets that the last copy needed but could not read from the log. The other replicas may have deleted the segment, and
+   * can then supply these offsets only as queue files.
+   */
+  get stalled(): readonly QueueRange[] {
+    return this.#stalled;
+  }
+
+  /** Resolves to true if the log below `boundary` may be deleted, and to false if the caller must retry later. */
+  async copy(retained: RetainedRanges, boundary: Boundary, pacer: Pacer): Promise<boolean> {
+    const { log, queueFiles } = this.#deps;
+    const scan = new SegmentScan(log, boundary);
+    let gaps: QueueRange[] = [];
+    try {
+      gaps = await this.#gapsIn(await this.#below(retained, boundary, pacer), pacer);
+      for (const gap of gaps) await this.#locate(gap, scan, pacer);
+      await this.#copy(gaps, scan, pacer);
+      gaps = await this.#gapsIn(gaps, pacer);
+      scan.selectAll();
+      await this.#copy(gaps, scan, pacer);
+    } catch (error) {
+      this.#onFailure(error);
+      this.#stalled = FlotillaError.is(error, 'DATA_CORRUPT', 'STORAGE_FAILED') ? gaps : [];
+      return false;
+    }
+    this.#stalled = [];
+    return trySync(queueFiles);
+  }
+
+  /** Cuts the ranges at the boundary. Without a readable snapshot they stay whole, which only makes the copy slower. */
+  async #below(retained: RetainedRanges, { position }: Boundary, pacer: Pacer): Promise<QueueRange[]> {
+    const ranges: QueueRange[] = [];
+    if (retained.size === 0) return ranges;
+    try {
+      for (const topic of topicsOfImage(await this.#deps.boundaries.loadPaced(position, pacer))) {
+        for (const range of retained.get(topic.config.name)?.values() ?? [])
+          ranges.push({ ...range, to: topic.maxOffset(range.queueId) });
+        if (pacer.isDue) await pacer.pause();
+      }
+      return ranges.filter(({ from, to }) => from < to);
+    } catch (error) {
+      if (!isStorageFailure(error)) throw error;
+      return [...retained.values()].flatMap((queues) => [...queues.values()]);
+    }
+  }
+
+  async #gapsIn(ranges: readonly QueueRange[], pacer: Pacer): Promise<QueueRange[]> {
+    const gaps: QueueRange[] = [];
+    for (const { topic, queueId, from, to } of ranges) {
+      for (const gap of this.#deps.queueFiles.missing(topic, queueId, from, to))
+        gaps.push({ topic, queueId, ...gap });
+      if (pacer.isDue) await pacer.pause();
+    }
+    return gaps;
+  }
+
+  async #locate({ topic, queueId, from, to }: QueueRange, scan: SegmentScan, pacer: Pacer): Promise<void> {
+    const { queues } = this.#deps;
+    try {
+      for (let offset = Math.max(from, queues.minOffset(topic, queueId)); offset < to;) {
+        const units = await queues.read(topic, queueId, offset, Math.min(unitsStep, to - offset));
+        if (units.count === 0) return;
+        for (let i = 0; i < units.count; i++) scan.select(units.recordOffset(i));
+        offset += units.count;
+        await pacer.pause();
+      }
+    } catch (error) {
+      // The scan of the whole segment finds these records. A damaged position can be out of range, which fails an invariant.
+      if (!(error instanceof InvariantError || isStorageFailure(error))) throw error;
+    }
+  }
+
+  async #copy(gaps: readonly QueueRange[], scan: SegmentScan, pacer: Pacer): Promise<void> {
+    if (gaps.length === 0) return;
+    const wanted = new Map<string, Map<number, QueueRange[]>>();
+    for (const gap of gaps) {
+      const queues = wanted.get(gap.topic) ?? new Map<number, QueueRange[]>();
+      wanted.set(gap.topic, queues.set(gap.queueId, [...(queues.get(gap.queueId) ?? []), gap]));
+    }
+    const output = new FileOutput(this.#deps, pacer);
+    for await (const batches of scan.batches()) {
+      for (const batch of batches) {
+        copyWanted(batch, wanted, output);
+        if (pacer.isDue) await pacer.pause();
+      }
+      await output.drain();
+    }
+    await output.finish();
+  }
+}
+
+/** A pack is copied whole, even if only its last message is retained. */
+function copyWanted(
+  batch: BatchInfo,
+  wanted: ReadonlyMap<string, ReadonlyMap<number, readonly QueueRange[]>>,
+  output: FileOutput,
+): void {
+  forEachRecord(batch, (data, at, bytes, kind) => {
+    if (kind !== recordKind.message && kind !== recordKind.pack) return;
+    const gap = wanted
+      .get(messageView.topic(data, at))
+      ?.get(messageView.queueId(data, at))
+      ?.find(({ from, to }) => messageView.queueOffset(data, at) < to && endOffsetOf(data, at) > from);
+    if (gap !== undefined) output.add(gap, batch.offset + at, data.subarray(at, at + bytes));
+  });
+}
