@@ -164,6 +164,14 @@ export const readMutants: readonly Mutant[] = [
   },
   {
     bug: 'B47',
+    name: 'a clock jump counts towards the age of messages',
+    rule: 'S10',
+    file: 'src/broker/retention/clock-fence.ts',
+    old: 'now.wallMs - Math.max(0, jump) - gap',
+    new: 'now.wallMs - Math.min(0, jump) - gap',
+  },
+  {
+    bug: 'B47',
     name: 'leases end by the wall clock',
     rule: 'R46',
     file: 'src/store/leader/leader-time.ts',

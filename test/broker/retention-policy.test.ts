@@ -1,6 +1,11 @@
 import test from 'ava';
 import { ClockFence } from '../../src/broker/retention/clock-fence.ts';
-import { nextFloor, type RetentionView } from '../../src/broker/retention/retention-policy.ts';
+import {
+  nextFloor,
+  nextMove,
+  type MoveView,
+  type RetentionView,
+} from '../../src/broker/retention/retention-policy.ts';
 import { toIndex } from '../../src/raft/core/types.ts';
 
 const segmentBytes = 100;
@@ -70,6 +75,28 @@ test('consumer groups, checkpoints and seeds retain segments, and deletion is ra
   t.is(floorOf({ oldTo: 500, segmentsMax: 0 }), undefined);
 });
 
+test('with queue files, the floor moves by the real sizes of segments', (t) => {
+  const moved = (change: Partial<MoveView>, maxBytes = unlimited): number | undefined => {
+    const sizes = {
+      bytesBetween: (from: number, to: number) => (to - from) / 10,
+      pendingBytesBelow: () => 10,
+    };
+    return nextMove(
+      { ...settings, maxBytes },
+      { ...view, ...sizes, start: 0, oldBytesMax: 0, wantedBytes: 0, ...change },
+    )?.position;
+  };
+  t.is(moved({}, 95), undefined);
+  t.is(moved({}, 50), 500, 'the rate limit applies only to age');
+  t.is(moved({}, 1), 700, 'maxBytes leaves minSegments');
+  t.is(moved({ oldTo: 900, oldBytesMax: 1000 }), 900);
+  t.is(moved({ oldTo: 900, oldBytesMax: 20 }), 200);
+  t.is(moved({ wantedBytes: 25 }), 300);
+  t.is(moved({ wantedBytes: 1000 }), 900);
+  t.is(moved({ wantedBytes: 1000, indexMax: 39 }), 300);
+  t.is(moved({ wantedBytes: 25, pendingBytes: 90 }), undefined);
+});
+
 const began = { wallMs: 1_000_000, monotonicMs: 500, storedMs: 999_000 };
 const later = (ms: number, more = {}): typeof began => ({
   wallMs: began.wallMs + ms,
@@ -99,4 +126,33 @@ test('B47 a clock that starts ahead of the log is distrusted for that long, at m
 test('B47 a clock behind the timestamps of the log is distrusted', (t) => {
   const fence = new ClockFence(began, 72e5);
   t.regex(fence.doubt(later(1000, { storedMs: began.wallMs + 31_000 })) ?? '', /30000 ms ahead of the wall/);
+});
+
+const dayMs = 86_400_000;
+
+test('S10 a clock that is a year ahead does not shorten a long retention', (t) => {
+  const wrong = (ms: number) => later(ms, { wallMs: began.wallMs + ms + 365 * dayMs });
+  for (const fence of [new ClockFence(began, dayMs), new ClockFence(wrong(0), dayMs)]) {
+    t.not(fence.doubt(wrong(1000)), undefined);
+    t.is(fence.doubt(wrong(99 * dayMs)), undefined);
+    t.true(fence.cutoffMs(wrong(99 * dayMs), 100 * dayMs) < began.storedMs);
+    t.true(fence.cutoffMs(wrong(101 * dayMs), 100 * dayMs) > began.storedMs);
+  }
+});
+
+test('S10 neither drift nor a corrected clock delays retention for good', (t) => {
+  const fence = new ClockFence(began, 3 * dayMs);
+  const at = (hours: number, jumpMs = 0) =>
+    later(hours * 36e5, { wallMs: began.wallMs + hours * (36e5 + 200) + jumpMs });
+  for (let hours = 0; hours <= 1000; hours++) t.is(fence.doubt(at(hours)), undefined);
+  t.not(fence.doubt(at(1001, 60_000)), undefined);
+  t.is(fence.doubt(at(1002, 60_000)), undefined);
+});
+
+test('S10 messages with timestamps in the future age by the monotonic clock', (t) => {
+  const fence = new ClockFence(began, dayMs);
+  const at = (ms: number) => later(ms, { storedMs: began.storedMs + ms + 365 * dayMs });
+  for (let ms = 0; ms <= 5 * dayMs; ms += 10_000) fence.doubt(at(ms));
+  const lateMs = at(4 * dayMs).storedMs - fence.cutoffMs(at(5 * dayMs), dayMs);
+  t.true(lateMs > 0 && lateMs < dayMs / 5);
 });
