@@ -51,7 +51,6 @@ import { HistoryProcessor } from './history.ts';
 import { DoubtfulLeases } from './leases/doubtful-leases.ts';
 import { SessionClocks } from './leader-time.ts';
 import type { Processor } from './processor.ts';
-import { fixedWork } from './command-work.ts';
 import { createContext } from './create-context.ts';
 
 /** A type of request that a broker group's leader serves. `run` passes the request to the responsible processor. */
