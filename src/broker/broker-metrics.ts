@@ -65,11 +65,18 @@ function observeStorage(metrics: Metrics, { replica }: BrokerParts): void {
   metrics.observe('flotilla_log_fsync_duration_seconds', () => log.stats.syncTimes);
   metrics.observe('flotilla_log_floor_index', () => log.floor.index);
   metrics.observe('flotilla_log_faulty', () => (node.status().faulty ? 1 : 0));
-  metrics.observe('flotilla_log_damaged_ranges', () => log.repair.stats.damaged);
+  const { counters } = replica.queueRepair;
+  metrics.observe(
+    'flotilla_log_damaged_ranges',
+    () => log.repair.stats.damaged + replica.queueRepair.gaps.length,
+  );
   metrics.observe('flotilla_log_unreadable_ranges', () => log.repair.stats.unreadable);
-  metrics.observe('flotilla_log_damaged_ranges_found_total', () => log.repair.stats.found);
-  metrics.observe('flotilla_log_repaired_ranges_total', () => log.repair.stats.repaired);
-  metrics.observe('flotilla_log_scrubbed_bytes_total', () => log.repair.stats.scrubbedBytes);
+  metrics.observe('flotilla_log_damaged_ranges_found_total', () => log.repair.stats.found + counters.found);
+  metrics.observe('flotilla_log_repaired_ranges_total', () => log.repair.stats.repaired + counters.repaired);
+  metrics.observe(
+    'flotilla_log_scrubbed_bytes_total',
+    () => log.repair.stats.scrubbedBytes + counters.scrubbedBytes,
+  );
   metrics.observe('flotilla_store_persisted_index', () => store.persistedIndex);
   metrics.observe('flotilla_disk_used_percent', () => replica.diskUsedPercent);
   metrics.observe('flotilla_disk_full', () => ['none', 'soft', 'hard'].indexOf(node.status().diskFull));

@@ -52,6 +52,7 @@ import { MemberAdmin, type MemberAdminDeps } from './members/member-admin.ts';
 import { serveOptionalFronts } from './optional-fronts.ts';
 import { openPortOf } from './open-ports.ts';
 import { reportIdleness } from './idle.ts';
+import { truncateQueueFiles } from './queue-repair/truncate.ts';
 import { notMember, Readiness } from './readiness.ts';
 import { PlacementReconciler } from './placement-reconciler.ts';
 import { Migrator } from './migrator.ts';
@@ -238,6 +239,7 @@ export class Broker {
           configuredVoters: config.raft.join ? 0 : config.members.length,
           openPortOf: (member) => openPortOf(member, replica.transport),
           formatGap: (format) => formatGap(directory.view, [config.group], format),
+          truncateQueueFiles: () => truncateQueueFiles(replica.queueFiles, replica.store.state.topics),
         }),
       },
     });

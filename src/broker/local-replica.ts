@@ -64,6 +64,7 @@ async function describeLog(
 
 async function readLog(replica: Replica, part: LogPart): Promise<Buffer> {
   if (part.of === 'state') return replica.fetch({ ...part, kind: 'state', base: part.position });
+  if (part.of === 'queues') return replica.fetch({ ...part, kind: 'queues' });
   const { commit } = replica.node.status();
   const bytes = Math.min(part.bytes, fetchBytesMax);
   const entries = part.index > commit ? [] : await replica.log.read(toIndex(part.index), commit, bytes);
@@ -92,11 +93,11 @@ function statusOf(config: BrokerConfig, replica: Replica, readiness: Readiness):
     floorIndex: floor,
     durability: commitLog.durability,
     faulty,
-    damagedRanges: log.repair.stats.damaged,
+    damagedRanges: log.repair.stats.damaged + replica.queueRepair.gaps.length,
     seeding,
     ready: readiness.failure() === undefined,
     membership,
-    problems: problemsOf(status),
+    problems: [...problemsOf(status), ...replica.queueRepair.problems],
     clockMs: Date.now(),
     version: readVersion(),
     startedAtMs: Math.round(performance.timeOrigin),

@@ -275,7 +275,7 @@ export const brokerKeys = {
   'commitLog.scrubBytesPerSecond': key(bytes('0B', '1GiB', '2MiB'), {
     type: 'size',
     about:
-      'Bytes per second that the background scrubber reads from sealed segments to find and repair damaged data. 0B disables scrubbing.',
+      'Bytes per second that the background scrubber reads from sealed segments, and again from queue files, to find and repair damaged data. 0B disables scrubbing.',
     fallback: '2MiB',
     show: formatBytes,
   }),

@@ -131,19 +131,22 @@ export const storageMetrics = {
     kind: 'gauge',
     help: '1 while stored entries are damaged or missing and have not all been repaired, otherwise 0.',
   },
-  flotilla_log_damaged_ranges: { kind: 'gauge', help: 'Entry ranges that are currently damaged.' },
+  flotilla_log_damaged_ranges: {
+    kind: 'gauge',
+    help: 'Ranges of the log or queue files that are damaged now.',
+  },
   flotilla_log_unreadable_ranges: {
     kind: 'gauge',
     help: 'Entry ranges that currently fail with a disk read error.',
   },
-  flotilla_log_damaged_ranges_found_total: { kind: 'counter', help: 'Damaged entry ranges detected.' },
+  flotilla_log_damaged_ranges_found_total: { kind: 'counter', help: 'Damaged ranges detected.' },
   flotilla_log_repaired_ranges_total: {
     kind: 'counter',
-    help: 'Damaged entry ranges repaired from other replicas.',
+    help: 'Damaged ranges repaired from other replicas.',
   },
   flotilla_log_scrubbed_bytes_total: {
     kind: 'counter',
-    help: 'Bytes of sealed segments scrubbed to detect bit rot.',
+    help: 'Bytes of sealed segments and queue files scrubbed to detect bit rot.',
   },
   flotilla_store_persisted_index: { kind: 'gauge', help: 'Index of the last entry covered by a checkpoint.' },
   flotilla_disk_used_percent: {

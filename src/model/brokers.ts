@@ -31,7 +31,7 @@ export interface BrokerStatus {
   readonly ready: boolean;
   /** True if the broker found damaged log entries at startup and has not repaired them yet. A faulty broker cannot become leader. */
   readonly faulty: boolean;
-  /** The number of ranges of log entries that are currently damaged on the broker's disk. */
+  /** The number of ranges of log entries or queue files that are currently damaged or missing on the broker's disk. */
   readonly damagedRanges: number;
   /** The progress of the snapshot transfer (seed) that the broker is receiving, or undefined if there is none. */
   readonly seeding: SeedingStatus | undefined;

@@ -18,7 +18,7 @@ export interface LogExtent {
 }
 
 /**
- * A request from the backup command for part of the log or of a snapshot. The response holds at most 1 MiB, unless a single log
+ * A request from the backup command for part of the log, a snapshot or a queue file. The response holds at most 1 MiB, unless a single log
  * entry is larger.
  */
 export type LogPart =
@@ -28,4 +28,6 @@ export type LogPart =
    * Requests a chunk of a state snapshot. Snapshots are taken at the start of a segment, and `position` is that segment's
    * CommitLog position.
    */
-  | { readonly of: 'state'; readonly position: number; readonly offset: number; readonly bytes: number };
+  | { readonly of: 'state'; readonly position: number; readonly offset: number; readonly bytes: number }
+  /** Requests a listing of queue files, or part of one file. */
+  | { readonly of: 'queues'; readonly query: Buffer; readonly bytes: number };

@@ -36,7 +36,7 @@ class Source {
 
   read = async (part: LogPart): Promise<Buffer> => {
     if (++this.reads >= this.failsAt) throw new Error('interrupted');
-    if (part.of === 'state') throw new Error('the log has its beginning');
+    if (part.of !== 'log') throw new Error('the log has its beginning');
     const entries = await this.#driver.log.read(toIndex(part.index), toIndex(this.extent.endIndex), 7777);
     return Buffer.concat(entries.map(({ data }) => data));
   };

@@ -19,6 +19,8 @@ export interface RecoveryDeps {
   readonly clock: Clock;
   /** Returns an address at which the member accepts TCP connections, or undefined if it has none. Simulations omit this function. */
   readonly openPortOf?: (member: NodeId) => Promise<string | undefined>;
+  /** Removes the messages that the queue files have and the local log never received. Simulations omit this function. */
+  readonly truncateQueueFiles?: () => Promise<void>;
   readonly self: { readonly id: NodeId; readonly diskId: string };
 }
 
@@ -57,8 +59,8 @@ export async function recoverAlone(
   options: RecoverOptions = {},
 ): Promise<Outcome<Survivor>> {
   const { node, self, clock } = deps;
-  const portsObstacle = await openPortsObstacle(deps, options);
-  const obstacle = obstacleOf(deps) ?? portsObstacle;
+  const earlierObstacle = await prepare(deps, options);
+  const obstacle = obstacleOf(deps) ?? earlierObstacle;
   const { config } = node.status();
   const seat = config.members.find(({ id }) => id === self.id);
   if (obstacle !== undefined || seat === undefined)
@@ -82,6 +84,14 @@ export async function recoverAlone(
     await delay(clock, pollMs, never);
   }
   return done(await survivorOf(deps));
+}
+
+/** Prepares the disk for a recovery, or returns the reason to refuse the recovery. */
+async function prepare(deps: RecoveryDeps, options: RecoverOptions): Promise<string | undefined> {
+  const portsObstacle = await openPortsObstacle(deps, options);
+  const obstacle = obstacleOf(deps) ?? portsObstacle;
+  if (obstacle === undefined) await deps.truncateQueueFiles?.();
+  return obstacle;
 }
 
 function obstacleOf(deps: RecoveryDeps): string | undefined {

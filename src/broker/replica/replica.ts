@@ -7,7 +7,6 @@ import type { CommitLogOptions } from '../../commitlog/open/open-log.ts';
 import { defaultAvoidTable, type AvoidTable } from '../../config/avoid-table.ts';
 import type { BrokerConfig, MemberAddress, TransactionSettings } from '../../config/types.ts';
 import { ResourceStack } from '../../lifecycle/resource-stack.ts';
-import { buggify } from '../../marks/buggify.ts';
 import type { DurationHistogram } from '../../metrics/duration-histogram.ts';
 import type { GroupConfig, NodeId } from '../../raft/core/types.ts';
 import type { LogIdentity } from '../../raft/driver/raft-log.ts';
@@ -28,6 +27,9 @@ import { StoreStateMachine } from './store-state-machine.ts';
 import { handOver } from '../members/hand-over.ts';
 import type { MemberMode } from '../../model/members.ts';
 import { membershipOf, modeOf, type Membership } from '../members/membership.ts';
+import { QueueRepair } from '../queue-repair/queue-repair.ts';
+import { repairedReplica, repairPeers } from '../queue-repair/repaired-replica.ts';
+import { serveFetch } from './serve-fetch.ts';
 import { raftNodeOptions } from './raft-options.ts';
 import { ReplicaSabotage } from './sabotage.ts';
 import { startStorageServices, type StorageServices } from './storage-services.ts';
@@ -36,7 +38,6 @@ import type { OnPhase } from '../startup.ts';
 import { SuccessorCheck } from '../members/successor-check.ts';
 
 const handOverMs = 2000;
-const shortFetchBytes = 64;
 
 /** A replica's environment: the real machine and network in a broker process, or models of them in a simulation. */
 export interface ReplicaPlatform<T extends Transport> {
@@ -76,6 +77,7 @@ interface ReplicaParts {
   readonly queues: ConsumeQueues;
   readonly boundaries: BoundaryStates;
   readonly seeder: Seeder;
+  readonly queueRepair: QueueRepair;
   readonly counters: { readonly expired: number };
   readonly config: ReplicaConfig;
 }
@@ -175,6 +177,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
       transport,
       store,
       logger,
+      fetchFiles: (...download) => queueRepair.seed(...download),
       onFetched: ({ term, seedId }, ok) => node.notify({ kind: 'seedFetched', term, seedId, ok }),
     });
     const node: RaftNode = new RaftNode(
@@ -188,24 +191,29 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
         logger,
         commitRule: sabotage.commitRule,
         onFatal,
-        serveFetch: (request) => serveFetch({ log, boundaries }, request),
+        serveFetch: (request) => serveFetch({ log, boundaries, queueRepair }, request),
         onSeed: (order) => seeder.order(order),
       },
       store.appliedIndex,
     );
     stack.use(node);
-    stack.use(seeder);
-    stack.defer(() => state.close());
-    return new Replica(
-      { log, store, queues, queueFiles, boundaries, seeder, node, transport, state, counters, config },
-      deps,
-      stack.move(),
+    const replica = repairedReplica({ clock, log, store, node });
+    const queueRepair: QueueRepair = stack.use(
+      new QueueRepair({ clock, files: queueFiles, transport, replica, logger, onFatal }),
     );
+    stack.use(seeder);
+    const storage = { log, store, queues, queueFiles, queueRepair, boundaries };
+    stack.defer(() => state.close());
+    return new Replica({ ...storage, seeder, node, transport, state, counters, config }, deps, stack.move());
   }
 
   /** The session that serves requests on the leader. Undefined on a follower, and until a new leader has applied all older entries. */
   get session(): LeaderSession | undefined {
     return this.#parts.state.session;
+  }
+
+  get queueRepair(): QueueRepair {
+    return this.#parts.queueRepair;
   }
 
   start(): void {
@@ -219,6 +227,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
       void this.handOver();
     };
     log.repair.start(this.#repairSource(), this.#parts.config.commitLog.scrubBytesPerSecond);
+    this.queueRepair.start(this.#parts.config.commitLog.scrubBytesPerSecond);
     this.#storage = startStorageServices(this, { ...this.#parts, ...this.#deps }, this.#stack);
     this.#stack.use(
       keepDisksBound({
@@ -237,15 +246,11 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     return this.#storage?.space.usedPercent ?? 0;
   }
 
-  /** Returns the callbacks with which the log fetches damaged entries from peers. The leader is tried first, as it has every entry. */
+  /** Returns the callbacks with which the log fetches damaged entries from peers. */
   #repairSource(): RepairSource {
     const { node, transport } = this;
     return {
-      peers: () => {
-        const { config, leader } = node.status();
-        const others = config.members.map(({ id }) => id).filter((id) => id !== this.self.id);
-        return others.toSorted((a, b) => Number(b === leader) - Number(a === leader));
-      },
+      peers: () => repairPeers(node),
       fetch: (peer, { position, bytes }, signal) =>
         transport.fetch(peer, { kind: 'log', position, bytes: Math.min(bytes, fetchBytesMax) }, signal),
       // Give up leadership, so that another broker serves the unreadable entries until they are repaired (S17).
@@ -277,9 +282,9 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     return this.#storage?.retention.clockDoubt;
   }
 
-  /** Reads raw bytes from the log or from a state snapshot, for another member or a backup. @throws FlotillaError */
+  /** Reads raw bytes from the log, a state snapshot or a queue file, for another member or a backup. @throws FlotillaError */
   fetch(request: FetchRequest): Promise<Buffer> {
-    return serveFetch({ log: this.log, boundaries: this.#parts.boundaries }, request);
+    return serveFetch({ ...this.#parts, log: this.log }, request);
   }
 
   /** Transfers leadership if this broker is the leader. Returns false if this broker is still the leader. */
@@ -305,15 +310,6 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
   get mode(): MemberMode {
     return modeOf(this);
   }
-}
-
-async function serveFetch(
-  { log, boundaries }: { log: CommitLog; boundaries: BoundaryStates },
-  request: FetchRequest,
-): Promise<Buffer> {
-  const bytes = Math.min(request.bytes, buggify('shortFetch') ? shortFetchBytes : fetchBytesMax);
-  if (request.kind === 'log') return log.committedBytes(request.position, bytes);
-  return boundaries.read(request.base, request.offset, bytes);
 }
 
 function reportLeading(logger: LogSink, session: LeaderSession | undefined): void {

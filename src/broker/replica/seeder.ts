@@ -26,12 +26,18 @@ interface SeederDeps extends DataDir {
   readonly transport: Pick<Transport, 'fetch'>;
   readonly store: Store;
   readonly logger: LogSink;
+  /** Downloads the leader's queue files, which hold the retained messages below its floor. */
+  fetchFiles(
+    leader: NodeId,
+    signal: AbortSignal,
+    onProgress: (doneBytes: number, totalBytes: number) => void,
+  ): Promise<void>;
   /** Called when a snapshot download ends. If `ok` is true, the snapshot is synced to disk and ready to be installed in the store. */
   onFetched(order: SeedOrder, ok: boolean): void;
 }
 
 /**
- * Downloads a snapshot of the replicated state from the leader, when this replica needs log entries that the leader has deleted.
+ * Downloads the leader's queue files and state snapshot, when this replica needs log entries that the leader has deleted (S33).
  *
  * A partial download can resume, even after a restart or from another leader. This works because the snapshot at a given floor is
  * identical on all replicas, and the name of the partial file includes the snapshot's checksum.
@@ -97,6 +103,13 @@ export class Seeder implements AsyncDisposable {
       if (other.startsWith('seed-') && other !== name) disk.remove(join(dir, other));
     const path = join(dir, name);
     await this.#download({ path, base: floor.end, state, order, signal });
+    await this.#deps.fetchFiles(order.from, signal, (done, total) => {
+      this.#progress = {
+        fromBroker: order.from,
+        doneBytes: state.bytes + done,
+        totalBytes: state.bytes + total,
+      };
+    });
     signal.throwIfAborted();
     try {
       store.prepare(loadState(this.#deps, path, floor.end), floor.index);

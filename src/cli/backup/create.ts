@@ -1,8 +1,9 @@
 import { resolve } from 'node:path';
 import { copyLog, checkContinuity, openBackup } from '../../commitlog/backup/copy-log.ts';
+import { copyQueueFiles } from '../../commitlog/backup/copy-queue-files.ts';
 import { expandHome } from '../../config/home-path.ts';
 import { DirLock } from '../../commitlog/open/dir-lock.ts';
-import type { LogPart } from '../../model/log-copy.ts';
+import type { LogExtent, LogPart } from '../../model/log-copy.ts';
 import { storageError } from '../../runtime/disk-error.ts';
 import { openBrokerGroup, type BrokerGroupOptions } from '../cluster/broker-group.ts';
 import { printObject, type OutputOptions } from '../shared/format.ts';
@@ -10,6 +11,7 @@ import { Progress } from '../shared/progress.ts';
 import { bytes } from '../shared/table.ts';
 import { LogSource } from './log-source.ts';
 import { privateDisk } from './private-files.ts';
+import { warnIfIncomplete } from './restore.ts';
 
 /** Creates or extends a backup of a broker group. An existing backup continues after its last complete log entry. */
 export async function createBackup(path: string, options: BrokerGroupOptions & OutputOptions): Promise<void> {
@@ -25,14 +27,23 @@ async function copyInto(dir: string, options: BrokerGroupOptions & OutputOptions
   await using _ = await DirLock.take(home.dir);
   using group = await openBrokerGroup(options);
   using brokers = await LogSource.open(options, group.name);
-  const extent = await group.logExtent();
-  const source = { extent, read: (part: LogPart) => brokers.read(part) };
+  const read = (part: LogPart): Promise<Buffer> => brokers.read(part);
+  let queueBytes = 0;
+  let extent: LogExtent;
+  {
+    using progress = new Progress();
+    extent = await copyQueueFiles(home, { describe: () => group.logExtent(), read }, (done, total) => {
+      queueBytes = total;
+      progress.show(() => `copied ${bytes(done)} of ${bytes(total)} of queue files`);
+    });
+  }
+  const source = { extent, read };
   using backup = await openBackup(home, source);
-  let copiedBytes = 0;
+  let copiedBytes = queueBytes;
   {
     using progress = new Progress();
     const onCopied = (done: number): void => {
-      copiedBytes = done;
+      copiedBytes = queueBytes + done;
       progress.show(() => `copied ${bytes(done)}, entry ${backup.last.index} of ${extent.endIndex}`);
     };
     await copyLog(backup, source, onCopied).catch(async (error: unknown) => {
@@ -42,6 +53,7 @@ async function copyInto(dir: string, options: BrokerGroupOptions & OutputOptions
       throw error;
     });
   }
+  warnIfIncomplete(home);
   const seconds = Number(((performance.now() - startedAt) / 1000).toFixed(3));
   const { cluster, group: name } = extent;
   const lastIndex = backup.last.index;

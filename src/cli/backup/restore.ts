@@ -1,8 +1,10 @@
 import { resolve } from 'node:path';
 import { backupNode } from '../../commitlog/backup/backup-dir.ts';
+import { loadManifest, manifestProblems } from '../../commitlog/backup/queue-manifest.ts';
 import { restoreBackup as restore } from '../../commitlog/backup/restore.ts';
 import { BoundaryStates } from '../../commitlog/floor/boundary-states.ts';
 import type { DataDir } from '../../commitlog/format/paths.ts';
+import { verifyQueueFiles } from '../../commitlog/offline/queue-files.ts';
 import { verifyLog } from '../../commitlog/offline/verify.ts';
 import { DirLock } from '../../commitlog/open/dir-lock.ts';
 import { expandHome } from '../../config/home-path.ts';
@@ -52,18 +54,31 @@ function verified(home: DataDir): Verified {
   if (identity.nodeId !== backupNode)
     throw new FlotillaError('USAGE', `${home.dir} is the data directory of a broker, not a backup`);
   if (floor !== undefined && floor.index > 0) new BoundaryStates(home).load(floor.end);
-  if (report.damaged) {
+  const queueFiles = verifyQueueFiles(home, (done, of) =>
+    progress.show(() => `checked ${count(done)} of ${several(of, 'queue file')}`),
+  );
+  const problems = [...queueFiles.problems, ...manifestProblems(home, report.last.index)];
+  if (report.damaged || problems.length > 0) {
+    for (const problem of problems) note(problem);
     for (const { position, what } of report.problems) note(`at ${position}: ${what}`);
     throw new FlotillaError('CHECK_FAILED', `the backup in ${home.dir} is damaged; create a new backup`);
   }
+  warnIfIncomplete(home);
   return {
     cluster: identity.clusterId,
     group: identity.groupId,
     segmentBytes: identity.segmentBytes,
     lastIndex: report.last.index,
     storedUntil: newestMs === undefined ? null : new Date(newestMs).toISOString(),
-    bytes: logBytes,
+    bytes: queueFiles.bytes + logBytes,
   };
+}
+
+export function warnIfIncomplete(home: DataDir): void {
+  if (!loadManifest(home).isComplete)
+    note(
+      'warning: this backup lacks messages whose queue files were missing on every reachable broker; back up into a new folder once `flotilla cluster health` reports no missing queue files',
+    );
 }
 
 export function verifyBackup(path: string, options: OutputOptions): void {

@@ -50,6 +50,7 @@ export async function recoverGroup(options: RecoverOptions): Promise<void> {
       `cannot recover broker group "${name}": "${chosen.broker}" has the most complete log, but ${obstacle}`,
     );
   for (const line of consequences(chosen)) note(line);
+  for (const problem of (await broker.brokerStatus()).problems) note(`"${chosen.broker}": ${problem}`);
   if (options.dryRun) return;
   if (!options.yes) await confirm(`make "${chosen.broker}" the only member`, name);
   await broker.recoverGroup(name, { ignoreOpenPorts });

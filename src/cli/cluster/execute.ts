@@ -177,6 +177,7 @@ function catchUpStatus({ address, alive, state, matchIndex, lagEntries, lagBytes
   const silent = `it does not respond at ${address ?? 'its address'}`;
   if (!alive)
     return matchIndex > 0 ? silent : `${silent}: was it started with raft.join and an empty data directory?`;
-  if (state === 'seed') return 'it is receiving a snapshot and the retained log';
+  if (state === 'seed') return 'it is receiving a snapshot, the queue files and the retained log';
+  if (state === 'replicate' && lagEntries === 0) return 'it is fetching missing queue files';
   return `${several(lagEntries, 'entry', 'entries')} behind (${bytes(lagBytes)})`;
 }

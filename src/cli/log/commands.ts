@@ -6,12 +6,12 @@ export function addLogCommands(program: CliCommand): void {
     .command('log')
     .description('inspect the data directory of a stopped broker (read-only)');
   withOutput(log.command('inspect <dir>'))
-    .description("show the broker's identity, state files and segments")
+    .description("show the broker's identity, state files, segments and queue files")
     .examples('flotilla log inspect /var/lib/flotilla', 'flotilla log inspect ./data/broker-0 --json')
     .runs(async () => (await import('./run.ts')).inspect);
   withOutput(log.command('verify <dir>'))
     .description(
-      'verify every byte of the log and check the message index against it; exit code 4 if data is damaged',
+      'verify every byte of the log and the queue files, and check the message index; exit code 4 if data is damaged',
     )
     .examples('flotilla log verify /var/lib/flotilla', 'flotilla log verify ./data/broker-0 --json')
     .runs(async () => (await import('./run.ts')).verify);
@@ -22,6 +22,7 @@ export function addLogCommands(program: CliCommand): void {
     .option('--from <index>', 'index of the first log entry to print', index)
     .option('--to <index>', 'index of the last log entry to print', index)
     .option('--topic <name>', 'print only messages in this topic')
+    .option('--queue-files', 'print the older messages in the queue files instead of the log')
     .examples(
       'flotilla log dump ./data/broker-0 --topic orders',
       'flotilla log dump ./data/broker-0 --from 100 --to 200',

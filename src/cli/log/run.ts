@@ -1,8 +1,13 @@
 import { MessageFields } from '../../model/message/decode-message.ts';
 import { holderOf } from '../../commitlog/open/dir-lock.ts';
-import { dumpLog, type DumpOptions } from '../../commitlog/offline/dump.ts';
+import { dumpLog, dumpQueueFiles, type DumpOptions } from '../../commitlog/offline/dump.ts';
 import { paths, type DataDir } from '../../commitlog/format/paths.ts';
 import { inspectLog, type LogSummary } from '../../commitlog/offline/inspect.ts';
+import {
+  summarizeQueueFiles,
+  verifyQueueFiles,
+  type QueueFilesReport,
+} from '../../commitlog/offline/queue-files.ts';
 import { verifyLog } from '../../commitlog/offline/verify.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { storageError } from '../../runtime/disk-error.ts';
@@ -19,6 +24,7 @@ interface DumpFlags {
   readonly from?: number;
   readonly to?: number;
   readonly topic?: string;
+  readonly queueFiles?: boolean;
 }
 
 /**
@@ -94,7 +100,7 @@ function segmentRows(summary: LogSummary): Parameters<typeof printList<LogSummar
 }
 
 export function inspect(dir: string, options: OutputOptions): void {
-  const summary = reading(dir, inspectLog);
+  const summary = reading(dir, (home) => ({ ...inspectLog(home), queueFiles: summarizeQueueFiles(home) }));
   const format = formatOf(options);
   if (format === 'json' || format === 'yaml') {
     printObject(options, plainFields(summary), dir);
@@ -105,6 +111,7 @@ export function inspect(dir: string, options: OutputOptions): void {
     for (const [name, value] of Object.entries({ identity, hardState, flushMark, floor })) {
       print(`${name.padEnd(10)} ${JSON.stringify(plain(value ?? null))}`);
     }
+    for (const queue of summary.queueFiles) print(`queueFiles ${JSON.stringify(queue)}`);
   }
   printList(options, segmentRows(summary));
 }
@@ -116,8 +123,13 @@ const verdicts = {
     'synced data is damaged; the broker keeps it, does not serve it, and fetches it again from the other replicas',
 } as const;
 
-/** Verifies the log and the message index. Throws CHECK_FAILED if the log is too damaged to read. */
-function report(dir: string): ReturnType<typeof verifyLog> & { readonly messageIndex: IndexReport } {
+/** Verifies the log, the message index and the queue files. Throws CHECK_FAILED if the log is too damaged to read. */
+function report(
+  dir: string,
+): ReturnType<typeof verifyLog> & {
+  readonly messageIndex: IndexReport;
+  readonly queueFiles: QueueFilesReport;
+} {
   using progress = new Progress();
   try {
     return reading(dir, (home) => {
@@ -125,7 +137,10 @@ function report(dir: string): ReturnType<typeof verifyLog> & { readonly messageI
       const onProgress = (done: number, of: number): void =>
         progress.show(() => `segment ${done + 1} of ${of}`);
       const found = verifyLog(home, onProgress, (entry) => index.add(entry));
-      return { ...found, messageIndex: index.report(found.last.end) };
+      const queueFiles = verifyQueueFiles(home, (done, of) =>
+        progress.show(() => `queue file ${done + 1} of ${of}`),
+      );
+      return { ...found, queueFiles, messageIndex: index.report(found.last.end) };
     });
   } catch (error) {
     if (!(error instanceof FlotillaError && error.code === 'DATA_CORRUPT')) throw error;
@@ -148,17 +163,29 @@ export function verify(dir: string, options: OutputOptions): void {
     for (const { position, what } of found.problems) print(`  at ${position}: ${what}`);
     print(`${found.verdict}: ${verdicts[found.verdict]}`);
     printIndex(found.messageIndex);
+    printQueueFiles(found.queueFiles);
   } else printObject(options, object, found.verdict);
   if (found.damaged) {
     const [first] = found.problems;
     throw new FlotillaError('CHECK_FAILED', `${dir}: ${first?.what ?? verdicts[found.verdict]}`);
   }
+  const [damage] = found.queueFiles.problems;
+  if (damage !== undefined)
+    throw new FlotillaError(
+      'CHECK_FAILED',
+      `${dir}: ${damage}; the broker fetches it again from the other replicas`,
+    );
   const [wrong] = found.messageIndex.problems;
   if (wrong !== undefined)
     throw new FlotillaError(
       'CHECK_FAILED',
       `${dir}: ${wrong.what}. No message is lost: delete the messageindex directory and the broker will rebuild it`,
     );
+}
+
+function printQueueFiles({ files, problems }: QueueFilesReport): void {
+  for (const problem of problems) print(`  ${problem}`);
+  if (files > 0) print(`queue files: ${count(files - problems.length)} of ${count(files)} intact`);
 }
 
 function printIndex({ blocks, damagedSegments, problems }: IndexReport): void {
@@ -178,9 +205,8 @@ function contentOf(message: Buffer): object {
 /** Writes the log to stdout as NDJSON, and blocks while the pipe is full. @throws ReaderLeft */
 export function dump(dir: string, flags: DumpFlags): void {
   const options: DumpOptions = { ...flags, contentOf };
-  reading(dir, (home) =>
-    dumpLog(home, options, (batch) => {
-      writeNow(safeFor(process.stdout, `${JSON.stringify(plain(batch))}\n`));
-    }),
-  );
+  if (flags.queueFiles === true && (flags.from ?? flags.to) !== undefined)
+    throw new FlotillaError('USAGE', '--from and --to select log entries, so omit them with --queue-files');
+  const write = (part: object): void => writeNow(safeFor(process.stdout, `${JSON.stringify(plain(part))}\n`));
+  reading(dir, (home) => (flags.queueFiles === true ? dumpQueueFiles : dumpLog)(home, options, write));
 }

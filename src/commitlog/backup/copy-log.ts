@@ -5,9 +5,10 @@ import { loadState } from '../floor/boundary-states.ts';
 import { decodeSeedOffer } from '../floor/seed-payload.ts';
 import { listSegments, paths, type DataDir } from '../format/paths.ts';
 import { BackupDir, beginBackup, namesIn } from './backup-dir.ts';
+import { loadManifest, manifestName } from './queue-manifest.ts';
 
 /** The maximum number of bytes that a backup requests from the broker at a time. */
-const partBytesMax = 1 << 20;
+export const partBytesMax: number = 1 << 20;
 /** A backup saves its progress each time it has copied this many bytes, which limits the work that an interruption can lose. */
 const checkpointBytes = 64 << 20;
 
@@ -19,6 +20,8 @@ const ownNames: ReadonlySet<string> = new Set([
   'floor',
   'hardstate',
   'flushmark',
+  'queues',
+  manifestName,
 ]);
 
 interface CopySource {
@@ -37,6 +40,7 @@ export async function openBackup(home: DataDir, source: CopySource): Promise<Bac
   const backup = new BackupDir(home);
   try {
     checkOwner(backup, source.extent);
+    loadManifest(home);
     checkContinuity(backup, source.extent);
     return backup;
   } catch (error) {
@@ -67,7 +71,8 @@ export async function copyLog(
   if (open > 0) backup.checkpoint();
 }
 
-async function begin(home: DataDir, { extent, read }: CopySource): Promise<void> {
+/** Prepares the folder of a new backup. @throws FlotillaError USAGE if the folder contains unrelated files */
+export function checkEmpty(home: DataDir): void {
   const { disk, dir } = home;
   disk.makeDirectory(paths.segments(dir));
   if (namesIn(home).some((name) => !ownNames.has(name)) || listSegments(home).length > 0)
@@ -75,6 +80,11 @@ async function begin(home: DataDir, { extent, read }: CopySource): Promise<void>
       'USAGE',
       `${dir} is not empty and does not contain a backup; choose an empty folder`,
     );
+}
+
+async function begin(home: DataDir, { extent, read }: CopySource): Promise<void> {
+  const { disk, dir } = home;
+  checkEmpty(home);
   const { floor, state } = decodeSeedOffer(extent.floor);
   if (floor.index > 0) {
     const position = floor.end;

@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { recoveredTerm, stepsToOne } from '../../raft/core/membership/recovery.ts';
@@ -9,6 +10,8 @@ import { CommitLog } from '../commit-log.ts';
 import { paths, type DataDir } from '../format/paths.ts';
 import { readIdentity, saveIdentity } from '../open/identity.ts';
 import type { DirLock } from '../open/dir-lock.ts';
+import { listQueueFiles } from '../offline/queue-files.ts';
+import { queueFilePath, queueFolder } from '../queue-files/queue-file.ts';
 import { threadWriter } from '../write/log-writer.ts';
 import { backupNode, namesIn } from './backup-dir.ts';
 
@@ -79,6 +82,14 @@ function copyFiles(backup: DataDir, home: DataDir, onCopied: (bytes: number) => 
   };
   for (const name of disk.list(paths.segments(backup.dir))) copy((dir) => `${paths.segments(dir)}/${name}`);
   disk.syncDirectory(paths.segments(home.dir));
+  const folders = new Set<string>();
+  for (const file of listQueueFiles(backup)) {
+    const folder = queueFolder(home.dir, file);
+    disk.makeDirectory(folder);
+    folders.add(folder).add(dirname(folder)).add(paths.queueFiles(home.dir));
+    copy((dir) => queueFilePath(dir, file));
+  }
+  for (const folder of folders) disk.syncDirectory(folder);
   for (const path of [paths.floor, paths.flushMark, paths.hardState]) copy(path);
 }
 

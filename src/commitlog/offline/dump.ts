@@ -1,9 +1,12 @@
 import { packRecord, producerBytes } from '../../model/message/pack/layout.ts';
 import { PackReader } from '../../model/message/pack/pack-reader.ts';
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
-import { recordKind } from '../format/layout.ts';
+import { recordKind, recordPrefix } from '../format/layout.ts';
 import type { DataDir } from '../format/paths.ts';
 import { decodeConfigRecord, decodeTermStartRecord, forEachRecord } from '../format/record.ts';
+import { recordsOf } from '../queue-files/file-format.ts';
+import { queueFilePath } from '../queue-files/queue-file.ts';
+import { listQueueFiles, readBlocks } from './queue-files.ts';
 import { walkLog } from './verify.ts';
 import { messageView } from '../../model/message/message-record.ts';
 
@@ -50,6 +53,23 @@ export function dumpLog(home: DataDir, options: DumpOptions, visit: (batch: Dump
     const dumped = dumpBatch(batch, options);
     if (options.topic === undefined || dumped.records.length > 0) visit(dumped);
   });
+}
+
+/** Decodes the queue files and passes each block to `visit`, queue by queue. @throws FlotillaError DATA_CORRUPT */
+export function dumpQueueFiles(
+  home: DataDir,
+  { topic, contentOf = () => ({}) }: DumpOptions,
+  visit: (block: { readonly file: string; readonly records: readonly DumpedRecord[] }) => void,
+): void {
+  for (const file of listQueueFiles(home)) {
+    if (topic !== undefined && file.topic !== topic) continue;
+    for (const block of readBlocks(home, file)) {
+      const records = recordsOf(block).map(({ record, position }) =>
+        dumpRecord(record, position, record.readUInt8(recordPrefix.kind), contentOf),
+      );
+      visit({ file: queueFilePath('', file), records });
+    }
+  }
 }
 
 function dumpBatch(batch: BatchInfo, { topic, contentOf = () => ({}) }: DumpOptions): DumpedBatch {

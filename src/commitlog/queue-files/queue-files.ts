@@ -203,6 +203,13 @@ export class QueueFiles implements AsyncDisposable {
     this.#catalog(file)?.remove(file);
   }
 
+  /** Removes a file that must not reappear after a power failure. */
+  removeDurably(file: QueueFile): Promise<void> {
+    this.remove(file);
+    this.#writer.markUnsynced(queueFolder(this.#home.dir, file));
+    return this.sync();
+  }
+
   /** Removes the unfinished files that a crash left in a topic's folder, and the folder itself if it has no queue files. */
   async removeLeftovers(name: string): Promise<void> {
     const { disk, dir } = this.#home;

@@ -770,6 +770,7 @@ export const adminMessages = {
     { name: 'position', number: 4, type: 'uint64', label: 'single' },
     { name: 'offset', number: 5, type: 'uint64', label: 'single' },
     { name: 'bytes', number: 6, type: 'uint32', label: 'single' },
+    { name: 'query', number: 7, type: 'bytes', label: 'single' },
   ],
   ReadLogResponse: [
     { name: 'data', number: 1, type: 'bytes', label: 'single' },

@@ -14,7 +14,7 @@ test('a slowly starting broker is reported as unresponsive only once, even if it
     [
       'it does not respond at d:1: was it started with raft.join and an empty data directory?',
       undefined,
-      'it is receiving a snapshot and the retained log',
+      'it is receiving a snapshot, the queue files and the retained log',
       undefined,
       '5 entries behind (4.0 KiB)',
       'it does not respond at d:1',

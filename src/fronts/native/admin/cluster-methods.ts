@@ -57,12 +57,13 @@ export function clusterMethods(gateway: Gateway): UntypedServiceImplementation {
 
 async function readLog(
   admin: ClusterQueries,
-  { group, of, index, position, offset, bytes }: ReadLogRequest__Output,
+  { group, of, index, position, offset, bytes, query }: ReadLogRequest__Output,
 ): Promise<Outcome<object>> {
   const replica = admin.replicaOf(group);
   if (replica.kind !== 'done') return replica;
   if (of === 'log') return done({ data: await replica.value.readLog({ of, index, bytes }) });
-  if (of !== 'state') return refused('INVALID_ARGUMENT', 'the field "of" must be "log" or "state"');
+  if (of === 'queues') return done({ data: await replica.value.readLog({ of, query, bytes }) });
+  if (of !== 'state') return refused('INVALID_ARGUMENT', 'the field "of" must be "log", "state" or "queues"');
   return done({ data: await replica.value.readLog({ of, position, offset, bytes }) });
 }
 

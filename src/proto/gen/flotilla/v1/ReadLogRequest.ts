@@ -6,7 +6,7 @@ export interface ReadLogRequest {
   'group'?: (string);
   /**
    * `log` reads whole committed entries, starting at `index`. `state` reads the state at the start of the segment at
-   * `position`, starting at `offset`.
+   * `position`, starting at `offset`. `queues` lists or reads queue files, as `query` specifies.
    */
   'of'?: (string);
   'index'?: (number | string | Long);
@@ -16,13 +16,14 @@ export interface ReadLogRequest {
    * The response has at most 1 MiB, unless a single entry is larger.
    */
   'bytes'?: (number);
+  'query'?: (Buffer | Uint8Array | string);
 }
 
 export interface ReadLogRequest__Output {
   'group': (string);
   /**
    * `log` reads whole committed entries, starting at `index`. `state` reads the state at the start of the segment at
-   * `position`, starting at `offset`.
+   * `position`, starting at `offset`. `queues` lists or reads queue files, as `query` specifies.
    */
   'of': (string);
   'index': (number);
@@ -32,4 +33,5 @@ export interface ReadLogRequest__Output {
    * The response has at most 1 MiB, unless a single entry is larger.
    */
   'bytes': (number);
+  'query': (Buffer);
 }

@@ -1,0 +1,65 @@
+import type { CommitLog } from '../../commitlog/commit-log.ts';
+import type { QueueRange } from '../../commitlog/queue-transfer/remote-files.ts';
+import type { NodeId } from '../../raft/core/types.ts';
+import type { RaftNode } from '../../raft/driver/raft-node.ts';
+import { delay, type Clock } from '../../runtime/clock.ts';
+import type { Store } from '../../store/store.ts';
+import type { RepairedReplica } from './queue-repair.ts';
+
+const pollMs = 100;
+
+interface ReplicaParts {
+  readonly clock: Clock;
+  readonly log: CommitLog;
+  readonly store: Store;
+  readonly node: RaftNode;
+}
+
+export function repairedReplica(parts: ReplicaParts): RepairedReplica {
+  const { log, store, node } = parts;
+  return {
+    floor: () => log.floor.end,
+    diskFull: () => node.status().diskFull,
+    peers: () => repairPeers(node),
+    caughtUp: (signal) => caughtUp(parts, signal),
+    needed: () => needed(store),
+    setIncomplete: (incomplete) => node.notify({ kind: 'incomplete', incomplete }),
+  };
+}
+
+/** Returns the other members. The leader comes first, because it has every entry. */
+export function repairPeers(node: RaftNode): NodeId[] {
+  const { config, leader } = node.status();
+  const others = config.members.map(({ id }) => id).filter((id) => id !== node.options.id);
+  return others.toSorted((a, b) => Number(b === leader) - Number(a === leader));
+}
+
+/**
+ * The snapshot at a floor predates the trims that allowed that floor, so a seeded, rebuilt or restored state lists deleted messages
+ * until the log has been replayed. The target index never rises, because a busy replica would never reach it.
+ */
+async function caughtUp({ clock, store, node }: ReplicaParts, signal: AbortSignal): Promise<void> {
+  for (let target = Infinity; !signal.aborted; await delay(clock, pollMs, signal)) {
+    const { role, leader, commit, floor, seeding } = node.status();
+    const leads = role === 'leader';
+    if (seeding !== undefined || (!leads && store.state.floor.index < floor)) target = Infinity;
+    else
+      target = Math.min(target, leads || leader === undefined ? commit : Math.max(commit, node.leaderCommit));
+    if (store.appliedIndex >= target) return;
+  }
+}
+
+function* needed(store: Store): Generator<QueueRange> {
+  const { state, queues } = store;
+  if (!state.keepsBelowFloor) return;
+  for (const name of state.topics.live.keys())
+    for (const at of state.topics.get(name)?.ends.keys() ?? []) {
+      const topic = state.topics.get(name);
+      // The caller pauses between queues, so the topic may be gone, and a seed may have replaced the state.
+      if (topic === undefined || store.state !== state) break;
+      const queueId = topic.firstQueue + at;
+      const [from, end] = [topic.firstOffset(queueId), topic.maxOffset(queueId)];
+      if (from < end)
+        yield { topic: name, queueId, from, to: Math.min(end, queues.minOffset(name, queueId)) };
+    }
+}
