@@ -92,6 +92,22 @@ export const consumptionMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
+    name: 'lease is granted while its offsets are being deleted',
+    rule: 'S23',
+    file: 'src/store/leader/deletions.ts',
+    old: 'this.offsets.size > 0',
+    new: 'this.offsets.size < 0',
+  },
+  {
+    bug: '-',
+    name: 'offsets expire although a consumer has returned',
+    rule: 'S24',
+    file: 'src/store/leader/idle/idle-expiry.ts',
+    old: '(): boolean => this.#isDue(watch)',
+    new: '(): boolean => true',
+  },
+  {
+    bug: '-',
     name: 'lease is granted after its consumer group was deleted',
     rule: 'consumer-groups.md',
     file: 'src/store/leader/leases/seen-progress.ts',

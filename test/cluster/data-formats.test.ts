@@ -13,6 +13,7 @@ import { dataFormats } from '../../src/model/data-formats.ts';
 import { plainDialer, signingDialer } from '../../src/net/dialer.ts';
 import { repoRoot } from '../../src/proto/loader.ts';
 import { systemDisk } from '../../src/runtime/disk.ts';
+import { flotilla as runCli } from '../cli/flotilla.ts';
 import { connectClient } from '../fronts/mqtt/connection/clients.ts';
 import { StompClient } from '../fronts/stomp/client.ts';
 import { tempDir } from '../support/temp-dir.ts';
@@ -232,11 +233,15 @@ test('format 5 data opens intact, even in the middle of a cooldown', async (t) =
  * Release 0.3.0 stored classic messages and an offset, audit records, a retained message, and a backlog for an MQTT session, a shared
  * subscription and a durable subscription. A selector consumed the second of three tasks. The sessions expire after 100 years.
  */
-test('format 6 data opens intact, with the state of classic, MQTT and STOMP clients', async (t) => {
+test('format 6 data is upgraded intact, with the state of classic, MQTT and STOMP clients', async (t) => {
   const { brokers, flotilla, read, formats } = await start(t, dataFormats.sessions, 1);
   const { clientAddress = '', mqttAddress = '', stompAddress = '' } = brokers[0] ?? {};
   const { admin } = flotilla;
   t.deepEqual(formats(), [dataFormats.sessions]);
+  const retention = { name: 'orders', retentionMs: Infinity };
+  await t.throwsAsync(admin.updateTopic(retention), { code: 'CHANGE_PENDING', message: /finalize-upgrade/ });
+  await admin.members.finalizeUpgrade(dataFormats.newest);
+  t.like(await admin.updateTopic(retention), retention);
   t.deepEqual(await read('orders'), numbered('order', 5));
   t.like(await admin.users.list(), [{ name: 'alice', rules: [{ name: 'orders', actions: ['pub'] }] }]);
   t.like((await admin.auditLog({ action: 'user' })).records, [{ user: 'root', outcome: 'done' }]);
@@ -258,4 +263,18 @@ test('format 6 data opens intact, with the state of classic, MQTT and STOMP clie
   t.deepEqual(await stomp.bodies(1), ['price 0']);
   stomp.send('SUBSCRIBE', { id: 2, destination: '/queue/tasks' });
   t.deepEqual(await stomp.bodies(2), ['red', 'green']);
+});
+
+/** Release 0.3.0 backed up five messages, of which a consumer group had acknowledged two. */
+test('a backup of format 6 is verified and restored', async (t) => {
+  const [backup, dataDir] = [tempDir(t), tempDir(t)];
+  execFileSync('tar', ['-xzf', join(repoRoot, 'test/cluster/fixtures/backup-format-6.tgz'), '-C', backup]);
+  t.like(await runCli(['backup', 'verify', backup]), { code: 0 });
+  const identity = ['--cluster', 'local', '--name', 'broker-0', '--yes'];
+  t.like(await runCli(['backup', 'restore', backup, join(dataDir, 'broker-0'), ...identity]), { code: 0 });
+  const cluster = await LocalCluster.start({ brokers: 1, dataDir, segmentBytes: 1 << 20 });
+  t.teardown(() => cluster.stop());
+  const env = { FLOTILLA_NAMESRV: cluster.namesrvAddresses.join() };
+  const { stdout } = await runCli(['consume', 'orders', '-g', 'billing', '-n', '3', '-o', 'body'], env);
+  t.deepEqual(stdout.trim().split('\n'), numbered('order', 5).slice(2));
 });

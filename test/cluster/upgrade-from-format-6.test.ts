@@ -63,6 +63,9 @@ async function committed({ admin }: Flotilla, phase: string): Promise<number> {
     };
 
     await verify('only old brokers', 'broker-2');
+    await t.throwsAsync(client.admin.createTopic({ name: 'early', retentionMs: Infinity }), {
+      code: 'UNSUPPORTED',
+    });
     for (const { name } of cluster.namesrvs) await upgrade(name);
     await upgrade('broker-0');
     await verify('a new leader behind old gateways', 'broker-0');
@@ -70,6 +73,8 @@ async function committed({ admin }: Flotilla, phase: string): Promise<number> {
     await verify('an old leader behind new gateways', 'broker-2');
     await upgrade('broker-2');
     await members.finalizeUpgrade(dataFormats.newest, { timeoutMs: 60_000 });
+    const ledger = { name: 'ledger', retentionMs: Infinity };
+    t.like(await client.admin.createTopic(ledger, { timeoutMs: 60_000 }), ledger);
     await verify('only new brokers', 'broker-2');
   },
 );

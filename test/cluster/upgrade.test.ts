@@ -102,9 +102,9 @@ function contentsOf(dataDir: string): ReadonlyMap<string, string> {
     await upgrade(second);
     await upgrade(last);
     await packs.send(second.clientAddress, 20);
-    t.regex(await must('members'), /uses data format 1, and all members support format 6/);
+    t.regex(await must('members'), /uses data format 1, and all members support format 7/);
     t.like(JSON.parse(await must('finalize-upgrade', '--dry-run', '--json')), [
-      { action: 'finalize', format: 6 },
+      { action: 'finalize', format: 7 },
     ]);
     const unconfirmed = await run('finalize-upgrade');
     t.is(unconfirmed.code, 2);
@@ -114,7 +114,7 @@ function contentsOf(dataDir: string): ReadonlyMap<string, string> {
     await packs.send(second.clientAddress, 20);
     for (const broker of cluster.brokers) await upgrade(broker);
     await packs.send(first.clientAddress, 20);
-    t.regex(await must('finalize-upgrade', '--yes'), /already uses data format 6/);
+    t.regex(await must('finalize-upgrade', '--yes'), /already uses data format 7/);
 
     await load.stop();
     // The NameServer still runs the first release, and its gateway does not know packs.
@@ -137,7 +137,7 @@ function contentsOf(dataDir: string): ReadonlyMap<string, string> {
       t.is((await admin.traceMessage(oldest, topic)).steps[0]?.step, 'stored');
     }
     t.deepEqual(await findDamage(cluster, cluster.brokers, { topic, acked }), []);
-    t.deepEqual(formatsOf(cluster.brokers), [6, 6, 6]);
+    t.deepEqual(formatsOf(cluster.brokers), [7, 7, 7]);
     t.deepEqual(cluster.brokers.map(storedPacks), [40, 40, 40], 'those from before are single messages');
     for (const { name, dataDir } of cluster.brokers) t.deepEqual(readDiskIndex(dataDir).problems, [], name);
 

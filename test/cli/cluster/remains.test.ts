@@ -34,7 +34,7 @@ test('remains that need operator action come with the command to run', (t) => {
   t.is(lines[0], `           ${problem}`);
   t.regex(
     lines[1] ?? '',
-    /audit on orders: 1,204,003 left, but no consumer is connected: .*`flotilla group delete audit`/,
+    /audit on orders: 1,204,003 left, but no consumer is connected: .*`flotilla group delete audit --topic orders`/,
   );
   t.is(lines.at(-1), '           and 20 more');
 });

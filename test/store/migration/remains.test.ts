@@ -92,3 +92,20 @@ test('droppable messages block a decommission only while they are being consumed
   t.deepEqual((await remainsOf(world)).backlogs, [], 'the consumer is gone');
   t.true(world.session.remains.isOver);
 });
+
+test("messages within a topic's own retention block a decommission, but not a drain", async (t) => {
+  await using world = await groupWith('g0', [{ ...plain, retentionMs: Infinity }]);
+  await world.value((reply) =>
+    world.session.sends.send({ ...sendGroup({ id: 'a' }), placement: 100 }, reply),
+  );
+  await consume(world, 1);
+  await setMode(world, 'draining');
+  t.is(world.session.remains.toLeave.topics, 0);
+  await setMode(world, 'leaving');
+  t.regex((await remainsOf(world)).held[0]?.reason ?? '', /retention still keeps 1 message/);
+  t.false(world.session.remains.isOver);
+  await world.value((reply) =>
+    world.session.topicUpdates.update({ name: plain.name, retentionMs: 0 }, reply),
+  );
+  t.true(world.session.remains.isOver);
+});
