@@ -111,6 +111,28 @@ class SegmentReader {
   }
 }
 
+/**
+ * Merges the contents of queue files with the log's messages, in offset order. Files may overlap each other and the log, so equal
+ * copies count once. Copies that differ are all returned, so that the checks report them.
+ */
+export function withQueueFiles(
+  logged: readonly LoggedMessage[],
+  files: readonly Buffer[],
+): readonly LoggedMessage[] {
+  if (files.length === 0) return logged;
+  const copies: LoggedMessage[] = [];
+  for (const file of files) {
+    // A header of 20 bytes and 16 bytes per block precede the records, each of which follows its 8-byte position.
+    for (let at = 20 + 16 * file.readUInt32LE(8) + 8; at < file.length; at += file.readUInt32LE(at) + 8)
+      collect(file.subarray(at, at + file.readUInt32LE(at)), copies);
+  }
+  const keyOf = ({ topic, queueId, queueOffset, value }: LoggedMessage): string =>
+    `${topic} ${queueId} ${queueOffset} ${value}`;
+  const onlyInFiles = new Map(copies.map((copy) => [keyOf(copy), copy]));
+  for (const message of logged) onlyInFiles.delete(keyOf(message));
+  return [...onlyInFiles.values()].sort((a, b) => a.queueOffset - b.queueOffset).concat(logged);
+}
+
 function recordsIn(entry: Buffer): readonly Buffer[] {
   const records: Buffer[] = [];
   for (let at = 0; at < entry.length;) {

@@ -1,10 +1,13 @@
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { MessagingClient } from '../../client/messaging-client.ts';
 import { receiveRequest } from '../../client/requests.ts';
 import { notFoundCode, okCode } from '../../client/responses.ts';
 import { groupBy } from '../../history/get-or-insert.ts';
 import type { HistoryRecorder } from '../../history/recorder.ts';
 import { readDiskIndex } from './disk-index.ts';
-import { readDiskLog, segmentPositions } from './disk-log.ts';
+import { readDiskLog, segmentPositions, withQueueFiles } from './disk-log.ts';
+import { filesIn } from '../watch/data-files.ts';
 import type { GroupWatch } from '../watch/group-watch.ts';
 import type { Probe } from '../watch/probe.ts';
 import { decodeRecord, type LoggedMessage } from './stored-message.ts';
@@ -101,7 +104,7 @@ async function readWhole(
 }
 
 /**
- * Reads the segment files of every stopped broker in a group, once as queues, which are checked like another replica
+ * Reads the segments and queue files of every stopped broker in a group, once as queues, which are checked like another replica
  * (`broker-0/disk`), and once as bytes, together with the message index. Data below the floor is ignored, because each broker
  * deletes those segments on its own schedule.
  */
@@ -127,22 +130,30 @@ export async function drainDisks(
     brokers.map(async ({ dataDir }) => (await segmentPositions(dataDir))[0] ?? 0),
   );
   const from = Math.max(...begins);
-  for (const { name, dataDir } of brokers) {
+  for (const [at, { name, dataDir }] of brokers.entries()) {
     process.begin('segments', { node: name, bg });
     const log = await readDiskLog(dataDir, { from, upTo });
     const { blocks, problems } = readDiskIndex(dataDir);
     const { bytes, digest, slices } = log;
     const sliceFields = mayRedirect ? {} : { slices };
     process.ok({ bytes, digest, ...sliceFields, blocks, problems: [...problems] }, name);
+    // A broker that still has older segments may not have copied their messages to queue files yet.
+    const { messages: logged } = begins[at] === from ? log : await readDiskLog(dataDir, { upTo });
+    const messages = withQueueFiles(logged, await readQueueFiles(dataDir));
     for (const { topic, queueId, k } of queues) {
       process.begin('drain', { node: `${name}/disk`, k, bg });
       const floor = floors.get(k) ?? 0;
-      const ours = log.messages.filter(
+      const ours = messages.filter(
         (message) => message.topic === topic && message.queueId === queueId && message.queueOffset >= floor,
       );
       process.ok(queueResult(ours, floor), `${name}/disk`);
     }
   }
+}
+
+async function readQueueFiles(dataDir: string): Promise<Buffer[]> {
+  const paths = (await filesIn(join(dataDir, 'queues'))).filter((path) => /\/\d+-\d+-\d+$/u.test(path));
+  return Promise.all(paths.map((path) => readFile(path)));
 }
 
 /** @param floor the first offset to report for an empty queue */
