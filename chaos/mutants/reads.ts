@@ -171,6 +171,14 @@ export const readMutants: readonly Mutant[] = [
     new: 'now.wallMs - Math.min(0, jump) - gap',
   },
   {
+    bug: '-',
+    name: 'a trim ignores the readers of commands in flight',
+    rule: 'S26',
+    file: 'src/store/leader/retention/trims.ts',
+    old: 'offset: inFlight.reduce(',
+    new: 'offset: inFlight.slice(0, 0).reduce(',
+  },
+  {
     bug: 'B47',
     name: 'leases end by the wall clock',
     rule: 'R46',

@@ -128,3 +128,18 @@ test('a consumer continues if a full disk prevents a dead letter', async (t) => 
   t.deepEqual(await receiver.take(1), ['a#2']);
   t.deepEqual([app.events, receiver.seen.failures], [[], []]);
 });
+
+test('a send starts the consumer group of an existing queue, but not of a topic', async (t) => {
+  const groups = await startGroups(t, 'g0');
+  const world = groups.world('g0');
+  const names = ['news', 'direct', 'transacted'];
+  for (const name of names)
+    await world.value((reply) => world.session.topics.create({ ...plain, name }, reply));
+  const app = await startFront(t, groups).front.connect();
+  await app.send('/topic/news', 'a');
+  await app.send('direct', 'b');
+  const transaction = valueOf(app.client.begin());
+  await app.trySend('transacted', ['c'], transaction);
+  valueOf(await transaction.commit());
+  t.deepEqual([...world.store.state.topics.consumers()], ['queue-direct', 'queue-transacted']);
+});

@@ -36,10 +36,13 @@ const create = (world: World, config: Partial<TopicConfig> = {}) =>
   apply(world, { kind: 'createTopic', config: { ...plain, queues: 1, ...config } });
 const update = (world: World, change: Partial<TopicChange>) =>
   apply(world, { kind: 'updateTopic', change: { name, ...change } });
-const send = (world: World, ids: string, spec: Partial<MessageSpec> = {}) =>
-  world.value((reply) =>
-    world.session.sends.send(sendGroup(...ids.split('').map((id) => ({ id, ...spec }))), reply),
+function send(world: World, ids: string, spec: Partial<MessageSpec> = {}): Promise<unknown> {
+  const { migrations, sends } = world.session;
+  const group = sendGroup(...ids.split('').map((id) => ({ id, ...spec })));
+  return world.value((reply) =>
+    group.topic.startsWith('%DLQ%') ? migrations.take(group, reply) : sends.send(group, reply),
   );
+}
 const seeking =
   (world: World, queueOffset: number, group = 'workers') =>
   (reply: Reply<unknown>) =>
@@ -221,7 +224,7 @@ test('expired messages are held only for consumers that ignore the time to live'
   t.is(await trim(world), 1);
   await seek(world, 5);
   t.is(await trim(world), 4);
-  t.deepEqual(discards(world), ['4 expired queue-orders']);
+  t.deepEqual(discards(world), ['4 deleted workers', '4 expired queue-orders']);
 });
 
 const races: Record<string, (world: World) => (reply: Reply<unknown>) => unknown> = {
