@@ -44,6 +44,7 @@ function observeTables(metrics: Metrics, store: Store, topicName: string): void 
   metrics.observe('flotilla_mqtt_table_bytes', () => [
     [{ table: 'sessions' }, store.state.sessions.bytes],
     [{ table: 'retained' }, store.state.retained.bytes],
+    [{ table: 'saved' }, store.state.sessions.saved.bytes],
   ]);
   metrics.observe('flotilla_mqtt_session_lag_messages', () => {
     const topic = store.state.topics.get(topicName);

@@ -44,6 +44,8 @@ export interface StoreLimits {
   readonly maxTransactionAgeMs: number;
   /** The idle expiry of the consumer groups that do not have their own. @default never */
   readonly idleExpiryMs: number;
+  /** How many messages may wait for an offline MQTT session before the oldest are dropped. @default 0, which means no limit */
+  readonly maxOfflineMessages: number;
   /** @default 100,000 */
   readonly maxTopics: number;
   /** The maximum number of consumer groups that have their own settings. @default 100,000 */
@@ -83,6 +85,7 @@ export const defaultLimits: StoreLimits = {
   maxChecks: 15,
   maxTransactionAgeMs: 24 * 3_600_000,
   idleExpiryMs: Infinity,
+  maxOfflineMessages: 0,
   maxTopics: 100_000,
   maxConfiguredGroups: 100_000,
   maxUsers: 10_000,

@@ -20,6 +20,7 @@ import type {
   ChangeInvisibleCommand,
   FifoLeaseCommand,
   LeaseCommand,
+  LeasingCommand,
   DoubtLeasesCommand,
 } from './commands/leases.ts';
 import type { CheckedCommand, PendingCommand, RollbackCommand } from './commands/pending.ts';

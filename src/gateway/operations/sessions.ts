@@ -205,7 +205,7 @@ export const readSessionMessages: Operation<Omit<SessionReadRequest, 'unacknowle
     maxBytes: wholeNumber,
     pollMs: wholeNumber,
   }),
-  result: struct({ next: varint, first: varint, records: buffers }),
+  result: struct({ next: varint, first: varint, records: buffers, isSaved: optionalTail(flag, undefined) }),
   extraBytes: ({ filter }) => filter.expression.length,
   again: (request, elapsedMs) => ({ ...request, pollMs: whole(request.pollMs - elapsedMs) }),
   run: ({ sessions, messageReads }, request, reply) => sessions.read(messageReads, request, reply),

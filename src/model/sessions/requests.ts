@@ -105,8 +105,10 @@ export interface SessionMessages {
   readonly records: readonly Buffer[];
   /** The offset at which the next read starts. */
   readonly next: number;
-  /** The oldest offset that retention has kept. If it is above `from`, messages were lost. */
+  /** The oldest offset that retention has kept. If it is above `from`, messages were deleted. */
   readonly first: number;
+  /** Set if the records are the messages below `first` that were saved for persistent sessions (data format 7). */
+  readonly isSaved?: boolean | undefined;
 }
 
 /** Reads retained messages for several subscriptions at once. The read is linearizable. */

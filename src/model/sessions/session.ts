@@ -6,6 +6,11 @@ export const sessionLimits = {
   retained: 100_000,
   retainedBytes: 256 * 1024,
   retainedTableBytes: 64 * 1024 * 1024,
+  /** The copies of messages that wait for sessions. Beyond these bounds, a session holds the topic instead. */
+  saved: 100_000,
+  savedTableBytes: 32 * 1024 * 1024,
+  /** The waiting messages that the leader tracks per topic. A message counts once for each distinct filter that it matches. */
+  trackedMatches: 4_000_000,
 } as const;
 
 export const sessionTimes = {

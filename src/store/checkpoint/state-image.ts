@@ -5,7 +5,7 @@ import { decodeUserRecord, encodeUserRecord } from '../settings/user-record.ts';
 import { Reader, Writer } from '../../bytes/bytes.ts';
 import { decodeGroup, encodeGroup } from '../settings/groups.ts';
 import { QueueProgress } from '../consumers/progress.ts';
-import { decodeSessionImage, encodeSessionImage } from '../sessions/session-state.ts';
+import { decodeSessionImage, encodeSessionImage, hasSweeps } from '../sessions/session-state.ts';
 import type { ReplicatedState } from '../state.ts';
 import { TopicTable } from '../topics/topic-table.ts';
 import { TopicState } from '../topics/topics.ts';
@@ -19,6 +19,8 @@ const locksVersion = 6;
 const auditVersion = 7;
 /** The encoding version of a state image that also includes sessions and retained messages (data format 6). */
 const sessionsVersion = 8;
+/** The encoding version of a state image that also includes sweep offsets and saved messages (data format 7). */
+const sweepsVersion = 9;
 /** A flag in the version byte. If it is set, the topic table's own fields follow that byte (data format 7). */
 const retentionFlag = 0x80;
 
@@ -41,6 +43,7 @@ export function encodeImage(state: ReplicatedState): readonly Buffer[] {
     locks.length > 0 ? locksVersion : firstVersion,
     audit.length > 0 ? auditVersion : firstVersion,
     sessions.length > 0 ? sessionsVersion : firstVersion,
+    sweepsVersionOf(state),
   );
   writeHeader(writer, version, state);
   writer.varint(state.appliedIndex).varint(state.lastTimestampMs).varint(state.generation);
@@ -69,6 +72,10 @@ export function encodeImage(state: ReplicatedState): readonly Buffer[] {
   return [writer.finish()].concat(sessions, [waitingHead, waiting, openHead, open, ids.image()]);
 }
 
+function sweepsVersionOf(state: ReplicatedState): number {
+  return hasSweeps(state) ? sweepsVersion : firstVersion;
+}
+
 function writeHeader(writer: Writer, version: number, { topics }: ReplicatedState): void {
   const retention = topics.encodeRetention();
   writer.u8(version + (retention.length > 0 ? retentionFlag : 0)).raw(retention);
@@ -78,7 +85,7 @@ function writeHeader(writer: Writer, version: number, { topics }: ReplicatedStat
 function readHeader(reader: Reader, { topics }: Pick<ReplicatedState, 'topics'>): number {
   const byte = reader.u8();
   const version = byte % retentionFlag;
-  const isKnown = version >= firstVersion && version <= sessionsVersion;
+  const isKnown = version >= firstVersion && version <= sweepsVersion;
   assert(isKnown, `state image has the unknown version ${byte}`);
   if (byte >= retentionFlag) topics.readRetention(reader);
   return version;
@@ -147,7 +154,7 @@ export function decodeImage(image: Buffer, state: ReplicatedState): void {
       state.brokerGroups.restore(decodeBrokerGroup(reader.bytes()));
   if (version >= locksVersion) restoreList(reader, state.locks);
   if (version >= auditVersion) restoreList(reader, state.audit);
-  if (version >= sessionsVersion) decodeSessionImage(reader, state);
+  if (version >= sessionsVersion) decodeSessionImage(reader, state, version >= sweepsVersion);
   state.delays.load(0, reader.bytes());
   state.transactions.load(0, reader.bytes());
   state.ids.loadImage(first, end, reader.raw(reader.remaining));

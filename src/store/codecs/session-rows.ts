@@ -38,6 +38,20 @@ export interface RetainedRow extends RowKey {
   readonly record: Buffer;
 }
 
+/** A copy of a message that a session needs. Its name is its queue offset in decimal. */
+export interface SavedRow extends RowKey {
+  readonly offset: number;
+  readonly record: Buffer;
+}
+
+/** A topic's sweep offset. Its name is ''. */
+export interface SweepRow extends RowKey {
+  /** Below this offset, sessions need only saved messages. */
+  readonly offset: number;
+  /** The session that needs the message at the offset, or ''. */
+  readonly blockedBy: string;
+}
+
 /** The encoding of one kind of row (docs/file-formats.md). */
 export interface RowFormat<Row> {
   write(writer: Writer, row: Row): void;
@@ -113,6 +127,21 @@ export const retainedFormat: RowFormat<RetainedRow> = {
     record: reader.bytes(),
   }),
   sizeOf: ({ name, record }) => fixedBytes + Buffer.byteLength(name) + record.length,
+};
+
+export const savedFormat: RowFormat<SavedRow> = {
+  write: (writer, row) => void writer.string(row.topic).varint(row.offset).bytes(row.record),
+  read(reader) {
+    const [topic, offset] = [reader.string(), reader.varint()];
+    return { topic, name: String(offset), offset, record: reader.bytes() };
+  },
+  sizeOf: ({ record }) => fixedBytes + record.length,
+};
+
+export const sweepFormat: RowFormat<SweepRow> = {
+  write: (writer, row) => void writer.string(row.topic).varint(row.offset).string(row.blockedBy),
+  read: (reader) => ({ topic: reader.string(), name: '', offset: reader.varint(), blockedBy: reader.string() }),
+  sizeOf: () => fixedBytes,
 };
 
 export function willBytes(will: Will | undefined): number {

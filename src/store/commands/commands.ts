@@ -9,6 +9,7 @@ import { readOffsetsCommand, writeOffsetsCommand, type OffsetsCommand } from './
 import { readPendingCommand, writePendingCommand, type PendingCommand } from './pending.ts';
 import { readSessionCommand, writeSessionCommand, type SessionCommand } from './sessions.ts';
 import { readSettingsCommand, writeSettingsCommand, type SettingsCommand } from './settings.ts';
+import { readSweepCommand, writeSweepCommand, type SweepCommand } from './sweeps.ts';
 import { readTopicCommand, writeTopicCommand, type TopicCommand } from './topics.ts';
 
 /** The commands of each subject. The file with the subject's name defines and encodes them. */
@@ -22,6 +23,7 @@ interface Commands {
   readonly classic: ClassicCommand;
   readonly audit: AuditCommand;
   readonly sessions: SessionCommand;
+  readonly sweeps: SweepCommand;
 }
 type Subject = keyof Commands;
 export type Command = Commands[Subject];
@@ -76,6 +78,10 @@ export const commandKinds: KindTable = {
   markImplicitGroup: { code: 42, subject: 'floor' },
   deleteOffsets: { code: 38, subject: 'offsets' },
   recordIdleTime: { code: 39, subject: 'offsets' },
+  sweepSessions: { code: 44, subject: 'sweeps' },
+  rewindSweep: { code: 45, subject: 'sweeps' },
+  saveMessage: { code: 46, subject: 'sweeps' },
+  dropSaved: { code: 47, subject: 'sweeps' },
 };
 const kindsByCode = new Map(
   Object.keys(commandKinds)
@@ -98,6 +104,7 @@ const codecs: { readonly [S in Subject]: Codec<Commands[S]> } = {
   classic: { write: writeClassicCommand, read: readClassicCommand },
   audit: { write: writeAuditCommand, read: readAuditCommand },
   sessions: { write: writeSessionCommand, read: readSessionCommand },
+  sweeps: { write: writeSweepCommand, read: readSweepCommand },
 };
 
 function codecOf<S extends Subject>(subject: S): Codec<Commands[S]> {

@@ -185,7 +185,7 @@ export class LeaderSession implements BrokerGroupLeader {
       letters: this.letters,
     });
     this.classic = new ClassicProcessors(this.#context, this);
-    this.sessions = new SessionProcessors(this.#context, this.sends);
+    this.sessions = new SessionProcessors(this.#context, this.sends, this.history.store.pause);
     this.sharedGroups = new SharedGroupProcessor(this.#context, this);
     this.consumerGroups.onDeleted = (group) => this.classic.retries.groupDeleted(group);
     this.#doubtfulLeases = new DoubtfulLeases(

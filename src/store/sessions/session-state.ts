@@ -22,13 +22,20 @@ export function applySessionCommand(state: SessionState, command: SessionCommand
 }
 
 /** Returns the tables in the order of the state image, each with the prefix of its keys in the checkpoint. */
-export function rowTables({ sessions, retained }: SessionState): readonly (readonly [string, EncodedRows])[] {
+export function rowTables({ sessions, retained }: SessionState, withSweeps = true): readonly (readonly [string, EncodedRows])[] {
+  const sweeps = [['w', sessions.saved.sweeps], ['v', sessions.saved]] as const;
   return [
     ['s', sessions],
     ['h', sessions.marks],
     ['r', retained],
     ['n', sessions.pinned],
+    ...(withSweeps ? sweeps : []),
   ];
+}
+
+/** Whether the state has rows that only data format 7 can store. */
+export function hasSweeps({ sessions: { saved } }: SessionState): boolean {
+  return saved.size > 0 || saved.sweeps.size > 0;
 }
 
 /** Makes the next checkpoint write every row. */
@@ -45,7 +52,7 @@ export function encodeSessionImage(state: SessionState): readonly Buffer[] {
   if (sessions.lastEpoch === 0 && sessions.pinned.size === 0) return [];
   const prefixes: Buffer[] = [];
   const parts = [varint(sessions.lastEpoch)];
-  for (const [, { encoded }] of rowTables(state)) {
+  for (const [, { encoded }] of rowTables(state, hasSweeps(state))) {
     for (const row of encoded)
       if (row !== undefined) parts.push((prefixes[row.length] ??= varint(row.length)), row);
     parts.push(varint(0));
@@ -57,8 +64,8 @@ function varint(value: number): Buffer {
   return new Writer({ capacity: 8 }).varint(value).finish();
 }
 
-export function decodeSessionImage(reader: Reader, state: SessionState): void {
+export function decodeSessionImage(reader: Reader, state: SessionState, withSweeps: boolean): void {
   state.sessions.lastEpoch = reader.varint();
-  for (const [, table] of rowTables(state))
+  for (const [, table] of rowTables(state, withSweeps))
     for (let row = reader.bytes(); row.length > 0; row = reader.bytes()) table.restore(row);
 }

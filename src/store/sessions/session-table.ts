@@ -7,6 +7,7 @@ import type {
   SessionUpdate,
 } from '../commands/sessions.ts';
 import { RowTable } from './row-table.ts';
+import { SavedMessages } from './saved-messages.ts';
 import { markFormat, sessionFormat, topicFormat, type SessionRow } from '../codecs/session-rows.ts';
 
 const empty = Buffer.alloc(0);
@@ -19,6 +20,9 @@ export class SessionTable extends RowTable<SessionRow> {
   readonly marks = new RowTable(markFormat);
   /** The topics that have ever had a session or a retained message. */
   readonly pinned = new RowTable(topicFormat);
+  readonly saved = new SavedMessages();
+  /** Grows with every change of a session or a mark. It is not replicated. */
+  version = 0;
   /** The newest epoch of any session, including the deleted ones. */
   lastEpoch = 0;
   /** The names of the connected sessions, by topic and holder. */
@@ -43,6 +47,7 @@ export class SessionTable extends RowTable<SessionRow> {
   override removeTopic(topic: string): void {
     super.removeTopic(topic);
     this.pinned.removeTopic(topic);
+    this.saved.removeTopic(topic);
   }
 
   /** Returns the names of a topic's connected sessions, by holder. */
@@ -76,6 +81,7 @@ export class SessionTable extends RowTable<SessionRow> {
 
   applyMark({ topic, name, offset }: MarkCommand): void {
     if (!this.holdersOf(topic).has(name)) return;
+    this.version += 1;
     this.marks.set({ topic, name, offset, count: (this.marks.get(topic, name)?.count ?? 0) + 1 });
   }
 
@@ -130,6 +136,7 @@ export class SessionTable extends RowTable<SessionRow> {
   }
 
   protected override replaced(old: SessionRow | undefined, row: SessionRow | undefined): void {
+    this.version += 1;
     if (old?.holder === row?.holder) return;
     if (old !== undefined && old.holder !== '') this.#release(old);
     if (row === undefined || row.holder === '') return;

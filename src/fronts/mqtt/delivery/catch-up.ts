@@ -1,6 +1,6 @@
 import type { StoredMqttMessage } from '../../../model/mqtt/message.ts';
 import { type Cursor, dispatch, type Route } from './cursor.ts';
-import { FilterTrie } from './filter-trie.ts';
+import { FilterTrie } from '../../../model/mqtt/filter-trie.ts';
 import { deliveryLimits } from './limits.ts';
 import { indexAt, type Page, type ReadPage, type DeliverySource } from './source.ts';
 
@@ -73,7 +73,7 @@ export class CatchUp {
       if (page === undefined && this.#reads >= deliveryLimits.catchUpReads) continue;
       for (const cursor of cursors) this.#waiting.delete(cursor);
       if (page === undefined) void this.#read(cursors);
-      else this.#serve(page, cursors);
+      else this.#serve(page, withoutGap(page, cursors));
     }
   }
 
@@ -117,6 +117,13 @@ export class CatchUp {
       return index < deliveryLimits.catchUpReads || (index < maxCachedPages && total <= this.#maxCachedBytes);
     });
   }
+}
+
+/** Returns the cursors that the page can serve, and fails the others. Messages are saved only for persistent sessions. */
+function withoutGap({ isSaved }: Page, cursors: readonly Cursor[]): readonly Cursor[] {
+  if (!isSaved) return cursors;
+  for (const { owner } of cursors) if (!owner.recipient.isPersistent) owner.fail('gap');
+  return cursors.filter(({ owner }) => owner.recipient.isPersistent);
 }
 
 function isBehind(cursor: Cursor): boolean {

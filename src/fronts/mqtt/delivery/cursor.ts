@@ -1,7 +1,7 @@
 import type { Qos, StoredMqttMessage } from '../../../model/mqtt/message.ts';
 import { matchesFilter } from '../../../model/mqtt/names.ts';
 import type { StoredSubscription } from '../../../model/mqtt/subscriptions.ts';
-import type { FilterTrie } from './filter-trie.ts';
+import type { FilterTrie } from '../../../model/mqtt/filter-trie.ts';
 import { indexAt, type Page } from './source.ts';
 import { noIds, type Window } from './window.ts';
 
@@ -21,6 +21,7 @@ export type CursorState = 'live' | 'behind' | 'stopped';
 export interface CursorOwner {
   readonly clientId: string;
   readonly window: Window;
+  readonly recipient: { readonly isPersistent: boolean };
   /** Called when the cursor has repeated all deliveries of an earlier connection. */
   onResent(): void;
   /** Called if the cursor cannot continue, because the leader cannot be read or retention has deleted its messages. */

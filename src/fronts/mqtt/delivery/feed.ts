@@ -3,7 +3,7 @@ import type { StoredMqttMessage } from '../../../model/mqtt/message.ts';
 import type { StoredSubscription } from '../../../model/mqtt/subscriptions.ts';
 import { CatchUp } from './catch-up.ts';
 import { type Cursor, dispatch, type Route } from './cursor.ts';
-import { FilterTrie } from './filter-trie.ts';
+import { FilterTrie } from '../../../model/mqtt/filter-trie.ts';
 import { deliveryLimits } from './limits.ts';
 import type { ReadPage, DeliverySource } from './source.ts';
 import { Tail } from './tail.ts';
@@ -86,6 +86,7 @@ export class TailFeed {
       const page = await this.#source.page({ from: this.#tail.next, maxBytes: readBytes, pollMs }, signal);
       if (signal.aborted) return;
       if (page === undefined) for (const cursor of this.#cursors) cursor.owner.fail('unreadable');
+      else if (page.isSaved) this.#skipTo(page.next);
       else await this.#dispatchPage(page, signal);
     }
   }

@@ -1,7 +1,7 @@
 import type { StoredMqttMessage } from '../../../model/mqtt/message.ts';
 import type { StoredSubscription } from '../../../model/mqtt/subscriptions.ts';
 import { type Cursor, idsOf, lowerQos } from './cursor.ts';
-import type { ReplayProgress } from './outgoing.ts';
+import type { ReplayProgress } from '../../../model/mqtt/outgoing.ts';
 import type { RetainedMessages, RetainedReads } from './retained-reads.ts';
 
 interface Owed {

@@ -22,7 +22,7 @@ import { Cursor, type CursorOwner } from './cursor.ts';
 import type { TailFeed } from './feed.ts';
 import { deliveryLimits } from './limits.ts';
 import { Memberships, type MembershipsOwner } from './memberships.ts';
-import { decodeOutgoing, encodeOutgoing } from './outgoing.ts';
+import { decodeOutgoing, encodeOutgoing } from '../../../model/mqtt/outgoing.ts';
 import type { FirstPages, RetainedReads } from './retained-reads.ts';
 import { RetainedReplay } from './retained-replay.ts';
 import { unreadable } from './source.ts';

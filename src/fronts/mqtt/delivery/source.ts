@@ -17,6 +17,8 @@ export interface Page {
   readonly messages: readonly StoredMqttMessage[];
   /** If set, the page may lack messages that match none of these topic filters. */
   readonly filters: ReadonlySet<string> | undefined;
+  /** Whether retention has deleted this range, so that the page has only the messages that were saved for persistent sessions. */
+  readonly isSaved: boolean;
 }
 
 export interface ReadPage extends Page {
@@ -44,11 +46,12 @@ export class DeliverySource {
     this.#warn = warn;
   }
 
-  /** The page starts above the requested offset if retention has deleted messages. */
+  /** The page starts above the requested offset if retention has deleted messages, unless it is a page of saved messages. */
   async page(request: SessionRead, signal: AbortSignal): Promise<ReadPage | undefined> {
     const read = await this.#retry((limits) => this.#store.read(request, limits), request.pollMs, signal);
     if (read === undefined) return undefined;
-    const from = Math.max(request.from, read.first);
+    const isSaved = read.isSaved === true;
+    const from = isSaved ? request.from : Math.max(request.from, read.first);
     // A pack may start below the requested offset.
     const messages = messagesOf(read.records).filter(({ offset }) => offset >= from);
     if (read.next <= request.from && request.pollMs === 0) await delay(systemClock, emptyPagePauseMs, signal);
@@ -57,7 +60,7 @@ export class DeliverySource {
       (sum, { length }) => sum + length,
       messages.length * messageOverheadBytes,
     );
-    return { from, next: Math.max(from, read.next), messages, filters, bytes };
+    return { from, next: Math.max(from, read.next), messages, filters, isSaved, bytes };
   }
 
   retained(

@@ -7,6 +7,7 @@ export class Tail implements Page {
   next = 0;
   messages: StoredMqttMessage[] = [];
   readonly filters = undefined;
+  readonly isSaved = false;
   readonly #maxBytes: number;
   /** The size of each message. */
   #sizes: number[] = [];

@@ -3,7 +3,7 @@ import type { DeliveryOptions } from '../wire/link.ts';
 import { type Acknowledgement, type Problem, reason } from '../wire/packets.ts';
 import type { DropCause, Recipient, SubscribersOptions } from './contracts.ts';
 import { deliveryLimits } from './limits.ts';
-import type { Outgoing, StoredDelivery } from './outgoing.ts';
+import type { Outgoing, StoredDelivery } from '../../../model/mqtt/outgoing.ts';
 
 /** Where a message comes from: the queue, the retained table, or a shared subscription that wants to know the result. */
 export type Origin = 'queue' | 'retained' | ((isConsumed: boolean) => void);

@@ -2,6 +2,8 @@ import { sessionLimits } from '../../../model/sessions/session.ts';
 import type { RowTable } from '../../sessions/row-table.ts';
 import type { RetainedRow, RowKey, SessionRow } from '../../codecs/session-rows.ts';
 import type { SessionState } from '../../sessions/session-state.ts';
+import type { TopicState } from '../../topics/topics.ts';
+import { SweepFence } from './sweep-fence.ts';
 
 /** An effect of a log entry in flight. Exactly one of the methods is called, unless leadership ends first. */
 export interface Effect {
@@ -77,6 +79,7 @@ export class Projection {
   readonly keys = new Set<string>();
   /** The newest epoch that this leader has assigned. The epochs of undone entries are skipped. */
   lastEpoch: number;
+  readonly #fences = new WeakMap<TopicState, SweepFence>();
 
   constructor({ sessions, retained }: SessionState) {
     this.sessions = new ProjectedTable(sessions, {
@@ -90,6 +93,12 @@ export class Projection {
       bytes: sessionLimits.retainedTableBytes,
     });
     this.lastEpoch = sessions.lastEpoch;
+  }
+
+  fenceOf(topic: TopicState): SweepFence {
+    const fence = this.#fences.get(topic) ?? new SweepFence();
+    this.#fences.set(topic, fence);
+    return fence;
   }
 }
 

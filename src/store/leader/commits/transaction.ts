@@ -14,6 +14,8 @@ import {
   type SessionRowCommand,
 } from '../../commands/sessions.ts';
 import type { RowKey, SessionRow } from '../../codecs/session-rows.ts';
+import type { SweepCommand } from '../../commands/sweeps.ts';
+import { newlyNeededFrom } from '../../sessions/session-needs.ts';
 import { findInIncarnation } from '../../topics/topic-incarnations.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { addRecord } from '../command-work.ts';
@@ -28,8 +30,8 @@ export interface TransactionDeps {
   readonly context: SessionContext;
   readonly sends: SendProcessor;
   readonly projection: Projection;
-  /** Called when a change to a session has been applied, with the resulting row. */
-  readonly onChanged: (key: RowKey, row: SessionRow | undefined) => void;
+  /** Called when a change to a session has been applied, with the resulting row and the previous one. */
+  readonly onChanged: (key: RowKey, row: SessionRow | undefined, old: SessionRow | undefined) => void;
 }
 
 /**
@@ -90,13 +92,20 @@ export class Transaction {
     this.#add(command);
   }
 
+  sweep(command: SweepCommand): void {
+    addRecord(this.#draft, encodeCommand(command));
+    this.#hasRecords = true;
+  }
+
   /** Changes a session. Returns false, and writes nothing, if the result would exceed a bound. */
   write(command: SessionRowCommand): boolean {
     const { context, projection, onChanged } = this.#deps;
-    const row = context.state.sessions.after(this.session(command.name), command, this.nowMs);
+    const old = this.session(command.name);
+    const row = context.state.sessions.after(old, command, this.nowMs);
     if (row !== undefined && !projection.sessions.fits(row)) return false;
     this.#add(command, projection.sessions.set(command, row));
-    this.#effects.push({ applied: () => onChanged(command, row), undo: () => undefined });
+    this.#effects.push({ applied: () => onChanged(command, row, old), undo: () => undefined });
+    if (old !== undefined && row !== undefined) this.#holdFrom(newlyNeededFrom(old, row));
     return true;
   }
 
@@ -196,6 +205,18 @@ export class Transaction {
     this.#hasRecords = true;
     if (effect !== undefined) this.#effects.push(effect);
     if (pinsTopic(command)) this.#pin();
+  }
+
+  /** A subscription starts at an offset that its broker read earlier, so a sweep may have passed that offset already (S40). */
+  #holdFrom(offset: number): void {
+    if (offset === Infinity) return;
+    const { context, projection } = this.#deps;
+    const topic = this.topic.config.name;
+    const fence = projection.fenceOf(this.topic);
+    const remove = fence.add(offset);
+    this.#effects.push({ applied: remove, undo: remove });
+    if (offset < Math.max(fence.proposed, context.state.sessions.saved.sweepOf(topic).offset))
+      this.sweep({ kind: 'rewindSweep', topic, offset });
   }
 
   #pin(): void {

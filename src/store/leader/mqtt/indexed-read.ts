@@ -18,7 +18,7 @@ const hashesMax = 1024;
 /** How long one read looks for messages before it responds with its progress. */
 const lookupMs = 500;
 
-type Store = Pick<SearchedStore, 'queues' | 'finder' | 'history' | 'nowMs'>;
+type Store = Pick<SearchedStore, 'state' | 'queues' | 'finder' | 'history' | 'nowMs'>;
 
 /** Collects the messages that match MQTT topic filters through the message index, instead of reading every message. */
 export class IndexedRead {
@@ -56,14 +56,16 @@ export class IndexedRead {
   }
 
   /** Advances the target's offset. Returns false, and changes nothing, if the caller must scan the queue instead. */
-  async run({ queues, finder, history, nowMs }: Store): Promise<boolean> {
+  async run({ state, queues, finder, history, nowMs }: Store): Promise<boolean> {
     const { topic, next } = this.#target;
     const { firstQueue, config } = topic;
     const from = this.#next;
     const isDeleted = (): boolean => topic.deleted || minOffset(topic, queues, firstQueue) > from;
     if (isDeleted()) return false;
     const units = await queues.read(config.name, firstQueue, from, 1);
-    if (units.count === 0) return false;
+    // The message index ends at the floor, which may also move during the lookup.
+    const isIndexed = (): boolean => units.count > 0 && units.recordOffset(0) >= state.floor.position;
+    if (!isIndexed()) return false;
     const deadlineMs = nowMs() + lookupMs;
     const mustStop = (): boolean => this.#next > from && nowMs() >= deadlineMs;
     const stoppedAt = await finder.visit(
@@ -72,7 +74,7 @@ export class IndexedRead {
       (entry, at) => this.#visit(entry, at) && !mustStop(),
     );
     if (stoppedAt === undefined) this.#next = this.#end;
-    if (isDeleted() || this.#next === from) return false;
+    if (isDeleted() || !isIndexed() || this.#next === from) return false;
     next.set(firstQueue, this.#next);
     return true;
   }

@@ -9,7 +9,7 @@ import type {
 import { sessionLimits } from '../../../model/sessions/session.ts';
 import type { Reply } from '../../api.ts';
 import { willBytes, type RowKey, type SessionRow } from '../../codecs/session-rows.ts';
-import { minOffset } from '../../sources.ts';
+import { resumableFrom } from '../../sessions/oldest-session.ts';
 import { checkMessages } from '../send/send-checks.ts';
 import type { Holders } from './holders.ts';
 import { dueMs, endBytes, isExpired } from './lifecycle.ts';
@@ -139,8 +139,7 @@ export class OpenProcessor {
   #mayResume({ topic, nowMs }: Transaction, open: Open, old: SessionRow): boolean {
     if (open.isClean || old.user !== open.user || old.expiryMs === 0 || isExpired(old, nowMs)) return false;
     const { state, queues } = this.#deps.context;
-    // If retention has deleted messages that the session needs, the client must learn that its session is gone.
-    return (state.sessions.positionOf(old) ?? Infinity) >= minOffset(topic, queues, topic.firstQueue);
+    return (state.sessions.positionOf(old) ?? Infinity) >= resumableFrom(topic, queues);
   }
 
   #wait(open: Open, row: SessionRow, reply: Reply<Refusal | undefined>): void {

@@ -8,11 +8,14 @@ import type {
 } from '../../../model/sessions/requests.ts';
 import type { ReadMessagesRequest, Reply } from '../../api.ts';
 import type { RowKey, SessionRow } from '../../codecs/session-rows.ts';
+import { resumableFrom } from '../../sessions/oldest-session.ts';
 import { minOffset } from '../../sources.ts';
 import type { SessionContext } from '../context.ts';
 import type { MessageReads } from '../message-reads.ts';
 import type { SendProcessor } from '../send/sends.ts';
 import { CommitProcessor } from '../commits/commits.ts';
+import { readSaved } from '../session-backlogs/saved-read.ts';
+import { SessionBacklogs } from '../session-backlogs/session-backlogs.ts';
 import { ClaimProcessor } from './claims.ts';
 import { SessionExpiry } from './expiry.ts';
 import { Holders } from './holders.ts';
@@ -39,6 +42,7 @@ export class SessionProcessors {
   readonly retained: RetainedProcessor;
   readonly listing: SessionListing;
   readonly commits: CommitProcessor;
+  readonly backlogs: SessionBacklogs;
   /** The processors that have hooks, for `LeaderSession.processors`. */
   readonly processors: readonly Processor[];
   readonly #deps: TransactionDeps;
@@ -46,8 +50,9 @@ export class SessionProcessors {
   readonly #steps: StepProcessor;
   readonly #expiry: SessionExpiry;
 
-  constructor(context: SessionContext, sends: SendProcessor) {
-    const onChanged = (key: RowKey, row: SessionRow | undefined): void => {
+  constructor(context: SessionContext, sends: SendProcessor, pause: () => Promise<void>) {
+    const onChanged = (key: RowKey, row: SessionRow | undefined, old: SessionRow | undefined): void => {
+      if (old !== undefined) this.backlogs.changed(old, row);
       if (row !== undefined) this.#expiry.changed(row);
       if (row === undefined || row.holder === '') this.#opens.released(key);
     };
@@ -58,10 +63,11 @@ export class SessionProcessors {
     this.retained = new RetainedProcessor(this.#deps);
     this.listing = new SessionListing(context);
     this.commits = new CommitProcessor(this.#deps);
+    this.backlogs = new SessionBacklogs(this.#deps, pause);
     this.#opens = new OpenProcessor(this.#deps, this.holders);
     this.#steps = new StepProcessor(this.#deps);
     this.#expiry = new SessionExpiry(this.#deps, this.holders);
-    this.processors = [this.holders, this.#opens, this.#expiry, this.retained];
+    this.processors = [this.holders, this.#opens, this.#expiry, this.retained, this.backlogs];
   }
 
   open(request: OpenSessionsRequest, reply: Reply<OpenSessionsResult>): void {
@@ -74,7 +80,7 @@ export class SessionProcessors {
     this.#steps.step(request, reply);
   }
 
-  /** Reads the topic's only queue, and reports where retention has cut it. */
+  /** Reads the topic's only queue, or the saved messages if the offset has been trimmed. */
   read(
     reads: MessageReads,
     { from, ...request }: SessionReadRequest,
@@ -84,12 +90,16 @@ export class SessionProcessors {
     const topic = state.topics.get(request.topic);
     const queueId = topic?.firstQueue ?? 0;
     const positions = [{ queueId, queueOffset: from }];
-    return reads.read({ ...request, positions, maxMessages: readMessagesMax }, (outcome) =>
+    const first = (): number => (topic === undefined ? 0 : minOffset(topic, queues, queueId));
+    const isTrimmed = (): boolean => topic !== undefined && from < first() && from >= resumableFrom(topic, queues);
+    // A read of no queues only validates the request.
+    const scope = isTrimmed() ? { positions: [], pollMs: 0 } : { positions };
+    return reads.read({ maxMessages: readMessagesMax, ...request, ...scope }, (outcome) =>
       reply(
-        mapDone(outcome, ({ records, positions: [position] }) => ({
+        mapDone(outcome, ({ records, positions: [position] }) => isTrimmed() ? readSaved(state.sessions.saved, request, { from, first: first() }) : ({
           records,
           next: position?.queueOffset ?? from,
-          first: topic === undefined ? 0 : minOffset(topic, queues, queueId),
+          first: first(),
         })),
       ),
     );

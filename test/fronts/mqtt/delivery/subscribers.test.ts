@@ -5,7 +5,7 @@ import {
   type SharedMember,
   type SubscribersOptions,
 } from '../../../../src/fronts/mqtt/delivery/contracts.ts';
-import { decodeOutgoing } from '../../../../src/fronts/mqtt/delivery/outgoing.ts';
+import { decodeOutgoing } from '../../../../src/model/mqtt/outgoing.ts';
 import { reason } from '../../../../src/fronts/mqtt/wire/packets.ts';
 import { readMqttMessages } from '../../../../src/model/mqtt/records.ts';
 import { FakeBroker, FakeClient } from './fake-client.ts';
