@@ -152,6 +152,7 @@ export function resolveBrokerConfig(sources: Sources): BrokerConfig & ProcessSet
     security: readSecurity(values),
     classic: readClassic(values),
     mqtt: readMqtt(values),
+    ...(values['mqtt.maxOfflineMessages'] > 0 && { maxOfflineMessages: values['mqtt.maxOfflineMessages'] }),
     amqpListen: values['amqp.listen'],
     stompListen: values['stomp.listen'],
     createTopicsOnUse: values.createTopicsOnUse,

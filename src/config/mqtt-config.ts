@@ -21,9 +21,15 @@ export const mqttKeys = {
   'mqtt.maxSessionExpiry': key(duration('1s', '36500d', '72h'), {
     type: 'duration',
     about:
-      'Maximum time for which the session of a disconnected MQTT client is kept. A session holds back retention until it expires.',
+      'Maximum time for which the session of a disconnected MQTT client is kept. The messages that wait for it are kept as long.',
     fallback: '72h',
     show: formatDuration,
+  }),
+  'mqtt.maxOfflineMessages': key(z.coerce.number().int().min(0).max(1_000_000), {
+    type: 'number',
+    about:
+      'Maximum number of messages that wait for a disconnected MQTT client. The leader drops and counts the oldest ones beyond it. 0 means no limit. Must be the same on all brokers.',
+    fallback: '0',
   }),
 };
 

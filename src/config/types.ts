@@ -210,6 +210,8 @@ export interface BrokerConfig {
   readonly avoid?: AvoidTable;
   /** The idle expiry of the consumer groups that do not have their own. @default never */
   readonly idleExpiryMs?: number;
+  /** The offline queue limit of MQTT sessions. The leader applies it even if it does not serve MQTT itself. @default no limit */
+  readonly maxOfflineMessages?: number;
   readonly transactions: TransactionSettings;
   /**
    * Limits the cardinality of metrics. At most this many topics, and at most this many (topic, consumer group) pairs, get their

@@ -317,12 +317,12 @@ export const mqttMetrics = {
   },
   flotilla_mqtt_table_bytes: {
     kind: 'gauge',
-    help: 'Size of the sessions and of the retained messages in the broker group. The limit is 64 MiB for each table.',
+    help: 'Size of the MQTT tables in the broker group. The limit is 64 MiB each for sessions and retained messages, and 32 MiB for saved messages.',
     labels: ['table'],
   },
   flotilla_mqtt_session_lag_messages: {
     kind: 'gauge',
-    help: 'Messages after the saved position of the MQTT session that is furthest behind, including those that match none of its filters.',
+    help: 'Messages that MQTT sessions hold in the topic, from the oldest one that a session needs. Saved messages are not included.',
   },
 } as const satisfies Record<string, Declaration>;
 

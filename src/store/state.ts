@@ -20,7 +20,6 @@ import type {
   ChangeInvisibleCommand,
   FifoLeaseCommand,
   LeaseCommand,
-  LeasingCommand,
   DoubtLeasesCommand,
 } from './commands/leases.ts';
 import type { CheckedCommand, PendingCommand, RollbackCommand } from './commands/pending.ts';
@@ -263,6 +262,7 @@ export class ReplicatedState {
     else if (hasSubject(command, 'pending')) this.#applyPending(command);
     else if (hasSubject(command, 'classic')) this.#applyClassic(command);
     else if (hasSubject(command, 'sessions')) applySessionCommand(this, command, batch.storeTimestampMs);
+    else if (hasSubject(command, 'sweeps')) this.sessions.saved.apply(command);
     else this.#changeTopic(command, batch.offset + at);
   }
 

@@ -99,6 +99,7 @@ test('every key reaches the configuration that the broker gets', (t) => {
     'mqtt.listen=h:5',
     'mqtt.topic=fleet',
     'mqtt.maxSessionExpiry=1m',
+    'mqtt.maxOfflineMessages=50',
     'amqp.listen=h:6',
     'stomp.listen=h:7',
     'createTopicsOnUse=true',
@@ -111,6 +112,7 @@ test('every key reaches the configuration that the broker gets', (t) => {
   t.deepEqual(config, {
     classic: { address: ['g0=h:4'], aliases: false, autoCreateTopics: false, vipPort: true },
     mqtt: { listen: 'h:5', topic: 'fleet', maxSessionExpiryMs: 60_000 },
+    maxOfflineMessages: 50,
     amqpListen: 'h:6',
     stompListen: 'h:7',
     createTopicsOnUse: true,

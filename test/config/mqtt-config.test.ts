@@ -15,6 +15,11 @@ test('MQTT is off until mqtt.listen is set', (t) => {
 });
 
 test('an invalid MQTT setting is refused by name', (t) => {
-  for (const set of ['mqtt.listen=1883', 'mqtt.topic=site/#', 'mqtt.maxSessionExpiry=3600'])
+  for (const set of [
+    'mqtt.listen=1883',
+    'mqtt.topic=site/#',
+    'mqtt.maxSessionExpiry=3600',
+    'mqtt.maxOfflineMessages=-1',
+  ])
     t.throws(() => mqttOf(set), { message: new RegExp(set.slice(0, set.indexOf('='))) });
 });

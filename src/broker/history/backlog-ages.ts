@@ -10,7 +10,7 @@ const queuesMax = 2048;
 const loadsMax = 16;
 
 interface Oldest {
-  /** The sum of the consumer group's committed offsets, which changes when the oldest message is acknowledged. */
+  /** The sum of the consumer group's committed offsets, which changes when the oldest message is acknowledged or trimmed. */
   readonly committed: number;
   readonly storedMs: number;
 }
@@ -56,7 +56,7 @@ export class BacklogAges {
 function committedOf({ topic, group }: Backlog): number {
   let sum = 0;
   for (const queueId of topic.queueIds)
-    sum += topic.progress(group, queueId)?.committed ?? topic.baseOffset(queueId);
+    sum += Math.max(topic.progress(group, queueId)?.committed ?? 0, topic.firstOffset(queueId));
   return sum;
 }
 

@@ -139,6 +139,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
         ...config.transactions,
         avoid: config.avoid ?? defaultAvoidTable,
         idleExpiryMs: config.idleExpiryMs ?? Infinity,
+        maxOfflineMessages: config.maxOfflineMessages ?? 0,
         ...sabotage.limits,
       },
     });

@@ -28,6 +28,7 @@ const noConsumerShare = 1 / 10;
 
 interface FloorSession extends Pick<LeaderSession, 'advanceFloor' | 'moveFloor' | 'storePendingAgain'> {
   readonly trims: Trims;
+  readonly sessions?: { readonly backlogs: { sweep(): Promise<void> } };
 }
 
 interface RetentionDeps {
@@ -164,6 +165,8 @@ export class Retention implements Disposable {
     const { endPosition } = log.stats;
     const floor = await this.#nextMove(now, fence.cutoffMs(now, maxAgeMs));
     if (floor === undefined && !this.#trimmer.isDue) return;
+    // MQTT sessions release what they will not receive, so that it is not copied to queue files.
+    if (floor !== undefined) await session.sessions?.backlogs.sweep();
     const isTrimmed = await this.#trimmer.trim(session.trims, {
       position: (floor ?? store.state.floor).position,
       maxAgeMs,

@@ -48,7 +48,7 @@ function details({ attempt, clientId, untilMs, broker, term, step }: TraceStep):
     attempt === 0 ? '' : `attempt ${attempt}`,
     clientId === '' ? '' : `client ${clientId}`,
     untilMs === undefined ? '' : `until ${timeOf(untilMs)}`,
-    isStored(step) ? `by ${broker === '' ? '?' : broker}, term ${term}` : '',
+    isStored(step) && term > 0 ? `by ${broker === '' ? '?' : broker}, term ${term}` : '',
     step === 'synced' ? 'at the latest' : '',
   ];
   return parts.filter((part) => part !== '').join(', ');

@@ -36,6 +36,7 @@ import {
   listOf,
   maybeNumber,
   numbers,
+  optionalTail,
   struct,
   text,
   validated,

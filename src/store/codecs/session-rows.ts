@@ -140,7 +140,12 @@ export const savedFormat: RowFormat<SavedRow> = {
 
 export const sweepFormat: RowFormat<SweepRow> = {
   write: (writer, row) => void writer.string(row.topic).varint(row.offset).string(row.blockedBy),
-  read: (reader) => ({ topic: reader.string(), name: '', offset: reader.varint(), blockedBy: reader.string() }),
+  read: (reader) => ({
+    topic: reader.string(),
+    name: '',
+    offset: reader.varint(),
+    blockedBy: reader.string(),
+  }),
   sizeOf: () => fixedBytes,
 };
 

@@ -10,6 +10,7 @@ import {
 import { messageRecord, messageView } from '../../model/message/message-record.ts';
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
 import { QueueReader } from '../queues/queue-reader.ts';
+import { QueueSearch } from '../queues/queue-search.ts';
 import { ScanCache } from '../queues/scan-cache.ts';
 import type { EntryReader, QueueIndex, RecordReader } from '../sources.ts';
 import type { ReplicatedState } from '../state.ts';
@@ -58,6 +59,8 @@ export class Search {
   #foundBytes = 0;
   #scanned = 0;
   #deadlineMs = Infinity;
+  /** The store time of the last message that a scan of the queues has read. */
+  #readMs: number | undefined;
 
   /** @throws FlotillaError INVALID_ARGUMENT */
   constructor(store: SearchedStore, wanted: MessageScan, signal: AbortSignal) {
@@ -76,17 +79,37 @@ export class Search {
     const isLookup = messageId !== '' || key !== '';
     this.#deadlineMs =
       nowMs() + (isLookup && sql === '' && text === '' ? searchLimits.lookupMs : searchLimits.scanMs);
-    const next = await (isLookup ? this.#readLog(range) : this.#readQueues(range));
-    const [reached] = next === undefined ? [] : await history.entriesAt(next.position, 1);
-    return { found: this.#found, next, scanned: this.#scanned, reachedMs: reached?.storeTimestampMs, end };
+    const next = await (isLookup ? this.#lookUp(range, start) : this.#readQueues(range));
+    const reachedMs = next && (await this.#timeAt(next.position));
+    return { found: this.#found, next, scanned: this.#scanned, reachedMs, end };
+  }
+
+  async #timeAt(position: number): Promise<number | undefined> {
+    const { history, state } = this.#store;
+    if (position < state.floor.position) return this.#readMs;
+    const [entry] = await history.entriesAt(position, 1);
+    return entry?.storeTimestampMs;
+  }
+
+  /** Returns the position that separates the messages stored before `ms` from the others. */
+  async #since(ms: number): Promise<number> {
+    const { history, state } = this.#store;
+    let position = await history.since(ms);
+    const topic = state.topics.get(this.#wanted.topic);
+    if (topic?.keepsBelowFloor !== true || position > Math.max(history.oldest, state.floor.position))
+      return position;
+    for (const queueId of topic.queueIds)
+      position = Math.min(position, await new QueueSearch(this.#store, topic, queueId).positionSince(ms));
+    return position;
   }
 
   async #rangeOf({ from, since }: ScanStart, end: number): Promise<Range> {
-    const { history, state } = this.#store;
-    const { fromMs, toMs, order } = this.#wanted;
-    const first = fromMs === 0 ? 0 : await history.since(fromMs);
-    const low = Math.max(first, state.floor.position, since.position);
-    const high = Math.min(end, toMs === 0 ? Infinity : await history.since(toMs));
+    const { state } = this.#store;
+    const { topic, fromMs, toMs, order } = this.#wanted;
+    const first = fromMs === 0 ? 0 : await this.#since(fromMs);
+    const oldest = state.keepsBelowFloor && topic !== '' ? 0 : state.floor.position;
+    const low = Math.max(first, oldest, since.position);
+    const high = Math.min(end, toMs === 0 ? Infinity : await this.#since(toMs));
     if (order === 'newest') {
       const start = from.position > 0 && from.position < high ? from : { position: high - 1, passed: 0 };
       // No record starts at position 0, and a cursor with that position would restart the search.
@@ -119,7 +142,7 @@ export class Search {
       place = { position, passed: position === place.position ? place.passed + 1 : 1 };
       const { tagHash } = walk;
       const mayMatch = this.#matcher.mayHave(tagHash) && this.#content.mayMatch(tagHash);
-      this.#examine(mayMatch ? await walk.record(reader) : undefined, place);
+      this.#examine(mayMatch ? this.#matching(await walk.record(reader)) : undefined, place);
       await walk.pass();
       if (this.#scanned % stepMessages !== 0 && this.#content.bytes < pauseAtBytes) continue;
       pauseAtBytes = this.#content.bytes + stepBytes;
@@ -128,7 +151,37 @@ export class Search {
     return undefined;
   }
 
-  /** Looks up the id or key. Returns the place at which to continue, or undefined if the search is complete. */
+  #matching(record: Buffer | undefined): Buffer | undefined {
+    if (record === undefined) return undefined;
+    this.#readMs = messageView.storeTimestampMs(record, 0);
+    return this.#matcher.has(record) ? record : undefined;
+  }
+
+  /** Looks up the id or key in the log, and scans the topic below the floor, where the message index ends. */
+  async #lookUp(range: Range, { from }: ScanStart): Promise<LogPlace | undefined> {
+    const floor = this.#store.state.floor.position;
+    if (range.low >= floor) return this.#readLog(range);
+    if (range.high <= floor) return this.#readQueues(range);
+    const below = { ...range, high: floor };
+    const above = { ...range, low: floor };
+    // Most lookups by id are for a recent message, and must not wait for a scan of a long retention.
+    const hasId = this.#wanted.messageId !== '';
+    const isFound = (): boolean => hasId && this.#found.length > 0;
+    if (this.#wanted.order === 'newest') {
+      const next = await this.#readLog(above);
+      if (next !== undefined || isFound()) return next;
+      return this.#readQueues({ ...below, start: { position: floor - 1, passed: 0 } });
+    }
+    if (hasId && from.position === 0) {
+      const next = await this.#readLog(above);
+      if (isFound()) return next;
+      // The scan must examine at least one message, or its cursor would restart the search.
+      this.#scanned = 0;
+    }
+    return (await this.#readQueues(below)) ?? this.#readLog(above);
+  }
+
+  /** Reads the records that the message index lists. Returns the place at which to continue, or undefined if the search is complete. */
   async #readLog({ low, high, start }: Range): Promise<LogPlace | undefined> {
     const { finder, nowMs } = this.#store;
     const isBackward = this.#wanted.order === 'newest';
@@ -169,8 +222,9 @@ export class Search {
   }
 
   /**
-   * Whether a found record should appear in the results. A record is left out if its topic has since been deleted, even if the
-   * topic was recreated. The record of a delayed or uncommitted message is also left out once the message has been delivered,
+   * Whether a found record should appear in the results. A record is left out if it has been trimmed, or if its topic has since
+   * been deleted, even if the topic was recreated.
+   * The record of a delayed or uncommitted message is also left out once the message has been delivered,
    * cancelled or rewritten later in the log.
    */
   #isCurrent(record: Buffer, position: number): boolean {
@@ -179,7 +233,7 @@ export class Search {
     if (topic === undefined) return false;
     const kind = record[recordPrefix.kind];
     if (kind === recordKind.message)
-      return messageView.queueOffset(record, 0) >= topic.baseOffset(messageView.queueId(record, 0));
+      return messageView.queueOffset(record, 0) >= topic.firstOffset(messageView.queueId(record, 0));
     const waiting = kind === recordKind.delayed ? delays : transactions.messages;
     const slot = waiting.find(record, messageRecord.idHash);
     return slot >= 0 && waiting.positionAt(slot) === position;

@@ -1,6 +1,7 @@
 import type { QueueProgress } from '../consumers/progress.ts';
 import { commitAtAppendAt } from '../../commitlog/format/batch.ts';
 import { recordKind, recordPrefix } from '../../commitlog/format/layout.ts';
+import { logStart } from '../../model/message-search.ts';
 import {
   traceLimits,
   type Consumption,
@@ -17,7 +18,7 @@ import { originOf } from '../messages/dead-letter.ts';
 import { CommandSteps, type CommandStep, type QueuedMessage } from './command-steps.ts';
 import { queueName, runHashes, topicHash, viewOf, viewOfText, waitingHash } from './hashes.ts';
 import { idHashes, Matcher } from './matching.ts';
-import type { SearchedStore } from './search.ts';
+import { Search, type SearchedStore } from './search.ts';
 
 /**
  * How many bytes of the log a trace reads to find out when Raft committed a message. Each log entry records the commit index at
@@ -52,6 +53,8 @@ export class Trace {
   /** @param topic the topic to search, or '' for all topics */
   async run(messageId: string, topic: string): Promise<MessageTrace> {
     await this.#findCopies(messageId, topic);
+    if (this.#copies.length === 0 && this.#store.state.keepsBelowFloor)
+      return this.#belowFloor(messageId, topic);
     for (const copy of this.#copies) {
       await this.#stored(copy);
       if (copy.kind === recordKind.message || copy.kind === recordKind.pack) await this.#consumed(copy);
@@ -61,6 +64,32 @@ export class Trace {
     if (steps.length < this.#steps.length)
       this.#gaps.push(`only the first ${traceLimits.steps} steps are shown`);
     return { steps: await this.#withBrokers(steps), consumption: this.#consumption(), gaps: this.#gaps };
+  }
+
+  /** Queue files keep messages but no commands, so this trace has only the store time and the current state. */
+  async #belowFloor(messageId: string, topic: string): Promise<MessageTrace> {
+    const gaps = this.#gaps;
+    if (topic === '') return { steps: [], consumption: [], gaps };
+    const unfiltered = { key: '', tag: '', sql: '', text: '', fromMs: 0, toMs: 0 };
+    const wanted = { topic, messageId, order: 'oldest', max: traceLimits.copies, ...unfiltered } as const;
+    const { found, next } = await new Search(this.#store, wanted, this.#signal).run({
+      from: logStart,
+      since: logStart,
+    });
+    if (found.length > 0)
+      gaps.push('only the current state is shown, because the message has moved to a queue file');
+    else if (next !== undefined) gaps.push(`only the oldest queue files of topic ${topic} were searched`);
+    const steps = found.map(({ record, next: { position } }): TraceStep => ({
+      step: 'stored',
+      atMs: messageView.storeTimestampMs(record, 0),
+      term: 0,
+      position,
+      brokerGroup: this.#store.groupName,
+      ...noDetails,
+      ...queuedMessage({ topic, record }),
+    }));
+    const consumption = found.flatMap(({ record }) => this.#consumptionOf(queuedMessage({ topic, record })));
+    return { steps, consumption, gaps };
   }
 
   async #findCopies(messageId: string, topic: string): Promise<void> {
@@ -208,7 +237,7 @@ export class Trace {
   #consumptionOf(message: QueuedMessage): readonly Consumption[] {
     const { queueId, queueOffset } = message;
     const topic = this.#store.state.topics.get(message.topic);
-    if (topic === undefined || queueOffset < topic.baseOffset(queueId)) return [];
+    if (topic === undefined || queueOffset < topic.firstOffset(queueId)) return [];
     return [...topic.groups.keys()].map((group) => {
       const progress = topic.progress(group, queueId);
       this.#noteClassic(progress);
@@ -232,7 +261,7 @@ function idKeyOf(record: Buffer): Buffer {
   return record.subarray(messageRecord.idHash, messageRecord.idHash + 16);
 }
 
-function queuedMessage({ topic, record }: Copy): QueuedMessage {
+function queuedMessage({ topic, record }: Pick<Copy, 'topic' | 'record'>): QueuedMessage {
   return { topic, queueId: messageView.queueId(record, 0), queueOffset: messageView.queueOffset(record, 0) };
 }
 

@@ -1,7 +1,7 @@
 import { messageView } from '../../model/message/message-record.ts';
 import { groupOfDeadLetters } from '../../model/resource-key.ts';
 import type { QueueProgress } from '../consumers/progress.ts';
-import { minOffset, type QueueIndex, type RecordReader } from '../sources.ts';
+import { minOffset, type QueueIndex, type QueueUnits, type RecordReader } from '../sources.ts';
 import type { ReplicatedState } from '../state.ts';
 import type { TopicState } from '../topics/topics.ts';
 import { firstUnconsumed } from './unconsumed.ts';
@@ -100,21 +100,25 @@ export async function oldestOf(
   topics: readonly TopicState[],
   group: string,
 ): Promise<number | undefined> {
-  let first: readonly [at: number, bytes: number] | undefined;
+  let first: QueueUnits | undefined;
   try {
     for (const topic of topics)
       for (const queueId of topic.queueIds) {
         const units = await firstUnconsumed(store, topic, { group, queueId });
         if (units === undefined || units.count === 0) continue;
-        const at = units.recordOffset(0);
-        if (first === undefined || at < first[0]) first = [at, units.recordBytes(0)];
+        if (first === undefined || units.recordOffset(0) < first.recordOffset(0)) first = units;
       }
-    const record = first && (store.log.readRecord(...first) ?? (await store.log.loadRecord(...first)));
+    const record = first && (await firstRecord(store.log, first));
     return record && messageView.storeTimestampMs(record, 0);
   } catch {
     // The record is damaged or was just deleted. The delivery path detects and reports damage.
     return undefined;
   }
+}
+
+async function firstRecord(log: RecordReader, units: QueueUnits): Promise<Buffer | undefined> {
+  const place = [units.recordOffset(0), units.recordBytes(0)] as const;
+  return units.record?.(0) ?? log.readRecord(...place) ?? log.loadRecord(...place);
 }
 
 /** Lists the queues of all dead-letter topics. */

@@ -30,7 +30,8 @@ export class SavedMessages extends RowTable<SavedRow> {
 
   apply(command: SweepCommand): void {
     const { topic } = command;
-    if (command.kind === 'dropSaved') for (const offset of command.offsets) this.delete(topic, String(offset));
+    if (command.kind === 'dropSaved')
+      for (const offset of command.offsets) this.delete(topic, String(offset));
     else if (command.kind === 'saveMessage') this.set({ name: String(command.offset), ...command });
     else if (command.kind === 'sweepSessions') this.sweeps.set({ name: '', ...command });
     else if (command.offset < this.sweepOf(topic).offset)

@@ -27,9 +27,13 @@ function decode({ fields: [subscriptions, outgoing] }: SessionRow): SessionNeeds
   try {
     const { next, deliveries } = decodeOutgoing(outgoing);
     return {
-      subscriptions: decodeSubscriptions(subscriptions).filter(({ filter }) => parseShared(filter) === undefined),
+      subscriptions: decodeSubscriptions(subscriptions).filter(
+        ({ filter }) => parseShared(filter) === undefined,
+      ),
       next,
-      unacknowledged: deliveries.filter((each) => !each.isReplayed && !each.isReceived).map(({ offset }) => offset),
+      unacknowledged: deliveries
+        .filter((each) => !each.isReplayed && !each.isReceived)
+        .map(({ offset }) => offset),
     };
   } catch {
     return undefined;

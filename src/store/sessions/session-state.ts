@@ -22,8 +22,14 @@ export function applySessionCommand(state: SessionState, command: SessionCommand
 }
 
 /** Returns the tables in the order of the state image, each with the prefix of its keys in the checkpoint. */
-export function rowTables({ sessions, retained }: SessionState, withSweeps = true): readonly (readonly [string, EncodedRows])[] {
-  const sweeps = [['w', sessions.saved.sweeps], ['v', sessions.saved]] as const;
+export function rowTables(
+  { sessions, retained }: SessionState,
+  withSweeps = true,
+): readonly (readonly [string, EncodedRows])[] {
+  const sweeps = [
+    ['w', sessions.saved.sweeps],
+    ['v', sessions.saved],
+  ] as const;
   return [
     ['s', sessions],
     ['h', sessions.marks],

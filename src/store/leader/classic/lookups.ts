@@ -9,6 +9,7 @@ import type { Reply } from '../../api.ts';
 import { LogHistory } from '../../history/log-history.ts';
 import { PackedRecords } from '../../messages/packed-records.ts';
 import { QueueReader } from '../../queues/queue-reader.ts';
+import { QueueSearch } from '../../queues/queue-search.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
@@ -32,6 +33,8 @@ export class LookupProcessor {
   readonly #context: SessionContext;
   readonly #history: LogHistory;
   #inFlight = 0;
+  /** The topic of the last message that was found below the floor. The next send-back probably names the same topic. */
+  #recentTopic = '';
 
   constructor(context: SessionContext) {
     this.#context = context;
@@ -63,8 +66,12 @@ export class LookupProcessor {
   }
 
   async #recordAt(physicalOffset: number): Promise<Buffer | undefined> {
-    const [entry] = await this.#history.entriesAt(physicalOffset, 1);
-    if (entry?.kind !== 'data' || physicalOffset < this.#context.state.floor.position) return undefined;
+    const { state } = this.#context;
+    const [entry] =
+      physicalOffset < state.floor.position ? [] : await this.#history.entriesAt(physicalOffset, 1);
+    // The floor may have moved during the read.
+    if (physicalOffset < state.floor.position) return this.#belowFloor(physicalOffset);
+    if (entry?.kind !== 'data') return undefined;
     let found: Buffer | undefined;
     forEachRecord(entry, (data, at, bytes, kind) => {
       const index = physicalOffset - entry.offset - at;
@@ -77,11 +84,39 @@ export class LookupProcessor {
     return found;
   }
 
-  /** Whether the record belongs to an existing topic, and not to a deleted topic of the same name. */
+  /** A physical offset does not name its queue, so this searches every queue, starting with the topics of classic consumers. */
+  async #belowFloor(physicalOffset: number): Promise<Buffer | undefined> {
+    if (!this.#context.state.keepsBelowFloor) return undefined;
+    for (const topic of this.#likelyTopics())
+      for (const queueId of topic.queueIds) {
+        if (this.#context.closed) return undefined;
+        const record = await new QueueSearch(this.#context, topic, queueId).messageAt(physicalOffset);
+        if (record === undefined) continue;
+        this.#recentTopic = topic.config.name;
+        return record;
+      }
+    return undefined;
+  }
+
+  *#likelyTopics(): Iterable<TopicState> {
+    const { state, classicActivity } = this.#context;
+    const recent = state.topics.get(this.#recentTopic);
+    if (recent !== undefined) yield recent;
+    const others: TopicState[] = [];
+    for (const topic of state.topics.all()) {
+      if (topic.deleted || topic === recent) continue;
+      if ([...topic.groups.keys()].some((group) => classicActivity.isActive(topic, group))) yield topic;
+      else others.push(topic);
+    }
+    yield* others;
+  }
+
+  /** Whether the record belongs to an existing topic, as opposed to a deleted topic of the same name, and has not been trimmed. */
   #isCurrent(record: Buffer): boolean {
     const topic = this.#context.state.topics.get(messageView.topic(record, 0));
     if (topic === undefined || !messageView.isMessage(record, 0)) return topic !== undefined;
-    return !topic.isBefore(messageView.queueId(record, 0), messageView.queueOffset(record, 0));
+    const [queueId, offset] = [messageView.queueId(record, 0), messageView.queueOffset(record, 0)];
+    return !topic.isBefore(queueId, offset) && offset >= topic.firstOffset(queueId);
   }
 
   describe(query: QueueQuery, reply: Reply<readonly QueueFacts[]>): void {

@@ -15,10 +15,9 @@ import type { ConsumerGroupProcessor } from '../consumer-groups.ts';
 import type { SessionContext } from '../context.ts';
 import { noTopic, notLeader } from '../refusals.ts';
 import { beginImplicitGroup } from '../retention/implicit-group.ts';
-import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
+import { advanceShare, type AbsentShareParts } from './absent-share.ts';
 
-interface Parts {
-  readonly receives: ReceiveProcessor;
+interface Parts extends AbsentShareParts {
   readonly consumerGroups: ConsumerGroupProcessor;
   clientAlive(clientId: string): void;
   clientGone(clientId: string): void;
@@ -39,6 +38,8 @@ export class SharedGroupProcessor {
   /** The last pending change of each group. Changes run in sequence, so that no join is confirmed during a deletion. */
   readonly #changes = new Map<string, Promise<unknown>>();
   #sweepAtMs: number;
+  /** The topics whose groups without a consumer are being advanced. */
+  readonly #advancing = new Set<TopicState>();
 
   constructor(context: SessionContext, parts: Parts) {
     this.#context = context;
@@ -90,9 +91,18 @@ export class SharedGroupProcessor {
     this.#sweepAtMs = nowMs + sweepMs;
     for (const topic of this.#context.state.topics.all()) {
       const idle = groupsOf(topic).filter((group) => !this.#consumers.has(group));
-      for (const group of this.#withoutSessions(topic, idle))
-        this.#inSequence(group, () => this.#deleteIfAbandoned(topic, group));
+      const filters = this.#storedFilters(topic, idle);
+      for (const group of idle)
+        if (!filters.has(group)) this.#inSequence(group, () => this.#deleteIfAbandoned(topic, group));
+      if (filters.size > 0 && !this.#advancing.has(topic)) void this.#advance(topic, filters);
     }
+  }
+
+  async #advance(topic: TopicState, filters: ReadonlyMap<string, string>): Promise<void> {
+    this.#advancing.add(topic);
+    for (const [group, filter] of filters)
+      await advanceShare(this.#context, this.#parts, { topic, group, filter });
+    this.#advancing.delete(topic);
   }
 
   async #join(topic: TopicState, group: string, change: ShareChange, reply: Reply<null>): Promise<void> {
@@ -148,12 +158,13 @@ export class SharedGroupProcessor {
   /** If the deletion fails, the next sweep retries it. */
   async #deleteIfAbandoned(topic: TopicState, group: string): Promise<void> {
     if (this.#consumers.has(group) || !topic.groups.has(group)) return;
-    if (this.#withoutSessions(topic, [group]).size === 0) return;
+    if (this.#storedFilters(topic, [group]).size > 0) return;
     await new Promise((resolve) => this.#parts.consumerGroups.change({ kind: 'delete', group }, resolve));
   }
 
-  /** Returns those of the groups to which no stored session subscribes. It stops at the first subscriber of the last group. */
-  #withoutSessions({ config: { name } }: TopicState, groups: readonly string[]): ReadonlySet<string> {
+  /** Returns the topic filter of each group to which a stored session subscribes. It stops at the first subscriber of the last group. */
+  #storedFilters({ config: { name } }: TopicState, groups: readonly string[]): ReadonlyMap<string, string> {
+    const filters = new Map<string, string>();
     const remaining = new Set(groups);
     const seen = new Set<string>();
     for (const { fields } of this.#context.state.sessions.of(name).values()) {
@@ -161,12 +172,14 @@ export class SharedGroupProcessor {
       const [subscriptions] = fields;
       if (subscriptions?.includes(sharePrefix) !== true) continue;
       for (const { filter } of decodeSubscriptions(subscriptions)) {
-        if (seen.has(filter) || parseShared(filter) === undefined) continue;
+        const shared = seen.has(filter) ? undefined : parseShared(filter);
+        if (shared === undefined) continue;
         seen.add(filter);
-        remaining.delete(sharedGroupName(name, filter));
+        const group = sharedGroupName(name, filter);
+        if (remaining.delete(group)) filters.set(group, shared.filter);
       }
     }
-    return remaining;
+    return filters;
   }
 
   #inSequence(group: string, run: () => Promise<void>): void {

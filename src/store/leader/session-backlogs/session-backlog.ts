@@ -23,7 +23,10 @@ export class SessionBacklog {
 
   /** An upper bound on the number of messages, which counts a message once for each subscription that it matches. */
   get sizeBound(): number {
-    return this.#parts.reduce((sum, { list, from }) => sum + list.count(from, Infinity), this.unacknowledged.length);
+    return this.#parts.reduce(
+      (sum, { list, from }) => sum + list.count(from, Infinity),
+      this.unacknowledged.length,
+    );
   }
 
   /** Returns the distinct offsets below `to`, in ascending order. */

@@ -38,18 +38,21 @@ export class SessionBacklogs {
 
   /** Notes the end of an offline session, so that the next sweep counts the messages that were waiting for it. */
   changed(old: SessionRow, row: SessionRow | undefined): void {
-    if (old.holder !== '' || old.position === undefined || row?.position !== undefined || !this.#isEnabled) return;
+    if (old.holder !== '' || old.position === undefined || row?.position !== undefined || !this.#isEnabled)
+      return;
     const { state, clock } = this.#deps.context;
     const topic = state.topics.get(old.topic);
     if (topic === undefined) return;
     const { ended } = this.#of(topic);
     const reason = old.expiryMs > 0 && old.closedMs + old.expiryMs <= clock() ? 'session-expired' : 'deleted';
-    if (ended.length < sessionLimits.sessions) ended.push({ row: old, end: topic.maxOffset(topic.firstQueue), reason });
+    if (ended.length < sessionLimits.sessions)
+      ended.push({ row: old, end: topic.maxOffset(topic.firstQueue), reason });
   }
 
   tick(): void {
     const { state, steadyClock } = this.#deps.context;
-    if (state.sessions.pinned.size + this.#topics.size > 0 && steadyClock() >= this.#nextMs) void this.#start();
+    if (state.sessions.pinned.size + this.#topics.size > 0 && steadyClock() >= this.#nextMs)
+      void this.#start();
   }
 
   /** Resolves after a sweep that started after the call. */
@@ -76,7 +79,9 @@ export class SessionBacklogs {
       const topic = state.topics.get(name);
       if (topic !== undefined && this.#isEnabled && (await this.#sweepTopic(topic))) hasMore = true;
     }
-    this.#nextMs = hasMore ? 0 : steadyClock() + Math.max(intervalMs, state.sessions.size * intervalMsPerSession);
+    this.#nextMs = hasMore
+      ? 0
+      : steadyClock() + Math.max(intervalMs, state.sessions.size * intervalMsPerSession);
   }
 
   /** Resolves to whether the topic needs another sweep at once. */
@@ -88,7 +93,8 @@ export class SessionBacklogs {
     const ended = swept.ended.splice(0);
     swept.inputs = '';
     try {
-      if (await new Sweep(this.#deps, { topic, index, ended, stalledBelow, pause: this.#pause }).run()) return true;
+      if (await new Sweep(this.#deps, { topic, index, ended, stalledBelow, pause: this.#pause }).run())
+        return true;
     } catch {
       // The sessions keep holding their messages, and the next sweep retries. The log and the queue files report their own damage.
       return false;
@@ -108,7 +114,12 @@ export class SessionBacklogs {
       swept.sample = { end, atMs: steadyClock() };
     }
     const { version, saved } = state.sessions;
-    const offsets = [topic.firstOffset(topic.firstQueue), saved.sweepOf(topic.config.name).offset, swept.stalledBelow, end];
+    const offsets = [
+      topic.firstOffset(topic.firstQueue),
+      saved.sweepOf(topic.config.name).offset,
+      swept.stalledBelow,
+      end,
+    ];
     return [...offsets, version, saved.size, topic.config.unconsumed, copiesBelow].join();
   }
 

@@ -78,7 +78,12 @@ export class SweepWriter {
           transaction.write({ kind: 'changeSession', position, ...transaction.keyOf(row.name) });
       });
       for (const { row, count } of written)
-        this.#deps.context.discards.record({ topic: this.#name, reader: row.name, reason: 'offline-limit', count });
+        this.#deps.context.discards.record({
+          topic: this.#name,
+          reader: row.name,
+          reason: 'offline-limit',
+          count,
+        });
     }
   }
 
@@ -118,6 +123,7 @@ export class SweepWriter {
     const outcome = await new Promise<Outcome<null>>((resolve) =>
       transact(this.#deps, { topic: this.#name, bytes: commandBytes + bytes, run }, resolve),
     );
-    if (outcome.kind !== 'done') throw new FlotillaError('CLOSED', `the sweep was interrupted: ${outcome.message}`);
+    if (outcome.kind !== 'done')
+      throw new FlotillaError('CLOSED', `the sweep was interrupted: ${outcome.message}`);
   }
 }

@@ -127,7 +127,8 @@ export class Sweep {
     for (const ended of this.#input.ended) {
       const { row, end } = ended;
       const needs = needsOf(row);
-      if (needs !== undefined) backlogs.set(ended, new SessionBacklog(this.#input.index, row, row.position ?? end, needs));
+      if (needs !== undefined)
+        backlogs.set(ended, new SessionBacklog(this.#input.index, row, row.position ?? end, needs));
       await this.#spend(1);
     }
     return backlogs;
@@ -174,7 +175,11 @@ export class Sweep {
     const nowMs = this.#deps.context.clock();
     for (const list of this.#input.index.lists) {
       if (list.nextExpiryMs >= nowMs) continue;
-      this.#count(list.neededBy, 'expired', list.remove((_, expiresMs) => expiresMs < nowMs));
+      this.#count(
+        list.neededBy,
+        'expired',
+        list.remove((_, expiresMs) => expiresMs < nowMs),
+      );
       await this.#spend(1 + list.offsets.length);
     }
   }
@@ -184,7 +189,8 @@ export class Sweep {
     const losesSaved = this.#dropsUnconsumed && this.#saved.offsetsOf(this.#name, 0, first).length > 0;
     if (first <= this.#swept && !losesSaved) return;
     const isLost = (offset: number): boolean =>
-      offset < first && (this.#saved.recordAt(this.#name, offset) === undefined ? offset >= this.#swept : losesSaved);
+      offset < first &&
+      (this.#saved.recordAt(this.#name, offset) === undefined ? offset >= this.#swept : losesSaved);
     const reason = this.#dropsUnconsumed ? 'retention' : 'backlog-limit';
     for (const backlog of this.#backlogs) {
       const offsets = backlog.offsetsBelow(first);
@@ -204,7 +210,8 @@ export class Sweep {
     if (maxOfflineMessages === 0) return overflows;
     for (const backlog of this.#backlogs) {
       const { row } = backlog;
-      const offsets = row.holder === '' && backlog.sizeBound > maxOfflineMessages ? backlog.offsetsBelow(Infinity) : [];
+      const offsets =
+        row.holder === '' && backlog.sizeBound > maxOfflineMessages ? backlog.offsetsBelow(Infinity) : [];
       const position = offsets.at(-maxOfflineMessages);
       const count = offsets.length - maxOfflineMessages;
       if (position !== undefined && count > 0) overflows.push({ row, position, count });
@@ -215,7 +222,11 @@ export class Sweep {
 
   /** Deletes the saved messages that no session needs any more. */
   async #release(first: number): Promise<void> {
-    const saved = this.#saved.offsetsOf(this.#name, 0, this.#backlogs.length > 0 ? Math.max(first, this.#swept) : Infinity);
+    const saved = this.#saved.offsetsOf(
+      this.#name,
+      0,
+      this.#backlogs.length > 0 ? Math.max(first, this.#swept) : Infinity,
+    );
     const last = saved.at(-1);
     if (last === undefined) return;
     const needed = await this.#needed(this.#dropsUnconsumed ? first : 0, last + 1);

@@ -91,16 +91,21 @@ export class SessionProcessors {
     const queueId = topic?.firstQueue ?? 0;
     const positions = [{ queueId, queueOffset: from }];
     const first = (): number => (topic === undefined ? 0 : minOffset(topic, queues, queueId));
-    const isTrimmed = (): boolean => topic !== undefined && from < first() && from >= resumableFrom(topic, queues);
+    const isTrimmed = (): boolean =>
+      topic !== undefined && from < first() && from >= resumableFrom(topic, queues);
     // A read of no queues only validates the request.
     const scope = isTrimmed() ? { positions: [], pollMs: 0 } : { positions };
     return reads.read({ maxMessages: readMessagesMax, ...request, ...scope }, (outcome) =>
       reply(
-        mapDone(outcome, ({ records, positions: [position] }) => isTrimmed() ? readSaved(state.sessions.saved, request, { from, first: first() }) : ({
-          records,
-          next: position?.queueOffset ?? from,
-          first: first(),
-        })),
+        mapDone(outcome, ({ records, positions: [position] }) =>
+          isTrimmed()
+            ? readSaved(state.sessions.saved, request, { from, first: first() })
+            : {
+                records,
+                next: position?.queueOffset ?? from,
+                first: first(),
+              },
+        ),
       ),
     );
   }
