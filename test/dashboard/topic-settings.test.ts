@@ -56,3 +56,17 @@ test('the confirmation of a deletion counts the delayed messages, which are in n
   const text = await (await pages.get('/topics/reminders/delete')).text();
   t.regex(wordsOf(text), /It also deletes 7 delayed or uncommitted messages/);
 });
+
+test('the page shows the retention and the backlog limit, and the preview warns of expiring messages', async (t) => {
+  await using gateway = await startGateway();
+  const config = { ...gateway.backend.addTopic('ledger'), retentionMs: Infinity, maxBacklogMessages: 500 };
+  const queues = [{ queueId: 0, minOffset: 2, maxOffset: 9 }];
+  gateway.backend.describeTopic = () => Promise.resolve(done({ config, pending: 0, expired: 0, queues }));
+  await using pages = await startDashboard(gateway);
+  const textOf = async (path: string): Promise<string> => (await pages.get(`/topics/ledger${path}`)).text();
+  t.regex(wordsOf(await textOf('')), /Retention forever Backlog limit 500 messages, then sends are refused/);
+  const plan = await textOf('/change?retention=default&maxBacklogMessages=500');
+  t.regex(wordsOf(plan), /Retention forever default .*up to 7 messages will expire/);
+  t.deepEqual(plan.match(/(?<=type="hidden" )[^>]*/g), ['name="retention" value="default"']);
+  t.regex(await textOf('/change?retention=soon'), /is not a duration/);
+});

@@ -136,12 +136,12 @@ export function topicPage(topic: TopicDetails, mayChange: boolean, history: Hist
     ['Stored', known(traffic?.stored, (stored) => atLeast(count(stored), isLeast(topic)))],
     ['Size', known(topic.size, (size) => atLeast(bytes(size.bytes), size.isLeast))],
     ['Pending messages', known(pending, (waiting) => atLeast(count(waiting), isLeast(topic)))],
+    ['Retention', known(settings, ({ retentionMs }) => formatPeriod(retentionMs))],
+    ['Backlog limit', known(settings, backlogLimit)],
     [
       'Unconsumed messages',
       known(settings, ({ unconsumed }) => (unconsumed === 'drop' ? 'deleted by retention' : 'kept')),
     ],
-    ['Retention', known(settings, ({ retentionMs }) => formatPeriod(retentionMs))],
-    ['Backlog limit', known(settings, backlogLimit)],
     [
       'Send quota',
       known(settings, ({ maxSendRate = 0, maxSendBytes = 0 }) => quota(maxSendRate, maxSendBytes)),
