@@ -9,6 +9,7 @@ import { features } from './features.ts';
 import { failoverKill, failoverPause } from './failover.ts';
 import { history } from './history.ts';
 import { idle, restart } from './process.ts';
+import { queueFiles } from './queue-files.ts';
 import { restartLarge } from './restart-large.ts';
 import { jmsSend } from './jms-send.ts';
 import { kafka } from './kafka.ts';
@@ -68,4 +69,5 @@ export const cases: readonly BenchCase[] = [
   restart,
   restartLarge,
   deepBacklog,
+  queueFiles,
 ];

@@ -15,6 +15,8 @@ export const backlogTopic = 'backlog';
 const packsInFlight = 16;
 /** An upper bound on the bytes that are appended between two evictions. */
 const appendedBytes = 16 * 2 ** 20;
+/** An upper bound on the unused space at the end of the active segment's file. */
+const unusedBytes = 16 * 2 ** 20;
 const progressMs = 10_000;
 /** The timeout of a lookup, a restart and the wait for background work. It is long, so that slow results are still reported. */
 const timeoutMs = 600_000;
@@ -76,9 +78,9 @@ export class Backlog {
   async evictOld(): Promise<void> {
     const { dataDir } = this.broker;
     await evict(dataDir);
-    const end = await this.logBytes();
-    const base = listSegments({ disk: systemDisk, dir: dataDir }).findLast((start) => start <= end) ?? 0;
-    await preload(paths.segment(dataDir, base), end - base, appendedBytes);
+    const base = listSegments({ disk: systemDisk, dir: dataDir }).at(-1) ?? 0;
+    const path = paths.segment(dataDir, base);
+    await preload(path, Math.max(0, systemDisk.size(path) - unusedBytes), unusedBytes + appendedBytes);
   }
 
   /** Waits until the broker has finished its background work, such as indexing. */

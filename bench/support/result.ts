@@ -16,6 +16,8 @@ export interface CaseResult {
   readonly targets: readonly TargetVerdict[];
 }
 
+export type Measurement = Pick<CaseResult, 'numbers' | 'targets'>;
+
 export function target(id: string, text: string, met: boolean): TargetVerdict {
   return { id, text, met };
 }
