@@ -19,7 +19,10 @@ export async function measureConsuming(capped: CappedCluster): Promise<Measureme
   const consume = async (topic: string, messages: number, round: number): Promise<number> => {
     const startedAt = performance.now();
     using consumer = new SdkConsumer(address, { group: `${topic}-${round}`, topic });
-    await until(`the backlog of ${topic}`, () => consumer.acknowledged >= messages || consumer.error !== undefined);
+    await until(
+      `the backlog of ${topic}`,
+      () => consumer.acknowledged >= messages || consumer.error !== undefined,
+    );
     if (consumer.error !== undefined) throw toError(consumer.error);
     return (1000 * messages) / (performance.now() - startedAt);
   };

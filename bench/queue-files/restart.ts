@@ -17,7 +17,10 @@ const restarts = 3;
 export async function measureRestart(capped: CappedCluster): Promise<Measurement> {
   await capped.createHeld(['held'], 64);
   {
-    await using sender = new FrameSender(await capped.leaderAddress(), capped.ids, { topic: 'held', bodyBytes: 32 });
+    await using sender = new FrameSender(await capped.leaderAddress(), capped.ids, {
+      topic: 'held',
+      bodyBytes: 32,
+    });
     for (let sent = 0; sent < messages; sent += frameMessages)
       if ((await sender.sendFrame()) === 0) throw new Error('the broker refused the backlog');
   }

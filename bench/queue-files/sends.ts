@@ -5,7 +5,14 @@ import { closedLoad, fixedRate, percentiles } from '../support/load.ts';
 import { median } from '../support/median.ts';
 import { PackSender } from '../support/packs.ts';
 import { target, type Measurement } from '../support/result.ts';
-import { allocatedBytes, bodyBytes, busyTopic, mib, packsInFlight, type CappedCluster } from './capped-cluster.ts';
+import {
+  allocatedBytes,
+  bodyBytes,
+  busyTopic,
+  mib,
+  packsInFlight,
+  type CappedCluster,
+} from './capped-cluster.ts';
 
 const rounds = 3;
 const [heldTopic, droppedTopic] = ['held', 'dropped'];

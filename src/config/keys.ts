@@ -256,7 +256,8 @@ export const brokerKeys = {
   }),
   'commitLog.segmentBytes': key(bytes('1MiB', '4GiB', '1GiB'), {
     type: 'size',
-    about: 'Size of each CommitLog segment file. Must be the same on all brokers in the group.',
+    about:
+      'Maximum size of a CommitLog segment file. Segments end earlier by age, and if the volume or commitLog.retention.maxBytes is small. Must be the same on all brokers in the group.',
     fallback: '1GiB',
     show: formatBytes,
   }),

@@ -39,13 +39,13 @@ test('S22 the last segment file grows and shrinks with the log', async (t) => {
   const mebibytes = (): number => statSync(paths.segment(dir, 0)).size / 2 ** 20;
   const driver = await LogDriver.open(logOptions(dir, { segmentBytes: 2 ** 30 }));
   t.teardown(() => driver.log.close());
-  t.is(mebibytes(), 16);
+  t.is(mebibytes(), 1);
   for (let i = 1; i <= 17; i++) driver.own(draft(i, 2 ** 20));
   await driver.durable();
-  t.is(mebibytes(), 32);
+  t.is(mebibytes(), 18);
   driver.log.truncate(driver.next(), toIndex(3));
   await driver.durable();
-  t.is(mebibytes(), 16);
+  t.is(mebibytes(), 3);
 });
 
 test('recovery frees the space that an earlier release preallocated', async (t) => {

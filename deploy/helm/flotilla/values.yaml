@@ -24,6 +24,7 @@ broker:
   # Set it under brokerGroups.NAME as soon as that group is healthy. Changing it restarts no pod.
   join: false
   storage:
+    # Brokers adapt their segment size and cleanup to the volume. Use at least 1Gi.
     size: 50Gi
     # Default: the Kubernetes cluster's default StorageClass.
     className: ''
