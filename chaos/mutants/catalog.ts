@@ -8,6 +8,7 @@ import { membershipMutants } from './membership.ts';
 import type { Mutant } from './mutant.ts';
 import { packMutants } from './packs.ts';
 import { placementMutants } from './placements.ts';
+import { queueFileMutants } from './queue-files.ts';
 import { readMutants } from './reads.ts';
 import { recoveryMutants } from './recovery.ts';
 import { replicationMutants } from './replication.ts';
@@ -26,6 +27,7 @@ export const mutants: readonly Mutant[] = [
   ...consumptionMutants,
   ...transactionMutants,
   ...packMutants,
+  ...queueFileMutants,
   ...settingsSyncMutants,
   ...placementMutants,
   ...sessionMutants,

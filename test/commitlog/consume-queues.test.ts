@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import type { Units } from '../../src/commitlog/queues/consume-queue.ts';
+import type { QueueUnits } from '../../src/store/sources.ts';
 import { ConsumeQueues } from '../../src/commitlog/queues/consume-queues.ts';
 import { systemDisk, type Disk } from '../../src/runtime/disk.ts';
 import { systemRandom } from '../../src/runtime/random.ts';
@@ -37,7 +37,7 @@ function fill(queues: ConsumeQueues, topic: string, from: number, to: number): v
 async function readAll(queues: ConsumeQueues, topic: string, from = 0): Promise<number[]> {
   const offsets: number[] = [];
   for (let at = from; at < queues.maxOffset(topic, 1);) {
-    const units: Units = await queues.read(topic, 1, at, 37);
+    const units: QueueUnits = await queues.read(topic, 1, at, 37);
     if (units.count === 0) throw new Error(`no units at ${at}`);
     for (let i = 0; i < units.count; i++) {
       offsets.push(units.recordOffset(i));
@@ -328,7 +328,7 @@ test('units that a file has lost are not mistaken for removed ones', async (t) =
   await using again = await ConsumeQueues.open({ ...onDisk(dir), ...small });
   t.is(again.maxOffset('a', 1), 150);
   truncateSync(join(dir, 'consumequeue', 'a', '1', '00000000000000000000'), 70 * 20);
-  const left: Units = await again.read('a', 1, 60, 30);
+  const left: QueueUnits = await again.read('a', 1, 60, 30);
   t.is(left.count, 10, 'existing units are returned');
   await t.throwsAsync(async () => again.read('a', 1, 70, 20), { code: 'DATA_CORRUPT' });
   t.true(again.lacks('a', 1, 100, 150), 'it is recreated at the next start');
