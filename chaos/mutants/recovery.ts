@@ -335,4 +335,20 @@ export const recoveryMutants: readonly Mutant[] = [
     old: '      state.ids.load(',
     new: '      if (first) state.ids.load(',
   },
+  {
+    bug: '-',
+    name: 'seed skips queue files that were merged during the download',
+    rule: 'S33',
+    file: 'src/commitlog/queue-transfer/remote-files.ts',
+    old: 'isOutdated = true;',
+    new: 'isOutdated = false;',
+  },
+  {
+    bug: '-',
+    name: 'learner without its queue files is promoted',
+    rule: 'S34',
+    file: 'src/raft/core/leader/config-change.ts',
+    old: "if (peer.incomplete) return 'learnerBehind';",
+    new: '',
+  },
 ];

@@ -21,7 +21,6 @@ export const changeRefusals: Readonly<Record<ConfigRefusal | ProposalRefusal, Re
   ),
   learnerInactive: pending('it did not respond within an election timeout; check that it is running'),
   learnerBehind: pending('it is still catching up'),
-  learnerIncomplete: pending('it is still fetching queue files'),
   notLeader: { code: 'NOT_LEADER', text: 'this broker is no longer the leader' },
   overloaded: { code: 'OVERLOADED', text: 'the leader is overloaded' },
   diskFull: refused("the leader's disk is full; free up space on it first"),

@@ -57,6 +57,7 @@ export class QueueRepair implements AsyncDisposable {
   /** Whether `#gaps` reflects the last seed and all known damage. */
   #isChecked = false;
   #isIncomplete = false;
+  #uncopied: readonly QueueRange[] = [];
 
   constructor(deps: QueueRepairDeps) {
     this.#deps = deps;
@@ -125,6 +126,12 @@ export class QueueRepair implements AsyncDisposable {
     this.#checkAgain();
   }
 
+  /** Sets the offsets that the copier cannot read from a damaged segment. Peers that have deleted the segment have them in files. */
+  setUncopied(ranges: readonly QueueRange[]): void {
+    if (this.#uncopied.length === 0 && ranges.length > 0) this.#wake.abort();
+    this.#uncopied = ranges;
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.#abort.abort();
     this.#wake.abort();
@@ -158,9 +165,11 @@ export class QueueRepair implements AsyncDisposable {
   async #round(): Promise<boolean> {
     const { logger } = this.#deps;
     await this.#check();
-    if (this.#gaps.length === 0) return true;
-    const lost: QueueRange[] = [];
     const failed = new Set<NodeId>();
+    for (const range of this.#uncopied.flatMap((each) => this.#missing(each)))
+      await this.#repair(range, failed);
+    if (this.#gaps.length + this.#uncopied.length === 0 && !this.#isIncomplete) return true;
+    const lost: QueueRange[] = [];
     for (const gap of this.#gaps) {
       if (this.#abort.signal.aborted) return false;
       lost.push(...(await this.#repair(gap, failed)));
@@ -169,7 +178,7 @@ export class QueueRepair implements AsyncDisposable {
       logger.error({ missing: describe(lost) }, 'no reachable replica has the missing queue files');
     this.#unavailable = new Set(lost.map(keyOf));
     await this.#check();
-    return this.#gaps.length === 0;
+    return this.#gaps.length + this.#uncopied.length === 0;
   }
 
   async #check(): Promise<void> {

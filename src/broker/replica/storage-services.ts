@@ -13,16 +13,20 @@ import type { LeaderSession } from '../../store/leader/session.ts';
 import type { Store } from '../../store/store.ts';
 import { FileCleaner } from '../queue-files/file-cleaner.ts';
 import { SegmentCopier } from '../queue-files/segment-copier.ts';
+import type { QueueRepair } from '../queue-repair/queue-repair.ts';
 import { FloorApplier } from '../retention/floor-applier.ts';
 import { Retention } from '../retention/retention.ts';
 import { SegmentRoller } from '../segments/segment-roller.ts';
 import { Checkpointer } from './checkpointer.ts';
 import { DiskSpace } from './disk-space.ts';
 
+const stallCheckMs = 1000;
+
 interface ServedReplica {
   readonly log: CommitLog;
   readonly store: Store;
   readonly queueFiles: QueueFiles;
+  readonly queueRepair: QueueRepair;
   readonly node: RaftNode;
   readonly session: LeaderSession | undefined;
 }
@@ -74,6 +78,7 @@ export function startStorageServices(
   const persist = checkpointer.persist.bind(checkpointer);
   const files = { disk: platform.disk, dir: config.dataDir, queueFiles: replica.queueFiles, clock, logger };
   const copier = new SegmentCopier({ log, queues, boundaries, ...files });
+  stack.use(clock.every(stallCheckMs, () => replica.queueRepair.setUncopied(copier.stalled)));
   const isSeeding = (): boolean => node.status().seeding !== undefined;
   stack.use(new FileCleaner({ store, persist, isSeeding, onFailed: onFatal, ...files }));
   stack.use(

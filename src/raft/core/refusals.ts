@@ -23,10 +23,8 @@ export type ConfigRefusal =
   | 'learnerUnbound'
   /** The learner to be promoted has not responded for an election timeout. */
   | 'learnerInactive'
-  /** The learner to be promoted has not been caught up for at least two heartbeat intervals. */
-  | 'learnerBehind'
-  /** The learner to be promoted lacks data below its floor (S34). */
-  | 'learnerIncomplete';
+  /** The learner to be promoted has not been caught up for at least two heartbeat intervals, or is incomplete (S34). */
+  | 'learnerBehind';
 
 export type TransferFailure =
   | 'notLeader'

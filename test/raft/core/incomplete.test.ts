@@ -53,7 +53,7 @@ test('S34 a learner is promoted only when it is complete', (t) => {
   a.proposeConfig({ version: version + 1, members: [...members, d] });
   setIncomplete(world, 'd');
   const promoted = { version: version + 2, members: [...members, { ...d, role: 'voter' } as const] };
-  t.like(a.proposeConfig(promoted), { reason: 'learnerIncomplete' });
+  t.like(a.proposeConfig(promoted), { reason: 'learnerBehind' });
   setIncomplete(world, 'd', false);
   t.true(a.proposeConfig(promoted).ok);
 });

@@ -87,7 +87,7 @@ function promotionRefusal(
   if (learner.diskId === undefined) return 'learnerUnbound';
   const peer = lead.peers.get(learner.id);
   if (peer === undefined || s.now - peer.lastAckAt > s.options.electionTimeoutMs) return 'learnerInactive';
-  if (peer.incomplete) return 'learnerIncomplete';
+  if (peer.incomplete) return 'learnerBehind';
   const nearFor = s.now - (peer.nearSince ?? Infinity);
   return isNear(peer, s.log.last) && nearFor >= 2 * s.options.heartbeatIntervalMs
     ? undefined
