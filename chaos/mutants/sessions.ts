@@ -8,6 +8,22 @@ const tables = 'src/store/sessions';
 export const sessionMutants: readonly Mutant[] = [
   {
     bug: '-',
+    name: 'sweep passes a subscription in flight',
+    rule: 'S40',
+    file: 'src/store/leader/session-backlogs/sweep-writer.ts',
+    old: 'Math.min(wanted, fence.limit)',
+    new: 'wanted',
+  },
+  {
+    bug: '-',
+    name: 'late subscription does not rewind the sweep',
+    rule: 'S40',
+    file: `${commits}/transaction.ts`,
+    old: "kind: 'rewindSweep', topic, offset }",
+    new: "kind: 'rewindSweep', topic, offset: fence.proposed }",
+  },
+  {
+    bug: '-',
     name: 'commit ignores the lease changes in flight',
     rule: 'C35',
     file: `${commits}/commits.ts`,

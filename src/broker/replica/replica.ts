@@ -63,7 +63,15 @@ interface ReplicaDeps<T extends Transport> {
 
 type ReplicaConfig = Pick<
   BrokerConfig,
-  'clusterName' | 'group' | 'name' | 'dataDir' | 'raft' | 'commitLog' | 'sabotage' | 'idleExpiryMs'
+  | 'clusterName'
+  | 'group'
+  | 'name'
+  | 'dataDir'
+  | 'raft'
+  | 'commitLog'
+  | 'sabotage'
+  | 'idleExpiryMs'
+  | 'maxOfflineMessages'
 > & {
   readonly transactions?: TransactionSettings;
   readonly avoid?: AvoidTable;

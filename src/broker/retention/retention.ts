@@ -28,7 +28,7 @@ const noConsumerShare = 1 / 10;
 
 interface FloorSession extends Pick<LeaderSession, 'advanceFloor' | 'moveFloor' | 'storePendingAgain'> {
   readonly trims: Trims;
-  readonly sessions?: { readonly backlogs: { sweep(): Promise<void> } };
+  readonly sessions?: { readonly backlogs: { roomBytes: number; sweep(): Promise<void> } };
 }
 
 interface RetentionDeps {
@@ -164,9 +164,8 @@ export class Retention implements Disposable {
     const { maxAgeMs, maxBytes } = settings;
     const { endPosition } = log.stats;
     const floor = await this.#nextMove(now, fence.cutoffMs(now, maxAgeMs));
+    await this.#sweepSessions(session, floor);
     if (floor === undefined && !this.#trimmer.isDue) return;
-    // MQTT sessions release what they will not receive, so that it is not copied to queue files.
-    if (floor !== undefined) await session.sessions?.backlogs.sweep();
     const isTrimmed = await this.#trimmer.trim(session.trims, {
       position: (floor ?? store.state.floor).position,
       maxAgeMs,
@@ -180,6 +179,13 @@ export class Retention implements Disposable {
     await new Promise((resolve) => session.moveFloor(floor, resolve));
     this.#allowance = Math.max(0, this.#allowance - segments);
     this.#relievedAt = endPosition;
+  }
+
+  /** Before the floor moves, MQTT sessions release what they will not receive, so that it is not copied to queue files. */
+  async #sweepSessions({ sessions }: FloorSession, floor: Boundary | undefined): Promise<void> {
+    if (sessions === undefined) return;
+    sessions.backlogs.roomBytes = this.#deps.space.roomBytes;
+    if (floor !== undefined) await sessions.backlogs.sweep();
   }
 
   async #nextMove(now: Moment, oldBeforeMs: number): Promise<Boundary | undefined> {

@@ -1,4 +1,6 @@
 import test from 'ava';
+import { singleRecordDraft } from '../../../src/commitlog/format/record.ts';
+import { encodeCommand, type Command } from '../../../src/store/commands/commands.ts';
 import {
   logStart,
   searchLimits,
@@ -7,7 +9,7 @@ import {
   type ScannedRecords,
 } from '../../../src/model/message-search.ts';
 import { bodyOf, plain, type World } from '../support.ts';
-import { anything, lookedUp, openWorld, send, sendPack } from './support.ts';
+import { anything, lookedUp, openWorld, send, sendPack, trace } from './support.ts';
 
 const newest: MessageScan = { ...anything, order: 'newest', sql: '', text: '' };
 
@@ -89,4 +91,59 @@ test('an invalid SQL filter and an overlong text are refused', async (t) => {
   await t.throwsAsync(scan(world, { text: 'x'.repeat(searchLimits.textBytes + 1) }), {
     message: /INVALID_ARGUMENT/,
   });
+});
+
+function apply(world: World, command: Command): void {
+  world.applyTo(world.log.append(singleRecordDraft(encodeCommand(command), world.nowMs)).index);
+}
+
+/** Stores 15 messages in one queue, trims the first three, and moves the floor above the tenth. */
+async function straddleFloor(world: World): Promise<readonly string[]> {
+  const bodies = await fill(world, 4);
+  apply(world, {
+    kind: 'moveFloor',
+    index: world.log.last - 2,
+    position: world.log.batches.at(-2)?.offset ?? 0,
+  });
+  apply(world, { kind: 'trimTopic', name: plain.name, firstOffsets: [{ queueId: 0, offset: 3 }] });
+  return bodies.slice(3);
+}
+
+test('searches and traces find the messages below the floor, and omit trimmed ones', async (t) => {
+  await using world = await openWorld({ ...plain, queues: 1 });
+  const [fromMs, toMs] = [world.nowMs + 3000, world.nowMs + 4000];
+  const bodies = await straddleFloor(world);
+  for (const key of ['', 'k'])
+    for (const max of [1, 5, 7, 100]) {
+      t.deepEqual(await allPages(world, { key, max }), bodies.toReversed());
+      t.deepEqual(await allPages(world, { key, max, order: 'oldest' }), bodies);
+      t.deepEqual(await allPages(world, { key, max, fromMs, toMs }), ['single-1']);
+    }
+  for (const order of ['oldest', 'newest'] as const)
+    for (const messageId of ['single-0', 'single-1', 'single-2'])
+      t.deepEqual(await allPages(world, { messageId, order }), bodies.includes(messageId) ? [messageId] : []);
+  t.like(await trace(world, 'single-1', plain.name), {
+    steps: [{ step: 'stored', atMs: fromMs, queueOffset: 5 }],
+  });
+  apply(world, { kind: 'trimTopic', name: plain.name, firstOffsets: [{ queueId: 0, offset: 14 }] });
+  t.deepEqual(await allPages(world, { key: 'k' }), ['pack-2-3']);
+});
+
+test('a physical offset below the floor finds its message, also in a partly trimmed pack', async (t) => {
+  await using world = await openWorld({ ...plain, queues: 1 });
+  await straddleFloor(world);
+  const bodyAt = async (queueOffset: number, index: number): Promise<string | null> => {
+    const position = (await world.queues.read(plain.name, 0, queueOffset, 1)).recordOffset(0);
+    const record = await lookedUp<Buffer | null>((reply) =>
+      world.session.classic.lookups.readAt(position + index, reply),
+    );
+    return record && bodyOf(record);
+  };
+  t.deepEqual(await Promise.all([1, 2, 3, 4].map((index) => bodyAt(3, index))), [
+    null,
+    'pack-0-2',
+    'pack-0-3',
+    null,
+  ]);
+  t.deepEqual([await bodyAt(5, 0), await bodyAt(5, 1)], ['single-1', null]);
 });

@@ -162,6 +162,16 @@ test('a dense backlog holds the queue in the name of its session, until its mess
   t.deepEqual([holder(s)?.position, discards(s)], [12, ['collector expired 10']]);
 });
 
+test('a session holds the queue from the first message that does not fit the table', async (t) => {
+  await using s = await open();
+  s.world.session.sessions.backlogs.roomBytes = 0;
+  await away(s, 'meter', 'firmware');
+  await publish(s, 'firmware', 3, { payload: Buffer.alloc(200_000) });
+  await publish(s, 'data', 20);
+  await sweep(s);
+  t.deepEqual([holder(s), saved(s)], [{ name: 'meter', position: 2 }, [0, 1]]);
+});
+
 test('an unacknowledged delivery is saved although its subscription has ended', async (t) => {
   await using s = await open();
   const session = await connect(s, 'meter');

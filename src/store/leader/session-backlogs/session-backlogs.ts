@@ -25,6 +25,8 @@ class SweptTopic {
 
 /** Schedules the sweeps of the topics that have sessions. Sweeps run one at a time. */
 export class SessionBacklogs {
+  /** The disk space that the broker may use. Retention keeps it current. */
+  roomBytes = Infinity;
   readonly #deps: TransactionDeps;
   readonly #pause: () => Promise<void>;
   readonly #topics = new Map<TopicState, SweptTopic>();
@@ -93,7 +95,16 @@ export class SessionBacklogs {
     const ended = swept.ended.splice(0);
     swept.inputs = '';
     try {
-      if (await new Sweep(this.#deps, { topic, index, ended, stalledBelow, pause: this.#pause }).run())
+      if (
+        await new Sweep(this.#deps, {
+          topic,
+          index,
+          ended,
+          stalledBelow,
+          roomBytes: this.roomBytes,
+          pause: this.#pause,
+        }).run()
+      )
         return true;
     } catch {
       // The sessions keep holding their messages, and the next sweep retries. The log and the queue files report their own damage.

@@ -19,16 +19,24 @@ export interface Overflow {
 const saveBytes = 320;
 const offsetBytes = 8;
 const batchBytesMax = 256 * 1024;
+/** The state snapshot of every segment repeats the saved messages, so their table must be smaller on a small volume. */
+const roomShare = 1 / 256;
+const tableBytesMin = 512 * 1024;
 
 /** Commits the decisions of a sweep, in log entries of bounded size. Every method rejects if an entry is not committed. */
 export class SweepWriter {
   readonly #deps: TransactionDeps;
   readonly #topic: TopicState;
   readonly #name: string;
+  readonly #tableBytes: number;
   readonly #entryBytes: number;
   readonly #batchBytes: number;
 
-  constructor(deps: TransactionDeps, topic: TopicState) {
+  constructor(deps: TransactionDeps, topic: TopicState, roomBytes: number) {
+    this.#tableBytes = Math.min(
+      sessionLimits.savedTableBytes,
+      Math.max(tableBytesMin, roomBytes * roomShare),
+    );
     this.#deps = deps;
     this.#topic = topic;
     this.#name = topic.config.name;
@@ -97,7 +105,7 @@ export class SweepWriter {
     await new QueueReader(context).each(queue, offsets, (offset, record) => {
       tableBytes += savedFormat.sizeOf({ topic: this.#name, name: '', offset, record });
       const fits =
-        tableBytes <= sessionLimits.savedTableBytes &&
+        tableBytes <= this.#tableBytes &&
         saved.size + records.size < sessionLimits.saved &&
         bytes + record.length <= (records.size === 0 ? this.#entryBytes : this.#batchBytes);
       // The reader omits a message that was trimmed during the read. The next sweep counts it as lost.

@@ -27,6 +27,7 @@ export interface SweepInput {
   readonly ended: readonly EndedSession[];
   /** A connected session below this offset is swept too. Any other will soon advance by itself. */
   readonly stalledBelow: number;
+  readonly roomBytes: number;
   readonly pause: () => Promise<void>;
 }
 
@@ -62,7 +63,7 @@ export class Sweep {
     const { topic } = input;
     this.#deps = deps;
     this.#input = input;
-    this.#writer = new SweepWriter(deps, topic);
+    this.#writer = new SweepWriter(deps, topic, input.roomBytes);
     this.#saved = deps.context.state.sessions.saved;
     this.#name = topic.config.name;
     this.#swept = this.#saved.sweepOf(this.#name).offset;
