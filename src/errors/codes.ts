@@ -45,8 +45,8 @@ export const errorCodes = {
   },
   QUOTA_EXCEEDED: {
     retry: 'yes',
-    meaning: "The topic's send quota was exceeded; nothing was stored.",
-    next: 'reduce the send rate, or raise the quota with `flotilla topic update`; see docs/flow-control.md',
+    meaning: "The topic's send quota or backlog limit was exceeded; nothing was stored.",
+    next: 'reduce the send rate or the backlog, or raise the quota with `flotilla topic update`; see docs/flow-control.md',
   },
   SLICE_MOVED: {
     retry: 'elsewhere',
@@ -61,8 +61,8 @@ export const errorCodes = {
   },
   DISK_FULL: {
     retry: 'yes',
-    meaning: "The leader's disk is almost full; nothing was stored.",
-    next: 'add disk space, or let consumers catch up so that old messages can be deleted; see commitLog.disk.softLimit',
+    meaning: 'The disk is almost full, or the topic holds too much of it; nothing was stored.',
+    next: 'add disk space, or let consumers catch up so that old messages can be deleted; `flotilla topic sizes` shows who holds them',
   },
   TOPIC_NOT_FOUND: {
     retry: 'no',

@@ -4,6 +4,7 @@ import type { Metrics, Sample } from './metrics.ts';
 export const refusalReasons = [
   'send-rate',
   'send-bytes',
+  'backlog',
   'log',
   'delayed',
   'transactions',

@@ -5,3 +5,68 @@ export interface DiskBudget {
   /** The size at which consumed messages are deleted regardless of their age. */
   readonly cleanupBytes: number;
 }
+
+export const unlimitedBudget: DiskBudget = {
+  roomBytes: Number.MAX_SAFE_INTEGER,
+  cleanupBytes: Number.MAX_SAFE_INTEGER,
+};
+
+/** The reader or setting that keeps a topic's messages on disk. */
+export interface DiskHolder {
+  /** One of `group`, `session`, `retention`, `dead-letters`, `pending` and `no-consumer`. Later releases may add kinds. */
+  readonly kind: string;
+  /** The name of the consumer group or session. It is empty if there is none, or if the caller may not see it. */
+  readonly name: string;
+}
+
+/** The bytes of a topic that cleanup cannot delete, and the holder that keeps the most of them. */
+export interface HeldTopic extends DiskHolder {
+  readonly topic: string;
+  readonly bytes: number;
+  /** Whether the topic's sends are refused because it holds too much. */
+  readonly isRefused: boolean;
+}
+
+/** What uses a broker's disk. Only a leader reports held bytes and a forecast. */
+export interface DiskUsage extends DiskBudget {
+  readonly logBytes: number;
+  readonly queueFileBytes: number;
+  readonly heldBytes: number;
+  /** The estimated time until sends may be refused. It is absent unless the space for backlogs is shrinking. */
+  readonly fullInMs?: number | undefined;
+  /** The topics that hold the most, largest first. */
+  readonly topics: readonly HeldTopic[];
+  /** The unread messages that this broker has deleted as a leader since it started, most recent first. */
+  readonly discards: readonly {
+    readonly topic: string;
+    readonly reader: string;
+    readonly reason: string;
+    readonly count: number;
+  }[];
+}
+
+/** Describes a holder as a noun phrase. */
+export function holderText({ kind, name }: DiskHolder): string {
+  const named = (noun: string): string => (name === '' ? `a ${noun}` : `${noun} ${name}`);
+  const texts: Readonly<Record<string, string>> = {
+    group: named('consumer group'),
+    session: named('session'),
+    retention: 'its retention setting',
+    'dead-letters': name === '' ? 'pending dead letters' : `the dead letters of consumer group ${name}`,
+    pending: 'delayed messages and open transactions',
+    'no-consumer': 'its first consumer',
+  };
+  return texts[kind] ?? kind;
+}
+
+/** Tells an operator how to release what a holder keeps. */
+export function releaseAdvice(topic: string, { kind, name }: DiskHolder): string {
+  const advice: Readonly<Record<string, string>> = {
+    group: `consume the backlog, or discard it with \`flotilla group delete ${name} --topic ${topic}\``,
+    session: 'reconnect the MQTT client, or discard its backlog with `flotilla session delete CLIENT_ID`',
+    retention: `shorten the retention with \`flotilla topic update ${topic} --retention DURATION\``,
+    'dead-letters': `redrive the dead letters, or discard them with \`flotilla topic delete ${topic}\``,
+    pending: 'wait until the messages are delivered, or add disk space',
+  };
+  return advice[kind] ?? 'consume the topic, or add disk space';
+}

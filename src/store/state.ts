@@ -119,6 +119,7 @@ export class ReplicatedState {
     this.#queues.append(topic.config.name, batch.offset + at, data, at);
     topic.advance(queueId, offset + 1);
     topic.recentlyStored += 1;
+    topic.bytes.append(queueId, offset, 1, data.readUInt32LE(at + recordPrefix.bytes));
     this.ids.push(data, at + messageRecord.idHash, queueId, offset);
     const type = messageView.messageType(data, at);
     if (type === messageType.DELAY) endWait(this.delays, data, at + messageRecord.idHash);
@@ -144,6 +145,7 @@ export class ReplicatedState {
     const count = data.readUInt32LE(at + packRecord.count);
     topic.advance(queueId, offset + count);
     topic.recentlyStored += count;
+    topic.bytes.append(queueId, offset, count, data.readUInt32LE(at + recordPrefix.bytes));
     this.ids.push(data, at + messageRecord.idHash, queueId, offset);
   }
 

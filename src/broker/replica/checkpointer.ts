@@ -58,10 +58,15 @@ export class Checkpointer implements AsyncDisposable {
     const { store, clock } = this.#deps;
     while (store.persistedIndex < index) {
       if (signal.aborted) throw new FlotillaError('CLOSED', 'the broker is stopping');
-      this.#begunMs = -Infinity;
-      this.#check();
+      this.hurry();
       await delay(clock, persistPollMs, signal);
     }
+  }
+
+  /** Starts the next checkpoint ahead of schedule. */
+  hurry(): void {
+    this.#begunMs = -Infinity;
+    this.#check();
   }
 
   #check(): void {

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { LogSink } from '../../commitlog/log-sink.ts';
 import type { DiskSettings } from '../../config/types.ts';
-import type { DiskBudget } from '../../model/disk-usage.ts';
+import { unlimitedBudget, type DiskBudget } from '../../model/disk-usage.ts';
 import type { DiskFullLevel } from '../../raft/core/types.ts';
 import { delay, type Clock } from '../../runtime/clock.ts';
 import type { Disk } from '../../runtime/disk.ts';
@@ -15,6 +15,9 @@ const checkIntervalMs = 1000;
 const slackPercent = 2;
 /** The maximum fraction of the disk to reserve with the ballast file, which is deleted to free space when the disk is full. */
 const ballastShare = 0.01;
+/** A follower never stores log entries in this last part of its volume, which remains for votes and checkpoints. */
+const lastShare = 0.005;
+const lastBytesMax = 256 * 2 ** 20;
 const chunk = Buffer.alloc(1 << 20);
 /** The pause after writing each chunk of the ballast (reserved space) file, which leaves most of the disk's bandwidth to the log. */
 const chunkPauseMs = 20;
@@ -59,7 +62,8 @@ export class DiskSpace implements AsyncDisposable {
   readonly #abort = new AbortController();
   #level: DiskFullLevel = 'none';
   #usedPercent = 0;
-  #budget: DiskBudget = { roomBytes: Number.MAX_SAFE_INTEGER, cleanupBytes: Number.MAX_SAFE_INTEGER };
+  #budget: DiskBudget = unlimitedBudget;
+  #hasReserve = true;
   #unreadable = false;
   /** True after a failure to write the ballast (reserved space) file. The write is not retried until `#level` changes. */
   #ballastFailed = false;
@@ -68,8 +72,8 @@ export class DiskSpace implements AsyncDisposable {
 
   constructor(deps: DiskSpaceDeps) {
     this.#deps = deps;
-    this.#timer = deps.clock.every(checkIntervalMs, () => this.#check());
-    this.#check();
+    this.#timer = deps.clock.every(checkIntervalMs, () => this.check());
+    this.check();
   }
 
   get level(): DiskFullLevel {
@@ -80,14 +84,13 @@ export class DiskSpace implements AsyncDisposable {
     return this.#usedPercent;
   }
 
-  /** The size that the log and the queue files can reach before the soft limit applies. */
-  get roomBytes(): number {
-    return this.#budget.roomBytes;
+  get budget(): DiskBudget {
+    return this.#budget;
   }
 
-  /** Whether consumed messages must be deleted regardless of their age. */
-  get needsCleanup(): boolean {
-    return this.#level !== 'none' || this.#deps.dataBytes() >= this.#budget.cleanupBytes;
+  /** Whether enough is free to store the log entries that free space, even above the hard limit. */
+  get hasReserve(): boolean {
+    return this.#hasReserve;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -96,11 +99,13 @@ export class DiskSpace implements AsyncDisposable {
     await this.#ballast;
   }
 
-  #check(): void {
+  /** Measures the disk now. */
+  check(): void {
     const { disk, dir, logger, onLevel } = this.#deps;
     try {
       const volume = { ...disk.space(dir), dataBytes: this.#deps.dataBytes() };
       this.#usedPercent = usedPercent(volume);
+      this.#hasReserve = volume.freeBytes > Math.min(lastBytesMax, volume.totalBytes * lastShare);
       if (volume.totalBytes > 0) this.#budget = budgetOf(volume, this.#deps.settings);
       this.#unreadable = false;
     } catch (error) {

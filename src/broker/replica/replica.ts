@@ -238,6 +238,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     log.repair.start(this.#repairSource(), this.#parts.config.commitLog.scrubBytesPerSecond);
     this.queueRepair.start(this.#parts.config.commitLog.scrubBytesPerSecond);
     this.#storage = startStorageServices(this, { ...this.#parts, ...this.#deps }, this.#stack);
+    this.#parts.state.space = this.#storage.space;
     this.#stack.use(
       keepDisksBound({
         clock,
@@ -248,6 +249,11 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
       }),
     );
     this.#stack.use(new SuccessorCheck({ clock, log, node, transport }));
+  }
+
+  /** Reports what uses the disk. Undefined before `start()`. */
+  get usage(): StorageServices['usage'] | undefined {
+    return this.#storage?.usage;
   }
 
   /** Usage of the data disk in percent, or 0 before `start()`. */

@@ -19,6 +19,9 @@ import { Retention } from '../retention/retention.ts';
 import { SegmentRoller } from '../segments/segment-roller.ts';
 import { Checkpointer } from './checkpointer.ts';
 import { DiskSpace } from './disk-space.ts';
+import { GroupSpace } from './group-space.ts';
+import { DiscardLog } from '../usage/discard-log.ts';
+import { UsageMonitor } from '../usage/usage-monitor.ts';
 
 const stallCheckMs = 1000;
 
@@ -43,7 +46,8 @@ interface StorageDeps {
 }
 
 export interface StorageServices {
-  readonly space: DiskSpace;
+  readonly space: GroupSpace;
+  readonly usage: UsageMonitor;
   readonly retention: Retention;
 }
 
@@ -64,17 +68,27 @@ export function startStorageServices(
       onFailed: onFatal,
     }),
   );
-  const space = stack.use(
+  const dataBytes = (): number => log.bytesBetween(0, Infinity) + replica.queueFiles.totalBytes;
+  const local = stack.use(
     new DiskSpace({
       disk: platform.disk,
       clock,
       dir: config.dataDir,
       settings: config.commitLog.disk,
       logger,
-      dataBytes: () => log.bytesBetween(0, Infinity) + replica.queueFiles.totalBytes,
+      dataBytes,
       onLevel: (level) => node.notify({ kind: 'diskFull', level }),
     }),
   );
+  const onUrgent = (): void => {
+    const oldest = replica.session?.trims.isEnabled === true ? log.boundaries()[0] : undefined;
+    if (oldest === undefined) return;
+    if (store.persistedIndex < oldest.index) checkpointer.hurry();
+    else retention.hurry();
+  };
+  const space = stack.use(new GroupSpace({ clock, node, local, dataBytes, onUrgent }));
+  const usage = stack.use(new UsageMonitor({ clock, replica, logger, budget: () => space.load }));
+  stack.use(new DiscardLog(store.discards, { clock, logger }));
   const persist = checkpointer.persist.bind(checkpointer);
   const files = { disk: platform.disk, dir: config.dataDir, queueFiles: replica.queueFiles, clock, logger };
   const copier = new SegmentCopier({ log, queues, boundaries, ...files });
@@ -118,9 +132,9 @@ export function startStorageServices(
       settings: config.commitLog.retention,
       session: () => replica.session,
       space,
-      spaceShort: () => node.diskFull !== 'none',
+      spaceShort: () => space.level !== 'none',
       neededFrom: () => node.status().seedFloor,
     }),
   );
-  return { space, retention };
+  return { space, usage, retention };
 }

@@ -1,3 +1,4 @@
+import type { GroupSpace } from './group-space.ts';
 import type { DiskFullLevel, Index, ProposalRefusal, SoftState } from '../../raft/core/types.ts';
 import type { BatchDraft, BatchInfo } from '../../raft/driver/raft-log.ts';
 import type { StateMachine } from '../../raft/driver/state-machine.ts';
@@ -48,6 +49,8 @@ interface StoreStateMachineOptions {
 export class StoreStateMachine implements StateMachine {
   /** A histogram of the time from proposing a batch to committing it, measured while this broker is the leader. */
   readonly commitTimes: DurationHistogram = new DurationHistogram();
+  /** The disk space of the whole broker group. It is set when the replica starts. */
+  space: Pick<GroupSpace, 'level' | 'load'> | undefined;
   readonly #store: Store;
   readonly #options: StoreStateMachineOptions;
   #soft: SoftState | undefined;
@@ -163,7 +166,9 @@ export class StoreStateMachine implements StateMachine {
   }
 
   #tick(session: LeaderSession): void {
-    const { level, oldestEnd } = this.#options.disk();
+    const { level: own, oldestEnd } = this.#options.disk();
+    const level = own === 'none' ? (this.space?.level ?? own) : own;
+    if (this.space !== undefined) session.sends.isolation.disk = this.space.load;
     session.diskFull = level !== 'none';
     session.copiesBelow = level === 'hard' ? oldestEnd : Infinity;
     session.tick();

@@ -99,6 +99,11 @@ export class Retention implements Disposable {
     return this.#doubt;
   }
 
+  /** Evaluates the retention settings ahead of schedule. */
+  hurry(): void {
+    this.#tick();
+  }
+
   #tick(): void {
     const { settings, logger } = this.#deps;
     const session = this.#deps.session();

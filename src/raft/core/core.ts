@@ -219,6 +219,7 @@ export class RaftCore {
         return;
       case 'diskFull':
         s.diskFull = input.level;
+        s.disk = input.disk;
         if (input.level !== 'none') mark(input.level === 'soft' ? 'diskFullSoft' : 'diskFullHard');
         return;
       default:

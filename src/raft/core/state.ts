@@ -1,3 +1,4 @@
+import type { LocalDisk } from './disk-report.ts';
 import { mark } from '../../marks/marks.ts';
 import { assert } from '../../errors/flotilla-error.ts';
 import { LogView } from './log/log-view.ts';
@@ -141,6 +142,9 @@ export class CoreState {
   /** The entries that this node acknowledged and then lost, as revealed by a heartbeat. Kept until the process exits (S14). */
   forgotten: Forgotten | undefined;
   diskFull: DiskFullLevel = 'none';
+  disk: LocalDisk | undefined;
+  /** The term of the latest heartbeat, if it announced that the leader's entries free space (S39). */
+  freeingTerm: Term | undefined;
   /** True while this node lacks data below its floor that another replica may have. It then leads only as a last resort (S34). */
   incomplete = false;
   /** Set while this node fetches the state snapshot for a seed. The node rejects appends during that time. */
@@ -256,7 +260,9 @@ export class CoreState {
    * (S8).
    */
   get busy(): boolean {
-    return this.log.unstableBytes > this.options.unstableBytesMax || this.stalled || this.diskFull === 'hard';
+    const usesReserve = this.freeingTerm === this.term && this.disk?.hasReserve === true;
+    const isFull = this.diskFull === 'hard' && !usesReserve;
+    return this.log.unstableBytes > this.options.unstableBytesMax || this.stalled || isFull;
   }
 
   /**

@@ -1,3 +1,4 @@
+import type { DiskReport } from './disk-report.ts';
 import type { ProgressState } from './leader/progress.ts';
 import { recoveryRefusal, type RecoveryRefusal } from './membership/recovery.ts';
 import { seedFloor } from './leader/seeding.ts';
@@ -10,6 +11,7 @@ interface PeerStatus {
   readonly next: Index;
   readonly state: ProgressState;
   readonly busy: boolean;
+  readonly disk?: DiskReport;
   /** Set if the peer lacks data below its floor (S34). */
   readonly incomplete?: true;
   /** The id of the seed that the peer is receiving. */
@@ -105,6 +107,7 @@ export function statusOf(s: CoreState): CoreStatus {
       busy: peer.busy,
       seedId: peer.state === 'seed' ? peer.seedOffer?.seedId : undefined,
       lastAckAt: peer.lastAckAt,
+      ...(peer.disk && { disk: peer.disk }),
       ...(peer.incomplete && { incomplete: true }),
     })),
   };

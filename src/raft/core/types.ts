@@ -1,4 +1,5 @@
 import { InvariantError } from '../../errors/flotilla-error.ts';
+import type { DiskReport, LocalDisk } from './disk-report.ts';
 import type { ConfigRefusal, ProposalRefusal, TransferFailure } from './refusals.ts';
 
 export type { ConfigRefusal, ProposalRefusal, TransferFailure };
@@ -140,6 +141,8 @@ export interface Confirmed {
 }
 export interface Heartbeat extends Envelope {
   readonly kind: 'heartbeat';
+  /** Set if the follower should accept entries even at the hard limit (S39). */
+  readonly freesSpace?: true;
   readonly commit: Index;
   readonly readId: number;
   readonly sentAt: Millis;
@@ -156,6 +159,7 @@ export interface HeartbeatResponse extends Envelope {
   readonly unverified: boolean;
   /** Set if the follower lacks data below its floor that another replica may have (S34). */
   readonly incomplete?: true;
+  readonly disk?: DiskReport;
 }
 /** Completes a leadership transfer by making the target campaign immediately (R49). */
 export interface TimeoutNow extends Envelope {
@@ -198,7 +202,7 @@ export type Message =
   | Removed;
 
 /** At `soft`, a leader refuses client data. At `hard`, it also tries to transfer leadership, and a follower refuses entries (S16). */
-export type DiskFullLevel = 'none' | 'soft' | 'hard';
+export type DiskFullLevel = DiskReport['level'];
 
 /** An event for the Raft core to handle. The current time is passed to `RaftCore.step` as a separate argument. */
 export type Input =
@@ -218,7 +222,7 @@ export type Input =
   | { readonly kind: 'floorAdvanced'; readonly floor: Floor }
   /** The download of a seed's state snapshot has ended. `ok` is true if the snapshot was fetched and verified. */
   | { readonly kind: 'seedFetched'; readonly term: Term; readonly seedId: number; readonly ok: boolean }
-  | { readonly kind: 'diskFull'; readonly level: DiskFullLevel }
+  | { readonly kind: 'diskFull'; readonly level: DiskFullLevel; readonly disk?: LocalDisk }
   /** The process was paused or the VM suspended (R17). */
   | { readonly kind: 'paused' }
   /** Entries in this node's log are damaged, and no other broker could take over leadership (S17). */

@@ -44,6 +44,7 @@ export class PendingMessages {
   readonly #names: string[] = [];
   readonly #nameNumbers = new Map<string, number>();
   readonly #counts: number[] = [];
+  readonly #topicBytes: number[] = [];
   #size = 0;
   #totalBytes = 0;
   readonly #migrating = new Set<number>();
@@ -67,6 +68,9 @@ export class PendingMessages {
   /** The slots of the messages that are being migrated to other broker groups. */
   get migrating(): ReadonlySet<number> {
     return this.#migrating;
+  }
+  bytesOf(topic: string): number {
+    return this.#topicBytes[this.#nameNumbers.get(topic) ?? -1] ?? 0;
   }
   countOf(topic: string): number {
     return this.#counts[this.#nameNumbers.get(topic) ?? -1] ?? 0;
@@ -164,6 +168,7 @@ export class PendingMessages {
     this.#migrating.delete(slot);
     const topic = this.#topics[slot] ?? 0;
     this.#counts[topic] = (this.#counts[topic] ?? 0) - 1;
+    this.#topicBytes[topic] = (this.#topicBytes[topic] ?? 0) - this.bytesAt(slot);
     this.#totalBytes -= this.bytesAt(slot);
     // Zero the freed slot, because the encoding represents a free slot as zeros.
     for (const column of [this.#due, this.#numbers, this.#positions, this.#bytes, this.#topics])
@@ -273,6 +278,7 @@ export class PendingMessages {
     this.#ids.link(slot);
     if (dueMs < 0) this.#migrating.add(slot);
     else this.#heap.add(slot);
+    this.#topicBytes[name] = (this.#topicBytes[name] ?? 0) + bytes;
     this.#totalBytes += bytes;
     this.#size += 1;
   }

@@ -9,6 +9,7 @@ import { AccessProcessor } from './access.ts';
 import { AuditProcessor } from './audit.ts';
 import type { SettingsSync } from './settings-sync.ts';
 import { AckProcessor } from './leases/acks.ts';
+import { DropOldest } from './backlogs/drop-oldest.ts';
 import { fixedWork } from './command-work.ts';
 import { Tombstones } from './retention/tombstones.ts';
 import { TrimProcessor } from './retention/trims.ts';
@@ -197,6 +198,8 @@ export class LeaderSession implements BrokerGroupLeader {
       // receives have leased nothing, so `receives` can refuse them.
       this.#context.workQueue,
       this.sends,
+      this.sends.isolation,
+      new DropOldest(this.#context, this.trims),
       this.redirects,
       this.#delays,
       this.checks,

@@ -2,6 +2,7 @@ import { Reader, Writer } from '../../bytes/bytes.ts';
 import { readIndex, readTopic, writeIndex, writeTopic } from '../codecs/topics.ts';
 import type { QueueOffset } from '../commands/floor.ts';
 import { QueueBarriers } from './ordering-barriers.ts';
+import { TopicBytes } from './queue-bytes.ts';
 import { readGrowths, writeGrowths, type Growth } from './growth.ts';
 import type { QueueProgress } from '../consumers/progress.ts';
 import { queueGroup } from '../../model/jms.ts';
@@ -62,6 +63,7 @@ export class TopicState {
   cooldownElapsedMs = 0;
   /** The number of messages stored since the last history sample, which resets it. It is not part of the stored state. */
   recentlyStored = 0;
+  readonly bytes = new TopicBytes();
   /** Maps each consumer group to its progress on each queue, in queue id order. */
   readonly groups = new Map<string, (QueueProgress | undefined)[]>();
 
@@ -183,6 +185,7 @@ export class TopicState {
       const first = Math.min(offset, this.maxOffset(queueId));
       if (first <= this.firstOffset(queueId)) continue;
       this.#trimmed[queueId - this.firstQueue] = first;
+      this.bytes.forgetBelow(queueId, first);
       isRaised = true;
     }
     this.growths = this.growths.filter(({ ends }) =>

@@ -168,6 +168,7 @@ export function onHeartbeat(s: CoreState, m: Heartbeat): void {
 
 /** Responds to a heartbeat. If the sender leads an older term, the term in the response makes the sender step down (R1). */
 export function respondToHeartbeat(s: CoreState, m: Heartbeat): void {
+  if (m.term === s.term) s.freeingTerm = m.freesSpace && m.term;
   s.effects.send({
     kind: 'heartbeatResp',
     from: s.id,
@@ -178,6 +179,7 @@ export function respondToHeartbeat(s: CoreState, m: Heartbeat): void {
     sentAt: m.sentAt,
     busy: s.busy,
     unverified: m.term === s.term && m.commit > s.log.matched,
+    ...(s.disk && { disk: s.disk.report }),
     ...(s.incomplete && { incomplete: true }),
   });
 }

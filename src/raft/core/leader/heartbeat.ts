@@ -1,3 +1,4 @@
+import { freesSpace } from '../disk-report.ts';
 import { buggify } from '../../../marks/buggify.ts';
 import { mark } from '../../../marks/marks.ts';
 import { sendAppend } from './append.ts';
@@ -17,6 +18,7 @@ export function sendHeartbeats(s: CoreState, lead: LeaderState): void {
   for (const peer of lead.peers.values()) {
     s.effects.send({
       kind: 'heartbeat',
+      ...(freesSpace(s.disk, peer.disk, peer.match < s.log.floor.index) && { freesSpace: true }),
       from: s.id,
       to: peer.id,
       fromDiskId: s.options.diskId,
@@ -39,6 +41,7 @@ export function onHeartbeatResponse(s: CoreState, lead: LeaderState, m: Heartbea
   const peer = lead.peers.get(m.from);
   if (peer === undefined) return;
   peer.recordResponse(m, s.now);
+  peer.disk = m.disk;
   peer.incomplete = m.incomplete === true;
   peer.ackedSendTime = Math.max(peer.ackedSendTime, Math.min(m.sentAt, s.now));
   confirmReads(s);

@@ -1,4 +1,5 @@
 import { assert } from '../../../errors/flotilla-error.ts';
+import type { DiskReport } from '../disk-report.ts';
 import { Inflights } from './inflights.ts';
 import {
   UNKNOWN_TERM,
@@ -39,6 +40,7 @@ export class PeerProgress {
   busy = false;
   /** True if the peer lacks data below its floor. It is then neither promoted nor made leader (S34). */
   incomplete = false;
+  disk: DiskReport | undefined;
   /** The highest commit index sent to the peer. */
   sentCommit = toIndex(0);
   /**

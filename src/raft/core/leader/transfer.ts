@@ -10,7 +10,7 @@ function targetRefusal(s: CoreState, lead: LeaderState, target: NodeId): Transfe
   const peer = lead.peers.get(target);
   if (peer === undefined || !s.configs.isVoter(target)) return 'notVoter';
   if (s.now - peer.lastAckAt > s.options.electionTimeoutMs) return 'inactive';
-  if (peer.busy) return 'busy';
+  if (peer.busy || peer.disk?.level === 'hard') return 'busy';
   if (peer.incomplete) return 'incomplete';
   return peer.state === 'replicate' ? undefined : 'catchingUp';
 }

@@ -4,6 +4,7 @@ import type {
   Confirmed,
   Floor,
   Heartbeat,
+  HeartbeatResponse,
   InstallFloor,
   Message,
   NodeId,
@@ -17,7 +18,7 @@ import { assert, FlotillaError, unreachable } from '../../../errors/flotilla-err
 
 /**
  * The size of the fixed part that starts every encoded Raft message. Its little-endian fields are: u8 kind, u8 flags (1
- * granted/ok, 2 transfer, 4 busy, 8 lost, 16 unverified, 128 incomplete), two zero bytes, u32 crc32 of the fixed part with this field zeroed, u64
+ * granted/ok, 2 transfer, 4 busy, 8 lost, 16 unverified, 32 frees space, 128 incomplete), two zero bytes, u32 crc32 of the fixed part with this field zeroed, u64
  * term, and five u64 fields that depend on the kind.
  *
  * Three kinds of message continue after the fixed part. An Append adds its batches exactly as stored, and an InstallFloor adds
@@ -27,7 +28,17 @@ import { assert, FlotillaError, unreachable } from '../../../errors/flotilla-err
 const fixedBytes = 56;
 const crcAt = 4;
 const crcInput = Buffer.alloc(fixedBytes);
-const flag = { ok: 1, transfer: 2, busy: 4, lost: 8, unverified: 16, incomplete: 128 } as const;
+const flag = {
+  ok: 1,
+  transfer: 2,
+  busy: 4,
+  lost: 8,
+  unverified: 16,
+  freesSpace: 32,
+  incomplete: 128,
+} as const;
+/** A heartbeat response encodes the disk level as an index into this list. Older releases send 0. */
+const diskLevels = [undefined, 'none', 'soft', 'hard'] as const;
 const kinds = [
   'preVoteReq',
   'voteReq',
@@ -48,8 +59,13 @@ function flagsOf(m: Message): number {
   if ('transfer' in m && m.transfer) flags |= flag.transfer;
   if ('busy' in m && m.busy) flags |= flag.busy;
   if (m.kind === 'appendResp' && !m.result.ok && m.result.lost) flags |= flag.lost;
-  if (m.kind === 'heartbeatResp' && m.unverified) flags |= flag.unverified;
-  return 'incomplete' in m ? flags | flag.incomplete : flags;
+  return flags | heartbeatFlagsOf(m);
+}
+
+function heartbeatFlagsOf(m: Message): number {
+  if (m.kind === 'heartbeat') return m.freesSpace === true ? flag.freesSpace : 0;
+  if (m.kind !== 'heartbeatResp') return 0;
+  return (m.unverified ? flag.unverified : 0) | (m.incomplete === true ? flag.incomplete : 0);
 }
 
 function isOk(m: Message): boolean {
@@ -102,12 +118,16 @@ function fieldsOf(m: Message): readonly number[] {
     case 'heartbeat':
       return [m.commit, m.readId, m.sentAt, ...confirmedFieldsOf(m)];
     case 'heartbeatResp':
-      return [m.readId, m.sentAt];
+      return [m.readId, m.sentAt, ...diskFieldsOf(m)];
     case 'timeoutNow':
       return [m.minLast];
     default:
       return unreachable(m);
   }
+}
+
+function diskFieldsOf({ disk }: HeartbeatResponse): readonly number[] {
+  return disk === undefined ? [] : [diskLevels.indexOf(disk.level), disk.roomBytes, disk.cleanupBytes];
 }
 
 function confirmedFieldsOf({ confirmed }: Heartbeat): readonly number[] {
@@ -223,29 +243,41 @@ function decode(kind: Message['kind'], parts: Parts): Message {
               },
       };
     case 'heartbeat':
-      return {
-        kind,
-        ...envelope,
-        commit: toIndex(field(0)),
-        readId: field(1),
-        sentAt: toMillis(field(2)),
-        confirmed: decodeConfirmed(parts),
-      };
+      return decodeHeartbeat(parts);
     case 'heartbeatResp':
-      return {
-        kind,
-        ...envelope,
-        readId: field(0),
-        sentAt: toMillis(field(1)),
-        busy: (flags & flag.busy) !== 0,
-        unverified: (flags & flag.unverified) !== 0,
-        ...((flags & flag.incomplete) !== 0 && { incomplete: true }),
-      };
+      return decodeHeartbeatResponse(parts);
     case 'timeoutNow':
       return { kind, ...envelope, minLast: toIndex(field(0)) };
     default:
       return unreachable(kind);
   }
+}
+
+function decodeHeartbeat(parts: Parts): Heartbeat {
+  const { envelope, flags, field } = parts;
+  return {
+    kind: 'heartbeat',
+    ...envelope,
+    commit: toIndex(field(0)),
+    readId: field(1),
+    sentAt: toMillis(field(2)),
+    confirmed: decodeConfirmed(parts),
+    ...((flags & flag.freesSpace) !== 0 && { freesSpace: true }),
+  };
+}
+
+function decodeHeartbeatResponse({ envelope, flags, field }: Parts): HeartbeatResponse {
+  const level = diskLevels[field(2)];
+  return {
+    kind: 'heartbeatResp',
+    ...envelope,
+    readId: field(0),
+    sentAt: toMillis(field(1)),
+    busy: (flags & flag.busy) !== 0,
+    unverified: (flags & flag.unverified) !== 0,
+    ...((flags & flag.incomplete) !== 0 && { incomplete: true }),
+    ...(level !== undefined && { disk: { level, roomBytes: field(3), cleanupBytes: field(4) } }),
+  };
 }
 
 function decodeRare(kind: RareKind, { envelope, flags, field }: Parts): RareMessage {

@@ -34,6 +34,8 @@ export class RedirectProcessor {
   #reason(request: SendRequest): ElsewhereReason | undefined {
     const { context } = this.#sends;
     if (context.diskFull) return 'disk';
+    const topic = this.#sends.topic(request.topic);
+    if (topic !== undefined && this.#sends.isolation.culpritFor(topic) !== undefined) return 'disk';
     if (context.avoidance.isSlow) return 'slow';
     return this.#sends.redirected.has(request) ? 'repeated' : undefined;
   }

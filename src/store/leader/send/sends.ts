@@ -9,14 +9,17 @@ import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
 import { checkMessages, tooLarge } from './send-checks.ts';
 import { hasQuota, SendQuota } from './send-quota.ts';
-import { SlowedSends } from './slowed-sends.ts';
+import { SlowedSends, type SlowedSend } from './slowed-sends.ts';
 import { diskFull, noTopic, notLeader, overloaded, tooManyPending, writeQueueFull } from '../refusals.ts';
 import { tailOf, type Tail } from './tail.ts';
 import { dataFormats } from '../../../model/data-formats.ts';
 import type { TopicConfig } from '../../../model/topics.ts';
 import { RedirectedSends } from './redirected-sends.ts';
 import { SendWork, type SendHost } from './send-work.ts';
-import type { PendingType } from './dedup.ts';
+import { isKnown, type PendingType } from './dedup.ts';
+import { BacklogLimit } from '../backlogs/backlog-limit.ts';
+import { Isolation } from '../backlogs/isolation.ts';
+import { hasBacklogLimit } from '../backlogs/reader-backlogs.ts';
 import { PendingSends } from './pending-sends.ts';
 
 const maxIdsInFlight = 1 << 22;
@@ -26,6 +29,7 @@ export class SendProcessor implements SendHost {
   readonly context: SessionContext;
   readonly inFlight = new DedupWindow(maxIdsInFlight);
   readonly redirected: RedirectedSends;
+  readonly isolation: Isolation;
   /**
    * Tracks the in-flight sends for topics that span several broker groups. Sends to other topics need no tracking, because their
    * retries always reach this broker group.
@@ -43,6 +47,7 @@ export class SendProcessor implements SendHost {
   constructor(context: SessionContext) {
     this.context = context;
     this.redirected = new RedirectedSends(context.clock);
+    this.isolation = new Isolation(context);
     this.deleting = context.deleting.topics;
     this.#slowed = new SlowedSends({
       clock: context.clock,
@@ -66,7 +71,7 @@ export class SendProcessor implements SendHost {
 
   /**
    * Tries to admit a send. Returns true if the send was refused or queued for the log, and false if it must wait for its topic's
-   * quota.
+   * quota or for disk space.
    */
   #take(request: SendRequest, reply: Reply<SendResult>, redirectedBefore: number, isTurn: boolean): boolean {
     const topic = this.context.state.topics.get(request.topic);
@@ -81,13 +86,40 @@ export class SendProcessor implements SendHost {
       return true;
     }
     const tail = this.tail(topic);
+    if (!isTurn && (request.placement ?? 0) >= tail.placement) return false;
+    const refusal = this.#backlogRefusal(topic, tail, request);
+    if (refusal === 'wait') return false;
+    if (refusal === undefined) return this.#submit(topic, tail, { request, reply, redirectedBefore });
+    reply(refusal);
+    return true;
+  }
+
+  /** Queues a send for the log. Returns false if it must wait for its topic's quota. */
+  #submit(topic: TopicState, tail: Tail, { request, reply, redirectedBefore }: SlowedSend): boolean {
     const quota = this.#quota(tail, topic.config, request);
-    if (quota !== undefined && (!isTurn || quota.usedUp(this.context.clock()) !== undefined)) return false;
-    const timed = this.context.avoidance.timed(reply);
+    if (quota?.usedUp(this.context.clock()) !== undefined) return false;
+    const timed = this.context.avoidance.timed(tail.limit?.track(request, reply) ?? reply);
     const how = { reply: timed, share: tail.share, redirectedBefore };
     if (this.context.workQueue.submit(new SendWork(this, request, how)))
       quota?.take(request.count, request.records.length);
     return true;
+  }
+
+  #backlogRefusal(topic: TopicState, tail: Tail, request?: SendRequest): Outcome<never> | 'wait' | undefined {
+    const atLimit = this.#limit(topic, tail)?.refusal();
+    const refusal = atLimit ?? this.isolation.check(topic, tail.share.held);
+    if (refusal === undefined) return undefined;
+    // A duplicate must get the original response, and a send with a stale placement stores nothing.
+    if (request !== undefined && (isKnown(this, request) || (request.placement ?? 0) < tail.placement))
+      return undefined;
+    if (refusal !== 'wait') this.context.refusals.count(atLimit === undefined ? 'disk' : 'backlog');
+    return refusal;
+  }
+
+  #limit(topic: TopicState, tail: Tail): BacklogLimit | undefined {
+    const refuses = hasBacklogLimit(topic.config) && topic.config.backlogPolicy !== 'drop-oldest';
+    tail.limit = refuses ? (tail.limit ?? new BacklogLimit(this.context, topic, tail.next)) : undefined;
+    return tail.limit;
   }
 
   #refuse({ topic }: SendRequest, reply: Reply<SendResult>): void {
@@ -105,17 +137,21 @@ export class SendProcessor implements SendHost {
     this.#slowed.tick();
   }
 
-  /** Returns a refusal if the topic's quota is used up. It is for sends that cannot wait, such as those of a step. */
+  /** Returns a refusal if the topic's quota or backlog allows no send. It is for sends that cannot wait, such as those of a step. */
   quotaRefusal(topic: TopicState): Outcome<never> | undefined {
     const tail = this.tail(topic);
+    const refusal = this.refusal() ?? this.#backlogRefusal(topic, tail);
+    if (refusal !== undefined) return refusal === 'wait' ? overloaded : refusal;
     const quota = this.#quota(tail, topic.config, tail);
     const nowMs = this.context.clock();
     return quota?.usedUp(nowMs) === undefined ? undefined : quota.refusal(nowMs);
   }
 
   /** Counts a send that passed `quotaRefusal` against its topic's quota. */
-  chargeQuota({ topic, count, records }: SendRequest): void {
-    this.#tails.get(topic)?.quota?.take(count, records.length);
+  chargeQuota(send: SendRequest): void {
+    const tail = this.#tails.get(send.topic);
+    tail?.quota?.take(send.count, send.records.length);
+    tail?.limit?.charge(send);
   }
 
   #quota(

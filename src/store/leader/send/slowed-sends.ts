@@ -7,7 +7,7 @@ const waitMaxMs = 1000;
 const bytesMax = 16 * 1024 * 1024;
 const overheadBytes = 256;
 
-interface SlowedSend {
+export interface SlowedSend {
   readonly request: SendRequest;
   readonly reply: Reply<SendResult>;
   /**
@@ -30,7 +30,7 @@ interface SlowedSendsParts {
   readonly refuse: (request: SendRequest, reply: Reply<SendResult>) => void;
 }
 
-/** Holds the sends that exceed their topic's quota. They wait in arrival order, and are refused if they time out. */
+/** Holds the sends that exceed their topic's quota or wait for disk space. They wait in arrival order, and are refused if they time out. */
 export class SlowedSends {
   readonly #parts: SlowedSendsParts;
   readonly #lines = new Map<string, Line>();

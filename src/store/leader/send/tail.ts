@@ -3,6 +3,7 @@ import type { TopicType } from '../../../model/topics.ts';
 import { messageGroupHash, priorityOf } from '../../../model/message/record-fields.ts';
 import type { Share } from '../../share.ts';
 import type { TopicState } from '../../topics/topics.ts';
+import type { BacklogLimit } from '../backlogs/backlog-limit.ts';
 import type { SendQuota } from './send-quota.ts';
 
 /**
@@ -22,6 +23,7 @@ export interface Tail {
   /** The bytes that the topic's messages occupy in the work queue. */
   readonly share: Share;
   quota: SendQuota | undefined;
+  limit: BacklogLimit | undefined;
 }
 
 /** Creates a `Tail` from the applied state. The caller must ensure that the topic has no log entries in flight. */
@@ -35,6 +37,7 @@ export function tailOf(topic: TopicState, isPinned: boolean): Tail {
     rotation: 0,
     share: { held: 0 },
     quota: undefined,
+    limit: undefined,
   };
 }
 

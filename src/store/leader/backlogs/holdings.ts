@@ -1,0 +1,144 @@
+import type { DiskHolder } from '../../../model/disk-usage.ts';
+import { holdersOf, type HolderSource } from '../../retention/holders.ts';
+import type { TopicState } from '../../topics/topics.ts';
+import type { SessionContext } from '../context.ts';
+
+/** `releasedBytes` decays with this time constant. */
+const releaseWindowMs = 5000;
+/** Measuring a topic visits all of its sessions, so the result is reused for 1 ms per this many sessions. */
+const sessionsPerMs = 100;
+
+/** What a topic keeps on disk. */
+export interface Holding {
+  /** The bytes that cleanup cannot delete. */
+  readonly bytes: number;
+  /** The further bytes that wait for a first consumer. Cleanup deletes them if they grow large. */
+  readonly unreadBytes: number;
+  /** The holder that keeps the most. */
+  readonly holder: DiskHolder | undefined;
+}
+
+interface Measured extends Holding {
+  /** The bytes that the holders have released in the last few seconds. */
+  readonly releasedBytes: number;
+  readonly atMs: number;
+  readonly index: number;
+  /** The value of `TopicBytes.appended` at the measurement, and how much it has grown since. */
+  readonly appended: number;
+  grownBytes: number;
+}
+
+/** Caches what each topic holds. Between two measurements, the total counts all new messages as held. */
+export class Holdings {
+  readonly #context: SessionContext;
+  readonly #topics = new Map<TopicState, Measured>();
+  readonly #deadLetterTopics = new Set<TopicState>();
+  #bytes = 0;
+  #unreadBytes = 0;
+
+  constructor(context: SessionContext) {
+    this.#context = context;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  get unreadBytes(): number {
+    return this.#unreadBytes;
+  }
+
+  get topics(): ReadonlyMap<TopicState, Holding> {
+    return this.#topics;
+  }
+
+  /** The topics that pending dead letters hold. */
+  get deadLetterTopics(): ReadonlySet<TopicState> {
+    return this.#deadLetterTopics;
+  }
+
+  /** Adds the topic's new messages to the total. */
+  grow(topic: TopicState): void {
+    if (topic.deleted) return this.#forget(topic);
+    const known = this.#topics.get(topic) ?? this.measure(topic);
+    const grownBytes = topic.bytes.appended - known.appended;
+    this.#bytes += grownBytes - known.grownBytes;
+    known.grownBytes = grownBytes;
+  }
+
+  /** Returns the topic's holding, and measures it again if it may have changed and is at least `maxAgeMs` old. */
+  recent(topic: TopicState, maxAgeMs = 0): Readonly<Measured> {
+    const { state, steadyClock } = this.#context;
+    const known = this.#topics.get(topic);
+    if (known === undefined) return this.measure(topic);
+    const isFresh = steadyClock() - known.atMs < Math.max(maxAgeMs, reuseMs(this.#context, topic));
+    return isFresh || known.index === state.appliedIndex ? known : this.measure(topic);
+  }
+
+  measure(topic: TopicState): Measured {
+    const { state, steadyClock } = this.#context;
+    const [before, atMs, { appended }] = [this.#topics.get(topic), steadyClock(), topic.bytes];
+    const holding = holdingOf(this.#context, topic);
+    const releasedBytes =
+      before === undefined
+        ? 0
+        : (before.releasedBytes + Math.max(0, before.bytes + appended - before.appended - holding.bytes)) *
+          Math.exp((before.atMs - atMs) / releaseWindowMs);
+    const measured = { ...holding, releasedBytes, atMs, index: state.appliedIndex, appended, grownBytes: 0 };
+    this.#subtract(topic);
+    this.#topics.set(topic, measured);
+    if (holding.holder?.kind === 'dead-letters') this.#deadLetterTopics.add(topic);
+    this.#bytes += holding.bytes;
+    this.#unreadBytes += holding.unreadBytes;
+    return measured;
+  }
+
+  forgetDeleted(): void {
+    for (const topic of this.#topics.keys()) if (topic.deleted) this.#forget(topic);
+  }
+
+  #forget(topic: TopicState): void {
+    this.#subtract(topic);
+    this.#topics.delete(topic);
+  }
+
+  #subtract(topic: TopicState): void {
+    const known = this.#topics.get(topic);
+    if (known === undefined) return;
+    this.#bytes -= known.bytes + known.grownBytes;
+    this.#unreadBytes -= known.unreadBytes;
+    this.#deadLetterTopics.delete(topic);
+  }
+}
+
+/** Returns how long a measurement of the topic's readers is reused because of its cost. */
+export function reuseMs({ state }: HolderSource, topic: TopicState): number {
+  return Math.floor(state.sessions.of(topic.config.name).size / sessionsPerMs);
+}
+
+function holdingOf(store: HolderSource, topic: TopicState): Holding {
+  const shares = new Map<string, number>();
+  let [bytes, unreadBytes] = [pendingBytesOf(store, topic), 0];
+  let largestBytes = bytes;
+  let holder: DiskHolder | undefined = bytes > 0 ? { kind: 'pending', name: '' } : undefined;
+  for (const queueId of topic.queueIds) {
+    let [held, unread] = [0, 0];
+    for (const { kind, name, offset } of holdersOf(store, topic, queueId)) {
+      const size = topic.bytes.from(queueId, offset);
+      unread = Math.max(unread, size);
+      if (kind === 'no-consumer') continue;
+      held = Math.max(held, size);
+      const share = (shares.get(`${kind} ${name}`) ?? 0) + size;
+      shares.set(`${kind} ${name}`, share);
+      if (share > largestBytes) [largestBytes, holder] = [share, { kind, name }];
+    }
+    bytes += held;
+    unreadBytes += unread - held;
+  }
+  if (unreadBytes > 0) holder ??= { kind: 'no-consumer', name: '' };
+  return { bytes, unreadBytes, holder };
+}
+
+function pendingBytesOf({ state }: HolderSource, { config }: TopicState): number {
+  return state.delays.bytesOf(config.name) + state.transactions.messages.bytesOf(config.name);
+}

@@ -1,0 +1,121 @@
+import { refused, type Outcome } from '../../../errors/outcome.ts';
+import { dataFormats } from '../../../model/data-formats.ts';
+import { holderText, releaseAdvice, unlimitedBudget, type DiskBudget } from '../../../model/disk-usage.ts';
+import { bytes } from '../../../model/figures.ts';
+import type { TopicState } from '../../topics/topics.ts';
+import type { SessionContext } from '../context.ts';
+import { Holdings } from './holdings.ts';
+
+/** When a topic exceeds its allowance, its sends first wait this long, so that a running consumer can catch up. */
+const graceMs = 800;
+/** Sends stop waiting for a cleanup that has not moved the floor for this long. */
+const cleanupWaitMs = 5000;
+/** Retention keeps at most this fraction of the room for topics without a consumer. */
+const unreadShare = 1 / 10;
+
+/** The budget that the leader and a majority of its broker group can meet, and the size of the leader's log and queue files. */
+export interface DiskLoad extends DiskBudget {
+  readonly dataBytes: () => number;
+}
+
+/**
+ * Returns how much one topic may hold while all topics together hold `heldBytes`. The allowance shrinks as the reserve between the
+ * cleanup limit and the soft limit fills, so the largest topics are refused first. Large topics stop before a quarter of the reserve
+ * is used, and small ones before half of it. The rest remains for consumed topics.
+ */
+export function allowanceOf({ roomBytes, cleanupBytes }: DiskBudget, heldBytes: number): number {
+  if (heldBytes < cleanupBytes) return Infinity;
+  const left = (share: number): number => cleanupBytes + (roomBytes - cleanupBytes) * share - heldBytes;
+  return Math.max(8 * left(1 / 4), left(1 / 2) / 16, roomBytes / 1024);
+}
+
+/** Keeps the disk below its soft limit. It refuses the topics that hold the most, and slows sends that outrun cleanup (S38). */
+export class Isolation {
+  readonly holdings: Holdings;
+  disk: DiskLoad = { ...unlimitedBudget, dataBytes: () => 0 };
+  readonly #context: SessionContext;
+  readonly #exceededMs = new WeakMap<TopicState, number>();
+  #waiting: { readonly sinceMs: number; readonly floor: number } | undefined;
+  /** The topics whose dead letters take more than half of the space for backlogs. */
+  #flooded: readonly TopicState[] = [];
+
+  constructor(context: SessionContext) {
+    this.#context = context;
+    this.holdings = new Holdings(context);
+  }
+
+  wake(topic: TopicState): void {
+    this.holdings.grow(topic);
+  }
+
+  tick(): void {
+    const { holdings } = this;
+    const least = this.disk.cleanupBytes / 2;
+    if (holdings.bytes < least && this.#flooded.length === 0) return;
+    this.#flooded = [...holdings.deadLetterTopics].filter(
+      (topic) => (holdings.topics.get(topic)?.bytes ?? 0) > least,
+    );
+  }
+
+  /**
+   * Returns undefined if the topic may store messages now.
+   * @param queuedBytes the size of the topic's sends that have been admitted but not applied
+   */
+  check(topic: TopicState, queuedBytes: number): Outcome<never> | 'wait' | undefined {
+    const culprit = this.culpritFor(topic, queuedBytes);
+    if (culprit === undefined) {
+      this.#exceededMs.delete(topic);
+      return this.#outrunsCleanup() ? 'wait' : undefined;
+    }
+    const nowMs = this.#context.steadyClock();
+    const sinceMs = this.#exceededMs.get(topic) ?? nowMs;
+    this.#exceededMs.set(topic, sinceMs);
+    const { bytes: held, holder } = this.holdings.recent(culprit);
+    if (holder === undefined || nowMs - sinceMs < graceMs) return 'wait';
+    const { name } = culprit.config;
+    return refused(
+      'DISK_FULL',
+      `the disk is filling up, and topic ${name} holds ${bytes(held)} for ${holderText(holder)}; ${releaseAdvice(name, holder)}`,
+    );
+  }
+
+  /** Returns the topic because of which sends to `topic` are refused: the topic itself, or a dead-letter topic that it feeds. */
+  culpritFor(topic: TopicState, queuedBytes = 0): TopicState | undefined {
+    if (this.#allowance === Infinity || this.#context.format() < dataFormats.retention) return undefined;
+    if (this.#exceeds(topic, queuedBytes)) return topic;
+    return this.#flooded.find(
+      (letters) =>
+        !letters.deleted &&
+        topic.groups.has(this.holdings.recent(letters).holder?.name ?? '') &&
+        this.#exceeds(letters, 0),
+    );
+  }
+
+  #exceeds(topic: TopicState, queuedBytes: number): boolean {
+    const { bytes: held, releasedBytes } = this.holdings.recent(topic);
+    // A backlog that the consumers clear within seconds is not the cause.
+    const transientBytes = Math.min(releasedBytes, (this.disk.roomBytes - this.disk.cleanupBytes) / 2);
+    return held > transientBytes && held + queuedBytes > this.#allowance;
+  }
+
+  get #allowance(): number {
+    const unreadBytes = Math.min(this.holdings.unreadBytes, this.disk.roomBytes * unreadShare);
+    return allowanceOf(this.disk, this.holdings.bytes + unreadBytes + this.#context.workQueue.pendingBytes);
+  }
+
+  #outrunsCleanup(): boolean {
+    const { roomBytes, cleanupBytes, dataBytes } = this.disk;
+    const { workQueue, state, steadyClock, format } = this.#context;
+    const expectedBytes = dataBytes() + workQueue.pendingBytes;
+    if (expectedBytes < roomBytes - (roomBytes - cleanupBytes) / 3) {
+      this.#waiting = undefined;
+      return false;
+    }
+    const floor = state.floor.position;
+    if (this.#waiting?.floor !== floor) this.#waiting = { sinceMs: steadyClock(), floor };
+    const isFreeable = expectedBytes - this.holdings.bytes > (roomBytes - cleanupBytes) / 8;
+    return (
+      isFreeable && format() >= dataFormats.retention && steadyClock() - this.#waiting.sinceMs < cleanupWaitMs
+    );
+  }
+}
