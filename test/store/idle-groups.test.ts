@@ -144,7 +144,7 @@ test('idle time adds up across restarts, but outages and clock jumps do not coun
     await wait(world, 10);
     world.session.clockJumped((world.nowMs += 24 * hourMs), 24 * hourMs);
     await wait(world, 9);
-    await world.store.checkpoint();
+    await world.store.checkpoint(world.store.appliedIndex);
     world.store = await world.reopened();
     world.nowMs += 24 * hourMs;
     world.elect();

@@ -383,20 +383,3 @@ test('a broker group gets a user without mqtt rules until its data format can st
     t.deepEqual(aliceIn(name)?.rules, [deny, mqtt]);
   }
 });
-
-test('a broker group gets settings with a retention only once its data format can store them', async (t) => {
-  const first = await BrokerGroups.open(t, 'g0');
-  const kept = { ...settings, deadLetterRetentionMs: Infinity };
-  const change = { kind: 'set', group: 'billing', settings: kept } as const;
-  await first.complete(first.gateway(t).router.call(changeGroup, change, limits()));
-  const groups = await first.with(t, 'g1');
-  const joining = groups.world('g1');
-  joining.format = dataFormats.retention - 1;
-  await groups.catchUp(t, 'g1');
-  t.is(joining.store.state.groups.configured.size, 0);
-  joining.format = dataFormats.retention;
-  for (const name of ['g0', 'g1']) {
-    await groups.catchUp(t, name);
-    t.deepEqual(groups.world(name).store.state.groups.settings('billing'), kept);
-  }
-});

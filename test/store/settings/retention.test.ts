@@ -28,7 +28,7 @@ test('retention settings survive a restart', async (t) => {
   await using world = await World.open();
   await create(world, retention);
   await setGroup(world, periods);
-  await world.store.checkpoint();
+  await world.store.checkpoint(world.store.appliedIndex);
   await using store = await world.reopened();
   t.deepEqual(store.state.topics.get(plain.name)?.config, { ...plain, ...retention });
   t.deepEqual(store.state.groups.settings('workers'), { ...defaultGroupSettings, ...periods });
