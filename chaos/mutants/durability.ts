@@ -19,6 +19,14 @@ export const durabilityMutants: readonly Mutant[] = [
     new: 'id === this.id ? (this.configs.latest.members.length === 1 ? this.log.last : this.log.durable) :',
   },
   {
+    bug: '-',
+    name: 'segment ends early before the upgrade is finalized',
+    rule: 'S36',
+    file: 'src/commitlog/write/batch-placer.ts',
+    old: 'format >= dataFormats.retention',
+    new: 'format >= dataFormats.first',
+  },
+  {
     bug: 'B02',
     name: 'follower acknowledges entries before they are synced',
     rule: 'R34',

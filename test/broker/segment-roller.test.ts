@@ -1,9 +1,11 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import test from 'ava';
+import { nextMove } from '../../src/broker/retention/retention-policy.ts';
 import { segmentLimits, volumeWarning } from '../../src/broker/segments/segment-limits.ts';
 import { SegmentRoller } from '../../src/broker/segments/segment-roller.ts';
 import { done } from '../../src/errors/outcome.ts';
 import { dataFormats } from '../../src/model/data-formats.ts';
+import { toIndex } from '../../src/raft/core/types.ts';
 import { draft, initialConfig, type LogDriver } from '../commitlog/helpers.ts';
 import { SimMachine } from '../commitlog/sim-machine.ts';
 import { FakeClock } from '../support/fake-clock.ts';
@@ -125,4 +127,22 @@ test('the warning names what does not suit the volume', (t) => {
   t.regex(volumeWarning(defaults, { ...log, format: 6 }) ?? '', /finalize-upgrade/);
   t.regex(volumeWarning({ ...defaults, snapshotBytes: gib }, log) ?? '', /snapshots/);
   t.regex(volumeWarning(defaults, { ...log, position: 2 ** 51 }) ?? '', /positions/);
+});
+
+test('snapshots count toward maxBytes', (t) => {
+  const settings = { ...retention, maxBytes: 600 };
+  const view = {
+    boundaries: [1, 2, 3, 4, 5].map((n) => ({ index: toIndex(n), position: 100 * n })),
+    start: 0,
+    end: 600,
+    oldTo: 0,
+    oldBytesMax: 0,
+    wantedBytes: 0,
+    indexMax: 5,
+    pendingBytes: 0,
+    bytesBetween: (from: number, to: number) => to - from,
+    pendingBytesBelow: () => 0,
+  };
+  t.is(nextMove(settings, view), undefined);
+  t.is(nextMove(settings, { ...view, snapshotBytesAt: () => 50 })?.position, 200);
 });

@@ -129,6 +129,7 @@ export function startStorageServices(
       store,
       logger,
       segmentBytes: config.commitLog.segmentBytes,
+      snapshots: boundaries,
       settings: config.commitLog.retention,
       session: () => replica.session,
       space,

@@ -64,6 +64,8 @@ export interface MoveView extends Pick<
   readonly start: number;
   bytesBetween(from: number, to: number): number;
   pendingBytesBelow(position: number): number;
+  /** Returns the size of the state snapshot at a segment's start, if it is known. Snapshots count toward `maxBytes`. */
+  snapshotBytesAt?(position: number): number | undefined;
   /** How many bytes may be deleted by age now (S10). */
   readonly oldBytesMax: number;
   /** How many bytes should be freed because the disk is filling up. */
@@ -74,13 +76,26 @@ export interface MoveView extends Pick<
 export function nextMove({ maxBytes, minSegments }: RetentionSettings, view: MoveView): Boundary | undefined {
   const { boundaries, start, end } = view;
   const gains = 2 * view.pendingBytes <= view.bytesBetween(start, end);
+  const oversizeTo = firstWithin(maxBytes, view);
   return boundaries.findLast(({ index, position }, i) => {
     if (index > view.indexMax) return false;
     const base = boundaries[i - 1]?.position ?? start;
     const bytes = view.bytesBetween(start, position);
     if (position <= view.oldTo && bytes <= view.oldBytesMax) return true;
-    if (gains && i < boundaries.length - minSegments && view.bytesBetween(base, end) > maxBytes) return true;
+    if (gains && i < boundaries.length - minSegments && base < oversizeTo) return true;
     const isWanted = view.bytesBetween(start, base) < view.wantedBytes;
     return isWanted && (gains || (i === 0 && 2 * view.pendingBytesBelow(position) <= bytes));
   });
+}
+
+/** Returns the start of the oldest segment from which the log and its snapshots fit into `maxBytes`, or else the log's end. */
+function firstWithin(maxBytes: number, view: MoveView): number {
+  let first = view.end;
+  let bytes = 0;
+  for (const base of [view.start, ...view.boundaries.map(({ position }) => position)].reverse()) {
+    bytes += view.bytesBetween(base, first) + (view.snapshotBytesAt?.(base) ?? 0);
+    if (bytes > maxBytes) break;
+    first = base;
+  }
+  return first;
 }

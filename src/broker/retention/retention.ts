@@ -1,4 +1,5 @@
 import type { CommitLog } from '../../commitlog/commit-log.ts';
+import type { BoundaryStates } from '../../commitlog/floor/boundary-states.ts';
 import type { Boundary } from '../../commitlog/read/log-facts.ts';
 import type { LogSink } from '../../commitlog/log-sink.ts';
 import type { RetentionSettings } from '../../config/types.ts';
@@ -35,6 +36,7 @@ interface RetentionDeps {
   readonly clock: Clock;
   readonly log: Pick<CommitLog, 'boundaries' | 'bytesBetween' | 'floor' | 'read' | 'stats'>;
   readonly segmentBytes: number;
+  readonly snapshots?: Pick<BoundaryStates, 'bytesAt'>;
   readonly store: Pick<Store, 'log' | 'persistedIndex' | 'queues' | 'state'>;
   readonly settings: RetentionSettings;
   readonly logger: LogSink;
@@ -216,6 +218,7 @@ export class Retention implements Disposable {
       indexMax: Math.min(store.persistedIndex, isUrgent ? Infinity : this.#needed(boundaries, now)),
       pendingBytes: store.state.delays.bytes + store.state.transactions.messages.bytes,
       bytesBetween: (from, to) => log.bytesBetween(from, to),
+      snapshotBytesAt: (position) => this.#deps.snapshots?.bytesAt(position),
       pendingBytesBelow: (position) => this.#pendingBytesBelow(position),
     });
   }
