@@ -289,13 +289,15 @@ export const brokerKeys = {
   }),
   'commitLog.retention.maxBytes': key(BYTES_OR_UNLIMITED, {
     type: 'size|unlimited',
-    about: 'Maximum size of the log. Above this size, the oldest fully consumed segments are deleted.',
+    about:
+      'Maximum size of the log. Above this size, the oldest segments are deleted. Messages that are still needed move to queue files, which do not count.',
     fallback: 'unlimited',
     show: (limit) => (limit === Number.MAX_SAFE_INTEGER ? 'unlimited' : formatBytes(limit)),
   }),
   'commitLog.retention.minSegments': key(z.coerce.number().int().min(1).max(1_000_000), {
     type: 'number',
-    about: 'Minimum number of sealed segments that retention keeps.',
+    about:
+      'Minimum number of sealed segments that `maxBytes` leaves. Age and disk usage can delete them too.',
     fallback: '2',
   }),
   'commitLog.disk.cleanupLimit': key(PERCENT.optional(), {

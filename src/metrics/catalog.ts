@@ -159,7 +159,7 @@ export const storageMetrics = {
   },
   flotilla_retention_clock_in_doubt: {
     kind: 'gauge',
-    help: '1 while age-based retention is suspended because the wall clock may be wrong, otherwise 0.',
+    help: '1 while age-based retention is delayed because the wall clock may be wrong, otherwise 0.',
   },
   flotilla_seed_done_bytes: {
     kind: 'gauge',

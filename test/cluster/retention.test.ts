@@ -106,7 +106,6 @@ test.serial(
     const cluster = await start(t);
     const sender = new OrderSender(t, cluster, { bodyBytes: 8 * 1024 });
     const { brokers } = cluster;
-    // At most ten segments are deleted per minute (S10): with more load the floor would fall behind.
     await loadUntil(sender, () => brokers.some(({ dataDir }) => wrote(dataDir, 6)));
     await within(
       60_000,

@@ -292,7 +292,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     return this.#parts.counters.expired;
   }
 
-  /** Why the leader distrusts its wall clock and has suspended age-based retention. Undefined if retention is not suspended. */
+  /** Why the leader distrusts its wall clock and delays age-based retention. Undefined if it trusts the clock. */
   get clockDoubt(): string | undefined {
     return this.#storage?.retention.clockDoubt;
   }
