@@ -146,6 +146,16 @@ const boards = {
       lines('Syncs', 'cps', [[rate('flotilla_log_fsyncs_total')]]),
       lines('Write throughput', 'Bps', [[rate('flotilla_log_written_bytes_total')]]),
       lines('Disk usage', 'percent', [[`flotilla_disk_used_percent${at}`]]),
+      lines('Held bytes', 'bytes', [
+        [`topk(10, flotilla_disk_held_bytes${at})`, '{{topic}}: {{kind}} {{holder}}'],
+        [`min(flotilla_disk_cleanup_bytes${at})`, 'cleanup limit'],
+      ]),
+      lines('Time until sends may be refused', 's', [[`flotilla_disk_full_in_seconds${at}`]]),
+      lines('Topics refused for disk space', 'short', [[`flotilla_disk_refused_topics${at}`]]),
+      lines('Messages deleted unread', 'cps', [
+        [`sum by (reason) (${rate('flotilla_messages_discarded_total')})`, '{{reason}}'],
+      ]),
+      lines('Dead letters about to expire', 'short', [[`flotilla_dead_letters_expiring${at}`]]),
       lines('Log size', 'bytes', [[`flotilla_log_bytes${at}`]]),
       lines('Entries deleted by retention', 'short', [[`flotilla_log_floor_index${at}`]]),
       states('Disk space', `flotilla_disk_full${at}`, [

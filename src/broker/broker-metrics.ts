@@ -7,6 +7,7 @@ import { deadLetterQueues } from '../store/queues/backlog.ts';
 import { ConsumerLag } from './consumer-lag.ts';
 import { brokerGroupModes } from '../model/cluster.ts';
 import type { Replica } from './replica/replica.ts';
+import { observeUsage } from './usage/usage-metrics.ts';
 
 interface BrokerParts {
   readonly replica: Replica;
@@ -20,6 +21,7 @@ interface BrokerParts {
 export function observeBroker(metrics: Metrics, parts: BrokerParts): void {
   observeRaft(metrics, parts);
   observeStorage(metrics, parts);
+  observeUsage(metrics, parts);
   observeTraffic(metrics, parts);
   observeMessages(metrics, parts);
 }

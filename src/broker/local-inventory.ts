@@ -20,11 +20,22 @@ export function localInventory(
   { settings = [], namesrv }: BrokerConfig,
   { replica, security, logger, stack }: InventoryParts,
 ): Pick<LocalProcess, 'topicSizes' | 'settings' | 'nameServers'> {
-  const counter = new TopicSizeCounter(replica.store, systemClock, (err, topic) =>
+  const { store, queueFiles } = replica;
+  const source = {
+    state: { topics: { all: () => store.state.topics.all() } },
+    queues: store.queues,
+    queueFiles,
+  };
+  const counter = new TopicSizeCounter(source, systemClock, (err, topic) =>
     logger.warn({ err, topic }, 'the size of a topic could not be measured'),
   );
+  stack.use(counter);
   return {
-    topicSizes: stack.use(counter).sizes,
+    topicSizes: async () => {
+      const { topics, isCounting } = await counter.sizes();
+      const held = new Map(replica.usage?.heldTopics()?.map((one) => [one.topic, { held: one }]));
+      return { topics: topics.map((size) => ({ ...size, ...held.get(size.name) })), isCounting };
+    },
     settings,
     nameServers: stack.use(new NameServerClientLists(namesrv, security.namesrvDialer)),
   };

@@ -11,6 +11,7 @@ import { outdatedText, type Readiness } from './readiness.ts';
 import { readVersion } from '../runtime/version.ts';
 import type { Replica } from './replica/replica.ts';
 import type { BrokerStatus } from '../model/brokers.ts';
+import { diskFullProblem } from '../model/disk-usage.ts';
 import type { LogExtent, LogPart } from '../model/log-copy.ts';
 
 interface LocalReplicaParts {
@@ -101,6 +102,7 @@ function statusOf(config: BrokerConfig, replica: Replica, readiness: Readiness):
     clockMs: Date.now(),
     version: readVersion(),
     startedAtMs: Math.round(performance.timeOrigin),
+    disk: replica.usage?.report(),
     diskUsedPercent: Math.ceil(replica.diskUsedPercent),
   };
 }
@@ -125,6 +127,6 @@ export function problemsOf(
     );
   }
   if (stalled) problems.push('its disk does not respond');
-  if (diskFull !== 'none') problems.push('its disk is full');
+  if (diskFull !== 'none') problems.push(diskFullProblem);
   return problems;
 }

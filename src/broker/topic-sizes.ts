@@ -1,4 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { OffsetRange, QueueName } from '../commitlog/queue-files/queue-file.ts';
+import type { QueueFiles } from '../commitlog/queue-files/queue-files.ts';
 import type { StoredSizes } from '../gateway/admin/local-replica.ts';
 import { delay, type Clock } from '../runtime/clock.ts';
 import { minOffset, type QueueIndex } from '../store/sources.ts';
@@ -31,11 +33,12 @@ interface Counted {
 interface SizeSource {
   readonly state: { readonly topics: { all(): Iterable<TopicState> } };
   readonly queues: Pick<QueueIndex, 'read' | 'minOffset'>;
+  readonly queueFiles: Pick<QueueFiles, 'list' | 'sizeOf'>;
 }
 
 /**
- * Measures how many bytes each topic's retained messages occupy in this broker's CommitLog. The sizes come from the ConsumeQueues
- * and are counted only on request, so storing a message costs nothing extra. The first count reads all index entries, and later
+ * Measures how many bytes each topic's retained messages occupy on this broker. The sizes come from the ConsumeQueues
+ * and the lengths of the queue files, and are counted only on request. The first count reads all index entries, and later
  * counts read only the new ones.
  */
 export class TopicSizeCounter implements AsyncDisposable {
@@ -97,7 +100,10 @@ export class TopicSizeCounter implements AsyncDisposable {
       const end = topic.maxOffset(queueId);
       if (end === topic.baseOffset(queueId)) continue;
       const from = minOffset(topic, this.#store.queues, queueId);
-      const blocks = retained(counted.queues.get(queueId) ?? [], from);
+      const inLog = Math.min(end, Math.max(from, this.#store.queues.minOffset(topic.config.name, queueId)));
+      if (from < inLog)
+        bytes += await this.#fileBytes({ topic: topic.config.name, queueId }, { from, to: inLog });
+      const blocks = retained(counted.queues.get(queueId) ?? [], inLog);
       counted.queues.set(queueId, blocks);
       if (!(await this.#fill(blocks, { topic: topic.config.name, queueId, end }))) return;
       messages += end - from;
@@ -132,6 +138,20 @@ export class TopicSizeCounter implements AsyncDisposable {
       if (block === blocks.at(-1) && block.end < end) blocks.push({ ...block, from: block.end, bytes: 0 });
     }
     return true;
+  }
+
+  /** A file that lies partly outside the range, or overlaps another file, counts in proportion. */
+  async #fileBytes({ topic, queueId }: QueueName, { from, to }: OffsetRange): Promise<number> {
+    const { queueFiles } = this.#store;
+    let [bytes, countedTo] = [0, from];
+    for (const file of queueFiles.list(topic, queueId)) {
+      const count = Math.min(to, file.end) - Math.max(countedTo, file.start);
+      if (count <= 0) continue;
+      bytes += (queueFiles.sizeOf(file) * count) / (file.end - file.start);
+      countedTo = file.end;
+      await this.#pace();
+    }
+    return Math.round(bytes);
   }
 
   async #pace(): Promise<void> {

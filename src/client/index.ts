@@ -62,6 +62,7 @@ export type { ClientConnection, ClientFilter, ConnectedClient, ConsumedTopic } f
 export type { BrokerSettings, Setting, SettingDifference } from '../model/settings.ts';
 export type { AccessRule, RuleKey, UserInfo } from '../model/access.ts';
 export type { AuditOutcome, AuditPage, AuditRecord } from '../model/audit.ts';
+export type { DiskUsage, TopicHolding } from '../model/disk-usage.ts';
 export type { BrokerStatus } from '../model/brokers.ts';
 export type { BrokerGroupInfo, BrokerInfo, ClusterView } from '../model/cluster.ts';
 export type { DeadLetterQueue } from '../model/dead-letters.ts';

@@ -17,6 +17,8 @@ import { readHistory } from './read/history.ts';
 import { listQuery } from './read/listing.ts';
 import { readNode } from './read/node.ts';
 import { changeTopic, createTopic, deleteTopic, planNewTopic, planTopic } from './read/topic-changes.ts';
+import { diskPage } from './pages/disk-page.ts';
+import { readDisks } from './read/disks.ts';
 import { readTopic, readTopics } from './read/topics.ts';
 import { audit } from './audit-section.ts';
 import { users } from './user-section.ts';
@@ -25,6 +27,7 @@ import type { Section, Visit } from './visit.ts';
 const cluster: Section = {
   async show(visit) {
     const { path, visitor, ...sources } = visit;
+    if (path.join('/') === 'disk') return diskPage(await readDisks(visit.view.groups, visit.link.ask));
     if (path[0] === 'config') return showConfig(visit);
     if (path.length > 0) return undefined;
     const [picture, history, deadLetters] = await Promise.all([

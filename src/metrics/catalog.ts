@@ -1,3 +1,5 @@
+import { usageMetrics } from './usage-catalog.ts';
+
 /**
  * The type, help text and label names of a metric. By convention, metric names include the unit, and counter names end in
  * `_total`.
@@ -157,6 +159,7 @@ export const storageMetrics = {
     kind: 'gauge',
     help: 'Disk space level: 0 = enough space, 1 = soft limit (sends are refused), 2 = hard limit (the broker also gives up leadership).',
   },
+  ...usageMetrics,
   flotilla_retention_clock_in_doubt: {
     kind: 'gauge',
     help: '1 while age-based retention is delayed because the wall clock may be wrong, otherwise 0.',

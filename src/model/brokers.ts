@@ -1,3 +1,4 @@
+import type { DiskUsage } from './disk-usage.ts';
 import type { Diagnostics } from './diagnostics.ts';
 
 /** The progress of a seed (snapshot transfer) to a replica that is behind the start of the leader's log. */
@@ -58,5 +59,6 @@ export interface BrokerStatus {
   /** The latency of the send requests that the broker received in the last 5 to 10 seconds, or undefined if there were none. */
   readonly sendLatency?: { readonly p50Ms: number; readonly p99Ms: number } | undefined;
   readonly clients?: BusyClients | undefined;
+  readonly disk?: DiskUsage | undefined;
   readonly diagnostics?: Diagnostics | undefined;
 }

@@ -20,7 +20,7 @@ export interface DiskHolder {
 }
 
 /** The bytes of a topic that cleanup cannot delete, and the holder that keeps the most of them. */
-export interface HeldTopic extends DiskHolder {
+export interface TopicHolding extends DiskHolder {
   readonly topic: string;
   readonly bytes: number;
   /** Whether the topic's sends are refused because it holds too much. */
@@ -35,7 +35,7 @@ export interface DiskUsage extends DiskBudget {
   /** The estimated time until sends may be refused. It is absent unless the space for backlogs is shrinking. */
   readonly fullInMs?: number | undefined;
   /** The topics that hold the most, largest first. */
-  readonly topics: readonly HeldTopic[];
+  readonly topics: readonly TopicHolding[];
   /** The unread messages that this broker has deleted as a leader since it started, most recent first. */
   readonly discards: readonly {
     readonly topic: string;
@@ -70,3 +70,6 @@ export function releaseAdvice(topic: string, { kind, name }: DiskHolder): string
   };
   return advice[kind] ?? 'consume the topic, or add disk space';
 }
+
+/** The entry in `BrokerStatus.problems` for a disk above the soft limit. All releases use this text. */
+export const diskFullProblem = 'its disk is full';

@@ -1,5 +1,6 @@
 import test from 'ava';
 import { TopicSizeCounter } from '../../src/broker/topic-sizes.ts';
+import type { QueueFile } from '../../src/commitlog/queue-files/queue-file.ts';
 import type { QueueUnits } from '../../src/store/sources.ts';
 import { TopicState } from '../../src/store/topics/topics.ts';
 import { FakeClock } from '../support/fake-clock.ts';
@@ -10,6 +11,7 @@ class Packs {
   readonly failures: string[] = [];
   readonly topics: readonly TopicState[];
   readonly counter: TopicSizeCounter;
+  files: readonly QueueFile[] = [];
   floor = 0;
   unitsRead = 0;
   gate: (topic: string) => Promise<unknown> = () => Promise.resolve();
@@ -21,7 +23,11 @@ class Packs {
     );
     this.grow(packs);
     const queues = { minOffset: () => this.floor * 7, read: this.#read };
-    const store = { state: { topics: { all: () => this.topics } }, queues };
+    const store = {
+      state: { topics: { all: () => this.topics } },
+      queues,
+      queueFiles: { list: () => this.files, sizeOf: () => 1000 },
+    };
     this.counter = new TopicSizeCounter(store, this.clock, (_, topic) => void this.failures.push(topic));
   }
 
@@ -80,4 +86,16 @@ test('an unreadable index leaves only its own topic unknown', async (t) => {
     { name: 't1', messages: 7, bytes: 100 },
   ]);
   t.deepEqual(packs.failures, ['t0']);
+});
+
+test('the retained part of the queue files counts without being read', async (t) => {
+  const packs = new Packs(1, 12);
+  packs.floor = 10;
+  packs.files = [{ topic: 't0', queueId: 0, name: '', start: 0, end: 70, timeMs: 0 }];
+  for (const topic of packs.topics) {
+    topic.keepsBelowFloor = true;
+    topic.trim([{ queueId: 0, offset: 35 }]);
+  }
+  t.deepEqual((await packs.counter.sizes()).topics, [{ name: 't0', messages: 49, bytes: 700 }]);
+  t.is(packs.unitsRead, 14);
 });

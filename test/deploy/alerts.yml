@@ -81,3 +81,48 @@ tests:
             exp_annotations:
               summary: expired.crt on a has expired, so new TLS connections fail
               runbook: docs/runbooks/certificate-expiry.md
+
+  - name: a growing backlog, refused topics, and unread messages that are deleted
+    interval: 1m
+    input_series:
+      - series: 'flotilla_disk_full_in_seconds{instance="a"}'
+        values: '7200x20'
+      - series: 'flotilla_disk_full_in_seconds{instance="b"}'
+        values: '700000x20'
+      - series: 'flotilla_disk_refused_topics{instance="a"}'
+        values: '2x20'
+      - series: 'flotilla_dead_letters_expiring{instance="a"}'
+        values: '1x20'
+      - series: 'flotilla_messages_discarded_total{instance="a",reason="no-consumer"}'
+        values: '0x10 5x10'
+      - series: 'flotilla_messages_discarded_total{instance="a",reason="backlog-limit"}'
+        values: '0+9x20'
+    alert_rule_test:
+      - eval_time: 16m
+        alertname: FlotillaBacklogFillsDisk
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a }
+            exp_annotations:
+              summary: a may refuse sends within a day; `flotilla topic sizes` shows who holds the disk
+              runbook: docs/runbooks/disk-full.md
+      - eval_time: 16m
+        alertname: FlotillaTopicsRefused
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: a }
+            exp_annotations:
+              summary: a refuses sends to the topics that hold the most disk space
+              runbook: docs/runbooks/disk-full.md
+      - eval_time: 16m
+        alertname: FlotillaMessagesDiscarded
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a, reason: no-consumer }
+            exp_annotations:
+              summary: a deleted unread messages (no-consumer)
+              runbook: docs/runbooks/messages-discarded.md
+      - eval_time: 16m
+        alertname: FlotillaDeadLettersExpiring
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a }
+            exp_annotations:
+              summary: a will soon delete pending dead letters
+              runbook: docs/runbooks/dead-letters.md

@@ -1,7 +1,7 @@
 import type { CommitLog } from '../../commitlog/commit-log.ts';
 import type { LogSink } from '../../commitlog/log-sink.ts';
 import type { QueueFiles } from '../../commitlog/queue-files/queue-files.ts';
-import { holderText, type DiskBudget, type DiskUsage, type HeldTopic } from '../../model/disk-usage.ts';
+import { holderText, type DiskBudget, type DiskUsage, type TopicHolding } from '../../model/disk-usage.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { Pacer } from '../../runtime/pacer.ts';
 import type { Isolation } from '../../store/leader/backlogs/isolation.ts';
@@ -51,7 +51,7 @@ export class UsageMonitor implements AsyncDisposable {
   }
 
   /** Returns the topics that hold something, largest first, or undefined if this broker is not the leader. */
-  heldTopics(): readonly HeldTopic[] | undefined {
+  heldTopics(): readonly TopicHolding[] | undefined {
     const isolation = this.#isolation;
     if (isolation === undefined) return undefined;
     const { holdings } = isolation;

@@ -6,6 +6,7 @@ import { didYouMean } from '../../errors/nearest.ts';
 import { planBalance } from '../../client/admin/balance.ts';
 import { topicsOf } from '../../client/admin/new-messages.ts';
 import { findingsIn } from '../../client/admin/cluster-findings.ts';
+import { diskNotices } from '../../client/admin/disk-findings.ts';
 import { factsOf } from '../../client/admin/facts.ts';
 import { isForbidden } from '../../client/admin/findings.ts';
 import type { Finding } from '../../client/admin/types/cluster.ts';
@@ -50,6 +51,7 @@ export async function checkHealth(
     ...facts.flatMap(({ statuses }) => statuses.flatMap(({ diagnostics }) => diagnostics ?? [])),
     ...nameServers.map(([, each]) => each),
   ].flatMap((each) => expiryNotices(each, Date.now()));
+  notices.push(...facts.flatMap(({ statuses }) => statuses.flatMap(diskNotices)));
   if (facts.some(isForbidden))
     notices.push('not permitted: only administrators can check replication, disks and certificates');
   return { view: { ...view, groups }, findings, notices: [...new Set(notices)] };

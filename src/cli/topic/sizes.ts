@@ -1,5 +1,6 @@
 import { readTopicSizes } from '../../client/admin/topic-sizes.ts';
 import type { TopicSize } from '../../client/admin/types/inventory.ts';
+import { holderText, type TopicHolding } from '../../model/disk-usage.ts';
 import { askerOf } from '../cluster/ask-broker.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { printList, type OutputOptions } from '../shared/format.ts';
@@ -21,10 +22,16 @@ export async function topicSizes(
       { header: 'topic', cell: ({ name }) => name },
       { header: 'messages', align: 'right', cell: (size) => sumText(size.messages, size, count) },
       { header: 'size', align: 'right', cell: (size) => sumText(size.bytes, size, bytes) },
+      { header: 'held', align: 'right', cell: ({ held }) => (held === undefined ? '-' : bytes(held.bytes)) },
+      { header: 'held for', cell: ({ held }) => (held === undefined ? '-' : heldText(held)) },
     ],
     name: ({ name }) => name,
   });
   demandComplete(sizes.missing);
+}
+
+function heldText(held: TopicHolding): string {
+  return `${holderText(held)}${held.isRefused ? ' (sends are refused)' : ''}`;
 }
 
 function sumText(

@@ -219,6 +219,7 @@ export class AdminClient implements Disposable {
       diskUsedPercent: response.diskUsedPercent === 0 ? undefined : response.diskUsedPercent,
       sendLatency: response.sendLatency ?? undefined,
       clients: response.clients ?? undefined,
+      disk: response.disk ?? undefined,
       diagnostics: response.diagnostics ?? undefined,
     };
   }

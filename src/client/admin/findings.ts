@@ -3,6 +3,8 @@ import type { BrokerStatus } from '../../model/brokers.ts';
 import { absentMembers, type BrokerGroupInfo } from '../../model/cluster.ts';
 import { bytes, count } from '../../model/figures.ts';
 import type { GroupMember, GroupMembers } from '../../model/members.ts';
+import { diskFullProblem } from '../../model/disk-usage.ts';
+import { fullDiskAdvice, refusedTopics } from './disk-findings.ts';
 import { mergeProblems, processProblems, registrationAdvice, tlsAdvice } from './process-findings.ts';
 import type { Finding } from './types/cluster.ts';
 
@@ -213,14 +215,16 @@ function replicas(facts: BrokerGroupFacts): Finding[] {
   return facts.statuses.flatMap((status) => {
     const troubles: [string, string][] = status.problems.map((problem) => [
       `"${status.name}": ${problem}`,
-      'read its log; check its data with `flotilla log verify DIR`',
+      problem === diskFullProblem
+        ? fullDiskAdvice(status, facts.statuses)
+        : 'read its log; check its data with `flotilla log verify DIR`',
     ]);
     if (!status.ready && names.has(status.name) && troubles.length === 0)
       troubles.push([
         `"${status.name}" is not ready`,
         'see /readyz?verbose on its admin port for the reason',
       ]);
-    return troubles.map((trouble) => finding(facts, 'warning', trouble));
+    return [...troubles, ...refusedTopics(status)].map((trouble) => finding(facts, 'warning', trouble));
   });
 }
 

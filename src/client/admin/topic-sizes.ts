@@ -1,5 +1,6 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { BrokerGroupInfo } from '../../model/cluster.ts';
+import type { TopicHolding } from '../../model/disk-usage.ts';
 import { groupBy } from '../../model/group-by.ts';
 import type { AdminResponse } from '../../proto/admin-codec.ts';
 import type { AdminClient } from './admin-client.ts';
@@ -19,6 +20,7 @@ interface GroupSize {
   readonly brokerGroup: string;
   readonly messages?: number | undefined;
   readonly bytes?: number | undefined;
+  readonly held?: TopicHolding | null;
 }
 
 interface GroupSizes {
@@ -103,5 +105,13 @@ function sumOf(name: string, sizes: readonly GroupSize[]): TopicSize {
   const sum = (field: 'messages' | 'bytes'): number | undefined =>
     sizes.every(isUnknown) ? undefined : sizes.reduce((total, size) => total + (size[field] ?? 0), 0);
   const missing = sizes.filter(isUnknown).map(({ brokerGroup }) => brokerGroup);
-  return { name, messages: sum('messages'), bytes: sum('bytes'), missing };
+  return { name, messages: sum('messages'), bytes: sum('bytes'), ...heldOf(sizes), missing };
+}
+
+function heldOf(sizes: readonly GroupSize[]): Pick<TopicSize, 'held'> {
+  const parts = sizes.flatMap(({ held }) => held ?? []).sort((a, b) => b.bytes - a.bytes);
+  const [largest] = parts;
+  if (largest === undefined) return {};
+  const bytes = parts.reduce((total, part) => total + part.bytes, 0);
+  return { held: { ...largest, bytes, isRefused: parts.some(({ isRefused }) => isRefused) } };
 }

@@ -27,7 +27,7 @@ ${healthOf(picture)}
 ${deadLetters}
 ${picture.moves.total > 0 && movesSection(picture.moves)}
 ${groups.map((group) => groupSection(group, isWhole))}
-${isWhole && groups.length > 0 && markup`<p><a href="/cluster/config">Compare the brokers’ configuration</a></p>`}
+${isWhole && groups.length > 0 && markup`<p><a href="/cluster/disk">See what uses the disks</a> · <a href="/cluster/config">Compare the brokers’ configuration</a></p>`}
 ${groups.length > 0 && history.charts}`,
   };
 }

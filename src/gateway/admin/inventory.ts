@@ -73,7 +73,7 @@ export class Inventory {
     if (refusal !== undefined) return refusal;
     const { topics, isCounting } = await topicSizes();
     const wanted = topics.filter(({ name }) => (topic === '' ? maySee(name) : name === topic));
-    return done({ topics: wanted, isCounting });
+    return done({ topics: wanted.map((size) => visibleSize(size, this.#rights)), isCounting });
   }
 
   /** Returns the broker's configuration, in which secrets are already hidden. Requires an administrator. */
@@ -81,6 +81,15 @@ export class Inventory {
     const { settings } = this.#state.local;
     return authorizeAdministrator(this.#rights) ?? (settings === undefined ? notBroker : done(settings));
   }
+}
+
+/** Hides the holder's name, unless the viewer administers the topic or may see the consumer group. */
+function visibleSize(size: StoredSizes['topics'][number], viewer: Rights): StoredSizes['topics'][number] {
+  const { held } = size;
+  if (held === undefined || viewer.may('admin', 'topic', size.name)) return size;
+  return held.kind !== 'session' && maySeeGroup(viewer, held.name)
+    ? size
+    : { ...size, held: { ...held, name: '' } };
 }
 
 /** Returns the record without the names that the viewer may not see, or undefined if the viewer may not see the client. */

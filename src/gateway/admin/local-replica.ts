@@ -1,3 +1,4 @@
+import type { TopicHolding } from '../../model/disk-usage.ts';
 import { refused, type Outcome } from '../../errors/outcome.ts';
 import type { BrokerStatus } from '../../model/brokers.ts';
 import type { LogExtent, LogPart } from '../../model/log-copy.ts';
@@ -18,7 +19,12 @@ export interface LocalReplica {
 
 /** The sizes of the topics on this broker. A topic has no `messages` and `bytes` if its size is unknown. */
 export interface StoredSizes {
-  readonly topics: readonly { readonly name: string; readonly messages?: number; readonly bytes?: number }[];
+  readonly topics: readonly {
+    readonly name: string;
+    readonly messages?: number;
+    readonly bytes?: number;
+    readonly held?: TopicHolding;
+  }[];
   /** Whether the broker is still counting, so that a later request may return more sizes. */
   readonly isCounting: boolean;
 }

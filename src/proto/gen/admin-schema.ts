@@ -222,6 +222,7 @@ export const adminMessages = {
     { name: 'name', number: 1, type: 'string', label: 'single' },
     { name: 'messages', number: 2, type: 'uint64', label: 'optional' },
     { name: 'bytes', number: 3, type: 'uint64', label: 'optional' },
+    { name: 'held', number: 4, type: 'TopicHolding', label: 'single' },
   ],
   TopicTotalsRequest: [
     { name: 'brokerGroup', number: 1, type: 'string', label: 'single' },
@@ -553,6 +554,30 @@ export const adminMessages = {
     { name: 'sendLatency', number: 26, type: 'SendLatency', label: 'single' },
     { name: 'clients', number: 27, type: 'BusyClients', label: 'single' },
     { name: 'diagnostics', number: 28, type: 'Diagnostics', label: 'single' },
+    { name: 'disk', number: 29, type: 'DiskUsage', label: 'single' },
+  ],
+  DiskUsage: [
+    { name: 'roomBytes', number: 1, type: 'uint64', label: 'single' },
+    { name: 'cleanupBytes', number: 2, type: 'uint64', label: 'single' },
+    { name: 'logBytes', number: 3, type: 'uint64', label: 'single' },
+    { name: 'queueFileBytes', number: 4, type: 'uint64', label: 'single' },
+    { name: 'heldBytes', number: 5, type: 'uint64', label: 'single' },
+    { name: 'fullInMs', number: 6, type: 'uint64', label: 'optional' },
+    { name: 'topics', number: 7, type: 'TopicHolding', label: 'repeated' },
+    { name: 'discards', number: 8, type: 'DiscardTotal', label: 'repeated' },
+  ],
+  TopicHolding: [
+    { name: 'topic', number: 1, type: 'string', label: 'single' },
+    { name: 'bytes', number: 2, type: 'uint64', label: 'single' },
+    { name: 'kind', number: 3, type: 'string', label: 'single' },
+    { name: 'name', number: 4, type: 'string', label: 'single' },
+    { name: 'isRefused', number: 5, type: 'bool', label: 'single' },
+  ],
+  DiscardTotal: [
+    { name: 'topic', number: 1, type: 'string', label: 'single' },
+    { name: 'reader', number: 2, type: 'string', label: 'single' },
+    { name: 'reason', number: 3, type: 'string', label: 'single' },
+    { name: 'count', number: 4, type: 'uint64', label: 'single' },
   ],
   NameServerStatusRequest: [],
   NameServerStatusResponse: [

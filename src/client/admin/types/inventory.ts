@@ -1,5 +1,6 @@
 import type { ErrorCode } from '../../../errors/codes.ts';
 import type { ClientFilter, ConnectedClient } from '../../../model/clients.ts';
+import type { TopicHolding } from '../../../model/disk-usage.ts';
 import type { BrokerSettings, SettingDifference } from '../../../model/settings.ts';
 import type { CallOptions } from '../../arguments/options.ts';
 
@@ -55,6 +56,8 @@ export interface TopicSize {
   readonly messages: number | undefined;
   /** The bytes that the messages occupy on one replica, or undefined if no broker group reported them. */
   readonly bytes: number | undefined;
+  /** The estimated bytes that cleanup cannot delete, and their largest holder. Absent if no leader reported any. */
+  readonly held?: TopicHolding;
   /** The topic's broker groups that the sums do not include. */
   readonly missing: readonly string[];
 }

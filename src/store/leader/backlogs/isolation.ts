@@ -34,7 +34,8 @@ export class Isolation {
   readonly holdings: Holdings;
   disk: DiskLoad = { ...unlimitedBudget, dataBytes: () => 0 };
   readonly #context: SessionContext;
-  readonly #exceededMs = new WeakMap<TopicState, number>();
+  /** When each topic's latest grace period began, and the value of `TopicBytes.appended` at that time. */
+  readonly #graces = new WeakMap<TopicState, { readonly sinceMs: number; readonly appended: number }>();
   #waiting: { readonly sinceMs: number; readonly floor: number } | undefined;
   /** The topics whose dead letters take more than half of the space for backlogs. */
   #flooded: readonly TopicState[] = [];
@@ -63,15 +64,9 @@ export class Isolation {
    */
   check(topic: TopicState, queuedBytes: number): Outcome<never> | 'wait' | undefined {
     const culprit = this.culpritFor(topic, queuedBytes);
-    if (culprit === undefined) {
-      this.#exceededMs.delete(topic);
-      return this.#outrunsCleanup() ? 'wait' : undefined;
-    }
-    const nowMs = this.#context.steadyClock();
-    const sinceMs = this.#exceededMs.get(topic) ?? nowMs;
-    this.#exceededMs.set(topic, sinceMs);
+    if (culprit === undefined) return this.#outrunsCleanup() ? 'wait' : undefined;
     const { bytes: held, holder } = this.holdings.recent(culprit);
-    if (holder === undefined || nowMs - sinceMs < graceMs) return 'wait';
+    if (holder === undefined || this.#isInGrace(culprit)) return 'wait';
     const { name } = culprit.config;
     return refused(
       'DISK_FULL',
@@ -89,6 +84,16 @@ export class Isolation {
         topic.groups.has(this.holdings.recent(letters).holder?.name ?? '') &&
         this.#exceeds(letters, 0),
     );
+  }
+
+  /** A topic gets another grace period only after its holders have released all that they held during the previous one. */
+  #isInGrace(topic: TopicState): boolean {
+    const nowMs = this.#context.steadyClock();
+    const { bytes: held, appended } = this.holdings.recent(topic);
+    const grace = this.#graces.get(topic);
+    if (grace !== undefined && appended - held < grace.appended) return nowMs - grace.sinceMs < graceMs;
+    this.#graces.set(topic, { sinceMs: nowMs, appended });
+    return true;
   }
 
   #exceeds(topic: TopicState, queuedBytes: number): boolean {

@@ -4,6 +4,7 @@ import type { Seeding as _flotilla_v1_Seeding, Seeding__Output as _flotilla_v1_S
 import type { SendLatency as _flotilla_v1_SendLatency, SendLatency__Output as _flotilla_v1_SendLatency__Output } from '../../flotilla/v1/SendLatency.ts';
 import type { BusyClients as _flotilla_v1_BusyClients, BusyClients__Output as _flotilla_v1_BusyClients__Output } from '../../flotilla/v1/BusyClients.ts';
 import type { Diagnostics as _flotilla_v1_Diagnostics, Diagnostics__Output as _flotilla_v1_Diagnostics__Output } from '../../flotilla/v1/Diagnostics.ts';
+import type { DiskUsage as _flotilla_v1_DiskUsage, DiskUsage__Output as _flotilla_v1_DiskUsage__Output } from '../../flotilla/v1/DiskUsage.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface BrokerStatusResponse {
@@ -79,6 +80,10 @@ export interface BrokerStatusResponse {
    * Absent in older releases.
    */
   'diagnostics'?: (_flotilla_v1_Diagnostics | null);
+  /**
+   * Absent in older releases.
+   */
+  'disk'?: (_flotilla_v1_DiskUsage | null);
 }
 
 export interface BrokerStatusResponse__Output {
@@ -154,4 +159,8 @@ export interface BrokerStatusResponse__Output {
    * Absent in older releases.
    */
   'diagnostics': (_flotilla_v1_Diagnostics__Output | null);
+  /**
+   * Absent in older releases.
+   */
+  'disk': (_flotilla_v1_DiskUsage__Output | null);
 }
