@@ -7,6 +7,7 @@ const tag = {
   propertyKey: 0x0a,
   propertyValue: 0x12,
   messageTag: 0x0a,
+  messageKey: 0x12,
   deliveryTimestamp: 0x5a,
   messageGroup: 0x8a,
   nanos: 0x10,
@@ -38,6 +39,7 @@ export interface MessageTraits {
   /** Creation time in ms since the Unix epoch. @default now */
   readonly bornMs?: number;
   readonly tag?: string;
+  readonly key?: string;
   readonly properties?: Readonly<Record<string, string>>;
   /** If set, the messages are FIFO messages. */
   readonly messageGroup?: string;
@@ -83,6 +85,7 @@ function systemProperties(blankId: string, traits: MessageTraits): Buffer {
   const { bornMs = Date.now(), tag: messageTag, messageGroup, deliveryMs } = traits;
   return nested((writer) => {
     if (messageTag !== undefined) writer.varint(tag.messageTag).string(messageTag);
+    if (traits.key !== undefined) writer.varint(tag.messageKey).string(traits.key);
     writer.varint(tag.messageId).string(blankId);
     writer.varint(tag.bodyEncoding).varint(identityEncoding);
     writer.varint(tag.messageType).varint(typeOf(traits));

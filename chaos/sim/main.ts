@@ -11,6 +11,8 @@ import { planLines, resultLine, Totals } from './runs/report.ts';
 import { Shrinker } from './runs/shrink.ts';
 import { withSessions } from './sessions/session-run.ts';
 import { Simulation, type SimResult } from './simulation.ts';
+import { drawYear } from './year/plan.ts';
+import { YearRun } from './year/year-run.ts';
 
 interface Flags {
   readonly seed?: number;
@@ -18,6 +20,7 @@ interface Flags {
   readonly minutes?: number;
   readonly plan?: string;
   readonly sessions: boolean;
+  readonly year: boolean;
   readonly shrink: boolean;
   readonly sabotage: readonly Sabotage[];
   readonly threads: number;
@@ -60,6 +63,7 @@ const program = new Command('sim')
   .option('--threads <n>', 'number of seeds to run in parallel', positive, availableParallelism())
   .option('--plan <file>', 'replay a plan file from an earlier run')
   .option('--sessions', 'add clients that use sessions, wills, retained messages and atomic commits', false)
+  .addOption(new Option('--year', 'simulate a year of careless operation on small disks').default(false).conflicts(['plan', 'sessions', 'shrink']))
   .option('--shrink', 'minimize the plan of a failed run', false)
   .addOption(
     new Option(
@@ -77,6 +81,7 @@ const program = new Command('sim')
 async function main(flags: Flags): Promise<number> {
   const { seed, seeds, minutes, plan } = flags;
   if (plan !== undefined) return one(readPlan(plan), flags);
+  if (seed !== undefined && flags.year) return oneYear(seed, flags);
   if (seed !== undefined) return one(flags.sessions ? withSessions(drawPlan(seed)) : drawPlan(seed), flags);
   const [from, to] = seeds ?? [1, minutes === undefined ? 200 : Number.MAX_SAFE_INTEGER];
   const endsAt = minutes === undefined ? Infinity : performance.now() + minutes * 60_000;
@@ -97,6 +102,14 @@ async function one(plan: SimPlan, { shrink, sabotage }: Flags): Promise<number> 
   if (result.failure === undefined) return 0;
   if (shrink) await shrinkPlan(plan, result.failure, sabotage);
   return exitBroken;
+}
+
+async function oneYear(seed: number, { sabotage }: Flags): Promise<number> {
+  const plan = drawYear(seed);
+  const result = await new YearRun(plan, { keepLines: traceLines, sabotage }).run();
+  if (result.failure !== undefined) for (const line of [...planLines(plan), ...result.trace]) console.log(line);
+  console.log(resultLine(seed, result));
+  return result.failure === undefined ? 0 : exitBroken;
 }
 
 async function shrinkPlan(plan: SimPlan, failure: SimFailure, sabotage: readonly Sabotage[]): Promise<void> {
@@ -120,16 +133,16 @@ function differs(seed: number, a: SimResult, b: SimResult): number {
 
 async function many(
   { from, to, endsAt }: { readonly from: number; readonly to: number; readonly endsAt: number },
-  { sabotage, sessions, threads }: Flags,
+  { sabotage, sessions, year, threads }: Flags,
 ): Promise<number> {
   const totals = new Totals();
   let shownAt = performance.now();
   let unequal = 0;
   const sabotageFlag = sabotage.length === 0 ? '' : ` --sabotage ${sabotage.join(' ')}`;
-  const replayFlags = sessions ? ` --sessions${sabotageFlag}` : sabotageFlag;
+  const replayFlags = `${sessions ? ' --sessions' : ''}${year ? ' --year' : ''}${sabotageFlag}`;
   function* orders(): Generator<SeedJob, undefined> {
     for (let seed = from; seed <= to && performance.now() < endsAt; seed++)
-      yield { seed, sabotage, sessions, twice: seed % repeatEvery === 0 };
+      yield { seed, sabotage, sessions, year, twice: seed % repeatEvery === 0 };
   }
   await runJobs(orders(), threads, ({ seed, result, again }) => {
     totals.add(result);
@@ -143,7 +156,7 @@ async function many(
     console.error(`seed ${seed}: ${totals.progress()}`);
     shownAt = performance.now();
   });
-  for (const line of totals.lines()) console.log(line);
+  for (const line of totals.lines({ listsMarks: !year })) console.log(line);
   return totals.failed + unequal === 0 ? 0 : exitBroken;
 }
 

@@ -1,7 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
 import { rareChoices } from '../../src/marks/buggify.ts';
-import { defaultForgottenAcks, faultKinds, type SimPlan } from './plan.ts';
+import { faultKinds } from './fault-kinds.ts';
+import { defaultForgottenAcks, type SimPlan } from './plan.ts';
 
 const number = z.number();
 const faults = z.array(
@@ -47,6 +48,7 @@ const planFile = z.object({
     rareChoices: z.array(z.enum(rareChoices)).default([]),
     preferredLeader: z.int().nullable().default(null),
     forwarding: z.boolean(),
+    upgradeAtMs: z.int().optional(),
   }),
   faults,
   further: z.array(z.object({ nodes: z.int(), faults })).optional(),

@@ -31,7 +31,7 @@ export interface SimResult {
   readonly trace: readonly string[];
 }
 
-interface SimulationOptions {
+export interface SimulationOptions {
   /** Number of human-readable trace lines to keep. */
   readonly keepLines: number;
   /** Guarantees that are disabled on purpose, to test that the checks detect it. */
@@ -277,14 +277,19 @@ export class Simulation {
 
   #failed(error: unknown): void {
     if (error instanceof Stopped) return;
+    this.#failure ??= failureOf(error);
+  }
+}
+
+/** Converts an error to a failure, whose id is the rule that the message cites. */
+export function failureOf(error: unknown): SimFailure {
     const text = error instanceof Error ? error.message : String(error);
     const id =
       error instanceof LivenessError
         ? 'I27'
         : (/^[A-Z]\d+|(?<=\()[A-Z]\d+(?=\)$)/.exec(text)?.[0] ?? 'INTERNAL');
     const full = id === 'INTERNAL' && error instanceof Error ? (error.stack ?? text) : text;
-    this.#failure ??= { id, text: full };
-  }
+return { id, text: full };
 }
 
 function sumOf<T>(items: readonly T[], count: (item: T) => number): number {

@@ -1,4 +1,4 @@
-import type { FaultKind } from '../plan.ts';
+import type { FaultKind } from '../fault-kinds.ts';
 import type { SimCluster } from '../world/cluster.ts';
 import type { SimNode } from '../world/node.ts';
 import type { DiskFault } from '../platform/platter.ts';
@@ -97,7 +97,7 @@ function knowsItIsMember({ replica }: SimNode): boolean {
   return replica?.membership === 'voter' || replica?.membership === 'learner';
 }
 
-/** The action for each fault kind. plan.ts describes the meaning of `amount`. */
+/** The action for each fault kind. fault-kinds.ts describes the meaning of `amount`. */
 export const faultActions: Readonly<Record<FaultKind, Action>> = {
   ...timedActions,
   absent: onProcess('absent', ({ victim, amount, later }) => keepOffline([victim], amount, later)),

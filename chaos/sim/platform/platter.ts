@@ -41,6 +41,8 @@ export class Platter {
   crashIn = Infinity;
   /** Sets `crashIn` when the next file is removed. If `power` is true, that crash is also a power loss. */
   removalTrap: { readonly operations: number; readonly power: boolean } | undefined;
+  /** Cuts the power a few operations after the next creation of a file whose path contains `under`. */
+  creationTrap: { readonly under: string; readonly operations: number } | undefined;
   /** Whether the pending crash is a power loss. */
   #power = false;
   onCrash: (power: boolean) => void = () => undefined;
@@ -80,6 +82,7 @@ export class Platter {
     this.armed.clear();
     this.crashIn = Infinity;
     this.removalTrap = undefined;
+    this.creationTrap = undefined;
   }
 
   /** Returns the content that a new process would see if the current one crashed now, like a snapshot or a backup. */
@@ -131,6 +134,15 @@ export class Platter {
     this.#power = this.removalTrap.power;
     this.removalTrap = undefined;
     this.onEffect('crash at a removal');
+  }
+
+  /** Call this before creating a file. It triggers `creationTrap`. */
+  creating(path: string): void {
+    if (this.creationTrap === undefined || !path.includes(this.creationTrap.under)) return;
+    this.onEffect(`power loss while writing to ${this.creationTrap.under}`);
+    this.crashIn = this.creationTrap.operations;
+    this.#power = true;
+    this.creationTrap = undefined;
   }
 
   takeFault(kind: DiskFault): boolean {

@@ -7,6 +7,8 @@ export class Hardware {
   wallOffsetMs = 0;
   /** Total time that the machine was suspended, in µs. The boot clock counts it and the monotonic clock does not. */
   suspendedUs = 0;
+  /** The time that a simulated year has skipped. All clocks count it, but timers do not. */
+  skippedMs = 0;
   #drift = 0;
   #driftsSinceUs = 0;
   #bootUsBefore = 0;
@@ -59,15 +61,15 @@ export class SimClock implements Clock {
   }
 
   monotonicMs(): number {
-    return this.#hardware.monotonicMs(this.#loop.now);
+    return this.#hardware.monotonicMs(this.#loop.now) + this.#hardware.skippedMs;
   }
 
   wallMs(): number {
-    return wallMsAt(this.#loop.now) + this.#hardware.wallOffsetMs;
+    return wallMsAt(this.#loop.now) + this.#hardware.wallOffsetMs + this.#hardware.skippedMs;
   }
 
   bootMs(): number {
-    return this.#hardware.bootUs(this.#loop.now) / 1000;
+    return this.#hardware.bootUs(this.#loop.now) / 1000 + this.#hardware.skippedMs;
   }
 
   soon(run: () => void): void {
@@ -96,6 +98,18 @@ export class SimClock implements Clock {
   #timer(run: () => void): SimTimer {
     return new SimTimer({ loop: this.#loop, incarnation: this.#incarnation, hardware: this.#hardware }, run);
   }
+}
+
+/** Hides skipped time from Raft's timeouts, as if the heartbeats had continued. A leader can therefore last for a whole year. */
+export function withoutSkips(clock: Clock, hardware: Hardware): Clock {
+  return {
+    monotonicMs: () => clock.monotonicMs() - hardware.skippedMs,
+    bootMs: () => clock.bootMs() - hardware.skippedMs,
+    wallMs: () => clock.wallMs(),
+    soon: (run) => clock.soon(run),
+    after: (ms, run) => clock.after(ms, run),
+    every: (ms, run) => clock.every(ms, run),
+  };
 }
 
 interface Place {

@@ -141,10 +141,15 @@ export class SimDisk implements Disk {
     if (directory) throw new DiskError('EISDIR', path);
     if (known === undefined && (mode === 'read' || mode === 'write')) throw new DiskError('ENOENT', path);
     const file = known ?? new SimFile();
-    if (known === undefined) this.#change(() => this.#names.link(path, file));
+    if (known === undefined) this.#create(path, file);
     else if (mode === 'create') this.#change(() => file.truncate(0));
     const [platter, incarnation] = [this.#platter, this.#incarnation];
     return new SimHandle(file, { path, platter, incarnation, writable: mode !== 'read' });
+  }
+
+  #create(path: string, file: SimFile): void {
+    this.#platter.creating(path);
+    this.#change(() => this.#names.link(path, file));
   }
 
   #change(run: () => void): void {

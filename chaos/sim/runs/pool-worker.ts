@@ -4,11 +4,14 @@ import { drawPlan } from '../plan.ts';
 import type { SeedJob, SeedReport } from './pool.ts';
 import { withSessions } from '../sessions/session-run.ts';
 import { Simulation } from '../simulation.ts';
+import { drawYear } from '../year/plan.ts';
+import { YearRun } from '../year/year-run.ts';
 
 /** Runs one seed in a pool thread. Marks and rare choices are global state, so a thread runs only one seed at a time. */
-async function runSeed({ seed, sabotage, sessions, twice }: SeedJob): Promise<SeedReport> {
+async function runSeed({ seed, sabotage, sessions, year, twice }: SeedJob): Promise<SeedReport> {
   const plan = sessions === true ? withSessions(drawPlan(seed)) : drawPlan(seed);
-  const once = (): Promise<SeedReport['result']> => new Simulation(plan, { keepLines: 0, sabotage }).run();
+  const options = { keepLines: 0, sabotage };
+  const once = (): Promise<SeedReport['result']> => (year === true ? new YearRun(drawYear(seed), options) : new Simulation(plan, options)).run();
   const result = await once();
   return { seed, result, again: twice ? await once() : undefined };
 }

@@ -41,17 +41,23 @@ export class Totals {
     return `${this.runs} runs, ${this.failed} failed, ${perSecond} events/s, ${perMinute} runs/min`;
   }
 
-  lines(): string[] {
+  lines({ listsMarks } = { listsMarks: true }): string[] {
     return [
       'faults that took effect, and their consequences:',
       ...table([...this.#effects].toSorted(([a], [b]) => (a < b ? -1 : 1))),
+      ...(listsMarks ? this.#markLines() : []),
+      `${Math.round(this.#simulatedMs / 1000)} simulated seconds, ${this.#events} events, ${this.#acknowledged} acknowledged sends`,
+      this.progress(),
+    ];
+  }
+
+  #markLines(): string[] {
+    return [
       'runs that reached each rare state:',
       ...table(simulatedMarks.map((name) => [name, this.#marks.get(name) ?? 0])),
       'rare states that other tests cover instead:',
       ...Object.entries(marksOutsideSimulation).map(([name, { test }]) => `  ${name}: ${test}`),
       ...(this.unreached.length === 0 ? [] : [`never reached: ${this.unreached.join(', ')}`]),
-      `${Math.round(this.#simulatedMs / 1000)} simulated seconds, ${this.#events} events, ${this.#acknowledged} acknowledged sends`,
-      this.progress(),
     ];
   }
 }

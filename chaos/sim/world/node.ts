@@ -4,10 +4,11 @@ import { Replica } from '../../../src/broker/replica/replica.ts';
 import { silentSink } from '../../../src/commitlog/log-sink.ts';
 import { inlineWriter } from '../platform/inline-writer.ts';
 import type { RaftSettings, RetentionSettings, Sabotage } from '../../../src/config/types.ts';
+import { dataFormats } from '../../../src/model/data-formats.ts';
 import type { BrokerGroupLeader } from '../../../src/store/leader/session.ts';
 import type { Choices, Stream } from '../choices.ts';
 import { Incarnation, type EventLoop } from '../event-loop.ts';
-import { Hardware, SimClock } from '../platform/sim-clock.ts';
+import { Hardware, SimClock, withoutSkips } from '../platform/sim-clock.ts';
 import { CrashedError, Platter, type DiskContent } from '../platform/platter.ts';
 import { SimDisk } from '../platform/sim-disk.ts';
 import { SimStateDb } from '../platform/sim-state-db.ts';
@@ -40,6 +41,9 @@ interface NodeOptions {
   readonly syncUs: number;
   /** Whether the process has a gateway for its clients. */
   readonly forwarding: boolean;
+  /** If set, the broker reports a disk of data format 6 to its peers, so their leader does not raise the format by itself. */
+  readonly upgradeAtMs?: number | undefined;
+  readonly dedupWindow?: number;
 }
 
 interface NodeEvents {
@@ -250,10 +254,12 @@ export class SimNode implements SimServer {
     const { loop, wiring, events } = this.#deps;
     const clock = new SimClock(loop, incarnation, this.hardware);
     const disk = new SimDisk(this.platter, incarnation, loop);
+    const isOld = this.options.upgradeAtMs !== undefined;
     const replica = await Replica.open<SimTransport>(this.#config(), {
       platform: {
         disk,
         clock,
+        raftClock: (steady) => withoutSkips(steady, this.hardware),
         random: this.#random,
         lock: async () => ({ [Symbol.asyncDispose]: async () => undefined }),
         openDb: async (dir) => {
@@ -261,7 +267,7 @@ export class SimNode implements SimServer {
           return new SimStateDb(this.platter, dir, { incarnation, loop });
         },
         openTransport: ({ nodeId: id, diskId, format }) =>
-          new SimTransport({ id, diskId, format, address: this.address }, wiring, this.options.addresses()),
+          new SimTransport({ id, diskId, format: isOld ? dataFormats.sessions : format, address: this.address }, wiring, this.options.addresses()),
         writer: inlineWriter({ disk, clock, syncMs: () => this.options.syncUs / 1000 + this.stallMs }),
       },
       logger: {
@@ -280,7 +286,7 @@ export class SimNode implements SimServer {
     const { node, transport, log, self } = replica;
     this.admin = new MemberAdmin(
       { group: this.options.group },
-      { node, transport, log, self, clock, formatGap: () => undefined },
+      { node, transport, log, self, clock: withoutSkips(clock, this.hardware), formatGap: () => undefined },
     );
     if (this.options.forwarding) this.#gateway = this.#openGateway({ replica, incarnation, clock });
     replica.start();
@@ -300,7 +306,7 @@ export class SimNode implements SimServer {
 
   #config(): Parameters<typeof Replica.open>[0] {
     const { id, group, members, addresses, electionTimeoutMs, heartbeatIntervalMs, readMode } = this.options;
-    const { segmentBytes, cacheBytes } = this.options;
+    const { segmentBytes, cacheBytes, dedupWindow } = this.options;
     const retention = this.#retention;
     return {
       clusterName: 'sim',
@@ -323,6 +329,7 @@ export class SimNode implements SimServer {
         disk: diskLimits,
         scrubBytesPerSecond: 2 << 20,
       },
+      limits: dedupWindow === undefined ? {} : { dedupWindow },
       sabotage: this.options.sabotage,
       members: [...addresses()]
         .filter(([name]) => name === id || members.includes(name))

@@ -1,4 +1,5 @@
 import { refused } from '../../../src/errors/outcome.ts';
+import { dataFormats } from '../../../src/model/data-formats.ts';
 import type { Stream } from '../choices.ts';
 import type { SimCluster } from './cluster.ts';
 import type { SimNode } from './node.ts';
@@ -140,6 +141,12 @@ export class Operator {
         return admin.setMode(id, member?.mode === 'drained' ? 'open' : 'drained', limits);
       });
       if (end === 'ok') this.#cluster.effect('drain');
+    });
+  }
+
+  upgrade(): void {
+    this.#do(async () => {
+      await this.#send('upgrade', async (admin, limits) => admin.finalizeUpgrade(dataFormats.newest, limits));
     });
   }
 

@@ -43,6 +43,8 @@ const handOverMs = 2000;
 export interface ReplicaPlatform<T extends Transport> {
   readonly disk: Disk;
   readonly clock: Clock;
+  /** Derives the Raft node's clock, so that a simulation can skip days without an election. @default the replica's clock */
+  readonly raftClock?: (clock: Clock) => Clock;
   readonly random: Random;
   readonly lock: CommitLogOptions['lock'];
   readonly writer: CommitLogOptions['writer'];
@@ -75,6 +77,7 @@ type ReplicaConfig = Pick<
 > & {
   readonly transactions?: TransactionSettings;
   readonly avoid?: AvoidTable;
+  readonly limits?: Partial<Store['limits']>;
   readonly members: readonly (Pick<MemberAddress, 'name'> & Partial<Pick<MemberAddress, 'peerAddress'>>)[];
   /** The interval between checkpoints of the replicated state. */
   readonly checkpointMs: number;
@@ -148,7 +151,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
         avoid: config.avoid ?? defaultAvoidTable,
         idleExpiryMs: config.idleExpiryMs ?? Infinity,
         maxOfflineMessages: config.maxOfflineMessages ?? 0,
-        ...sabotage.limits,
+        ...config.limits, ...sabotage.limits,
       },
     });
     stack.use(resources);
@@ -195,7 +198,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
         log,
         transport,
         state,
-        clock,
+        clock: platform.raftClock?.(clock) ?? clock,
         random,
         logger,
         commitRule: sabotage.commitRule,

@@ -1,0 +1,44 @@
+import { assert } from '../../../src/errors/flotilla-error.ts';
+import { classOf, takeCensus, type Census } from './census.ts';
+import { dedupWindow } from './plan.ts';
+import type { LiveReplica } from './world.ts';
+
+/**
+ * A year creates and abandons more than this many topics, consumer groups, clients, sessions, locks and segments, so a collection
+ * that keeps an element for each of them exceeds the limit.
+ */
+const elementsMax = 32;
+
+/** The collections that may be larger, with the fixed size or the limit that the product gives them. */
+const limits: Readonly<Record<string, number>> = {
+};
+
+const bufferBytesMax = { state: 256 << 10, process: 8 << 20 } as const;
+
+/** Checks every table of the replicated state, after everything temporary has expired (C49). */
+export function checkTables({ store: { state, queues }, self }: LiveReplica): void {
+  const pending = state.delays.bytes + state.transactions.messages.bytes;
+  assert(pending === 0, `${self.id} still has delayed messages or open transactions (C49)`);
+  const ids = state.ids.end - state.ids.first;
+  assert(ids <= dedupWindow, `${self.id} remembers ${ids} message ids (C49)`);
+  const excess = excessOf(takeCensus(state, (value) => value === queues), bufferBytesMax.state);
+  assert(excess === '', `the replicated state of ${self.id} keeps growing: ${excess} (C49)`);
+}
+
+/** Checks the rest of a replica's memory at the same moment (C50). */
+export function checkMemory(replica: LiveReplica): void {
+  const { state } = replica.store;
+  const checked = new Set<object>([state, ...state.topics.all()]);
+  const isSimulator = (value: object): boolean => classOf(value)?.startsWith('Sim') === true;
+  const census = takeCensus(replica, (value) => checked.has(value) || isSimulator(value));
+  const excess = excessOf(census, bufferBytesMax.process);
+  assert(excess === '', `the memory of ${replica.self.id} keeps growing: ${excess} (C50)`);
+}
+
+function excessOf({ sizes, bufferBytes }: Census, bytesMax: number): string {
+  return [...sizes]
+    .filter(([field, size]) => size > (limits[field] ?? elementsMax))
+    .map(([field, size]) => `${field} has ${size} elements`)
+    .concat(bufferBytes > bytesMax ? [`buffers have ${bufferBytes} bytes`] : [])
+    .join(', ');
+}
