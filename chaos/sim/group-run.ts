@@ -63,7 +63,8 @@ export class GroupRun {
     const stopReaders = [readIndexes(cluster), new SimStatusReader(cluster, history, this.#ownTopic).start()];
     this.injector.schedule(this.#plan.faults);
     const { upgradeAtMs = Infinity, loadMs } = this.#plan.options;
-    if (upgradeAtMs < loadMs) cluster.loop.schedule(upgradeAtMs * 1000, undefined, () => this.#operator.upgrade());
+    if (upgradeAtMs < loadMs)
+      cluster.loop.schedule(upgradeAtMs * 1000, undefined, () => this.#operator.upgrade());
     return () => {
       for (const stop of stopReaders) stop();
     };

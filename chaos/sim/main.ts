@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { grpcSabotageKinds } from '../../src/config/sabotage.ts';
+import { grpcSabotageKinds, retentionSabotageKinds } from '../../src/config/sabotage.ts';
 import type { Sabotage } from '../../src/config/types.ts';
 import { drawPlan, type SimPlan } from './plan.ts';
 import { readPlan, writePlan } from './plan-file.ts';
@@ -63,14 +63,18 @@ const program = new Command('sim')
   .option('--threads <n>', 'number of seeds to run in parallel', positive, availableParallelism())
   .option('--plan <file>', 'replay a plan file from an earlier run')
   .option('--sessions', 'add clients that use sessions, wills, retained messages and atomic commits', false)
-  .addOption(new Option('--year', 'simulate a year of careless operation on small disks').default(false).conflicts(['plan', 'sessions', 'shrink']))
+  .addOption(
+    new Option('--year', 'simulate a year of careless operation on small disks')
+      .default(false)
+      .conflicts(['plan', 'sessions', 'shrink']),
+  )
   .option('--shrink', 'minimize the plan of a failed run', false)
   .addOption(
     new Option(
       '--sabotage <guarantee...>',
       'break these guarantees deliberately, to check that the runs fail',
     )
-      .choices([...grpcSabotageKinds, 'unchecked-leases'])
+      .choices([...grpcSabotageKinds, ...retentionSabotageKinds, 'unchecked-leases'])
       .default([]),
   )
   .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2))
@@ -107,7 +111,8 @@ async function one(plan: SimPlan, { shrink, sabotage }: Flags): Promise<number> 
 async function oneYear(seed: number, { sabotage }: Flags): Promise<number> {
   const plan = drawYear(seed);
   const result = await new YearRun(plan, { keepLines: traceLines, sabotage }).run();
-  if (result.failure !== undefined) for (const line of [...planLines(plan), ...result.trace]) console.log(line);
+  if (result.failure !== undefined)
+    for (const line of [...planLines(plan), ...result.trace]) console.log(line);
   console.log(resultLine(seed, result));
   return result.failure === undefined ? 0 : exitBroken;
 }

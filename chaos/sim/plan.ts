@@ -303,4 +303,3 @@ function drawHang(kind: FaultKind, random: Stream): number {
   if (kind === 'dismiss') return 6000;
   return random.chance(0.4) ? 0 : random.pick([300, 1500, 4000]);
 }
-

@@ -283,13 +283,13 @@ export class Simulation {
 
 /** Converts an error to a failure, whose id is the rule that the message cites. */
 export function failureOf(error: unknown): SimFailure {
-    const text = error instanceof Error ? error.message : String(error);
-    const id =
-      error instanceof LivenessError
-        ? 'I27'
-        : (/^[A-Z]\d+|(?<=\()[A-Z]\d+(?=\)$)/.exec(text)?.[0] ?? 'INTERNAL');
-    const full = id === 'INTERNAL' && error instanceof Error ? (error.stack ?? text) : text;
-return { id, text: full };
+  const text = error instanceof Error ? error.message : String(error);
+  const id =
+    error instanceof LivenessError
+      ? 'I27'
+      : (/^[A-Z]\d+|(?<=\()[A-Z]\d+(?=\)$)/.exec(text)?.[0] ?? 'INTERNAL');
+  const full = id === 'INTERNAL' && error instanceof Error ? (error.stack ?? text) : text;
+  return { id, text: full };
 }
 
 function sumOf<T>(items: readonly T[], count: (item: T) => number): number {

@@ -12,9 +12,19 @@ export const grpcSabotageKinds = [
   'pack-count-off-by-one',
 ] as const satisfies readonly Sabotage[];
 
+/** The bugs that a simulated year detects. */
+export const retentionSabotageKinds = [
+  'drop-before-sync',
+  'hold-floor',
+  'keep-queue-files',
+  'keep-expired-sessions',
+  'leak-holders',
+  'silent-discards',
+] as const satisfies readonly Sabotage[];
+
 export const sabotageKinds: readonly Sabotage[] = [
   ...grpcSabotageKinds,
-  'drop-before-sync',
+  ...retentionSabotageKinds,
   'ack-wrong-offset',
   'resume-at-end',
   'drop-retries',

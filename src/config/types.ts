@@ -135,6 +135,16 @@ export type Sabotage =
   | 'no-fsync'
   /** The broker deletes a segment without syncing the queue files that hold its retained messages. */
   | 'drop-before-sync'
+  /** The leader never moves the floor, so consumed messages fill the disk. */
+  | 'hold-floor'
+  /** The broker never deletes a queue file. */
+  | 'keep-queue-files'
+  /** The leader never deletes an expired session. */
+  | 'keep-expired-sessions'
+  /** The leader keeps every session holder that it has ever seen in memory. */
+  | 'leak-holders'
+  /** The leader does not count the unread messages that it deletes. */
+  | 'silent-discards'
   /** The leader commits entries that are stored only on its own disk. */
   | 'quorum-1'
   /** Followers treat every entry that they receive as committed. */

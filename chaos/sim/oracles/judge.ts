@@ -5,7 +5,7 @@ import { minOffset } from '../../../src/store/sources.ts';
 import type { RunLimits } from '../../checks/run-checks.ts';
 import { judgeHistory } from '../../checks/run-checks.ts';
 import { HistoryProcess } from '../../history/recorder.ts';
-import { readSegments } from '../../live/drain/disk-log.ts';
+import { readSegments, withQueueFiles } from '../../live/drain/disk-log.ts';
 import { decodeRecord, type LoggedMessage } from '../../live/drain/stored-message.ts';
 import type { SimHistory } from '../world/history.ts';
 import type { SimCluster } from '../world/cluster.ts';
@@ -203,15 +203,24 @@ function segmentsOf(node: SimNode): { base: number; content: Buffer }[] {
     }));
 }
 
+function queueFilesOf({ platter, dataDir }: SimNode): Buffer[] {
+  return [...platter.names.files()]
+    .filter(([path]) => path.startsWith(`${dataDir}/queues/`) && /\/\d+-\d+-\d+$/.test(path))
+    .map(([, file]) => file.read(0, file.size));
+}
+
 function drainDisk(process: HistoryProcess, node: SimNode, what: Case & { readonly upTo: number }): void {
   process.begin('segments', { node: node.id, bg: what.cluster.group });
   const log = readSegments(segmentsOf(node), what.upTo);
   process.ok({ bytes: log.bytes, digest: log.digest }, node.id);
-  const ours = log.messages.filter(({ topic }) => topic === what.topic);
+  const ours = withQueueFiles(log.messages, queueFilesOf(node)).filter(({ topic }) => topic === what.topic);
   for (const k of what.queueIds) {
     process.begin('drain', { node: `${node.id}/disk`, k, bg: what.cluster.group });
-    const queue = ours.filter(({ queueId }) => queueId === k);
-    process.ok(queueResult(queue, floorOf(node, what.topic, k)), `${node.id}/disk`);
+    const floor = floorOf(node, what.topic, k);
+    // Trimmed messages stay on the disk until their segment or queue file is deleted.
+    const trimmed = node.replica?.store.state.topics.get(what.topic)?.firstOffset(k) ?? 0;
+    const queue = ours.filter(({ queueId, queueOffset }) => queueId === k && queueOffset >= trimmed);
+    process.ok(queueResult(queue, floor), `${node.id}/disk`);
   }
 }
 

@@ -11,7 +11,8 @@ import { YearRun } from '../year/year-run.ts';
 async function runSeed({ seed, sabotage, sessions, year, twice }: SeedJob): Promise<SeedReport> {
   const plan = sessions === true ? withSessions(drawPlan(seed)) : drawPlan(seed);
   const options = { keepLines: 0, sabotage };
-  const once = (): Promise<SeedReport['result']> => (year === true ? new YearRun(drawYear(seed), options) : new Simulation(plan, options)).run();
+  const once = (): Promise<SeedReport['result']> =>
+    (year === true ? new YearRun(drawYear(seed), options) : new Simulation(plan, options)).run();
   const result = await once();
   return { seed, result, again: twice ? await once() : undefined };
 }

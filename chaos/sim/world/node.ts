@@ -267,7 +267,11 @@ export class SimNode implements SimServer {
           return new SimStateDb(this.platter, dir, { incarnation, loop });
         },
         openTransport: ({ nodeId: id, diskId, format }) =>
-          new SimTransport({ id, diskId, format: isOld ? dataFormats.sessions : format, address: this.address }, wiring, this.options.addresses()),
+          new SimTransport(
+            { id, diskId, format: isOld ? dataFormats.sessions : format, address: this.address },
+            wiring,
+            this.options.addresses(),
+          ),
         writer: inlineWriter({ disk, clock, syncMs: () => this.options.syncUs / 1000 + this.stallMs }),
       },
       logger: {

@@ -18,7 +18,8 @@ export function takeCensus(root: object, isExcluded: (value: object) => boolean)
   const sizes = new Map<string, number>();
   const found = new Map<object, string>([[root, 'root']]);
   const add = (value: unknown, field: string): void => {
-    if (typeof value === 'object' && value !== null && !found.has(value) && !isExcluded(value)) found.set(value, field);
+    if (typeof value === 'object' && value !== null && !found.has(value) && !isExcluded(value))
+      found.set(value, field);
   };
   let bufferBytes = 0;
   for (const [value, field] of found) {
@@ -29,7 +30,8 @@ export function takeCensus(root: object, isExcluded: (value: object) => boolean)
       for (const item of [...items, ...value.keys()]) add(item, `${field}[]`);
     } else {
       const owner = classOf(value);
-      for (const [key, item] of [...publicFields(value), ...privateFields.of(value)]) add(item, `${owner ?? field}.${key}`);
+      for (const [key, item] of [...publicFields(value), ...privateFields.of(value)])
+        add(item, `${owner ?? field}.${key}`);
     }
   }
   return { sizes, bufferBytes };
@@ -49,7 +51,10 @@ type Field = readonly [name: string, value: unknown];
 
 /** Does not call getters. */
 function publicFields(value: object): readonly Field[] {
-  return Object.entries(Object.getOwnPropertyDescriptors(value)).map(([key, field]): Field => [key, field.value]);
+  return Object.entries(Object.getOwnPropertyDescriptors(value)).map(([key, field]): Field => [
+    key,
+    field.value,
+  ]);
 }
 
 const remoteObject = z.object({ type: z.string(), objectId: z.string().optional() });
@@ -68,7 +73,9 @@ class PrivateFields implements Disposable {
   constructor() {
     this.#session.connect();
     Reflect.set(globalThis, 'censusExchange', this.#exchange);
-    this.#exchangeId = evaluated.parse(this.#post('Runtime.evaluate', { expression: 'censusExchange' })).result.objectId;
+    this.#exchangeId = evaluated.parse(
+      this.#post('Runtime.evaluate', { expression: 'censusExchange' }),
+    ).result.objectId;
     Reflect.deleteProperty(globalThis, 'censusExchange');
   }
 
@@ -80,7 +87,11 @@ class PrivateFields implements Disposable {
     const fields = properties
       .parse(this.#post('Runtime.getProperties', { objectId, ownProperties: true }))
       .privateProperties.filter(({ value }) => value?.type === 'object' && value.objectId !== undefined);
-    if (fields.length > 0) this.#callOnExchange('push', fields.map(({ value }) => ({ objectId: value?.objectId })));
+    if (fields.length > 0)
+      this.#callOnExchange(
+        'push',
+        fields.map(({ value }) => ({ objectId: value?.objectId })),
+      );
     return fields.map(({ name }) => [name, this.#exchange.shift()]);
   }
 
@@ -90,7 +101,11 @@ class PrivateFields implements Disposable {
 
   #callOnExchange(method: 'pop' | 'push', args: readonly object[]): unknown {
     const functionDeclaration = `Array.prototype.${method}`;
-    return this.#post('Runtime.callFunctionOn', { objectId: this.#exchangeId, functionDeclaration, arguments: args });
+    return this.#post('Runtime.callFunctionOn', {
+      objectId: this.#exchangeId,
+      functionDeclaration,
+      arguments: args,
+    });
   }
 
   #post(method: string, params: object): unknown {

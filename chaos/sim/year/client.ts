@@ -105,10 +105,13 @@ export class YearClient {
         sent?.unreadBy.delete(group);
         received.add(value);
         if (!poison.includes(value)) entries.push({ handle, messageId: '' });
-        else await world.request(deadLetter, () => ({ group, topic, handle, attempts: 1 }), ['INVALID_RECEIPT_HANDLE']);
+        else
+          await world.request(deadLetter, () => ({ group, topic, handle, attempts: 1 }), ['RECEIPT_INVALID']);
       }
       if (entries.length > 0) await world.done(ack, { group, topic, entries });
-      return (await this.#hasLag(topic, group)) ? `${group} cannot consume its backlog in ${topic} (C41)` : undefined;
+      return (await this.#hasLag(topic, group))
+        ? `${group} cannot consume its backlog in ${topic} (C41)`
+        : undefined;
     });
     const skipped = ledger.messages.find(({ unreadBy }) => unreadBy.has(group));
     assert(skipped === undefined, `${group} never received message ${skipped?.offset} of ${topic} (C41)`);
@@ -121,7 +124,8 @@ export class YearClient {
     const topic = (await this.#world.leader()).store.state.topics.get(name);
     assert(topic !== undefined, `the topic ${name} has disappeared (C41)`);
     return topic.queueIds.some(
-      (id) => Math.max(topic.firstOffset(id), topic.progress(group, id)?.committed ?? 0) < topic.maxOffset(id),
+      (id) =>
+        Math.max(topic.firstOffset(id), topic.progress(group, id)?.committed ?? 0) < topic.maxOffset(id),
     );
   }
 
@@ -139,9 +143,18 @@ export class YearClient {
       for (const record of result.records) {
         const { queueId, queueOffset: offset, value: id } = decodeRecord(record);
         if (missing.delete(id))
-          ledger.add({ id, queueId, offset, bytes: record.length, sentMs: this.#world.nowMs, expiresMs: Infinity });
+          ledger.add({
+            id,
+            queueId,
+            offset,
+            bytes: record.length,
+            sentMs: this.#world.nowMs,
+            expiresMs: Infinity,
+          });
       }
-      return missing.size === 0 ? undefined : `${topic} lacks the dead letters ${[...missing].join(', ')} (C41)`;
+      return missing.size === 0
+        ? undefined
+        : `${topic} lacks the dead letters ${[...missing].join(', ')} (C41)`;
     });
   }
 
@@ -151,7 +164,14 @@ export class YearClient {
     const { leader } = this.#world.cluster;
     leader?.run(() => leader.session?.clientAlive(clientId));
     const lease = { batchSize: 32, invisibleMs: 4000, autoRenew: false, pollMs: 0 };
-    return this.#world.done(receive, { group, topic, filter, clientId, attemptId: `a${this.#sequence++}`, ...lease });
+    return this.#world.done(receive, {
+      group,
+      topic,
+      filter,
+      clientId,
+      attemptId: `a${this.#sequence++}`,
+      ...lease,
+    });
   }
 
   #ledger(name: string): TopicLedger {

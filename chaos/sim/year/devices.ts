@@ -33,7 +33,13 @@ export class Devices {
   }
 
   async begin(): Promise<void> {
-    await this.#world.done(createTopic, { name: topic, type: 'NORMAL', queues: 1, permission: 'READ_WRITE', index: 'levels' });
+    await this.#world.done(createTopic, {
+      name: topic,
+      type: 'NORMAL',
+      queues: 1,
+      permission: 'READ_WRITE',
+      index: 'levels',
+    });
     for (const name of [spare, ...fleet]) {
       await this.#visit(name, foreverMs);
       this.#waiting.set(name, new Set());
@@ -67,11 +73,27 @@ export class Devices {
       const [opened] = await this.#world.done(openSessions, { topic, holder, opens });
       if (opened?.kind !== 'opened') return `${name} cannot connect: ${opened?.message} (I27)`;
       const position = await this.#catchUp(opened);
-      const options = { qos: 1, noLocal: false, retainAsPublished: false, identifier: 0, retainedBelow: 0 } as const;
+      const options = {
+        qos: 1,
+        noLocal: false,
+        retainAsPublished: false,
+        identifier: 0,
+        retainedBelow: 0,
+      } as const;
       const fields = [encodeSubscriptions([{ filter: commandsOf(name), from: position, ...options }])];
-      const changes = [{ name, epoch: opened.session.epoch, position, fields, close: 'discardWill' } as const];
+      const changes = [
+        { name, epoch: opened.session.epoch, position, fields, close: 'discardWill' } as const,
+      ];
       const key = Buffer.from(this.#random.uuid().replaceAll('-', ''), 'hex');
-      const { stale } = await this.#world.done(step, { topic, holder, key, conditions: [], sends: [], changes, mark: undefined });
+      const { stale } = await this.#world.done(step, {
+        topic,
+        holder,
+        key,
+        conditions: [],
+        sends: [],
+        changes,
+        mark: undefined,
+      });
       return stale.length === 0 ? undefined : `${name} cannot save its position (I27)`;
     });
   }
@@ -85,9 +107,16 @@ export class Devices {
     const filter = { kind: 'mqtt', expression: commandsOf(name) } as const;
     let from = position;
     await this.#world.eventually(async () => {
-      const read = await this.#world.done(readSessionMessages, { topic, filter, from, maxBytes: 1 << 20, pollMs: 0 });
+      const read = await this.#world.done(readSessionMessages, {
+        topic,
+        filter,
+        from,
+        maxBytes: 1 << 20,
+        pollMs: 0,
+      });
       for (const record of read.records)
-        if (waiting.delete(decodeRecord(record).value)) this.#world.cluster.effect('device received a waiting message');
+        if (waiting.delete(decodeRecord(record).value))
+          this.#world.cluster.effect('device received a waiting message');
       from = read.next;
       return from < end ? `${name} cannot read beyond offset ${from} (C41)` : undefined;
     });

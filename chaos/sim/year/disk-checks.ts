@@ -29,7 +29,9 @@ export class DiskChecks {
     const logMax = this.#plan.options.retention.maxBytes + 2 * segmentBytes;
     return this.#check((node) => {
       if (node.platter.usedBytes >= softLimitBytes) return 'is above the soft limit';
-      return (usageOf(node).get('commitlog') ?? 0) > logMax ? `has more than ${logMax} bytes of log` : undefined;
+      return (usageOf(node).get('commitlog') ?? 0) > logMax
+        ? `has more than ${logMax} bytes of log`
+        : undefined;
     });
   }
 
@@ -38,7 +40,9 @@ export class DiskChecks {
     let heldBytes = 0;
     for (const topic of this.#topics.values()) {
       const { messages } = topic;
-      const first = messages.findIndex((each) => topic.promiseFor(each, this.#world.nowMs - silenceMs) !== undefined);
+      const first = messages.findIndex(
+        (each) => topic.promiseFor(each, this.#world.nowMs - silenceMs) !== undefined,
+      );
       if (first >= 0) heldBytes += messages.slice(first).reduce((sum, { bytes }) => sum + bytes, 0);
     }
     return this.#check(({ platter }) =>
@@ -52,7 +56,9 @@ export class DiskChecks {
   atEnd(): Promise<void> {
     return this.#check(({ platter: { names } }) => {
       const count = names.files().size + names.directories.size;
-      return count > namesMax ? `has ${names.files().size} files and ${names.directories.size} directories` : undefined;
+      return count > namesMax
+        ? `has ${names.files().size} files and ${names.directories.size} directories`
+        : undefined;
     });
   }
 

@@ -9,8 +9,23 @@ import { clientName, type YearWorld } from './world.ts';
 
 /** The faults that fill a disk from outside are missing, because the broker may then refuse any send. */
 const kinds: readonly FaultKind[] = [
-  'crash', 'crashAtOp', 'crashAtRemoval', 'losePower', 'losePowerAll', 'pause', 'suspend', 'isolate', 'oneWay', 'clog',
-  'transfer', 'syncError', 'writeError', 'readError', 'slowDisk', 'entriesLost', 'wallJump',
+  'crash',
+  'crashAtOp',
+  'crashAtRemoval',
+  'losePower',
+  'losePowerAll',
+  'pause',
+  'suspend',
+  'isolate',
+  'oneWay',
+  'clog',
+  'transfer',
+  'syncError',
+  'writeError',
+  'readError',
+  'slowDisk',
+  'entriesLost',
+  'wallJump',
 ];
 /** Faults start within this time, in which retention also catches up with the days that were skipped. */
 const windowMs = 1500;
@@ -50,7 +65,10 @@ export class YearFaults {
     const injector = new Injector(cluster, operator, [clientName]);
     injector.schedule(Array.from({ length: random.between(1, 2) }, () => this.#draw()));
     if (random.chance(0.4))
-      random.pick(cluster.nodes).platter.creationTrap = { under: '/queues/', operations: random.between(1, 8) };
+      random.pick(cluster.nodes).platter.creationTrap = {
+        under: '/queues/',
+        operations: random.between(1, 8),
+      };
     if (cluster.nodes.length > 1 && this.#outage === undefined) this.#loseMachine(operator);
     await Promise.all([world.sleep(random.below(windowMs)).then(work), world.sleep(windowMs + 500)]);
     await world.eventually(() => {
@@ -83,6 +101,11 @@ export class YearFaults {
     const random = this.#random;
     const kind = random.pick(kinds);
     const amount = kind === 'wallJump' ? random.pick([-hourMs, hourMs]) : drawAmount(kind, random);
-    return { atMs: random.below(windowMs), kind, target: random.chance(0.5) ? 'leader' : random.below(3), amount };
+    return {
+      atMs: random.below(windowMs),
+      kind,
+      target: random.chance(0.5) ? 'leader' : random.below(3),
+      amount,
+    };
   }
 }

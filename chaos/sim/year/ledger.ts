@@ -44,7 +44,10 @@ export class TopicLedger {
   }
 
   add(message: Omit<SentMessage, 'unreadBy'>): void {
-    this.#messages.set(`${message.queueId}/${message.offset}`, { unreadBy: new Set(this.groups), ...message });
+    this.#messages.set(`${message.queueId}/${message.offset}`, {
+      unreadBy: new Set(this.groups),
+      ...message,
+    });
   }
 
   remove({ queueId, offset }: SentMessage): void {

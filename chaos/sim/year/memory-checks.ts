@@ -10,8 +10,7 @@ import type { LiveReplica } from './world.ts';
 const elementsMax = 32;
 
 /** The collections that may be larger, with the fixed size or the limit that the product gives them. */
-const limits: Readonly<Record<string, number>> = {
-};
+const limits: Readonly<Record<string, number>> = {};
 
 const bufferBytesMax = { state: 256 << 10, process: 8 << 20 } as const;
 
@@ -21,7 +20,10 @@ export function checkTables({ store: { state, queues }, self }: LiveReplica): vo
   assert(pending === 0, `${self.id} still has delayed messages or open transactions (C49)`);
   const ids = state.ids.end - state.ids.first;
   assert(ids <= dedupWindow, `${self.id} remembers ${ids} message ids (C49)`);
-  const excess = excessOf(takeCensus(state, (value) => value === queues), bufferBytesMax.state);
+  const excess = excessOf(
+    takeCensus(state, (value) => value === queues),
+    bufferBytesMax.state,
+  );
   assert(excess === '', `the replicated state of ${self.id} keeps growing: ${excess} (C49)`);
 }
 

@@ -12,7 +12,8 @@ export class MessageChecks {
   readonly #world: YearWorld;
   readonly #topics: ReadonlyMap<string, TopicLedger>;
   /** The leader at the previous check, and the discards that it had reported for each topic. */
-  #previous: { readonly session: LiveReplica['session']; readonly reported: ReadonlyMap<string, number> } | undefined;
+  #previous:
+    { readonly session: LiveReplica['session']; readonly reported: ReadonlyMap<string, number> } | undefined;
 
   constructor(world: YearWorld, topics: ReadonlyMap<string, TopicLedger>) {
     this.#world = world;
@@ -23,14 +24,18 @@ export class MessageChecks {
   async checkDeletions(): Promise<void> {
     const { store, session } = await this.#world.leader();
     const reported = new Map<string, number>();
-    for (const { topic, count } of store.discards.totals) reported.set(topic, (reported.get(topic) ?? 0) + count);
+    for (const { topic, count } of store.discards.totals)
+      reported.set(topic, (reported.get(topic) ?? 0) + count);
     const before = this.#previous?.session === session ? this.#previous?.reported : undefined;
     this.#previous = { session, reported };
     for (const [name, ledger] of this.#topics) {
       const unread = this.#removeDeleted(ledger, store);
       if (unread === 0 || before === undefined) continue;
       const count = (reported.get(name) ?? 0) - (before.get(name) ?? 0);
-      assert(count >= unread, `${unread} unread messages of ${name} were deleted, but ${count} were reported (C51)`);
+      assert(
+        count >= unread,
+        `${unread} unread messages of ${name} were deleted, but ${count} were reported (C51)`,
+      );
       this.#world.cluster.effect(`discards reported: ${name}`);
     }
   }
@@ -58,7 +63,10 @@ export class MessageChecks {
       const { queueId, offset } = message;
       if (offset >= minOffset(topic, queues, queueId)) continue;
       const promise = ledger.promiseFor(message, this.#world.nowMs);
-      assert(promise === undefined, `message ${offset} of ${ledger.name}/${queueId} was deleted, although ${promise} (C41)`);
+      assert(
+        promise === undefined,
+        `message ${offset} of ${ledger.name}/${queueId} was deleted, although ${promise} (C41)`,
+      );
       unread += ledger.discardsFor(message);
       ledger.remove(message);
     }
@@ -76,7 +84,11 @@ export class MessageChecks {
   }
 }
 
-async function readQueue({ store, self }: LiveReplica, ledger: TopicLedger, queueId: number): Promise<Error | undefined> {
+async function readQueue(
+  { store, self }: LiveReplica,
+  ledger: TopicLedger,
+  queueId: number,
+): Promise<Error | undefined> {
   const topic = store.state.topics.get(ledger.name);
   assert(topic !== undefined, `${self.id} lacks the topic ${ledger.name} (C41)`);
   const first = (): number => minOffset(topic, store.queues, queueId);
@@ -84,7 +96,10 @@ async function readQueue({ store, self }: LiveReplica, ledger: TopicLedger, queu
   for (let next = first(); next < topic.maxOffset(queueId); next = Math.max(next, first())) {
     const records = await store.readQueue(ledger.name, queueId, next, 256).catch(toError);
     if (records instanceof Error) return records;
-    assert(records.length > 0 || next < first(), `a read of ${queue} returns nothing at offset ${next} (C41)`);
+    assert(
+      records.length > 0 || next < first(),
+      `a read of ${queue} returns nothing at offset ${next} (C41)`,
+    );
     for (const { queueOffset, value } of records.map((record) => decodeRecord(record))) {
       assert(queueOffset === next || queueOffset <= first(), `a read of ${queue} skips offset ${next} (C41)`);
       const id = ledger.at(queueId, queueOffset)?.id ?? value;

@@ -124,7 +124,11 @@ export class Workload {
     const settings = { ...defaultGroupSettings, idleExpiryMs: 7 * dayMs };
     await world.done(changeGroup, { kind: 'set', group: visitor, settings });
     await client.join('news', visitor);
-    const lock = { group: `orderly${this.#workdays}`, clientId: group, queues: [{ topic: 'news', queue: 0 }] };
+    const lock = {
+      group: `orderly${this.#workdays}`,
+      clientId: group,
+      queues: [{ topic: 'news', queue: 0 }],
+    };
     await world.done(lockQueues, { brokerGroup: world.cluster.group, isRelease: false, ...lock });
   }
 
@@ -179,7 +183,9 @@ export class Workload {
     else await client.consume('clicks', 'abandoned');
     await this.#world.eventually(async () => {
       const { outcome } = await client.trySend('clicks', {});
-      return outcome.kind === 'refused' ? `a topic without a backlog is still refused: ${outcome.message} (C47)` : undefined;
+      return outcome.kind === 'refused'
+        ? `a topic without a backlog is still refused: ${outcome.message} (C47)`
+        : undefined;
     });
   }
 }

@@ -152,12 +152,15 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
         idleExpiryMs: config.idleExpiryMs ?? Infinity,
         maxOfflineMessages: config.maxOfflineMessages ?? 0,
         ...config.limits, ...sabotage.limits,
+        ...config.limits,
+        ...sabotage.limits,
       },
     });
     stack.use(resources);
     const transport = stack.use(platform.openTransport(log.identity));
     sabotage.intercept(transport);
     sabotage.forget(store);
+    sabotage.breakCleanup(store, queueFiles);
     const messageIndex = stack.use(
       await openMessageIndex({ disk, dir: config.dataDir }, { clock, log, store, logger }),
     );

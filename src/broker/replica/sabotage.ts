@@ -1,5 +1,6 @@
 import type { BrokerConfig } from '../../config/types.ts';
 import { batchHeader, recordPrefix } from '../../commitlog/format/layout.ts';
+import type { QueueFiles } from '../../commitlog/queue-files/queue-files.ts';
 import { done, mapDone } from '../../errors/outcome.ts';
 import { packColumn, packKind, packParts, packRecord, isPack } from '../../model/message/pack/layout.ts';
 import type { StepRequest } from '../../model/sessions/requests.ts';
@@ -8,6 +9,7 @@ import type { BatchInfo } from '../../raft/driver/raft-log.ts';
 import type { Transport } from '../../raft/driver/transport/transport.ts';
 import type { SendRequest } from '../../store/api.ts';
 import type { LeaderSession } from '../../store/leader/session.ts';
+import { SessionExpiry } from '../../store/leader/sessions/expiry.ts';
 import type { StoreLimits } from '../../store/limits.ts';
 import type { Store } from '../../store/store.ts';
 
@@ -45,12 +47,30 @@ export class ReplicaSabotage {
     store.apply = (batch) => apply(batch.kind === 'data' ? withOtherPackKeys(batch) : batch);
   }
 
+  /** Injects the test bugs `keep-queue-files` and `silent-discards`. */
+  breakCleanup({ discards }: Pick<Store, 'discards'>, queueFiles: Pick<QueueFiles, 'remove'>): void {
+    const { sabotage } = this.#config;
+    if (sabotage.includes('keep-queue-files')) queueFiles.remove = () => undefined;
+    if (sabotage.includes('silent-discards')) discards.record = () => undefined;
+  }
+
   /** Injects the test bugs of a leader into its session. */
   lead(session: SessionParts): void {
     this.#miscount(session);
+    this.#leak(session);
     this.#misleadClassicClients(session);
     this.#misleadMqttClients(session);
     if (this.#config.sabotage.includes('unchecked-leases')) session.sessions.commits.isHeld = () => true;
+  }
+
+  /** Injects the test bugs `hold-floor`, `keep-expired-sessions` and `leak-holders`. */
+  #leak(session: SessionParts): void {
+    const { sabotage } = this.#config;
+    if (sabotage.includes('hold-floor')) session.moveFloor = (_floor, reply) => reply(done(null));
+    if (sabotage.includes('leak-holders')) session.sessions.holders.tick = () => undefined;
+    if (sabotage.includes('keep-expired-sessions'))
+      for (const processor of session.sessions.processors)
+        if (processor instanceof SessionExpiry) processor.tick = () => undefined;
   }
 
   /** Injects the test bug `pack-count-off-by-one`: the leader stores each pack with a message count that is one too low. */
@@ -86,7 +106,7 @@ export class ReplicaSabotage {
   }
 }
 
-type SessionParts = Pick<LeaderSession, 'classic' | 'sends' | 'sessions'>;
+type SessionParts = Pick<LeaderSession, 'classic' | 'moveFloor' | 'sends' | 'sessions'>;
 
 /** A mark trails the deliveries by a second or two, so a smaller error would have no effect at the rate of a chaos run. */
 const markAheadBy = 500;
