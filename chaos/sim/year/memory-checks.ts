@@ -1,4 +1,6 @@
 import { assert } from '../../../src/errors/flotilla-error.ts';
+import { tombstoneLimits } from '../../../src/store/leader/retention/tombstones.ts';
+import { TopicState } from '../../../src/store/topics/topics.ts';
 import { classOf, takeCensus, type Census } from './census.ts';
 import { dedupWindow } from './plan.ts';
 import type { LiveReplica } from './world.ts';
@@ -10,7 +12,8 @@ import type { LiveReplica } from './world.ts';
 const elementsMax = 32;
 
 /** The collections that may be larger, with the fixed size or the limit that the product gives them. */
-const limits: Readonly<Record<string, number>> = {};
+const limits: Readonly<Record<string, number>> = {
+'TopicTable.#all': tombstoneLimits.kept + elementsMax,};
 
 const bufferBytesMax = { state: 256 << 10, process: 8 << 20 } as const;
 
@@ -21,7 +24,7 @@ export function checkTables({ store: { state, queues }, self }: LiveReplica): vo
   const ids = state.ids.end - state.ids.first;
   assert(ids <= dedupWindow, `${self.id} remembers ${ids} message ids (C49)`);
   const excess = excessOf(
-    takeCensus(state, (value) => value === queues),
+    takeCensus(state, (value) => value === queues || (value instanceof TopicState && value.deleted)),
     bufferBytesMax.state,
   );
   assert(excess === '', `the replicated state of ${self.id} keeps growing: ${excess} (C49)`);

@@ -15,6 +15,8 @@ const bulkPauseMs = 80;
 /** How long the operator takes to notice a flood. */
 const floodDays = 25;
 const temporaryTopicsMax = 3;
+/** One day, a test suite creates and deletes more topics than the broker keeps tombstones for. */
+const testSuite = { workday: 60, topics: 260 } as const;
 
 /** The applications and the careless operator of a simulated year. */
 export class Workload {
@@ -58,6 +60,7 @@ export class Workload {
     this.#workdays++;
     await Promise.all([this.#orders(), this.#devices.work(), this.#churn(), ...this.#quietTopics()]);
     await this.#floodStep();
+    if (this.#workdays === testSuite.workday) await this.#runTestSuite();
     if (this.#random.chance(0.02)) await this.#burst(bulksPerDisk / 2);
   }
 
@@ -130,6 +133,14 @@ export class Workload {
       queues: [{ topic: 'news', queue: 0 }],
     };
     await world.done(lockQueues, { brokerGroup: world.cluster.group, isRelease: false, ...lock });
+  }
+
+  async #runTestSuite(): Promise<void> {
+    const names = Array.from({ length: testSuite.topics }, (_, i) => `t${i}`);
+    await Promise.all(names.map((name) => this.#client.create({ name }, [])));
+    // A delayed duplicate of a creation must not arrive after the deletion.
+    await this.#world.sleep(this.#world.cluster.lateMs);
+    await Promise.all(names.map((name) => this.#client.deleteTopic(name)));
   }
 
   async #burst(bulks: number): Promise<void> {

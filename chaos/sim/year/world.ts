@@ -78,7 +78,9 @@ export class YearWorld {
       const outcome = await this.#calls.attempt(operation, request());
       if (outcome.kind === 'done') return outcome;
       if (outcome.kind === 'refused' && expected.includes(outcome.code)) return outcome;
-      assert(this.nowMs < deadlineMs, `${operation.name} keeps failing: ${JSON.stringify(outcome)} (I27)`);
+      const isThrottled = outcome.kind === 'refused' && outcome.code === 'OVERLOADED';
+      if (isThrottled) this.cluster.effect(`${operation.name} throttled`);
+      assert(this.nowMs < deadlineMs, `${operation.name} keeps failing: ${JSON.stringify(outcome)} (${isThrottled ? 'C47' : 'I27'})`);
       await this.sleep(pollMs);
     }
   }
