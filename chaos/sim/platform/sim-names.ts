@@ -72,6 +72,11 @@ export class SimNames {
     this.#pending = rest;
   }
 
+  /** Makes all pending changes durable, as a file system does by itself within seconds. */
+  syncAll(): void {
+    for (const change of this.#pending.splice(0)) apply(this.#durable, change);
+  }
+
   /** Each unsynced change survives at random. A change that depends on a lost one is also lost. Returns the number of lost changes. */
   losePower(random: Stream): number {
     const lost: string[] = [];

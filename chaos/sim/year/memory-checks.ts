@@ -13,7 +13,8 @@ const elementsMax = 32;
 
 /** The collections that may be larger, with the fixed size or the limit that the product gives them. */
 const limits: Readonly<Record<string, number>> = {
-'TopicTable.#all': tombstoneLimits.kept + elementsMax,};
+  'TopicTable.#all': tombstoneLimits.kept + elementsMax,
+};
 
 const bufferBytesMax = { state: 256 << 10, process: 8 << 20 } as const;
 

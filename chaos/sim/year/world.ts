@@ -41,7 +41,10 @@ export class YearWorld {
   skip(ms: number): void {
     const { nodes, trace, loop } = this.cluster;
     this.#skippedMs += ms;
-    for (const { hardware } of nodes) hardware.skippedMs = this.#skippedMs;
+    for (const { hardware, platter } of nodes) {
+      hardware.skippedMs = this.#skippedMs;
+      platter.names.syncAll();
+    }
     trace.line(loop.now, () => `day ${this.day}`);
   }
 
@@ -80,7 +83,10 @@ export class YearWorld {
       if (outcome.kind === 'refused' && expected.includes(outcome.code)) return outcome;
       const isThrottled = outcome.kind === 'refused' && outcome.code === 'OVERLOADED';
       if (isThrottled) this.cluster.effect(`${operation.name} throttled`);
-      assert(this.nowMs < deadlineMs, `${operation.name} keeps failing: ${JSON.stringify(outcome)} (${isThrottled ? 'C47' : 'I27'})`);
+      assert(
+        this.nowMs < deadlineMs,
+        `${operation.name} keeps failing: ${JSON.stringify(outcome)} (${isThrottled ? 'C47' : 'I27'})`,
+      );
       await this.sleep(pollMs);
     }
   }

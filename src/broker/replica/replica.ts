@@ -151,7 +151,6 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
         avoid: config.avoid ?? defaultAvoidTable,
         idleExpiryMs: config.idleExpiryMs ?? Infinity,
         maxOfflineMessages: config.maxOfflineMessages ?? 0,
-        ...config.limits, ...sabotage.limits,
         ...config.limits,
         ...sabotage.limits,
       },
