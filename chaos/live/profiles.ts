@@ -149,6 +149,11 @@ export const profiles: readonly Profile[] = [
     ],
     {
       workload: 'aging',
+      proofs: [
+        { sabotage: 'drop-before-sync', check: 'C41', profile: 'aging' },
+        { sabotage: 'hold-floor', check: 'C47', profile: 'aging' },
+        { sabotage: 'keep-queue-files', check: 'C48', profile: 'aging' },
+      ],
       cluster: agingCluster,
       diskBytes: 256 << 20,
       maxUnavailableMs: repairMs,
