@@ -9,6 +9,8 @@ export interface Destination {
   readonly kind: 'queue' | 'topic';
   /** The name that clients use, without `/queue/` or `/topic/`. It also reveals whether the destination is temporary. */
   readonly name: string;
+  /** Set if the client has declared a queue, as JMS clients do, instead of naming only an address. */
+  readonly isDeclared?: true;
 }
 
 /** A message, independent of its protocol. */

@@ -15,6 +15,18 @@ export const beginGroup: Operation<{ readonly topic: string; readonly group: str
   run: ({ sharedGroups }, request, reply) => sharedGroups.begin(request, reply),
 };
 
+/** Starts the consumer group of a JMS queue, even if other consumer groups read the topic. */
+export const declareQueue: Operation<{ readonly topic: string }, null> = {
+  name: 'declareQueue',
+  code: 183,
+  since: dataFormats.retention,
+  route: { to: 'topic', topic: ({ topic }) => topic, shared: { to: 'parts', join: () => null } },
+  changes: true,
+  request: struct({ topic: text }),
+  result: nothing,
+  run: ({ sharedGroups }, { topic }, reply) => sharedGroups.declareQueue(topic, reply),
+};
+
 /** Joins or leaves a shared subscription. Both actions are idempotent. */
 export const changeShare: Operation<ShareChange, null> = {
   name: 'changeShare',

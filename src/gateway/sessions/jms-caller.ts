@@ -10,7 +10,7 @@ import { sentTo } from '../admin/parts.ts';
 import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
 import { findTopic } from '../gateway-state.ts';
-import { beginGroup } from '../operations/shared-groups.ts';
+import { beginGroup, declareQueue } from '../operations/shared-groups.ts';
 import { createTopic } from '../operations/topics.ts';
 import type { FeedOptions } from '../receive/feed.ts';
 import { HostedConsumer, type ConsumerHost } from '../receive/hosted-consumer.ts';
@@ -65,13 +65,14 @@ export class JmsCaller {
     return this.#backend.call(sentTo(createTopic, host?.name), deadLetterTopicConfig(name), limits);
   }
 
-  /** Makes a queue that has no consumer group keep its messages. Requires the right `pub` on the topic. */
-  async keepQueue(topic: string, limits: CallLimits): Promise<Outcome<null>> {
+  /** Makes a declared queue, or one that has no consumer group, keep its messages. Requires the right `pub` on the topic. */
+  async keepQueue(topic: string, isDeclared: boolean, limits: CallLimits): Promise<Outcome<null>> {
     // An older data format would start an ordinary consumer group, even beside others.
     const hosts = groupsWith(topic, this.#backend.view.groups);
     const groups = hosts.length > 0 ? hosts : this.#backend.view.groups;
     if (groups.some((group) => formatOf(group) < dataFormats.retention)) return done(null);
     const refusal = authorize(this.#rights, 'pub', 'topic', topic);
+    if (isDeclared) return refusal ?? this.#backend.call(declareQueue, { topic }, limits);
     return refusal ?? this.#backend.call(beginGroup, { topic, group: queueGroup(topic) }, limits);
   }
 

@@ -287,6 +287,15 @@ test('a JMS queue keeps its messages for its first consumer, but only a small ba
   );
 });
 
+for (const isImplicit of [false, true])
+  test(`a declared JMS queue keeps any backlog beside other groups${isImplicit ? ', even if it was implicit' : ''}`, async (t) => {
+    await using world = await open();
+    if (isImplicit) await keepQueue(world);
+    await seek(world, 4);
+    await world.value((reply) => world.session.sharedGroups.declareQueue(name, reply));
+    t.is(await trim(world, { noConsumerBytes: 0 }), 0);
+  });
+
 test('a consumer that finds its JMS queue empty still makes it an ordinary consumer group', async (t) => {
   await using world = await World.open();
   create(world);

@@ -38,7 +38,11 @@ export function kindOf(terminus: Described): Destination['kind'] {
 /** Returns undefined if the terminus has no address. */
 export function destinationOf(terminus: Described): Destination | undefined {
   const address = terminus.text(fields.address) ?? '';
-  return address === '' ? undefined : parseAddress(address, kindOf(terminus));
+  if (address === '') return undefined;
+  const destination = parseAddress(address, kindOf(terminus));
+  const isDeclared =
+    terminus.code !== descriptors.source && terminus.symbols(fields.targetCapabilities).includes('queue');
+  return isDeclared ? { isDeclared, ...destination } : destination;
 }
 
 export function defaultSettlement(source: Described | undefined): Settlement {

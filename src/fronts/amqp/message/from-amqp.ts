@@ -31,7 +31,9 @@ export function relayDestination({ properties, annotations }: Sections): Destina
       'the link has no target address, so each message must have a "to" address',
       'to',
     );
-  return parseAddress(properties.to, kindOf(annotations.get('x-opt-jms-dest')));
+  const type = annotations.get('x-opt-jms-dest');
+  const destination = parseAddress(properties.to, kindOf(type));
+  return type === 0 ? { isDeclared: true, ...destination } : destination;
 }
 
 /** Clients send 0 for a time that is not set. */

@@ -90,7 +90,8 @@ export class Producer {
     if (target.kind === 'unknown') return refused('NO_LEADER', target.message);
     if (target.kind === 'refused') return target;
     this.#targets.set(destination.name, target);
-    if (destination.kind === 'queue' && target.value.tag === undefined) this.#queues.keep(target.value.topic);
+    if (destination.kind === 'queue' && target.value.tag === undefined)
+      this.#queues.keep(target.value.topic, destination.isDeclared);
     this.#context.tracked.produces(target.value.topic);
     return target;
   }

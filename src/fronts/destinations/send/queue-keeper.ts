@@ -18,11 +18,11 @@ export class QueueKeeper {
    * Sends do not wait for the request, because it needs all of the topic's broker groups and they need only one. The request also
    * protects the messages that were stored before it.
    */
-  keep(topic: string): void {
+  keep(topic: string, isDeclared = false): void {
     const { caller, retry, onInternalError } = this.#context;
     if (this.#kept.has(topic) || isPerBrokerGroup(topic)) return;
     this.#kept.add(topic);
-    retry((limits) => caller.jms.keepQueue(topic, limits)).catch(onInternalError);
+    retry((limits) => caller.jms.keepQueue(topic, isDeclared, limits)).catch(onInternalError);
   }
 
   /** Makes the next use of each queue repeat its request. */

@@ -14,7 +14,7 @@ import type { TopicState } from '../../topics/topics.ts';
 import type { ConsumerGroupProcessor } from '../consumer-groups.ts';
 import type { SessionContext } from '../context.ts';
 import { noTopic, notLeader } from '../refusals.ts';
-import { beginImplicitGroup } from '../retention/implicit-group.ts';
+import { beginQueueGroup } from '../retention/queue-group.ts';
 import { advanceShare, type AbsentShareParts } from './absent-share.ts';
 
 interface Parts extends AbsentShareParts {
@@ -74,13 +74,17 @@ export class SharedGroupProcessor {
   /** Commits the start offsets of any consumer group that is new to the topic, so that retention keeps its messages. */
   begin({ topic, group }: Pick<PeekRequest, 'topic' | 'group'>, reply: Reply<null>): void {
     if (group === queueGroup(topic) && this.#context.format() >= dataFormats.retention)
-      return beginImplicitGroup(this.#context, topic, reply);
+      return beginQueueGroup(this.#context, { name: topic, isDeclared: false }, reply);
     this.#inSequence(group, async () => {
       const clientId = `begin/${group}`;
       const failure = await this.#begin({ topic, group, clientId, filter: { kind: 'tag', expression: '*' } });
       if (this.#context.clients.isAlive(clientId, this.#context.clock())) this.#parts.clientGone(clientId);
       this.#confirm(failure, reply);
     });
+  }
+
+  declareQueue(name: string, reply: Reply<null>): void {
+    beginQueueGroup(this.#context, { name, isDeclared: true }, reply);
   }
 
   tick(): void {
