@@ -45,9 +45,9 @@ function verified(home: DataDir): Verified {
   const report = verifyLog(
     home,
     (done, of) => progress.show(() => `checked ${count(done)} of ${several(of, 'segment')}`),
-    ({ storeTimestampMs, bytes }) => {
-      logBytes += bytes;
-      newestMs = storeTimestampMs;
+    (batch) => {
+      logBytes += batch.bytes;
+      newestMs = batch.storeTimestampMs;
     },
   );
   const { identity, floor } = report.summary;
