@@ -20,12 +20,12 @@ export const queueFiles: BenchCase = {
   title: 'disk usage, sends, consuming and restarts with backlogs in queue files',
   onDemand: true,
   skipsWarmUp: true,
-  async run({ cluster, measureMs }, { log, brokerEnv: env }) {
+  async run({ cluster, measureMs }, { log, signal, brokerEnv: env }) {
     const results: CaseResult[] = [];
     for (const { step, brokers, maxBytes, measure } of steps) {
       const name = `${this.name}-${step}`;
       const dataDir = join(cluster.dataDir, name);
-      await using capped = await CappedCluster.start({ dataDir, brokers, maxBytes, measureMs, env });
+      await using capped = await CappedCluster.start({ dataDir, brokers, maxBytes, measureMs, env, signal });
       const measurement = await measure(capped);
       log(`    ${step}: ${formatNumbers(measurement.numbers)}`);
       results.push({ name, title: `queue files: ${step}`, ...measurement });

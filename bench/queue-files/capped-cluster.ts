@@ -20,6 +20,7 @@ export interface CappedOptions {
   readonly brokers: 1 | 3;
   readonly maxBytes: number;
   readonly measureMs: number;
+  readonly signal: AbortSignal;
   readonly env: Readonly<Record<string, string>>;
 }
 
@@ -36,6 +37,10 @@ export class CappedCluster extends Rig implements AsyncDisposable {
     const { dataDir, brokers, maxBytes, env } = options;
     const sets = [`commitLog.retention.maxBytes=${maxBytes}B`];
     const cluster = await LocalCluster.start({ dataDir, brokers, env, sets, logLevel: 'warn' });
+    // A running broker would recreate its folders while the benchmark deletes them.
+    options.signal.addEventListener('abort', () => {
+      for (const { name, running } of cluster.brokers) if (running) void cluster.kill(name, 'SIGKILL');
+    });
     await cluster.createTopic({ name: busyTopic, queues: 8, unconsumed: 'drop' });
     return new CappedCluster(cluster, options);
   }
