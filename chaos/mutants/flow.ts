@@ -9,6 +9,22 @@ const bug = '-';
 export const flowMutants: readonly Mutant[] = [
   {
     bug,
+    name: 'a duplicate of a stored message is refused for its backlog',
+    rule: 'S38',
+    file: 'src/store/leader/send/sends.ts',
+    old: 'isKnown(this, request) ||',
+    new: '(isKnown(this, request) && request.count < 0) ||',
+  },
+  {
+    bug,
+    name: 'a full follower uses its reserve for new messages',
+    rule: 'S39',
+    file: 'src/raft/core/state.ts',
+    old: 'this.freeingTerm === this.term && ',
+    new: '',
+  },
+  {
+    bug,
     name: 'added queues do not wait for earlier messages',
     rule: 'C11',
     file: 'src/store/leader/waiting-receives/growth-ahead.ts',

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import test from 'ava';
 import { MessageStamp, messageIdOf } from '../../chaos/client/messages.ts';
 import { MessagingClient } from '../../chaos/client/messaging-client.ts';
+import { connect } from '../../src/client/index.ts';
 import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 
 test.serial(
@@ -39,3 +40,18 @@ test.serial(
     t.like(status, { role: 'leader', ready: true });
   },
 );
+
+test.serial('a broker group whose disks are all at the hard limit can still delete a topic (S39)', async (t) => {
+  t.timeout(300_000);
+  const cluster = await LocalCluster.start({
+    brokers: 3,
+    segmentBytes: 4 << 20,
+    sets: ['commitLog.disk.softLimit=0%', 'commitLog.disk.hardLimit=1%'],
+  });
+  t.teardown(async () => cluster.stop());
+  await cluster.createTopic({ name: 'orders', queues: 2 });
+  await using flotilla = await connect({ addresses: cluster.namesrvAddresses });
+  await flotilla.admin.deleteTopic('orders');
+  const full = (await flotilla.admin.health()).find(({ what }) => what.includes('its disk is full'));
+  t.regex(full?.next ?? '', /^delete other files from its volume/);
+});

@@ -36,6 +36,9 @@ test('clients, sizes and configuration are reported, also without a majority', a
   await flotilla.send('clicks', 'x');
   t.like((await admin.clients({ topic: 'clicks' })).clients, [{ connections: [{ server: namesrv }] }]);
 
+  t.regex((await run('topic', 'sizes', 'orders')).stdout, /KiB +3\.\d KiB +.*consumer/);
+  t.regex(await page('/cluster/disk'), /Held in g0 .* clicks its first consumer accepted/);
+
   await startSecondBrokerGroup(t, cluster);
   await within(20_000, async () => (await admin.cluster()).groups.length === 2, 'g1 has registered');
   t.regex((await run('cluster', 'config')).stdout, /commitLog\.segmentBytes +4MiB +other/);

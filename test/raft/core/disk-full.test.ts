@@ -96,3 +96,24 @@ test('R16 a leader with a hung disk tries one transfer, and steps down if that f
   t.true(world.now - since >= 3000 && world.now - since <= 3100, `${world.now - since}`);
   t.is(a.sent.filter((m) => m.kind === 'timeoutNow').length, 1);
 });
+
+test('S39 followers at the hard limit use their reserve only while the leader refuses messages', (t) => {
+  const { world, a } = leading();
+  const commitsWith = (refusesMessages: boolean, hasReserve: boolean): boolean => {
+    for (const node of world.all) {
+      const level = node === a ? 'none' : 'hard';
+      const report = { level, roomBytes: 0, cleanupBytes: 0 } as const;
+      node.step({ kind: 'diskFull', level, disk: { report, dataBytes: 0, hasReserve, refusesMessages } });
+    }
+    world.run(500);
+    a.propose('x');
+    world.run(500);
+    return a.commit === a.status.last;
+  };
+  t.deepEqual([commitsWith(false, true), commitsWith(true, false), commitsWith(true, true)], [false, false, true]);
+  const { term } = a.status;
+  const report = { level: 'hard', roomBytes: 0, cleanupBytes: 0 } as const;
+  a.step({ kind: 'diskFull', level: 'hard', disk: { report, dataBytes: 0, hasReserve: true, refusesMessages: true } });
+  world.run(2000);
+  t.like(a.status, { role: 'leader', term });
+});
