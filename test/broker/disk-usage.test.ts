@@ -20,7 +20,12 @@ test('the cleanup limit depends on the room that other files leave', (t) => {
 test('the smallest disk starts cleanup, but only a required disk refuses sends', (t) => {
   const large: DiskReport = { level: 'none', roomBytes: 100, cleanupBytes: 60 };
   const small: DiskReport = { level: 'soft', roomBytes: 10, cleanupBytes: 6 };
-  const combined = (...disks: (DiskReport | undefined)[]) => combineDisks(large, disks.map((disk) => ({ isVoter: true, disk })), 3);
+  const combined = (...disks: (DiskReport | undefined)[]) =>
+    combineDisks(
+      large,
+      disks.map((disk) => ({ isVoter: true, disk })),
+      3,
+    );
   t.deepEqual(combined(small, large), { smallest: small, required: large });
   t.deepEqual(combined(small, undefined), { smallest: small, required: large });
   t.deepEqual(combined(small), { smallest: small, required: small });
@@ -40,9 +45,13 @@ test('the log accounts for every discard in a limited number of lines', (t) => {
   const counts: number[] = [];
   const warn = (fields: object): void => void counts.push('count' in fields ? Number(fields.count) : 0);
   using _ = new DiscardLog(discards, { clock, logger: { ...silentSink, warn } });
-  for (let i = 0; i < 5000; i++) discards.record({ topic: 'orders', reader: `r${i % 500}`, reason: 'retention', count: 2 });
+  for (let i = 0; i < 5000; i++)
+    discards.record({ topic: 'orders', reader: `r${i % 500}`, reason: 'retention', count: 2 });
   t.is(counts.length, 50);
   clock.advance(60_000);
   t.is(counts.length, 101);
-  t.is(counts.reduce((sum, count) => sum + count), 10_000);
+  t.is(
+    counts.reduce((sum, count) => sum + count),
+    10_000,
+  );
 });

@@ -41,17 +41,20 @@ test.serial(
   },
 );
 
-test.serial('a broker group whose disks are all at the hard limit can still delete a topic (S39)', async (t) => {
-  t.timeout(300_000);
-  const cluster = await LocalCluster.start({
-    brokers: 3,
-    segmentBytes: 4 << 20,
-    sets: ['commitLog.disk.softLimit=0%', 'commitLog.disk.hardLimit=1%'],
-  });
-  t.teardown(async () => cluster.stop());
-  await cluster.createTopic({ name: 'orders', queues: 2 });
-  await using flotilla = await connect({ addresses: cluster.namesrvAddresses });
-  await flotilla.admin.deleteTopic('orders');
-  const full = (await flotilla.admin.health()).find(({ what }) => what.includes('its disk is full'));
-  t.regex(full?.next ?? '', /^delete other files from its volume/);
-});
+test.serial(
+  'a broker group whose disks are all at the hard limit can still delete a topic (S39)',
+  async (t) => {
+    t.timeout(300_000);
+    const cluster = await LocalCluster.start({
+      brokers: 3,
+      segmentBytes: 4 << 20,
+      sets: ['commitLog.disk.softLimit=0%', 'commitLog.disk.hardLimit=1%'],
+    });
+    t.teardown(async () => cluster.stop());
+    await cluster.createTopic({ name: 'orders', queues: 2 });
+    await using flotilla = await connect({ addresses: cluster.namesrvAddresses });
+    await flotilla.admin.deleteTopic('orders');
+    const full = (await flotilla.admin.health()).find(({ what }) => what.includes('its disk is full'));
+    t.regex(full?.next ?? '', /^delete other files from its volume/);
+  },
+);

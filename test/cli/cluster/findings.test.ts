@@ -89,13 +89,23 @@ test('a broker group that does not run at all can be forgotten', (t) => {
 
 test('a full disk and a refused topic name the holder and the command that releases it', (t) => {
   const disk = {
-    roomBytes: 1000, cleanupBytes: 600, logBytes: 0, queueFileBytes: 500, heldBytes: 500, fullInMs: 7_200_000,
+    roomBytes: 1000,
+    cleanupBytes: 600,
+    logBytes: 0,
+    queueFileBytes: 500,
+    heldBytes: 500,
+    fullInMs: 7_200_000,
     topics: [{ topic: 'orders', kind: 'group', name: 'billing', bytes: 500, isRefused: true }],
     discards: [{ topic: 'clicks', reader: 'stats', reason: 'retention', count: 2 }],
   };
   const leader = status('a', { disk });
-  const findings = findingsOf(facts({ statuses: [leader, status('b', { problems: ['its disk is full'] })] }));
+  const findings = findingsOf(
+    facts({ statuses: [leader, status('c'), status('b', { problems: ['its disk is full'] })] }),
+  );
   t.is(findings.length, 2);
   for (const { next } of findings) t.regex(next, /flotilla group delete billing --topic orders/);
-  t.regex(diskNotices(leader).join(' '), /in about 2 h.* group billing.* 2 unread messages of topic clicks for stats/);
+  t.regex(
+    diskNotices(leader).join(' '),
+    /in about 2 h.* group billing.* 2 unread messages of topic clicks for stats/,
+  );
 });

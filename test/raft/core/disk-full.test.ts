@@ -110,10 +110,17 @@ test('S39 followers at the hard limit use their reserve only while the leader re
     world.run(500);
     return a.commit === a.status.last;
   };
-  t.deepEqual([commitsWith(false, true), commitsWith(true, false), commitsWith(true, true)], [false, false, true]);
+  t.deepEqual(
+    [commitsWith(false, true), commitsWith(true, false), commitsWith(true, true)],
+    [false, false, true],
+  );
   const { term } = a.status;
   const report = { level: 'hard', roomBytes: 0, cleanupBytes: 0 } as const;
-  a.step({ kind: 'diskFull', level: 'hard', disk: { report, dataBytes: 0, hasReserve: true, refusesMessages: true } });
+  a.step({
+    kind: 'diskFull',
+    level: 'hard',
+    disk: { report, dataBytes: 0, hasReserve: true, refusesMessages: true },
+  });
   world.run(2000);
   t.like(a.status, { role: 'leader', term });
 });

@@ -1,4 +1,5 @@
 import type { DiskHolder } from '../../../model/disk-usage.ts';
+import { groupOfDeadLetters } from '../../../model/resource-key.ts';
 import { holdersOf, type HolderSource } from '../../retention/holders.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
@@ -52,9 +53,13 @@ export class Holdings {
     return this.#topics;
   }
 
-  /** The topics that pending dead letters hold. */
-  get deadLetterTopics(): ReadonlySet<TopicState> {
-    return this.#deadLetterTopics;
+  /** Returns the dead-letter topics that may hold more than `bytes`. */
+  deadLetterTopicsAbove(bytes: number): readonly TopicState[] {
+    if (this.#bytes <= bytes) return [];
+    return [...this.#deadLetterTopics].filter((topic) => {
+      const known = this.#topics.get(topic);
+      return known !== undefined && known.bytes + known.grownBytes > bytes;
+    });
   }
 
   /** Adds the topic's new messages to the total. */
@@ -87,7 +92,7 @@ export class Holdings {
     const measured = { ...holding, releasedBytes, atMs, index: state.appliedIndex, appended, grownBytes: 0 };
     this.#subtract(topic);
     this.#topics.set(topic, measured);
-    if (holding.holder?.kind === 'dead-letters') this.#deadLetterTopics.add(topic);
+    if (groupOfDeadLetters(topic.config.name) !== undefined) this.#deadLetterTopics.add(topic);
     this.#bytes += holding.bytes;
     this.#unreadBytes += holding.unreadBytes;
     return measured;

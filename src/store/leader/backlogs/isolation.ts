@@ -2,6 +2,7 @@ import { refused, type Outcome } from '../../../errors/outcome.ts';
 import { dataFormats } from '../../../model/data-formats.ts';
 import { holderText, releaseAdvice, unlimitedBudget, type DiskBudget } from '../../../model/disk-usage.ts';
 import { bytes } from '../../../model/figures.ts';
+import { groupOfDeadLetters } from '../../../model/resource-key.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
 import { Holdings } from './holdings.ts';
@@ -50,12 +51,7 @@ export class Isolation {
   }
 
   tick(): void {
-    const { holdings } = this;
-    const least = this.disk.cleanupBytes / 2;
-    if (holdings.bytes < least && this.#flooded.length === 0) return;
-    this.#flooded = [...holdings.deadLetterTopics].filter(
-      (topic) => (holdings.topics.get(topic)?.bytes ?? 0) > least,
-    );
+    this.#flooded = this.holdings.deadLetterTopicsAbove(this.disk.cleanupBytes / 2);
   }
 
   /**
@@ -81,7 +77,7 @@ export class Isolation {
     return this.#flooded.find(
       (letters) =>
         !letters.deleted &&
-        topic.groups.has(this.holdings.recent(letters).holder?.name ?? '') &&
+        topic.groups.has(groupOfDeadLetters(letters.config.name) ?? '') &&
         this.#exceeds(letters, 0),
     );
   }
