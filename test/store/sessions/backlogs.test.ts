@@ -79,9 +79,8 @@ const discards = (s: SessionWorld): string[] =>
 test('an offline session holds nothing that it will not receive, and an idle topic writes nothing', async (t) => {
   await using s = await open();
   await away(s, 'meter', 'cmd/#');
-  await publish(s, 'data', 5);
+  await publish(s, 'data', 6);
   await publish(s, 'cmd/1', 1, { qos: 0 });
-  await publish(s, 'cmd/1', 1, { sender: 'meter' });
   await sweep(s);
   t.is(holder(s)?.position, 7);
   trim(s, 7);
@@ -149,6 +148,15 @@ test('a sparse backlog is saved, survives a trim and an election, and is release
   t.deepEqual([saved(s), discards(s)], [[], ['two session-expired 1']]);
 });
 
+test('a broadcast is saved once for all sessions', async (t) => {
+  await using s = await open();
+  for (const name of 'abcde') await away(s, name, 'all');
+  await publish(s, 'all');
+  await publish(s, 'data', 5);
+  await sweep(s);
+  t.deepEqual([holder(s)?.position, saved(s)], [6, [0]]);
+});
+
 test('a dense backlog holds the queue in the name of its session, until its messages expire', async (t) => {
   await using s = await open();
   await away(s, 'meter', 'cmd');
@@ -209,12 +217,13 @@ for (const when of ['in flight during', 'stored after'])
     t.is(holder(s)?.position, 4);
   });
 
-test('the offline limit drops the oldest messages, and counts overlapping subscriptions once', async (t) => {
+test('the offline limit drops the oldest messages, and allows for overlapping filters and No Local', async (t) => {
   await using s = await open(3);
   await away(s, 'full', 'cmd/#', 'cmd/1');
   await away(s, 'few', 'cmd/2', '+/2');
   await publish(s, 'cmd/2', 3);
   await publish(s, 'cmd/1', 5);
+  await publish(s, 'cmd/1', 2, { sender: 'full' });
   await sweep(s);
   await sweep(s);
   t.deepEqual([s.position('full'), s.position('few'), discards(s)], [5, 0, ['full offline-limit 5']]);

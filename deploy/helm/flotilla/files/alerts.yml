@@ -62,6 +62,36 @@ groups:
           summary: '{{ $labels.instance }} cannot store messages because its disk is full'
           runbook: docs/runbooks/disk-full.md
 
+      - alert: FlotillaBacklogFillsDisk
+        expr: flotilla_disk_full_in_seconds < 86400
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} may refuse sends within a day; `flotilla topic sizes` shows who holds the disk'
+          runbook: docs/runbooks/disk-full.md
+
+      - alert: FlotillaTopicsRefused
+        expr: flotilla_disk_refused_topics > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} refuses sends to the topics that hold the most disk space'
+          runbook: docs/runbooks/disk-full.md
+
+      - alert: FlotillaMessagesDiscarded
+        expr: increase(flotilla_messages_discarded_total{reason=~"retention|no-consumer|dead-letter-retention"}[15m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} deleted unread messages ({{ $labels.reason }})'
+          runbook: docs/runbooks/messages-discarded.md
+
+      - alert: FlotillaDeadLettersExpiring
+        expr: flotilla_dead_letters_expiring > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} will soon delete pending dead letters'
+          runbook: docs/runbooks/dead-letters.md
+
       - alert: FlotillaLogDamaged
         expr: flotilla_log_faulty + flotilla_log_damaged_ranges + flotilla_log_unreadable_ranges > 0
         for: 10m

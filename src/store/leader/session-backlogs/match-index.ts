@@ -27,7 +27,7 @@ export class MatchIndex {
   }
 
   need(interest: Interest, from: number, session: string): MatchList {
-    const key = `${Number(interest.includesQos0)}${interest.filter}\0${interest.exceptSender ?? ''}`;
+    const key = `${Number(interest.includesQos0)}${Number(interest.noLocal)}${interest.filter}`;
     let list = this.#lists.get(key);
     if (list === undefined) {
       list = new MatchList(interest);

@@ -16,7 +16,7 @@ export class SessionBacklog {
     for (const { filter, qos, noLocal, from: start } of needs.subscriptions) {
       if (qos === 0 && !includesQos0) continue;
       const from = Math.max(position, needs.next, start);
-      const interest = { filter, includesQos0, exceptSender: noLocal ? row.name : undefined };
+      const interest = { filter, includesQos0, noLocal };
       this.#parts.push({ list: index.need(interest, from, row.name), from });
     }
   }
@@ -31,7 +31,7 @@ export class SessionBacklog {
 
   /** Returns the distinct offsets below `to`, in ascending order. */
   offsetsBelow(to: number): readonly number[] {
-    const runs = this.#parts.map(({ list, from }) => list.between(from, to));
+    const runs = this.#parts.map(({ list, from }) => list.waitingFor(this.row.name, from, to));
     const all = this.unacknowledged.filter((offset) => offset < to).concat(...runs);
     return all.sort((a, b) => a - b).filter((offset, at) => offset !== all[at + 1]);
   }
