@@ -34,7 +34,7 @@ function open(t: ExecutionContext): Rig {
   const reconciler = new FloorApplier({
     clock,
     logger: silentSink,
-    copier: { copy: async () => t.fail('older data formats have no queue files') },
+    copier: { nextStep: () => undefined, copy: async () => t.fail('older data formats have no queue files') },
     persist: async () => undefined,
     log: {
       boundaries: () => [],

@@ -1,7 +1,7 @@
 import { endOffsetOf } from '../../commitlog/queue-files/file-format.ts';
 import { uncovered, type QueueFile } from '../../commitlog/queue-files/queue-file.ts';
-import type { Pacer } from '../../runtime/pacer.ts';
-import { FileOutput, type OutputDeps } from './file-output.ts';
+import type { QueueFiles } from '../../commitlog/queue-files/queue-files.ts';
+import type { FileOutput } from './file-output.ts';
 
 /** Files of this size or more are never merged, which bounds how often a record is rewritten. */
 const smallBytes = 256 * 1024;
@@ -46,23 +46,22 @@ export function redundantFiles(
   return redundant;
 }
 
-/** Writes the records of a queue's consecutive files, from the offset `first` on, to one file. The old files become redundant. */
+/** Adds the records of a queue's consecutive files, from the offset `first` on, to the output as one new file. */
 export async function rewrite(
-  deps: OutputDeps,
+  source: QueueFiles,
   files: readonly QueueFile[],
   first: number,
-  pacer: Pacer,
+  output: FileOutput,
 ): Promise<void> {
   const [queue] = files;
   if (queue === undefined) return;
-  const output = new FileOutput(deps, pacer);
   let next = first;
   for (const file of files)
-    for await (const records of deps.queueFiles.records(file))
+    for await (const records of source.records(file))
       for (const { position, record } of records) {
         if (endOffsetOf(record, 0) <= next) continue;
         output.add(queue, position, record);
         next = endOffsetOf(record, 0);
       }
-  await output.finish();
+  await output.drain();
 }

@@ -2,19 +2,21 @@ import type { LogSink } from '../../commitlog/log-sink.ts';
 import { endOffsetOf, recordStarts } from '../../commitlog/queue-files/file-format.ts';
 import type { QueueFile, QueueName } from '../../commitlog/queue-files/queue-file.ts';
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
+import { inParallel } from '../../lifecycle/in-parallel.ts';
 import type { Index } from '../../raft/core/types.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { Pacer } from '../../runtime/pacer.ts';
 import type { Store } from '../../store/store.ts';
 import { mergeableRuns, redundantFiles, rewrite } from './compaction.ts';
-import type { OutputDeps } from './file-output.ts';
+import { FileOutput, type OutputDeps } from './file-output.ts';
 import { storageFailureLogger, trySync } from './storage-failures.ts';
 
 const tickMs = 500;
 /** With many queues, sweeps are less frequent, so that the cleaner visits at most this many queues per tick on average. */
 const queuesPerTick = 2000;
 /** A sweep rewrites at most this many files or runs, so that rewriting does not postpone the next deletions for long. */
-const rewritesMax = 64;
+const rewritesMax = 256;
+const concurrentRewrites = 8;
 /** A file is rewritten if at least half of it and this many bytes are trimmed, and its first offset has stopped moving. */
 const shrink = { bytesMin: 16 * 1024, afterMs: 10_000 };
 
@@ -81,8 +83,12 @@ export class FileCleaner implements AsyncDisposable {
     const rewrites = found
       .flatMap((work) => work.rewrites.map((files) => ({ work, files })))
       .slice(0, rewritesMax);
-    for (const { work, files } of rewrites)
-      await rewrite(this.#deps, files, work.first, pacer).catch(this.#onFailure);
+    const output = new FileOutput(this.#deps, pacer);
+    await inParallel(rewrites, concurrentRewrites, async ({ work, files }) => {
+      await pacer.pause();
+      await rewrite(this.#deps.queueFiles, files, work.first, output).catch(this.#onFailure);
+    });
+    await output.finish().catch(this.#onFailure);
     await this.#removeRedundant(new Set(rewrites.map(({ work }) => work)), pacer);
   }
 

@@ -45,7 +45,7 @@ export class FileOutput {
   /** Writes the files that are full, and others if they use too much memory. */
   async drain(): Promise<void> {
     if (this.#openBytes > bufferedBytesMax) this.#endLargest(bufferedBytesMax / 2);
-    await inParallel(this.#ended.splice(0), writesMax, (builder) => this.#write(builder));
+    await inParallel(this.#ended.splice(0), writesMax(this.#deps.disk), (builder) => this.#write(builder));
   }
 
   /** Writes all remaining records. They are durable after the next `QueueFiles.sync`. */

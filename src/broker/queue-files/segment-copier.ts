@@ -9,6 +9,7 @@ import { FlotillaError, InvariantError } from '../../errors/flotilla-error.ts';
 import { messageView } from '../../model/message/message-record.ts';
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
 import type { Clock } from '../../runtime/clock.ts';
+import { unlessRefusedSync } from '../../runtime/disk-error.ts';
 import type { Pacer } from '../../runtime/pacer.ts';
 import { topicsOfImage } from '../../store/checkpoint/state-image.ts';
 import type { QueueIndex } from '../../store/sources.ts';
@@ -18,6 +19,8 @@ import { SegmentScan } from './segment-scan.ts';
 import { isStorageFailure, storageFailureLogger, trySync } from './storage-failures.ts';
 
 const unitsStep = 16_384;
+/** The limits for copying several segments at once. `freeShare` is a fraction of the volume's free space. */
+const combined = { segments: 16, bytes: 1024 ** 3, freeShare: 1 / 4 };
 
 type Boundary = ReplicatedState['floor'];
 export type QueueRange = QueueName & OffsetRange;
@@ -26,7 +29,7 @@ export type RetainedRanges = ReadonlyMap<string, ReadonlyMap<number, QueueRange>
 
 interface SegmentCopierDeps extends OutputDeps {
   readonly clock: Clock;
-  readonly log: Pick<CommitLog, 'floor' | 'entryNear' | 'read'>;
+  readonly log: Pick<CommitLog, 'floor' | 'bytesBetween' | 'entryNear' | 'read'>;
   readonly queues: Pick<QueueIndex, 'read' | 'minOffset'>;
   readonly boundaries: Pick<BoundaryStates, 'loadPaced'>;
   readonly logger: LogSink;
@@ -56,6 +59,7 @@ export class SegmentCopier {
   readonly #deps: SegmentCopierDeps;
   readonly #onFailure: (error: unknown) => void;
   #stalled: readonly QueueRange[] = [];
+  #hasFailed = false;
 
   constructor(deps: SegmentCopierDeps) {
     this.#deps = deps;
@@ -73,6 +77,24 @@ export class SegmentCopier {
     return this.#stalled;
   }
 
+  /**
+   * Chooses the boundary up to which to copy next. Each copy syncs one file per queue, so a replica that is behind catches up by
+   * combining segments. It copies a single segment if space is short or the last copy failed.
+   */
+  nextStep(boundaries: readonly Boundary[]): Boundary | undefined {
+    const { log, disk, dir } = this.#deps;
+    const ahead = boundaries
+      .filter(({ position }) => position > log.floor.end)
+      .slice(0, this.#hasFailed ? 1 : combined.segments);
+    const bytesMax = Math.min(
+      combined.bytes,
+      unlessRefusedSync(() => disk.space(dir).freeBytes, 0) * combined.freeShare,
+    );
+    return (
+      ahead.findLast(({ position }) => log.bytesBetween(log.floor.end, position) <= bytesMax) ?? ahead[0]
+    );
+  }
+
   /** Resolves to true if the log below `boundary` may be deleted, and to false if the caller must retry later. */
   async copy(retained: RetainedRanges, boundary: Boundary, pacer: Pacer): Promise<boolean> {
     const { log, queueFiles } = this.#deps;
@@ -87,10 +109,12 @@ export class SegmentCopier {
       await this.#copy(gaps, scan, pacer);
     } catch (error) {
       this.#onFailure(error);
+      this.#hasFailed = true;
       this.#stalled = FlotillaError.is(error, 'DATA_CORRUPT', 'STORAGE_FAILED') ? gaps : [];
       return false;
     }
     this.#stalled = [];
+    this.#hasFailed = false;
     return trySync(queueFiles);
   }
 

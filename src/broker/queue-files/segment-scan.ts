@@ -25,8 +25,9 @@ export class SegmentScan {
   readonly #end: EntryPlace;
   /** The selected steps of `stepBytes`, numbered from the floor. */
   readonly #selected = new Set<number>();
+  #selectsAll = false;
 
-  /** @param boundary the start of the next segment, and the index of the last entry before it */
+  /** @param boundary the start of a later segment, and the index of the last entry before it */
   constructor(log: ScannedLog, boundary: { readonly index: Index; readonly position: number }) {
     this.#log = log;
     this.#start = log.floor.end;
@@ -39,8 +40,7 @@ export class SegmentScan {
   }
 
   selectAll(): void {
-    for (let position = this.#start; position < this.#end.position; position += stepBytes)
-      this.select(position);
+    this.#selectsAll = true;
   }
 
   /** @throws FlotillaError DATA_CORRUPT or STORAGE_FAILED, or CLOSED if a seed has replaced the log */
@@ -66,7 +66,7 @@ export class SegmentScan {
     for (let position = this.#start + stepBytes; first !== this.#end; position += stepBytes) {
       const next = this.#entryNear(position);
       if (next.index === first.index) continue;
-      if (this.#isSelected({ first, next })) {
+      if (this.#selectsAll || this.#isSelected({ first, next })) {
         const last = spans.at(-1);
         if (last?.next === first && next.position - last.first.position <= readBytes)
           spans[spans.length - 1] = { first: last.first, next };

@@ -21,7 +21,7 @@ interface FloorApplierDeps {
   readonly log: Pick<CommitLog, 'advanceFloor' | 'boundaries' | 'floor' | 'floorMoving'>;
   readonly store: Pick<Store, 'persistedIndex' | 'state'>;
   readonly queues: Pick<ConsumeQueues, 'advanceFloor' | 'dropFiles'>;
-  readonly copier: Pick<SegmentCopier, 'copy'>;
+  readonly copier: Pick<SegmentCopier, 'nextStep' | 'copy'>;
   readonly boundaries: Pick<BoundaryStates, 'has'>;
   readonly logger: LogSink;
   /** Resolves when the local checkpoint includes the log entry `index`. */
@@ -83,17 +83,18 @@ export class FloorApplier implements AsyncDisposable {
     });
   }
 
-  /** Deletes each segment before it copies the next one, so that the copies never need more room than one segment. */
+  /** Deletes the copied segments before it copies the next ones, so that room for one segment is enough. */
   async #copyAndDelete(wanted: Boundary, pacer: Pacer): Promise<boolean> {
     const { log, store, queues, boundaries, copier } = this.#deps;
     const { state } = store;
     const steps = log
       .boundaries()
-      .filter(({ position }) => position < wanted.position && boundaries.has(position));
+      .filter(({ position }) => position <= wanted.position && boundaries.has(position));
     const retained = await retainedRanges(state, pacer);
     // After a restart, the state must not retain a message that is omitted now (S31).
     await this.#deps.persist(state.appliedIndex, this.#abort.signal);
-    for (const step of [...steps, wanted]) {
+    while (log.floor.end < wanted.position) {
+      const step = copier.nextStep(steps) ?? wanted;
       if (!(await this.#work(() => copier.copy(retained, step, pacer)))) return false;
       const isSeeded = store.state !== state || log.floorMoving || log.floor.end >= step.position;
       if (isSeeded || this.#abort.signal.aborted) return false;

@@ -4,8 +4,10 @@ import { inParallel } from '../../lifecycle/in-parallel.ts';
 import { isLostSector, isMissingFile, storageError, unlessRefusedSync } from '../../runtime/disk-error.ts';
 import { withAsyncFile, type Disk } from '../../runtime/disk.ts';
 
-/** Node.js has four threads for file access, so this many concurrent writes or syncs leave one thread for reads. */
-export const writesMax = 3;
+/** Returns how many files to write or sync at once. Each takes several turns of the event loop, which are slow on a busy broker. */
+export function writesMax({ openFilesMax }: Disk): number {
+  return Math.max(1, Math.min(32, Math.floor(openFilesMax / 16)));
+}
 
 /** Writes queue files atomically, and tracks the folders that must be synced before the files survive a power failure. */
 export class FileWriter {
@@ -56,7 +58,7 @@ export class FileWriter {
       .catch((error: unknown) => {
         if (error instanceof FlotillaError) throw error;
       })
-      .then(() => inParallel(this.#unsynced, writesMax, (folder) => this.#syncFolder(folder)));
+      .then(() => inParallel(this.#unsynced, writesMax(this.#disk), (folder) => this.#syncFolder(folder)));
     return this.#syncing;
   }
 

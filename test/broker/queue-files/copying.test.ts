@@ -119,6 +119,15 @@ test('S29 a damaged log entry keeps its segment until a peer supplies the queue 
   t.is(await machine.readAll(), 20);
 });
 
+test('a replica that is behind copies several segments into one file per queue', async (t) => {
+  const machine = await Machine.start();
+  machine.send(30, { bytes: 16_000 });
+  machine.moveFloor();
+  await machine.run(1500, () => machine.process.driver.log.floor.end > 0);
+  t.deepEqual([machine.files(), machine.hasDeletedSegments], [['0-30'], true]);
+  t.is(await machine.readAll(), 30);
+});
+
 test('copying waits for free space, and then needs room for only one segment', async (t) => {
   const machine = await Machine.start();
   machine.send(30, { bytes: 16_000 });
