@@ -27,7 +27,7 @@ export function rowTables(
   withSweeps = true,
 ): readonly (readonly [string, EncodedRows])[] {
   const sweeps = [
-    ['w', sessions.saved.sweeps],
+    ['o', sessions.saved.sweeps],
     ['v', sessions.saved],
   ] as const;
   return [
