@@ -43,6 +43,8 @@ export class PendingMessages {
   readonly #heap = new DueHeap(initialCapacity, (a, b) => this.#isBefore(a, b));
   readonly #names: string[] = [];
   readonly #nameNumbers = new Map<string, number>();
+  /** The indexes in `#names` that no message uses. Reusing them keeps short-lived topics from growing the table. */
+  readonly #freeNames: number[] = [];
   readonly #counts: number[] = [];
   readonly #topicBytes: number[] = [];
   #size = 0;
@@ -170,6 +172,10 @@ export class PendingMessages {
     this.#counts[topic] = (this.#counts[topic] ?? 0) - 1;
     this.#topicBytes[topic] = (this.#topicBytes[topic] ?? 0) - this.bytesAt(slot);
     this.#totalBytes -= this.bytesAt(slot);
+    if (this.#counts[topic] === 0) {
+ this.#nameNumbers.delete(this.topicAt(slot));
+ this.#freeNames.push(topic);
+}
     // Zero the freed slot, because the encoding represents a free slot as zeros.
     for (const column of [this.#due, this.#numbers, this.#positions, this.#bytes, this.#topics])
       column[slot] = 0;
@@ -181,7 +187,7 @@ export class PendingMessages {
 
   removeTopic(topic: string): void {
     const number = this.#nameNumbers.get(topic);
-    if (number === undefined || this.#counts[number] === 0) return;
+    if (number === undefined) return;
     for (let slot = this.end - 1; slot >= 0; slot--)
       if (this.#slots.has(slot) && this.#topics[slot] === number) this.remove(slot);
   }
@@ -286,9 +292,10 @@ export class PendingMessages {
   #numberOf(topic: string): number {
     const known = this.#nameNumbers.get(topic);
     if (known !== undefined) return known;
-    this.#nameNumbers.set(topic, this.#names.length);
-    this.#counts.push(0);
-    return this.#names.push(topic) - 1;
+    const number = this.#freeNames.pop() ?? this.#names.length;
+    this.#nameNumbers.set(topic, number);
+    this.#names[number] = topic;
+    return number;
   }
 
   #isBefore(a: number, b: number): boolean {
