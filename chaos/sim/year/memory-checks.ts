@@ -1,5 +1,4 @@
 import { assert } from '../../../src/errors/flotilla-error.ts';
-import { leaseLimits } from '../../../src/store/consumers/lease-limits.ts';
 import { defaultLimits } from '../../../src/store/limits.ts';
 import { partCount } from '../../../src/store/settings/record-sums.ts';
 import { tombstoneLimits } from '../../../src/store/leader/retention/tombstones.ts';
@@ -17,15 +16,15 @@ const elementsMax = 32;
 /** The collections that may be larger, with the fixed size or the limit that the product gives them. */
 const limits: Readonly<Record<string, number>> = {
   'TopicTable.#all': tombstoneLimits.kept + elementsMax,
-'StartOffsets.#offsets': 4096,
-// An expired consumer group keeps its settings.
-'GroupTable.#configured': defaultLimits.maxConfiguredGroups,
-'SyncedRecords.#parts': partCount,
-'QueueProgress.attempts': leaseLimits.attempts,
-'LeaseTable.#recent.slots': 64,
-'LeaseTable.#pages[].slots': 64,
-'TailCache.#batches': 4096,
-'Forecast.#samples': 720,
+  'StartOffsets.#offsets': 4096,
+  // An expired consumer group keeps its settings.
+  'GroupTable.#configured': defaultLimits.maxConfiguredGroups,
+  'SyncedRecords.#parts': partCount,
+  'QueueProgress.attempts': 64,
+  'LeaseTable.#recent.slots': 64,
+  'LeaseTable.#pages[].slots': 64,
+  'TailCache.#batches': 4096,
+  'Forecast.#samples': 360,
 };
 
 const bufferBytesMax = { state: 256 << 10, process: 8 << 20 } as const;

@@ -58,7 +58,13 @@ export class Workload {
 
   async workday(): Promise<void> {
     this.#workdays++;
-    await Promise.all([this.#orders(), this.#devices.work(), this.#churn(), ...this.#quietTopics()]);
+    await Promise.all([
+      this.#orders(),
+      this.#devices.work(),
+      this.#churn(),
+      this.#cancelCampaign(),
+      ...this.#quietTopics(),
+    ]);
     await this.#floodStep();
     if (this.#workdays === testSuite.workday) await this.#runTestSuite();
     if (this.#random.chance(0.02)) await this.#burst(bulksPerDisk / 2);
@@ -133,6 +139,14 @@ export class Workload {
       queues: [{ topic: 'news', queue: 0 }],
     };
     await world.done(lockQueues, { brokerGroup: world.cluster.group, isRelease: false, ...lock });
+  }
+
+  /** A topic is deleted while it has a delayed message. */
+  async #cancelCampaign(): Promise<void> {
+    const [name, previous] = [`campaign${this.#workdays}`, `campaign${this.#workdays - 1}`];
+    await this.#client.deleteTopic(previous);
+    await this.#client.create({ name, type: 'DELAY' }, []);
+    await this.#client.send(name, { deliveryMs: this.#world.nowMs + 5 * dayMs });
   }
 
   async #runTestSuite(): Promise<void> {

@@ -10,6 +10,7 @@ import { YearFaults } from './faults.ts';
 import { checkMemory, checkTables } from './memory-checks.ts';
 import { MessageChecks } from './message-checks.ts';
 import { dayMs, diskBytes, hourMs, type YearPlan } from './plan.ts';
+import { compareStates } from './state-checks.ts';
 import { Workload } from './workload.ts';
 import { YearWorld } from './world.ts';
 
@@ -75,7 +76,7 @@ export class YearRun {
       await world.sleep(awakeMs);
       await this.#disks.afterWork();
       await this.#messages.checkDeletions();
-      world.cluster.compare();
+      if (hadFaults) compareStates(world.cluster.nodes);
       if (random.chance(hadFaults ? 0.5 : 0.05)) await this.#messages.checkReplicas();
       if (workday % workdaysPerSilence === 0) await this.#silence(silenceMs);
     }
@@ -102,6 +103,8 @@ export class YearRun {
       await this.#world.sleep(2 * awakeMs);
       await this.#messages.checkDeletions();
     }
+    this.#world.cluster.compare();
+    compareStates(this.#world.cluster.nodes);
     await this.#disks.afterSilence();
   }
 

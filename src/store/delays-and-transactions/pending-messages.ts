@@ -173,9 +173,9 @@ export class PendingMessages {
     this.#topicBytes[topic] = (this.#topicBytes[topic] ?? 0) - this.bytesAt(slot);
     this.#totalBytes -= this.bytesAt(slot);
     if (this.#counts[topic] === 0) {
- this.#nameNumbers.delete(this.topicAt(slot));
- this.#freeNames.push(topic);
-}
+      this.#nameNumbers.delete(this.topicAt(slot));
+      this.#freeNames.push(topic);
+    }
     // Zero the freed slot, because the encoding represents a free slot as zeros.
     for (const column of [this.#due, this.#numbers, this.#positions, this.#bytes, this.#topics])
       column[slot] = 0;
