@@ -144,8 +144,8 @@ export class ReplicatedState {
     this.#queues.append(topic.config.name, batch.offset + at, data, at);
     const count = data.readUInt32LE(at + packRecord.count);
     topic.advance(queueId, offset + count);
-    topic.recentlyStored += count;
     topic.bytes.append(queueId, offset, count, data.readUInt32LE(at + recordPrefix.bytes));
+    topic.recentlyStored += count;
     this.ids.push(data, at + messageRecord.idHash, queueId, offset);
   }
 

@@ -97,7 +97,7 @@ test('a flood of dead letters stops the topic that feeds it, and is reported bef
   world.session.sends.isolation.disk = budget;
   let letters = 0;
   for (; letters < 100 && (await send(world, 'orders', `m${letters}`)) === 'done'; letters++) {
-    const [{ handle = '' } = {}] = await receive(world, 'orders');
+    const handle = (await receive(world, 'orders'))[0]?.handle ?? '';
     await world.value((reply) =>
       world.session.deadLetters.giveUp({ group: 'workers', topic: 'orders', handle, attempts: 0 }, reply),
     );
