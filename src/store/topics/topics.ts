@@ -44,7 +44,7 @@ export class TopicState {
   /** A copy of `TopicTable.keepsBelowFloor`. It is not stored with the topic. */
   keepsBelowFloor = false;
   /** The offset at which a new queue starts. It exceeds the offsets of earlier topics of this name that have no tombstone. */
-  readonly #start: number;
+  readonly startOffset: number;
   /** The consumer group of the topic's JMS queue, if a sender has started it and no consumer has used it yet. */
   implicitGroup: string | undefined;
   /** The next offset of each queue, in queue id order. */
@@ -74,7 +74,7 @@ export class TopicState {
     this.config = config;
     this.nameBytes = Buffer.from(config.name);
     this.#part = part;
-    this.#start = start;
+    this.startOffset = start;
     this.#base = base;
     this.#max = max;
     this.#former = former;
@@ -255,8 +255,8 @@ export class TopicState {
   #extend(): void {
     const { firstQueue } = this;
     this.queueIds = Array.from({ length: this.config.queues }, (_, at) => firstQueue + at);
-    while (this.#max.length < this.config.queues) this.#max.push(this.#start);
-    while (this.#base.length < this.#max.length) this.#base.push(this.#start);
+    while (this.#max.length < this.config.queues) this.#max.push(this.startOffset);
+    while (this.#base.length < this.#max.length) this.#base.push(this.startOffset);
   }
 
   encode(): Buffer {
@@ -276,10 +276,10 @@ export class TopicState {
     writer.u8(
       (this.deleted ? stateFlag.deleted : 0) +
         (isTrimmed ? stateFlag.trimmed : 0) +
-        (this.#start > 0 ? stateFlag.start : 0) +
+        (this.startOffset > 0 ? stateFlag.start : 0) +
         (this.implicitGroup === undefined ? 0 : stateFlag.implicitGroup),
     );
-    if (this.#start > 0) writer.varint(this.#start);
+    if (this.startOffset > 0) writer.varint(this.startOffset);
     writer.varint(this.#max.length);
     for (const [at, max] of this.#max.entries()) writer.varint(this.#base[at] ?? 0).varint(max);
     for (const at of isTrimmed ? this.#max.keys() : []) writer.varint(this.#trimmed[at] ?? 0);

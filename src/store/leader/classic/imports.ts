@@ -98,7 +98,7 @@ export class ImportProcessor {
   #refusal(topic: TopicState, request: QueueImport): Outcome<never> | undefined {
     const { mode, queue, offset, count } = request;
     if (this.#sends.topic(request.topic) !== topic) return noTopic(request.topic);
-    const end = this.#sends.tail(topic).next[queue] ?? 0;
+    const end = this.#sends.tail(topic).next[queue] ?? topic.startOffset;
     // A gateway's retry has the keys of its first attempt. If that attempt was stored, the retry succeeds and writes nothing.
     if (mode !== 'exact' || end === offset || (count > 0 && isKnown(this.#sends, request))) return undefined;
     return refused(
@@ -114,7 +114,7 @@ export class ImportProcessor {
     return {
       bytes: commandBytes,
       emit(draft) {
-        const end = next[queue] ?? 0;
+        const end = next[queue] ?? topic.startOffset;
         if (mode !== 'begin' || offset <= end || end !== topic.baseOffset(topic.firstQueue + queue))
           return true;
         [before, next[queue]] = [end, offset];

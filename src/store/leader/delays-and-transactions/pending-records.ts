@@ -159,7 +159,7 @@ export class Placement {
     const tail = this.#pending.sends.tail(topic);
     const chosen = messageView.queueId(this.#record, 0) - 1;
     this.#queue = (chosen >= 0 ? chosen : tail.rotation++) % tail.queues;
-    const queueOffset = tail.next[this.#queue] ?? 0;
+    const queueOffset = tail.next[this.#queue] ?? topic.startOffset;
     tail.next[this.#queue] = queueOffset + 1;
     const queueId = tail.firstQueue + this.#queue;
     const record = Buffer.from(this.#record);

@@ -211,7 +211,7 @@ export class SendWork implements Work {
       } else if (!mayWait || !this.#holdBack(at, draft.nowMs)) {
         const queue = queueOf(type, tail.queues, records, at) ?? rotated;
         const queueId = tail.firstQueue + queue;
-        const queueOffset = tail.next[queue] ?? 0;
+        const queueOffset = tail.next[queue] ?? topic.startOffset;
         tail.next[queue] = queueOffset + perRecord;
         messageView.assign(records, at, { queueId, queueOffset, storeTimestampMs: draft.nowMs });
         this.#processor.inFlight.push(records, at + messageRecord.idHash, queueId, queueOffset);

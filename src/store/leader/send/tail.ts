@@ -12,7 +12,7 @@ import type { SendQuota } from './send-quota.ts';
  */
 export interface Tail {
   readonly firstQueue: number;
-  /** The next offset of each queue, in queue id order. */
+  /** The next offset of each queue, in queue id order. An added queue has no element until its first message. */
   readonly next: number[];
   queues: number;
   /** The version of the topic's newest placement. A send that was routed by an older version may belong to another broker group. */
