@@ -172,8 +172,8 @@ export class BarrierProcessor {
           // An end offset beyond the local queue's end refers to a lost broker group that had the same name, so its messages are
           // gone.
           if (this.#isGone(topic, end) || end.end > topic.maxOffset(end.queueId)) return 'gone';
-          const committed = topic.progress(group, end.queueId)?.committed ?? topic.baseOffset(end.queueId);
-          return !isBehind && committed >= end.end ? 'passed' : 'waits';
+          const committed = topic.progress(group, end.queueId)?.committed ?? 0;
+          return !isBehind && Math.max(committed, topic.firstOffset(end.queueId)) >= end.end ? 'passed' : 'waits';
         }),
       );
     });
