@@ -17,7 +17,7 @@ export function addRecord(draft: DraftBuilder, record: Buffer): void {
 export function commandWork(options: {
   readonly bytes: number;
   /** Called just before the command is encoded. If this callback returns false, the command is dropped and no other callback runs. */
-  readonly mayProceed?: () => boolean;
+  readonly mayProceed?: (draft: DraftBuilder) => boolean;
   readonly encode: (nowMs: number) => Buffer;
   readonly undo?: () => void;
   readonly applied: () => void;
@@ -25,7 +25,7 @@ export function commandWork(options: {
 }): Work {
   const { bytes, mayProceed, encode, undo, applied, failed } = options;
   const emit = (draft: DraftBuilder): boolean => {
-    if (mayProceed?.() === false) return false;
+    if (mayProceed?.(draft) === false) return false;
     addRecord(draft, encode(draft.nowMs));
     return true;
   };

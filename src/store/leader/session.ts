@@ -11,6 +11,7 @@ import type { SettingsSync } from './settings-sync.ts';
 import { AckProcessor } from './leases/acks.ts';
 import { DropOldest } from './backlogs/drop-oldest.ts';
 import { fixedWork } from './command-work.ts';
+import { OrphanedTopics } from './retention/orphaned-topics.ts';
 import { Tombstones } from './retention/tombstones.ts';
 import { TrimProcessor } from './retention/trims.ts';
 import { proposeFloor } from './floor-work.ts';
@@ -213,6 +214,7 @@ export class LeaderSession implements BrokerGroupLeader {
       this.barriers,
       this.resets,
       deletedLeases,
+      new OrphanedTopics(this.#context, this),
       new Tombstones(this.#context),
       this.#doubtfulLeases,
       this.history,

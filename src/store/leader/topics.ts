@@ -19,6 +19,7 @@ import type { TopicState } from '../topics/topics.ts';
 import { commandWork } from './command-work.ts';
 import type { SessionContext } from './context.ts';
 import { noFormat, noTopic, notLeader } from './refusals.ts';
+import type { DraftBuilder } from './work-queue.ts';
 import type { SendProcessor } from './send/sends.ts';
 import {
   accepts,
@@ -117,7 +118,8 @@ export class TopicProcessor {
     return format() >= needed ? undefined : noFormat(groupName, needed);
   }
 
-  delete(name: string, reply: Reply<null>): void {
+  /** @param mayProceed called when the log entry is built; if it returns false, the deletion is dropped without a reply */
+  delete(name: string, reply: Reply<null>, mayProceed: (draft: DraftBuilder) => boolean = () => true): void {
     if (this.#sends.topic(name) === undefined) {
       this.#context.reads.read(reply, () => noTopic(name));
       return;
@@ -125,6 +127,7 @@ export class TopicProcessor {
     let first = false;
     const work = commandWork({
       bytes: 512,
+      mayProceed,
       encode: () => {
         first = !this.#sends.deleting.has(name);
         this.#sends.deleting.add(name);

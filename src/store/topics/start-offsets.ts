@@ -36,7 +36,8 @@ export class StartOffsets {
 
   write(writer: Writer): Writer {
     writer.varint(this.size);
-    for (const [index, { offset, filter }] of this.#offsets) writer.varint(index).varint(offset).varint(Number(filter));
+    for (const [index, { offset, filter }] of this.#offsets)
+      writer.varint(index).varint(offset).varint(Number(filter));
     return writer;
   }
 
@@ -48,6 +49,7 @@ export class StartOffsets {
 
 function hashOf(topic: string): { readonly index: number; readonly bits: bigint } {
   const hash = crc32(topic);
-  const bit = (digit: number): bigint => 1n << BigInt(Math.floor(hash / buckets / filterBits ** digit) % filterBits);
+  const bit = (digit: number): bigint =>
+    1n << BigInt(Math.floor(hash / buckets / filterBits ** digit) % filterBits);
   return { index: hash % buckets, bits: bit(0) | bit(1) | bit(2) };
 }

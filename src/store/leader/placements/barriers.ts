@@ -173,7 +173,9 @@ export class BarrierProcessor {
           // gone.
           if (this.#isGone(topic, end) || end.end > topic.maxOffset(end.queueId)) return 'gone';
           const committed = topic.progress(group, end.queueId)?.committed ?? 0;
-          return !isBehind && Math.max(committed, topic.firstOffset(end.queueId)) >= end.end ? 'passed' : 'waits';
+          return !isBehind && Math.max(committed, topic.firstOffset(end.queueId)) >= end.end
+            ? 'passed'
+            : 'waits';
         }),
       );
     });

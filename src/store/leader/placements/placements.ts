@@ -314,7 +314,10 @@ export class PlacementProcessor {
     const topic = this.#context.state.topics.get(config.name);
     const groups = [...(topic?.groups.keys() ?? [])];
     // The receiver starts ordinary consumer groups, but an implicit group must not hold a topic that others consume.
-    return { config, consumers: groups.filter((group) => groups.length === 1 || group !== topic?.implicitGroup) };
+    return {
+      config,
+      consumers: groups.filter((group) => groups.length === 1 || group !== topic?.implicitGroup),
+    };
   }
 
   /** Returns how much of the cooldown after the topic's last slice move has elapsed, as recorded in the log. */

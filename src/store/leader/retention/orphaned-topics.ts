@@ -1,0 +1,74 @@
+import { isDeepStrictEqual } from 'node:util';
+import { groupOfDeadLetters, groupOfRetries } from '../../../model/resource-key.ts';
+import { deadLetterTopicConfig } from '../../messages/dead-letter.ts';
+import type { TopicState } from '../../topics/topics.ts';
+import type { SessionContext } from '../context.ts';
+import type { SendProcessor } from '../send/sends.ts';
+import type { TopicProcessor } from '../topics.ts';
+import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
+import { commandsInFlight } from './in-flight.ts';
+
+interface Parts {
+  readonly receives: ReceiveProcessor;
+  readonly sends: SendProcessor;
+  readonly topics: TopicProcessor;
+}
+
+/** A topic must be orphaned at two consecutive checks, so that its consumers have time to reach a new leader. */
+const checkIntervalMs = 600_000;
+const deletionsMax = 1000;
+
+/** Deletes the dead-letter and retry topics of consumer groups that no longer exist, once retention has emptied them. */
+export class OrphanedTopics {
+  readonly #context: SessionContext;
+  readonly #parts: Parts;
+  #candidates: readonly TopicState[] = [];
+  #checkAtMs = 0;
+
+  constructor(context: SessionContext, parts: Parts) {
+    this.#context = context;
+    this.#parts = parts;
+  }
+
+  tick(): void {
+    const { state, steadyClock } = this.#context;
+    if (steadyClock() < this.#checkAtMs) return;
+    this.#checkAtMs = steadyClock() + checkIntervalMs;
+    // If a deletion fails, the next check retries it.
+    for (const topic of this.#candidates.filter((each) => this.#isOrphaned(each)))
+      this.#parts.topics.delete(
+        topic.config.name,
+        () => undefined,
+        (draft) => this.#isOrphaned(topic) && commandsInFlight(this.#context, draft, topic).length === 0,
+      );
+    this.#candidates = [...state.topics.all()]
+      .filter((each) => this.#isOrphaned(each))
+      .slice(0, deletionsMax);
+  }
+
+  #isOrphaned(topic: TopicState): boolean {
+    const { topics, groups } = this.#context.state;
+    const { name } = topic.config;
+    const owner = groupOfDeadLetters(name) ?? groupOfRetries(name);
+    if (owner === undefined || topic.deleted || groups.configured.has(owner)) return false;
+    // A deleted consumer group keeps its offsets on its own dead-letter topic.
+    return (
+      topics.topicsOf(owner).every(({ config }) => groupOfDeadLetters(config.name) === owner) &&
+      [...topic.groups.keys()].every((group) => group === owner) &&
+      this.#parts.receives.pollQueue(topic, owner) === undefined &&
+      !this.#context.classicActivity.isActive(topic, owner) &&
+      isDeepStrictEqual(topic.config, deadLetterTopicConfig(name)) &&
+      this.#isEmptied(topic)
+    );
+  }
+
+  /** Whether a trim has deleted the topic's last message, and no further message is pending or in flight. */
+  #isEmptied(topic: TopicState): boolean {
+    const { delays, transactions } = this.#context.state;
+    const { name } = topic.config;
+    const { next, share } = this.#parts.sends.tail(topic);
+    const first = topic.trimmedTo(topic.firstQueue);
+    const pending = delays.countOf(name) + transactions.messages.countOf(name);
+    return first > 0 && first === next[0] && pending === 0 && share.held === 0;
+  }
+}
