@@ -11,7 +11,7 @@ import type { SettingsSync } from './settings-sync.ts';
 import { AckProcessor } from './leases/acks.ts';
 import { DropOldest } from './backlogs/drop-oldest.ts';
 import { fixedWork } from './command-work.ts';
-import { OrphanedTopics } from './retention/orphaned-topics.ts';
+import { OrphanedTopics } from './idle/orphaned-topics.ts';
 import { Tombstones } from './retention/tombstones.ts';
 import { TrimProcessor } from './retention/trims.ts';
 import { proposeFloor } from './floor-work.ts';

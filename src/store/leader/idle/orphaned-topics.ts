@@ -6,7 +6,7 @@ import type { SessionContext } from '../context.ts';
 import type { SendProcessor } from '../send/sends.ts';
 import type { TopicProcessor } from '../topics.ts';
 import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
-import { commandsInFlight } from './in-flight.ts';
+import { commandsInFlight } from '../retention/in-flight.ts';
 
 interface Parts {
   readonly receives: ReceiveProcessor;
