@@ -12,6 +12,12 @@ export type LiveReplica = NonNullable<SimNode['replica']>;
 export const clientName = 'application';
 const timeoutMs = 90_000;
 const pollMs = 100;
+/** The check that a lasting refusal violates. Any other lasting failure violates liveness. */
+const checksByCode: Readonly<Record<string, string>> = {
+  DATA_CORRUPT: 'C41',
+  DISK_FULL: 'C47',
+  OVERLOADED: 'C47',
+};
 
 /** The cluster of a simulated year, its calendar, and the connection that all clients share. */
 export class YearWorld {
@@ -81,11 +87,11 @@ export class YearWorld {
       const outcome = await this.#calls.attempt(operation, request());
       if (outcome.kind === 'done') return outcome;
       if (outcome.kind === 'refused' && expected.includes(outcome.code)) return outcome;
-      const isThrottled = outcome.kind === 'refused' && outcome.code === 'OVERLOADED';
-      if (isThrottled) this.cluster.effect(`${operation.name} throttled`);
+      const code = outcome.kind === 'refused' ? outcome.code : 'unknown';
+      if (code === 'OVERLOADED') this.cluster.effect(`${operation.name} throttled`);
       assert(
         this.nowMs < deadlineMs,
-        `${operation.name} keeps failing: ${JSON.stringify(outcome)} (${isThrottled ? 'C47' : 'I27'})`,
+        `${operation.name} keeps failing: ${JSON.stringify(outcome)} (${checksByCode[code] ?? 'I27'})`,
       );
       await this.sleep(pollMs);
     }
