@@ -8,6 +8,14 @@ const tables = 'src/store/sessions';
 export const sessionMutants: readonly Mutant[] = [
   {
     bug: '-',
+    name: 'sweep offsets share their checkpoint keys with delayed messages',
+    rule: 'S11',
+    file: `${tables}/session-state.ts`,
+    old: "['o', ",
+    new: "['w', ",
+  },
+  {
+    bug: '-',
     name: 'sweep passes a subscription in flight',
     rule: 'S40',
     file: 'src/store/leader/session-backlogs/sweep-writer.ts',

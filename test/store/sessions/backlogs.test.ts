@@ -257,3 +257,18 @@ test('a shared subscription without connected members advances to its first wait
   await s.pass(50_000);
   t.is(world.store.state.topics.get(topic)?.progress(sharedGroupName(topic, filter), 0)?.committed, 6);
 });
+
+test('a checkpoint restores the sweep offset and the saved messages', async (t) => {
+  await using s = await open();
+  await away(s, 'meter', 'cmd/#');
+  await publish(s, 'cmd/1');
+  await publish(s, 'data', 2000);
+  await sweep(s);
+  t.deepEqual(saved(s), [0]);
+  const { store } = s.world;
+  const image = Buffer.concat(encodeImage(store.state));
+  await store.checkpoint(store.appliedIndex);
+  await using reopened = await s.world.reopened();
+  t.is(reopened.persistedIndex, store.appliedIndex);
+  t.true(Buffer.concat(encodeImage(reopened.state)).equals(image));
+});
