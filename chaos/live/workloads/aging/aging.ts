@@ -16,7 +16,7 @@ const mebibyte = 1 << 20;
 const maxBytes = 16 * mebibyte;
 const segmentBytes = 4 * mebibyte;
 /** The brokers' configuration, without which the log would not age within a run. */
-export const agingCluster = { sets: [`commitLog.retention.maxBytes=${maxBytes}`], segmentBytes };
+export const agingCluster = { sets: [`commitLog.retention.maxBytes=${maxBytes}B`], segmentBytes };
 
 const largeBody = randomBytes(128 * 1024);
 const cleanupMs = 60_000;
