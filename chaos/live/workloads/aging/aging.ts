@@ -32,7 +32,7 @@ export const aging: WorkloadKind = {
   fronts: { mqtt: true, amqp: true, stomp: true },
   async create(deps) {
     if (deps.brokers.some(({ dataDir }) => dataDir === undefined))
-      throw new FlotillaError('USAGE', 'the aging workload fills the disks, so it cannot run with --target');
+      throw new FlotillaError('USAGE', "the aging workload fills the brokers' disks; omit --target");
     const addresses = deps.brokers.map(({ clientAddress }) => clientAddress);
     const flotilla = connectWith(plainDialer, addresses, { failed: () => undefined });
     try {
