@@ -25,6 +25,7 @@ const limits: Readonly<Record<string, number>> = {
   'LeaseTable.#pages[].slots': 64,
   'TailCache.#batches': 4096,
   'Forecast.#samples': 360,
+  'ClockFence.#samples': 1024,
 };
 
 const bufferBytesMax = { state: 256 << 10, process: 8 << 20 } as const;
