@@ -26,6 +26,7 @@ const brokerStatus: BrokerStatus = {
   appliedIndex: 2,
   seeding: { fromBroker: 'broker-1', doneBytes: 3, totalBytes: 9 },
   floorIndex: 0,
+  disk: undefined,
   durability: 'page-cache',
   faulty: false,
   damagedRanges: 3,
