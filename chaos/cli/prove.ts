@@ -58,7 +58,11 @@ export async function proveCommand(names: readonly string[], flags: ProveFlags):
 function trialsOf(profile: Profile): Trial[] {
   const { name, workload, proofs, notices: sabotage = 'no-dedup' } = profile;
   if (proofs !== undefined)
-    return proofs.map((proof) => ({ ...proof, name, options: { profile: proof.profile, workload } }));
+    return proofs.map((proof) => ({
+      ...proof,
+      name,
+      options: { profile: proof.profile, workload, ...proof.options },
+    }));
   // Use this build as the other build, so that both are sabotaged.
   const other = changesBuild(profile) ? { 'other-build': ownFolder } : {};
   return [{ name, sabotage, options: { profile: name, ...other } }];
@@ -69,7 +73,7 @@ async function firstViolation(
   { duration, tries }: ProveFlags,
 ): Promise<string | undefined> {
   for (let seed = 1; seed <= tries; seed++) {
-    const broken = await violationsOf({ ...options, sabotage, duration, seed });
+    const broken = await violationsOf({ sabotage, duration, seed, ...options });
     const isDetected = broken.some(
       ({ id, counts }) => id === (check ?? id) && required.every((name) => (counts[name] ?? 0) > 0),
     );

@@ -11,6 +11,8 @@ export interface Proof {
   /** The counts of the check's result that must all be positive. @default none */
   readonly counts?: readonly string[];
   readonly profile: string;
+  /** Options that the run needs to show the sabotage. They override `--duration`. */
+  readonly options?: Readonly<Record<string, string>>;
 }
 
 /** A set of fault rounds that a run executes in random order under load. */

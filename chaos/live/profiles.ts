@@ -150,9 +150,20 @@ export const profiles: readonly Profile[] = [
     {
       workload: 'aging',
       proofs: [
-        { sabotage: 'drop-before-sync', check: 'C41', profile: 'aging' },
-        { sabotage: 'hold-floor', check: 'C47', profile: 'aging' },
-        { sabotage: 'keep-queue-files', check: 'C48', profile: 'aging' },
+        {
+          sabotage: 'drop-before-sync',
+          check: 'C41',
+          profile: 'aging',
+          options: { without: 'power-cut,kill,isolate,bit-rot,wipe' },
+        },
+        // The disks must fill, and no round may wait for a queue file.
+        {
+          sabotage: 'hold-floor',
+          check: 'C47',
+          profile: 'aging',
+          options: { duration: '200', without: 'power-cut-all,power-cut,kill,bit-rot,wipe' },
+        },
+        { sabotage: 'keep-queue-files', check: 'C48', profile: 'aging', options: { duration: '90' } },
       ],
       cluster: agingCluster,
       diskBytes: 256 << 20,
