@@ -101,8 +101,9 @@ export const errorCodes = {
   },
   MESSAGE_NOT_FOUND: {
     retry: 'no',
-    meaning: 'No stored message has this id: it was never stored, or retention has deleted it.',
-    next: 'check the id; if you have a key, find the id with `flotilla message search TOPIC --key KEY`',
+    meaning:
+      'No stored message has this id: it was never stored, or retention has deleted it. A lookup without a topic skips queue files.',
+    next: 'check the id, and pass --topic to include old messages in queue files; if you have a key, find the id with `flotilla message search TOPIC --key KEY`',
   },
   USER_NOT_FOUND: {
     retry: 'no',

@@ -56,16 +56,28 @@ test('the CLI sets a retention, and asks before a shorter one expires messages',
   t.regex((await run('topic update ledger --retention 0s')).stderr, /expected a duration/);
 });
 
+test('the CLI asks before a setting drops an existing backlog', async (t) => {
+  await admin.createTopic({ name: 'clicks' });
+  for (const body of ['a', 'b', 'c']) await client.send('clicks', body);
+  t.like(await run('topic update clicks --max-backlog 10 --max-backlog-messages 2'), { code: 0 });
+  t.regex(
+    (await run('topic update clicks --backlog-policy drop-oldest')).stderr,
+    /beyond 2 messages \(the topic stores 3 messages\) or 10 B .*pass --yes/s,
+  );
+  t.not((await admin.topic('clicks')).config.backlogPolicy, 'drop-oldest');
+});
+
 test("an older client's change keeps a consumer group's periods, and --defaults resets them", async (t) => {
   const set = await run('group set billing --dead-letter-retention forever --idle-expiry 7d --json');
   t.like(JSON.parse(set.stdout), { deadLetterRetention: 'forever', idleExpiry: '7d' });
+  t.regex(set.stderr, /created consumer group "billing"/);
   using older = new AdminClient({ addresses: cluster.namesrvAddresses });
   await older.call('SetGroup', {
     group: 'billing',
     settings: { maxAttempts: 3, retryDelaysMs: [1000], consumeFrom: 'latest' },
   });
   t.like((await admin.group('billing')).settings, { maxAttempts: 3, deadLetterRetentionMs: Infinity });
-  await run('group set billing --defaults');
+  t.notRegex((await run('group set billing --defaults')).stderr, /created/);
   t.deepEqual((await admin.group('billing')).settings, defaultGroupSettings);
 });
 

@@ -160,6 +160,16 @@ export async function describeGroup(group: string, options: ClusterOptions & Out
   return missing.demandNone();
 }
 
+async function isUnknown(admin: AdminClient, group: string): Promise<boolean> {
+  try {
+    await admin.describeGroup(group, () => undefined);
+    return false;
+  } catch (error) {
+    if (error instanceof FlotillaError && error.code === 'GROUP_NOT_FOUND') return true;
+    throw error;
+  }
+}
+
 /** Updates a consumer group and prints all of its settings. */
 export async function setGroup(group: string, options: SetGroupOptions): Promise<void> {
   const { maxAttempts, retry, consumeFrom, deadLetterRetention, idleExpiry, defaults } = options;
@@ -185,9 +195,12 @@ export async function setGroup(group: string, options: SetGroupOptions): Promise
     idleExpiryMs: 0,
     ...changedSettings(defaultGroupSettings, change),
   };
-  const settings = await withAdmin(options, (admin) =>
-    admin.updateGroup(group, defaults ? complete : change),
-  );
+  const settings = await withAdmin(options, async (admin) => {
+    const isNew = await isUnknown(admin, group);
+    const updated = await admin.updateGroup(group, defaults ? complete : change);
+    if (isNew) note(`created consumer group "${group}", which did not exist`);
+    return updated;
+  });
   printObject(options, { group, ...shown(settings) }, group);
 }
 

@@ -10,7 +10,9 @@ const permissions = ['READ_WRITE', 'READ', 'WRITE', 'NONE'];
 function byteQuota(text: string): number {
   const bytes = /^\d+$/.test(text) ? Number(text) : parseBytes(text);
   if (bytes !== undefined && Number.isSafeInteger(bytes)) return bytes;
-  throw new InvalidArgumentError('expected bytes, for example 500KiB, 16MiB or 0');
+  throw new InvalidArgumentError(
+    'expected a size in binary units, such as 500KiB, 16MiB or 10GiB, or 0 for no limit',
+  );
 }
 
 /** Creates an option whose choices are upper case, but may be typed in any case. */
@@ -146,7 +148,7 @@ export function addTopicCommands(program: CliCommand): void {
         .preset('all')
         .argParser(groupNames),
     )
-    .option('--yes', 'do not ask for confirmation if a shorter retention expires messages', false)
+    .option('--yes', 'do not ask for confirmation if the change may delete stored messages', false)
     .option('--dry-run', 'only show what would change', false)
     .examples(
       'flotilla topic update clicks --spread all',

@@ -26,12 +26,13 @@ export function retentionChange(options: RetentionOptions): TopicRetentionChange
   return { retentionMs: retention, maxBacklogBytes: maxBacklog, maxBacklogMessages, backlogPolicy };
 }
 
-/** Shows how many messages the update would expire, and asks for confirmation if there are any. */
+/** Shows which stored messages the update may delete, and asks for confirmation if there are any. */
 export async function confirmExpiry(
   update: TopicChange,
   options: ClusterOptions & { readonly yes: boolean; readonly dryRun: boolean },
 ): Promise<void> {
-  if (update.retentionMs === undefined) return;
+  const { retentionMs, maxBacklogBytes, maxBacklogMessages, backlogPolicy } = update;
+  if ((retentionMs ?? maxBacklogBytes ?? maxBacklogMessages ?? backlogPolicy) === undefined) return;
   const limits = { timeoutMs: options.timeout };
   await using flotilla = await connect(clusterConnection(options));
   const { config: before } = await flotilla.admin.topic(update.name, limits);
@@ -41,8 +42,8 @@ export async function confirmExpiry(
     limits,
   );
   if (effect === undefined) return;
-  note(`with this retention, ${effect}`);
-  if (!options.yes && !options.dryRun) await confirm('shorten the retention', update.name);
+  note(`with these settings, ${effect}`);
+  if (!options.yes && !options.dryRun) await confirm('apply the settings', update.name);
 }
 
 export function retentionRows(config: TopicRetentionChange): { setting: string; value: string }[] {

@@ -15,6 +15,11 @@ function heldText(held: TopicHolding): string {
 /** Returns a description and advice for the largest topics whose sends the broker refuses. */
 export function refusedTopics({ disk }: Status): [what: string, next: string][] {
   const refused = disk?.topics.filter(({ isRefused }) => isRefused) ?? [];
+  // Discarding a backlog would lose messages without ending the refusals.
+  if (refused.length > 0 && disk?.roomBytes === 0)
+    return [
+      ['sends are refused because other files fill the disk', 'delete those files, or enlarge the volume'],
+    ];
   const problems = refused
     .slice(0, namedMax)
     .map((held): [string, string] => [
@@ -52,7 +57,8 @@ export function diskNotices({ name, group, disk }: Status): readonly string[] {
       ({ topic, reader, reason, count }) =>
         `"${name}" has deleted ${several(count, 'unread message')} of topic ${topic}${reader === '' ? '' : ` for ${reader}`} (${reason})`,
     );
-  if (largest === undefined || heldBytes < cleanupBytes * notableShare) return notices;
+  if (largest === undefined || disk.roomBytes === 0 || heldBytes < cleanupBytes * notableShare)
+    return notices;
   const forecast = fullInMs === 0 ? '' : `, in about ${span(fullInMs)} at the current rate`;
   return [
     `broker group "${group}" holds ${bytes(heldBytes)}, and its largest topics may be refused from ${bytes(cleanupBytes)}${forecast}; ${heldText(largest)}`,

@@ -162,7 +162,7 @@ ${
       { header: 'Current', value: ([, old]) => old },
       { header: 'New', value: ([, , now]) => now },
     ],
-  })}${isConverted && markup`<p class="next">A MIXED topic accepts normal, delayed and transactional messages. The type cannot be changed back.</p>`}${queues > before.queues && markup`<p class="next">Queues cannot be removed later.</p>`}${expiry !== undefined && markup`<p class="fault">With this retention, ${expiry}.</p>`}
+  })}${isConverted && markup`<p class="next">A MIXED topic accepts normal, delayed and transactional messages. The type cannot be changed back.</p>`}${queues > before.queues && markup`<p class="next">Queues cannot be removed later.</p>`}${expiry !== undefined && markup`<p class="fault">With these settings, ${expiry}.</p>`}
 <form method="post" class="line">${hidden(fields)}<button>Change ${name}</button> <a href="/topics/${encodeURIComponent(name)}">Cancel</a></form>`
 }`,
   };

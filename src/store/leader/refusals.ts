@@ -39,7 +39,7 @@ export function writeQueueFull(topic: string): Outcome<never> {
 
 export const diskFull: Outcome<never> = refused(
   'DISK_FULL',
-  'the disk of the leader or of a required follower is almost full; sends are refused until retention frees space',
+  'the disk of the leader or of a required follower is almost full; run `flotilla cluster health` to see what fills it',
 );
 
 export const sliceMoved: Refusal = refused(

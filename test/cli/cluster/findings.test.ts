@@ -87,6 +87,16 @@ test('a broker group that does not run at all can be forgotten', (t) => {
   t.regex(first?.next ?? '', /flotilla cluster forget g0/);
 });
 
+test('no backlog is blamed if other files fill the disk', (t) => {
+  const topics = [{ topic: 'orders', kind: 'group', name: 'billing', bytes: 500, isRefused: true }];
+  const sizes = { roomBytes: 0, cleanupBytes: 0, logBytes: 0, queueFileBytes: 500, heldBytes: 500 };
+  const leader = status('a', { disk: { ...sizes, topics, discards: [] } });
+  t.deepEqual(found(facts({ statuses: [leader, status('b'), status('c')] })), [
+    'warning: sends are refused because other files fill the disk',
+  ]);
+  t.deepEqual(diskNotices(leader), []);
+});
+
 test('a full disk and a refused topic name the holder and the command that releases it', (t) => {
   const disk = {
     roomBytes: 1000,

@@ -48,6 +48,7 @@ test.serial('a message can be found by key, shown by id and traced', async (t) =
   const none = await run('message', 'get', 'order-1');
   t.is(none.code, 1);
   t.regex(none.stderr, /no stored message has the id order-1[\s\S]*code {2}MESSAGE_NOT_FOUND/);
+  t.regex(none.stderr, /pass --topic/);
   t.regex(none.stderr, /`flotilla message search TOPIC --key KEY`/);
 
   await run('consume', 'orders', '-g', 'billing');
