@@ -160,13 +160,13 @@ export async function describeGroup(group: string, options: ClusterOptions & Out
   return missing.demandNone();
 }
 
+/** The result only adds a note, so a failed lookup must not prevent the update. */
 async function isUnknown(admin: AdminClient, group: string): Promise<boolean> {
   try {
     await admin.describeGroup(group, () => undefined);
     return false;
   } catch (error) {
-    if (error instanceof FlotillaError && error.code === 'GROUP_NOT_FOUND') return true;
-    throw error;
+    return FlotillaError.is(error, 'GROUP_NOT_FOUND');
   }
 }
 
