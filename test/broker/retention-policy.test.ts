@@ -3,6 +3,7 @@ import { ClockFence } from '../../src/broker/retention/clock-fence.ts';
 import {
   nextFloor,
   nextMove,
+  noConsumerBudget,
   type MoveView,
   type RetentionView,
 } from '../../src/broker/retention/retention-policy.ts';
@@ -155,4 +156,10 @@ test('S10 messages with timestamps in the future age by the monotonic clock', (t
   for (let ms = 0; ms <= 5 * dayMs; ms += 10_000) fence.doubt(at(ms));
   const lateMs = at(4 * dayMs).storedMs - fence.cutoffMs(at(5 * dayMs), dayMs);
   t.true(lateMs > 0 && lateMs < dayMs / 5);
+});
+
+test('topics without a consumer keep a small part of a volume that other files have filled', (t) => {
+  t.is(noConsumerBudget({ roomBytes: 0, volumeBytes: 1000 }, Infinity), 5);
+  t.is(noConsumerBudget({ roomBytes: 900, volumeBytes: 1000 }, Infinity), 90);
+  t.is(noConsumerBudget({ roomBytes: 900, volumeBytes: 1000 }, 200), 20);
 });

@@ -63,7 +63,7 @@ function lead({ idleMs = 0, logger = silentSink, hasQueueFiles = false }: Past =
       trims: { isEnabled: hasQueueFiles, force: () => undefined, release: () => undefined },
       storePendingAgain: (_below, reply) => reply(true),
     }),
-    space: { needsCleanup: false, roomBytes: 100 * segmentBytes },
+    space: { needsCleanup: false, roomBytes: 100 * segmentBytes, volumeBytes: 200 * segmentBytes },
     spaceShort: () => false,
     neededFrom: () => undefined,
   });

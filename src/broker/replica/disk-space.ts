@@ -62,6 +62,7 @@ export class DiskSpace implements AsyncDisposable {
   readonly #abort = new AbortController();
   #level: DiskFullLevel = 'none';
   #usedPercent = 0;
+  #volumeBytes = 0;
   #budget: DiskBudget = unlimitedBudget;
   #hasReserve = true;
   #unreadable = false;
@@ -82,6 +83,10 @@ export class DiskSpace implements AsyncDisposable {
 
   get usedPercent(): number {
     return this.#usedPercent;
+  }
+
+  get volumeBytes(): number {
+    return this.#volumeBytes;
   }
 
   get budget(): DiskBudget {
@@ -105,6 +110,7 @@ export class DiskSpace implements AsyncDisposable {
     try {
       const volume = { ...disk.space(dir), dataBytes: this.#deps.dataBytes() };
       this.#usedPercent = usedPercent(volume);
+      this.#volumeBytes = volume.totalBytes;
       this.#hasReserve = volume.freeBytes > Math.min(lastBytesMax, volume.totalBytes * lastShare);
       if (volume.totalBytes > 0) this.#budget = budgetOf(volume, this.#deps.settings);
       this.#unreadable = false;

@@ -19,7 +19,10 @@ const levels: readonly DiskFullLevel[] = ['none', 'soft', 'hard'];
 interface GroupSpaceDeps {
   readonly clock: Clock;
   readonly node: Pick<RaftNode, 'notify' | 'status'>;
-  readonly local: Pick<DiskSpace, 'budget' | 'check' | 'hasReserve' | 'level' | 'usedPercent'>;
+  readonly local: Pick<
+    DiskSpace,
+    'budget' | 'check' | 'hasReserve' | 'level' | 'usedPercent' | 'volumeBytes'
+  >;
   readonly dataBytes: () => number;
   /** Called while the data grows too fast for a cleanup once a second. */
   readonly onUrgent: () => void;
@@ -84,6 +87,11 @@ export class GroupSpace implements Disposable {
   /** The usage of the local disk. */
   get usedPercent(): number {
     return this.#deps.local.usedPercent;
+  }
+
+  /** The size of the local disk. */
+  get volumeBytes(): number {
+    return this.#deps.local.volumeBytes;
   }
 
   get level(): DiskFullLevel {

@@ -99,3 +99,14 @@ function firstWithin(maxBytes: number, view: MoveView): number {
   }
   return first;
 }
+
+/**
+ * Returns how many bytes the topics without a consumer may keep together. They keep a small part of the volume even if other files
+ * leave no room, because deleting that part would lose unread messages and free almost nothing.
+ */
+export function noConsumerBudget(
+  { roomBytes, volumeBytes }: { readonly roomBytes: number; readonly volumeBytes: number },
+  maxBytes: number,
+): number {
+  return Math.min(Math.max(roomBytes / 10, volumeBytes / 200), maxBytes / 10);
+}

@@ -9,7 +9,7 @@ import type { LeaderSession } from '../../store/leader/session.ts';
 import type { Store } from '../../store/store.ts';
 import { oldestUnconsumed } from '../../store/queues/unconsumed.ts';
 import { ClockFence, type Moment } from './clock-fence.ts';
-import { nextFloor, nextMove, type RetentionView } from './retention-policy.ts';
+import { nextFloor, nextMove, noConsumerBudget, type RetentionView } from './retention-policy.ts';
 import { Trimmer, type Trims } from './trimmer.ts';
 
 const tickMs = 1000;
@@ -24,8 +24,6 @@ const minuteMs = 60_000;
 const doubtWarningMs = 10 * minuteMs;
 /** The fraction of the disk's room that one cleanup frees, in addition to what was written since the previous one. */
 const cleanupShare = 1 / 16;
-/** The fraction of the disk's room, or of `maxBytes`, that topics without a consumer may keep. */
-const noConsumerShare = 1 / 10;
 
 interface FloorSession extends Pick<LeaderSession, 'advanceFloor' | 'moveFloor' | 'storePendingAgain'> {
   readonly trims: Trims;
@@ -44,7 +42,11 @@ interface RetentionDeps {
   session(): FloorSession | undefined;
   /** Whether the disk has reached its soft limit. */
   spaceShort(): boolean;
-  readonly space: { readonly needsCleanup: boolean; readonly roomBytes: number };
+  readonly space: {
+    readonly needsCleanup: boolean;
+    readonly roomBytes: number;
+    readonly volumeBytes: number;
+  };
   /**
    * Returns the highest log index that retention may delete while a follower is receiving a snapshot (seed) or catching up after
    * one. Returns undefined if no follower is doing so.
@@ -176,7 +178,7 @@ export class Retention implements Disposable {
     const isTrimmed = await this.#trimmer.trim(session.trims, {
       position: (floor ?? store.state.floor).position,
       maxAgeMs,
-      noConsumerBytes: Math.min(space.roomBytes, maxBytes) * noConsumerShare,
+      noConsumerBytes: noConsumerBudget(space, maxBytes),
       nowMs: fence.trustedMs(now, Infinity),
       cutoffMs: (ageMs) => fence.cutoffMs(now, ageMs),
     });
