@@ -207,12 +207,13 @@ export class CommitLog implements RaftLog, AsyncDisposable {
     const { facts } = this.#opened;
     assert(index <= this.#commit, `the floor ${index} is above commit ${this.#commit} (I5)`);
     assert(!this.#floor.moving, 'the previous floor change is still in progress');
-    const { term, chain } = this.#reads.endOf(index);
+    const { term, chain } = this.#reads.endBefore({ index, position });
     const config = facts.configs.findLast((entry) => entry.index <= index)?.config ?? this.floor.config;
     const floor: LogFloor = { index, term, end: position, chain, config };
     facts.cutBelow(floor);
     this.#cache.cutBelow(index);
     this.#reads.cutBelow(facts.floorEnd);
+    this.repair.recheck();
     this.#writer.push({ ...emptyOp, kind: opKind.floor, data: encodeFloor(floor), position });
     return this.#floor.move(floor);
   }

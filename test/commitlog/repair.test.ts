@@ -362,3 +362,12 @@ test('a replica serves only verified data, from whole segments and up to its com
     'the next entry is committed, so the segment ends here',
   );
 });
+
+test('damage in the padding after the last entry of a segment fails no read', async (t) => {
+  const { dir, batches, open } = await rig(t, 40, (i) => draft(i, segmentBytes / 16));
+  const first = batches.filter(({ offset }) => offset < segmentBytes);
+  flip(dir, first.reduce((end, { bytes }) => end + bytes, 0) + 10);
+  const { log } = await open();
+  const read = await log.read(toIndex(1), toIndex(batches.length), 2 * segmentBytes);
+  t.is(read.length, first.length);
+});

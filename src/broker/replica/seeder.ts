@@ -5,7 +5,7 @@ import { paths, type DataDir } from '../../commitlog/format/paths.ts';
 import { decodeSeedOffer } from '../../commitlog/floor/seed-payload.ts';
 import { assert, FlotillaError } from '../../errors/flotilla-error.ts';
 import { mark } from '../../marks/marks.ts';
-import type { NodeId, SeedOrder } from '../../raft/core/types.ts';
+import type { Index, NodeId, SeedOrder } from '../../raft/core/types.ts';
 import { fetchBytesMax, type Transport } from '../../raft/driver/transport/transport.ts';
 import { delay, type Clock } from '../../runtime/clock.ts';
 import { withAsyncFile } from '../../runtime/disk.ts';
@@ -19,6 +19,13 @@ export interface SeedProgress {
   readonly fromBroker: NodeId;
   readonly doneBytes: number;
   readonly totalBytes: number;
+}
+
+/** A peer's floor, and the state snapshot at that floor. */
+export interface SnapshotSource {
+  readonly from: NodeId;
+  readonly floor: { readonly index: Index; readonly end: number };
+  readonly state: StateDescriptor;
 }
 
 interface SeederDeps extends DataDir {
@@ -67,6 +74,18 @@ export class Seeder implements AsyncDisposable {
     this.#running = this.#running.then(() => this.#serve(order, signal));
   }
 
+  /** Runs a task that calls `fetch`, so that it never overlaps a seed. The next order aborts the task. */
+  runExclusive(task: (signal: AbortSignal) => Promise<void>): Promise<void> {
+    const { signal } = this.#abort;
+    const result = this.#running
+      .then(() => task(signal))
+      .finally(() => {
+        this.#progress = undefined;
+      });
+    this.#running = result.catch(() => undefined);
+    return result;
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closed = true;
     this.#abort.abort();
@@ -82,7 +101,8 @@ export class Seeder implements AsyncDisposable {
         what,
         'the leader no longer has the entries that this replica needs; fetching a snapshot of its state instead',
       );
-      await this.#fetch(order, signal);
+      assert(Buffer.isBuffer(order.payload), "a seed order contains the leader's seed offer");
+      await this.fetch({ from: order.from, ...decodeSeedOffer(order.payload) }, signal);
       logger.info(what, 'fetched the state of the leader');
       this.#deps.onFetched(order, true);
     } catch (error) {
@@ -94,18 +114,17 @@ export class Seeder implements AsyncDisposable {
     }
   }
 
-  async #fetch(order: SeedOrder, signal: AbortSignal): Promise<void> {
+  /** Durably stores a peer's snapshot and queue files, and prepares the store to install the snapshot. */
+  async fetch({ from, floor, state }: SnapshotSource, signal: AbortSignal): Promise<void> {
     const { disk, dir, store } = this.#deps;
-    assert(Buffer.isBuffer(order.payload), "a seed order contains the leader's seed offer");
-    const { floor, state } = decodeSeedOffer(order.payload);
     const name = `seed-${floor.end}-${state.crc}`;
     for (const other of disk.list(dir))
       if (other.startsWith('seed-') && other !== name) disk.remove(join(dir, other));
     const path = join(dir, name);
-    await this.#download({ path, base: floor.end, state, order, signal });
-    await this.#deps.fetchFiles(order.from, signal, (done, total) => {
+    await this.#download({ path, base: floor.end, state, from, signal });
+    await this.#deps.fetchFiles(from, signal, (done, total) => {
       this.#progress = {
-        fromBroker: order.from,
+        fromBroker: from,
         doneBytes: state.bytes + done,
         totalBytes: state.bytes + total,
       };
@@ -128,22 +147,22 @@ export class Seeder implements AsyncDisposable {
     readonly path: string;
     readonly base: number;
     readonly state: StateDescriptor;
-    readonly order: SeedOrder;
+    readonly from: NodeId;
     readonly signal: AbortSignal;
   }): Promise<void> {
     const { disk, clock, transport } = this.#deps;
-    const { path, base, order, signal } = job;
+    const { path, base, from, signal } = job;
     const totalBytes = job.state.bytes;
     const known = disk.exists(path);
     let done = known ? Math.min(disk.size(path), totalBytes) : 0;
     if (done > 0) mark('seedResumed');
     await withAsyncFile(disk, path, known ? 'write' : 'create', async (file) => {
       while (done < totalBytes && !signal.aborted) {
-        this.#progress = { fromBroker: order.from, doneBytes: done, totalBytes };
+        this.#progress = { fromBroker: from, doneBytes: done, totalBytes };
         const bytes = Math.min(fetchBytesMax, totalBytes - done);
-        const part = await transport.fetch(order.from, { kind: 'state', base, offset: done, bytes }, signal);
+        const part = await transport.fetch(from, { kind: 'state', base, offset: done, bytes }, signal);
         if (part.length === 0)
-          throw new FlotillaError('INTERNAL', `the snapshot from ${order.from} is shorter than announced`);
+          throw new FlotillaError('INTERNAL', `the snapshot from ${from} is shorter than announced`);
         await file.write(part, done);
         done += part.length;
         await delay(clock, pauseMs, signal);

@@ -7,6 +7,7 @@ import type { BrokerConfig } from '../../config/types.ts';
 import type { ResourceStack } from '../../lifecycle/resource-stack.ts';
 import { toIndex } from '../../raft/core/types.ts';
 import type { RaftNode } from '../../raft/driver/raft-node.ts';
+import type { Transport } from '../../raft/driver/transport/transport.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { Disk } from '../../runtime/disk.ts';
 import type { LeaderSession } from '../../store/leader/session.ts';
@@ -18,6 +19,8 @@ import { FloorApplier } from '../retention/floor-applier.ts';
 import { Retention } from '../retention/retention.ts';
 import { SegmentRoller } from '../segments/segment-roller.ts';
 import { Checkpointer } from './checkpointer.ts';
+import { DamageBypass } from './damage-bypass.ts';
+import type { Seeder } from './seeder.ts';
 import { DiskSpace } from './disk-space.ts';
 import { GroupSpace } from './group-space.ts';
 import { DiscardLog } from '../usage/discard-log.ts';
@@ -31,6 +34,7 @@ interface ServedReplica {
   readonly queueFiles: QueueFiles;
   readonly queueRepair: QueueRepair;
   readonly node: RaftNode;
+  readonly transport: Transport;
   readonly session: LeaderSession | undefined;
 }
 
@@ -40,6 +44,7 @@ interface StorageDeps {
   };
   readonly queues: ConsumeQueues;
   readonly boundaries: BoundaryStates;
+  readonly seeder: Seeder;
   readonly platform: { readonly disk: Disk; readonly clock: Clock };
   readonly logger: LogSink;
   readonly onFatal: (error: Error) => void;
@@ -60,11 +65,12 @@ export function startStorageServices(
   const { node, log, store } = replica;
   const { config, queues, boundaries, platform, logger, onFatal } = deps;
   const { clock } = platform;
+  const bypass = new DamageBypass(replica, { clock, ...deps });
   const checkpointer = stack.use(
     new Checkpointer(config.checkpointMs, {
       clock,
       store,
-      durable: () => toIndex(Math.min(node.status().durable, log.syncedIndex)),
+      durable: () => toIndex(bypass.isInstalling ? 0 : Math.min(node.status().durable, log.syncedIndex)),
       onFailed: onFatal,
     }),
   );
@@ -92,8 +98,13 @@ export function startStorageServices(
   const persist = checkpointer.persist.bind(checkpointer);
   const files = { disk: platform.disk, dir: config.dataDir, queueFiles: replica.queueFiles, clock, logger };
   const copier = new SegmentCopier({ log, queues, boundaries, ...files });
-  stack.use(clock.every(stallCheckMs, () => replica.queueRepair.setUncopied(copier.stalled)));
-  const isSeeding = (): boolean => node.status().seeding !== undefined;
+  stack.use(
+    clock.every(stallCheckMs, () => {
+      replica.queueRepair.setUncopied(copier.stalled);
+      bypass.check();
+    }),
+  );
+  const isSeeding = (): boolean => node.status().seeding !== undefined || deps.seeder.progress !== undefined;
   stack.use(new FileCleaner({ store, persist, isSeeding, onFailed: onFatal, ...files }));
   stack.use(
     new FloorApplier({

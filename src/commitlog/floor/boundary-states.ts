@@ -14,6 +14,7 @@ const layout = {
   /** u64: start position of the segment that the state belongs to */ base: 16,
   header: 24,
 } as const;
+export const stateHeaderBytes: number = layout.header;
 const magic = 0x31534c46;
 const chunkBytes = 1024 * 1024;
 
@@ -182,7 +183,10 @@ function encodeHeader(base: number, state: StateDescriptor): Buffer {
  */
 export function describeState({ disk }: DataDir, path: string): StateDescriptor | undefined {
   if (!disk.exists(path)) return undefined;
-  const header = withFile(disk, path, 'read', (file) => file.read(0, layout.header));
+  return decodeStateHeader(withFile(disk, path, 'read', (file) => file.read(0, layout.header)));
+}
+
+export function decodeStateHeader(header: Buffer): StateDescriptor | undefined {
   if (header.length < layout.header || !isSafeU64(header, layout.bytes)) return undefined;
   return { bytes: readU64(header, layout.bytes) + layout.header, crc: header.readUInt32LE(layout.crc) };
 }

@@ -3,9 +3,9 @@ import { isDiskError, storageError } from '../../runtime/disk-error.ts';
 import { type Index, type RestoredState, toIndex } from '../../raft/core/types.ts';
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
 import { BatchLru } from './batch-lru.ts';
-import { chainAt, headerDamage } from '../format/batch.ts';
+import { chainAt, headerDamage, previousChainAt } from '../format/batch.ts';
 import { batchHeader, recordPrefix } from '../format/layout.ts';
-import type { LogEnd, LogFacts } from './log-facts.ts';
+import type { Boundary, LogEnd, LogFacts } from './log-facts.ts';
 import type { LogRange } from './log-range.ts';
 import { LogReader, readAheadBytes, type ReadRange } from './log-reader.ts';
 import type { DataDir } from '../format/paths.ts';
@@ -147,8 +147,13 @@ export class LogReads {
    * mistaken for the end of the log (S17).
    */
   async #readFile(near: EntryPlace, range: ReadRange): Promise<BatchInfo[]> {
+    const { sparse, segmentBytes } = this.#facts;
+    const nextBase = segmentBase(near.position, segmentBytes) + segmentBytes;
+    const next = sparse.beforePosition(nextBase);
+    // Stop at the segment's last entry. No repair covers the padding after it, so damage there must not fail the read.
+    const to = next?.position === nextBase ? toIndex(Math.min(range.to, next.index - 1)) : range.to;
     try {
-      return await this.#reader.read(near, range, this.#onDisk);
+      return await this.#reader.read(near, { ...range, to }, this.#onDisk);
     } catch (error) {
       const position = error instanceof FlotillaError ? error.details?.['position'] : undefined;
       if (typeof position === 'number') this.#onDamage(position);
@@ -172,7 +177,7 @@ export class LogReads {
 
   #checkRange(from: Index, until: Index): void {
     const floor = this.#facts.sparse.atOrBefore(from);
-    if (from > until && from <= this.#faultyTo)
+    if (from > this.#facts.last.index && from <= this.#faultyTo)
       throw new FlotillaError('DATA_CORRUPT', `entry ${from} is in the damaged range`, {
         details: { index: from },
       });
@@ -316,6 +321,24 @@ export class LogReads {
     };
     this.#loads.add(load);
     return load;
+  }
+
+  /** Returns the term and hash chain value of the entry before a segment boundary, even if that entry's segment is damaged. */
+  endBefore({ index, position }: Boundary): Pick<LogEnd, 'term' | 'chain'> {
+    try {
+      return this.endOf(index);
+    } catch (error) {
+      if (!FlotillaError.is(error, 'DATA_CORRUPT') && !isDiskError(error)) throw error;
+      using file = new SegmentFile(this.#home, position);
+      const header = file.read(position, batchHeader.bytes);
+      if (headerDamage(header) !== undefined) {
+        this.#onDamage(position);
+        throw error;
+      }
+      const { terms, floorEnd } = this.#facts;
+      const { term } = terms.findLast(({ firstIndex }) => firstIndex <= index) ?? floorEnd;
+      return { term, chain: Buffer.from(previousChainAt(header)) };
+    }
   }
 
   /** Returns the term, end position and hash chain value of entry `index`. Reads the disk synchronously if the entry is not cached. */

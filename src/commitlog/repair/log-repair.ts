@@ -124,6 +124,11 @@ export class LogRepair {
     this.#run();
   }
 
+  /** Verifies the suspect ranges without further delay, so that those below a new floor no longer count as damaged. */
+  recheck(): void {
+    this.#wake.abort();
+  }
+
   async close(): Promise<void> {
     this.#abort.abort();
     this.#wake.abort();

@@ -69,6 +69,13 @@ export class Applier {
     this.#events.onApplied(index);
   }
 
+  /** Like `restartAt`, but for a log that keeps its later entries. Those that are committed are still applied. */
+  skipTo(index: Index): void {
+    const target = this.#target;
+    this.restartAt(index);
+    this.applyTo(target);
+  }
+
   async close(): Promise<void> {
     this.#closing.abort();
     await this.#catchingUp;

@@ -184,6 +184,12 @@ export class RaftNode implements AsyncDisposable {
     this.#push(event);
   }
 
+  /** Installs the prepared state snapshot as of the committed entry `index`, and continues with the next entry. */
+  skipTo(index: Index): void {
+    this.#deps.state.install(index);
+    this.#applier.skipTo(index);
+  }
+
   /** Proposes a configuration. Resolves when it is committed or refused, or when this node stops leading. */
   async changeConfig(config: GroupConfig): Promise<ChangeOutcome> {
     if (this.#stopped) return { kind: 'refused', reason: 'notLeader' };
