@@ -166,6 +166,11 @@ export class Operator {
     });
   }
 
+  /** Finishes the replacements that stopped after the removal, because the outcome of a request was unknown. */
+  restoreVoters(): void {
+    for (const node of this.#cluster.seats.nonVoters) this.#do(async () => this.#seat(node, true));
+  }
+
   #do(job: () => Promise<void>): void {
     this.#open++;
     this.#jobs = this.#jobs

@@ -106,6 +106,12 @@ export class Seats {
     return leader !== undefined && this.#seated.some((node) => this.rejects(node, leader));
   }
 
+  /** The brokers whose names the configuration does not list as voters. */
+  get nonVoters(): readonly SimNode[] {
+    const { members } = this.#safety.config;
+    return this.#nodes.filter((node) => !members.some(({ id, role }) => id === node.id && role === 'voter'));
+  }
+
   get #seated(): readonly SimNode[] {
     const { members } = this.#safety.config;
     return this.#nodes.filter((node) => members.some((member) => hasSeat(node, member)));

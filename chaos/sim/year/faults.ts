@@ -73,6 +73,7 @@ export class YearFaults {
     await Promise.all([world.sleep(random.below(windowMs)).then(work), world.sleep(windowMs + 500)]);
     await world.eventually(() => {
       if (operator.idle && cluster.seats.needsRepair) operator.repair();
+      if (operator.idle) operator.restoreVoters();
       return operator.idle ? undefined : `a disk replacement does not finish: ${cluster.describe()} (I27)`;
     });
     injector.heal((id) => id !== this.#outage?.node.id);
