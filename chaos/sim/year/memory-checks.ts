@@ -26,6 +26,7 @@ const limits: Readonly<Record<string, number>> = {
   'TailCache.#batches': 4096,
   'Forecast.#samples': 360,
   'ClockFence.#samples': 1024,
+  'Discards.#totals': 1000,
 };
 
 const bufferBytesMax = { state: 256 << 10, process: 8 << 20 } as const;
