@@ -69,13 +69,25 @@ test('S38 a backlog that fills the disk stops only its own topic, until it is co
   for (let i = 0; i < 15; i++) await send(world, 'orders', `b${i}`);
   t.regex(
     await send(world, 'orders', 'c'),
-    /^DISK_FULL.* topic orders holds 592 KiB for consumer group workers/,
+    /^DISK_FULL.* topic orders holds 612 KiB for consumer group workers/,
   );
   t.is(await send(world, 'orders', 'a0'), 'done', 'a duplicate gets the original response');
   for (let i = 0; i < 3; i++) t.is(await send(world, 'quiet', `q${i}`), 'done');
   for (let i = 0; i < 100; i++) t.is(await send(world, 'clicks', `c${i}`), 'done');
   await consume(world, 'orders');
   t.is(await send(world, 'orders', 'c'), 'done');
+});
+
+test('S38 beside a refused topic, a consumed topic has room while one message awaits redelivery', async (t) => {
+  await using world = await open({}, { name: 'clicks' });
+  world.session.sends.isolation.disk = budget;
+  for (let i = 0; i < 70; i++) await send(world, 'orders', `a${i}`);
+  await send(world, 'clicks', 'lost');
+  await receive(world, 'clicks');
+  for (let i = 0; i < 11; i++) {
+    t.is(await send(world, 'clicks', `c${i}`), 'done');
+    await consume(world, 'clicks');
+  }
 });
 
 test('S38 thirty growing backlogs leave room for a consumed topic', async (t) => {

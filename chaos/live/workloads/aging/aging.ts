@@ -92,8 +92,9 @@ class AgingWorkload implements Workload {
       this.#consume(poison, (message) => message.reject()),
     ];
     this.#producers = [
-      this.#sendLarge(busy, 150),
-      this.#sendLarge(hoard, 200),
+      // A lease that is lost in a failover holds this topic for a minute, so a minute of its traffic must fit on the full disk.
+      this.#sendLarge(busy, 500),
+      this.#sendLarge(hoard, 100),
       ...backlogs.map((backlog) => backlog.fill(this.#producing.signal)),
     ];
   }

@@ -21,13 +21,14 @@ export interface DiskLoad extends DiskBudget {
 
 /**
  * Returns how much one topic may hold while all topics together hold `heldBytes`. The allowance shrinks as the reserve between the
- * cleanup limit and the soft limit fills, so the largest topics are refused first. Large topics stop before a quarter of the reserve
- * is used, and small ones before half of it. The rest remains for consumed topics.
+ * cleanup limit and the soft limit fills, so the largest topics are refused first. Most of the reserve's first half remains after the
+ * largest topic is refused, because a consumed topic holds all its traffic while one message awaits redelivery. Small topics may use
+ * a little more, and the rest remains for the log.
  */
 export function allowanceOf({ roomBytes, cleanupBytes }: DiskBudget, heldBytes: number): number {
   if (heldBytes < cleanupBytes) return Infinity;
   const left = (share: number): number => cleanupBytes + (roomBytes - cleanupBytes) * share - heldBytes;
-  return Math.max(8 * left(1 / 4), left(1 / 2) / 16, roomBytes / 1024);
+  return Math.max(4 * left(1 / 2), left(9 / 16) / 4, roomBytes / 1024);
 }
 
 /** Keeps the disk below its soft limit. It refuses the topics that hold the most, and slows sends that outrun cleanup (S38). */
