@@ -214,6 +214,21 @@ test('a flush syncs queues concurrently, and each folder once', async (t) => {
   t.is(folders.length, 2 * 50 + 1);
 });
 
+test('the first flush syncs the folders of a file that an earlier process created', async (t) => {
+  const home = onDisk(tempDir(t));
+  const crashed = await ConsumeQueues.open({ ...home, ...small, skipFsync: true });
+  fill(crashed, 'a', 0, 1);
+  await crashed.close();
+  const folders: string[] = [];
+  const disk: Disk = { ...home.disk, syncDirectoryAsync: async (path) => void folders.push(path) };
+  await using queues = await ConsumeQueues.open({ ...home, ...small, disk });
+  for (const offset of [0, 1]) {
+    fill(queues, 'a', offset, offset + 1);
+    await queues.flush();
+    t.is(folders.length, 3);
+  }
+});
+
 test('an abandoned flush rejects, and the queues still close', async (t) => {
   const queues = await ConsumeQueues.open({ ...onDisk(tempDir(t)), ...small });
   for (let i = 0; i < 50; i++) queues.append(`topic-${i}`, i, message(0, 200), 0);

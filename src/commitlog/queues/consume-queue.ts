@@ -69,6 +69,7 @@ export class ConsumeQueue {
   /** Incremented when units (index entries) are replaced, so that a flush in progress can detect that it wrote stale units. */
   #restarts = 0;
   #dropped = false;
+  #writes = 0;
 
   constructor(disk: Disk, dir: string, unitsPerFile: number) {
     this.dir = dir;
@@ -316,7 +317,7 @@ export class ConsumeQueue {
 
   async #write(write: UnitWrite): Promise<void> {
     try {
-      await writeUnits(this.#disk, write);
+      await writeUnits(this.#disk, write, this.#writes++ === 0);
     } catch (error) {
       // Deleting a queue renames its folder, which can make a write in progress fail. Ignore the error in that case.
       if (!this.#dropped) throw error;

@@ -7,15 +7,17 @@ export interface UnitWrite {
   readonly position: number;
   readonly bytes: Buffer;
   readonly sync: boolean;
-  /** If the write creates the file, it adds the file's parent folders to this set. The caller must then sync those folders. */
+  /** Receives the file's parent folders if the caller must sync them. */
   readonly folders: Set<string>;
 }
 
 /**
  * Writes index entries to a ConsumeQueue file. Missing folders are created synchronously, before the first await. If they were
  * created later, the queue could be deleted in between, and this write would recreate its folder.
+ * @param isFirst whether this is the process's first write to the queue. An earlier process may have created the file, and crashed
+ * before it synced the folders.
  */
-export async function writeUnits(disk: Disk, write: UnitWrite): Promise<void> {
+export async function writeUnits(disk: Disk, write: UnitWrite, isFirst: boolean): Promise<void> {
   const { path, position, bytes, sync } = write;
   const dir = dirname(path);
   const made = !disk.exists(path);
@@ -25,5 +27,5 @@ export async function writeUnits(disk: Disk, write: UnitWrite): Promise<void> {
     if (sync) await file.sync();
   });
   // A new file is durable only after its parent folders are synced: the queue's, the topic's and the root.
-  if (made) for (const up of ['.', '..', '../..']) write.folders.add(join(dir, up));
+  if (made || isFirst) for (const up of ['.', '..', '../..']) write.folders.add(join(dir, up));
 }
