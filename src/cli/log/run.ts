@@ -124,9 +124,7 @@ const verdicts = {
 } as const;
 
 /** Verifies the log, the message index and the queue files. Throws CHECK_FAILED if the log is too damaged to read. */
-function report(
-  dir: string,
-): ReturnType<typeof verifyLog> & {
+function report(dir: string): ReturnType<typeof verifyLog> & {
   readonly messageIndex: IndexReport;
   readonly queueFiles: QueueFilesReport;
 } {
