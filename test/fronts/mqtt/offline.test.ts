@@ -8,10 +8,17 @@ test('a device receives its newest messages after retention has deleted the traf
     sets: ['commitLog.segmentBytes=1MiB', 'commitLog.retention.maxBytes=3MiB', 'mqtt.maxOfflineMessages=2'],
   });
   const url = `mqtt://${broker.mqttAddress}`;
-  const options = { clientId: 'meter', clean: false, reconnectPeriod: 0 };
-  const away = await connectAsync(url, options);
-  await away.subscribeAsync('cmd/meter', { qos: 2 });
-  await away.endAsync();
+  const options = { clean: false, reconnectPeriod: 0 };
+  // MQTT 5 defaults to a Session Expiry of 0, so the second device resumes its session for the last time.
+  const devices = [
+    { clientId: 'meter', protocolVersion: 4 },
+    { clientId: 'leaving', protocolVersion: 5 },
+  ] as const;
+  for (const { clientId } of devices) {
+    const away = await connectAsync(url, { clientId, ...options });
+    await away.subscribeAsync(['cmd/meter', `live/${clientId}`], { qos: 2 });
+    await away.endAsync();
+  }
   const publisher = await connectAsync(url, { reconnectPeriod: 0 });
   for (const command of ['a', 'b', 'c']) await publisher.publishAsync('cmd/meter', command, { qos: 2 });
   for (let count = 0; count < 60; count += 1)
@@ -27,10 +34,14 @@ test('a device receives its newest messages after retention has deleted the traf
   );
   await broker.restart();
 
-  const received: string[] = [];
-  const device = connect(url, options).on('message', (_name, payload) => received.push(String(payload)));
-  t.teardown(() => device.endAsync(true));
-  await device.publishAsync('cmd/meter', 'live', { qos: 2 });
-  await within(30_000, () => received.includes('live'), 'the live message arrives');
-  t.deepEqual(received, ['b', 'c', 'live']);
+  for (const identity of devices) {
+    const received: string[] = [];
+    const device = connect(url, { ...identity, ...options }).on('message', (_name, payload) =>
+      received.push(String(payload)),
+    );
+    t.teardown(() => device.endAsync(true));
+    device.publish(`live/${identity.clientId}`, 'live', { qos: 2 });
+    await within(30_000, () => received.includes('live'), 'the live message arrives');
+    t.deepEqual(received, ['b', 'c', 'live']);
+  }
 });

@@ -122,8 +122,11 @@ export class CatchUp {
 /** Returns the cursors that the page can serve, and fails the others. Messages are saved only for persistent sessions. */
 function withoutGap({ isSaved }: Page, cursors: readonly Cursor[]): readonly Cursor[] {
   if (!isSaved) return cursors;
-  for (const { owner } of cursors) if (!owner.recipient.isPersistent) owner.fail('gap');
-  return cursors.filter(({ owner }) => owner.recipient.isPersistent);
+  // A resumed session was persistent until it connected, even if it ends with this connection.
+  const isServed = ({ owner, needs, connectedAt }: Cursor): boolean =>
+    owner.recipient.isPersistent || needs < connectedAt;
+  for (const cursor of cursors) if (!isServed(cursor)) cursor.owner.fail('gap');
+  return cursors.filter(isServed);
 }
 
 function isBehind(cursor: Cursor): boolean {
