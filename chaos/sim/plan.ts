@@ -93,7 +93,7 @@ export function drawPlan(seed: number): SimPlan {
     bodyBytes: drawBodyBytes(choices.stream('bodies'), drawn),
     rareChoices: rareChoices.filter(() => rare.chance(0.25)),
     forwarding: choices.stream('plan forwarding').chance(0.5),
-    upgradeAtMs: drawUpgrade(choices.stream('plan upgrade'), drawn),
+    ...drawUpgrade(choices.stream('plan upgrade'), drawn),
     preferredLeader: churn.length > 0 && preference.chance(0.5) ? preference.below(drawn.nodes) : null,
   };
   const absence = drawAbsence(choices, options);
@@ -119,8 +119,8 @@ export function drawPlan(seed: number): SimPlan {
 }
 
 /** A third of the runs start in data format 6, and about half of those are upgraded under load. */
-function drawUpgrade(random: Stream, { loadMs }: Drawn): number | undefined {
-  return random.chance(1 / 3) ? random.between(1000, 2 * loadMs) : undefined;
+function drawUpgrade(random: Stream, { loadMs }: Drawn): Pick<SimOptions, 'upgradeAtMs'> {
+  return random.chance(1 / 3) ? { upgradeAtMs: random.between(1000, 2 * loadMs) } : {};
 }
 
 /** A timed seeding fault needs the floor to advance early, so neither consumers nor checkpoints may delay retention. */
