@@ -163,7 +163,12 @@ export const profiles: readonly Profile[] = [
           profile: 'aging',
           options: { duration: '200', without: 'power-cut-all,power-cut,kill,bit-rot,wipe' },
         },
-        { sabotage: 'keep-queue-files', check: 'C48', profile: 'aging', options: { duration: '60', without: 'bit-rot,wipe' } },
+        {
+          sabotage: 'keep-queue-files',
+          check: 'C48',
+          profile: 'aging',
+          options: { duration: '60', without: 'bit-rot,wipe' },
+        },
       ],
       cluster: agingCluster,
       diskBytes: 256 << 20,

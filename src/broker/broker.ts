@@ -208,7 +208,7 @@ export class Broker {
       }),
     );
     replica.start();
-    stack.use(followOwnGroup({ config, directory, replica, clock: systemClock }));
+    reconcilers.push(stack.use(followOwnGroup({ config, directory, replica, clock: systemClock })));
     stack.use(reportIdleness(replica, logger, systemClock));
     const users = (): ReadonlyMap<string, User> | undefined => usersOf(config.group, { replica, directory });
     const authenticator = security.authenticator(users);

@@ -20,7 +20,7 @@ interface LocalViewDeps {
  * change is copied immediately, and other changes within 100 ms. The NameServers supply details that this broker lacks, such as a
  * member's address. While this broker is not a member of its broker group, the directory uses only data from the NameServers.
  */
-export function followOwnGroup(deps: LocalViewDeps): Disposable {
+export function followOwnGroup(deps: LocalViewDeps): Disposable & { lead(): void } {
   let shown = '';
   const refresh = (): void => {
     const { config, replica, directory } = deps;
@@ -59,6 +59,8 @@ export function followOwnGroup(deps: LocalViewDeps): Disposable {
   const subscription = deps.replica.node.soft$.subscribe(refresh);
   const timer = deps.clock.every(refreshMs, refresh);
   return {
+    // A new leader may have just raised the data format.
+    lead: refresh,
     [Symbol.dispose]: () => {
       timer[Symbol.dispose]();
       subscription.unsubscribe();

@@ -7,7 +7,7 @@ import type { Clock, Scheduled } from '../../runtime/clock.ts';
 
 const checkMs = 100;
 
-interface DiskBindingDeps {
+export interface DiskBindingDeps {
   readonly clock: Clock;
   readonly node: Pick<RaftNode, 'soft' | 'status' | 'changeConfig'>;
   readonly transport: Pick<Transport, 'found' | 'formatsOf'>;
@@ -27,10 +27,14 @@ interface DiskBindingDeps {
  * finalizes the upgrade, which is irreversible.
  */
 export function keepDisksBound(deps: DiskBindingDeps): Scheduled {
-  return deps.clock.every(checkMs, () => check(deps));
+  return deps.clock.every(checkMs, () => bindDisks(deps));
 }
 
-function check(deps: DiskBindingDeps): void {
+/**
+ * Runs one step of `keepDisksBound`. A leader also calls it before its first request. A new broker group would otherwise serve
+ * clients in data format 1 for a moment, in which returning a prefetched message uses up a delivery attempt.
+ */
+export function bindDisks(deps: DiskBindingDeps): void {
   const { node } = deps;
   if (node.soft.role !== 'leader') return;
   const { config, configIndex, commit } = node.status();

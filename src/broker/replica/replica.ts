@@ -22,7 +22,7 @@ import type { Store } from '../../store/store.ts';
 import { openMessageIndex, openStore } from './open-store.ts';
 import type { BoundaryStates } from '../../commitlog/floor/boundary-states.ts';
 import { makeRoom } from './disk-space.ts';
-import { keepDisksBound } from '../members/disk-binding.ts';
+import { bindDisks, keepDisksBound, type DiskBindingDeps } from '../members/disk-binding.ts';
 import { StoreStateMachine } from './store-state-machine.ts';
 import { handOver } from '../members/hand-over.ts';
 import type { MemberMode } from '../../model/members.ts';
@@ -175,6 +175,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
       onWork: () => node.wake(),
       onLeading: (session) => {
         reportLeading(logger, session);
+        if (session !== undefined) bindDisks(opened.#diskBinding);
         deps.onLeading?.(session);
         if (session === undefined) return;
         sabotage.lead(session);
@@ -218,7 +219,9 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     stack.use(seeder);
     const storage = { log, store, queues, queueFiles, queueRepair, boundaries };
     stack.defer(() => state.close());
-    return new Replica({ ...storage, seeder, node, transport, state, counters, config }, deps, stack.move());
+    const parts = { ...storage, seeder, node, transport, state, counters, config };
+    const opened: Replica = new Replica(parts, deps, stack.move());
+    return opened;
   }
 
   /** The session that serves requests on the leader. Undefined on a follower, and until a new leader has applied all older entries. */
@@ -244,16 +247,19 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     this.queueRepair.start(this.#parts.config.commitLog.scrubBytesPerSecond);
     this.#storage = startStorageServices(this, { ...this.#parts, ...this.#deps }, this.#stack);
     this.#parts.state.space = this.#storage.space;
-    this.#stack.use(
-      keepDisksBound({
-        clock,
-        node,
-        transport,
-        self: this.self,
-        addresses: peerAddresses(this.#parts.config),
-      }),
-    );
+    this.#stack.use(keepDisksBound(this.#diskBinding));
     this.#stack.use(new SuccessorCheck({ clock, log, node, transport }));
+  }
+
+  get #diskBinding(): DiskBindingDeps {
+    const { node, transport, self } = this;
+    return {
+      clock: this.#deps.platform.clock,
+      node,
+      transport,
+      self,
+      addresses: peerAddresses(this.#parts.config),
+    };
   }
 
   /** Reports what uses the disk. Undefined before `start()`. */
