@@ -13,7 +13,7 @@ export const unlimitedBudget: DiskBudget = {
 
 /** The reader or setting that keeps a topic's messages on disk. */
 export interface DiskHolder {
-  /** One of `group`, `session`, `retention`, `dead-letters`, `pending` and `no-consumer`. Later releases may add kinds. */
+  /** One of `group`, `session`, `retention`, `dead-letters`, `pending`, `move` and `no-consumer`. Later releases may add kinds. */
   readonly kind: string;
   /** The name of the consumer group or session. It is empty if there is none, or if the caller may not see it. */
   readonly name: string;
@@ -55,6 +55,7 @@ export function holderText({ kind, name }: DiskHolder): string {
     'dead-letters': name === '' ? 'pending dead letters' : `the dead letters of consumer group ${name}`,
     pending: 'delayed messages and open transactions',
     'no-consumer': 'its first consumer',
+    move: 'an unfinished move between broker groups',
   };
   return texts[kind] ?? kind;
 }
@@ -67,6 +68,7 @@ export function releaseAdvice(topic: string, { kind, name }: DiskHolder): string
     retention: `shorten the retention with \`flotilla topic update ${topic} --retention DURATION\``,
     'dead-letters': `redrive the dead letters, or discard them with \`flotilla topic delete ${topic}\``,
     pending: 'wait until the messages are delivered, or add disk space',
+    move: 'wait a minute; if a broker group of the topic is down, start it',
   };
   return advice[kind] ?? 'consume the topic, or add disk space';
 }

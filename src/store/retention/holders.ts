@@ -1,4 +1,5 @@
 import { defaultDeadLetterRetentionMs } from '../../model/groups.ts';
+import { isNewPart, partOfQueue } from '../../model/placement.ts';
 import { groupOfDeadLetters, isExpiredTopic } from '../../model/resource-key.ts';
 import { oldestSession } from '../sessions/oldest-session.ts';
 import { minOffset, type QueueIndex } from '../sources.ts';
@@ -7,7 +8,7 @@ import type { TopicState } from '../topics/topics.ts';
 
 /** A reader or setting for which a queue's messages are kept after their segment is due. */
 export interface Holder {
-  readonly kind: 'group' | 'session' | 'retention' | 'dead-letters' | 'no-consumer';
+  readonly kind: 'group' | 'session' | 'retention' | 'dead-letters' | 'no-consumer' | 'move';
   /** The name of the consumer group or session. It is empty if there is none. */
   readonly name: string;
   /** The first offset that is held. It is always the offset of a readable message. */
@@ -27,6 +28,10 @@ export function* holdersOf(store: HolderSource, topic: TopicState, queueId: numb
   else
     for (const reader of readersOf(store, topic, queueId)) if (reader.kind === 'dead-letters') yield reader;
   if (topic.config.retentionMs !== undefined) yield { kind: 'retention', name: '', offset: first };
+  // A broker group that is new to a topic may learn of its consumer groups as late as the end of the move.
+  const { placement, unconsumed } = topic.config;
+  if (unconsumed !== 'drop' && placement !== undefined && isNewPart(placement, partOfQueue(queueId)))
+    yield { kind: 'move', name: '', offset: first };
 }
 
 /** Yields the readers that have a backlog in the queue, whether or not the topic keeps unconsumed messages. */

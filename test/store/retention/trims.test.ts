@@ -2,6 +2,7 @@ import test from 'ava';
 import { Trimmer } from '../../../src/broker/retention/trimmer.ts';
 import { silentSink } from '../../../src/commitlog/log-sink.ts';
 import { defaultGroupSettings } from '../../../src/model/groups.ts';
+import { settled } from '../../../src/model/placement.ts';
 import type { TopicChange, TopicConfig } from '../../../src/model/topics.ts';
 import { systemClock } from '../../../src/runtime/clock.ts';
 import type { Delivery, Reply } from '../../../src/store/api.ts';
@@ -333,4 +334,22 @@ test('S28 old tombstones are removed, and their offsets are not reused', async (
     t.deepEqual(topics.change({ name, queues: 2 }, 0)?.ends, [5, 4]);
     t.deepEqual(topics.encodeRetention(), world.store.state.topics.encodeRetention());
   }
+});
+
+test('a broker group that is new to a topic keeps its messages until the move is complete', async (t) => {
+  await using world = await open();
+  const { config } = topicOf(world);
+  const placement = {
+    version: 1,
+    groups: ['g0', 'g1'],
+    owners: [0, 120],
+    formerOwners: [1, 120],
+    home: 0,
+    goal: [],
+  };
+  apply(world, { kind: 'placeTopic', config: { ...config, placement }, part: 0 });
+  await seek(world, 4);
+  t.is(await trim(world), 0);
+  apply(world, { kind: 'placeTopic', config: { ...config, placement: settled(placement) }, part: 0 });
+  t.is(await trim(world), 4);
 });

@@ -6,7 +6,7 @@ export interface TopicHolding {
   'topic'?: (string);
   'bytes'?: (number | string | Long);
   /**
-   * The largest holder: "group", "session", "retention", "dead-letters", "pending" or "no-consumer".
+   * The largest holder: "group", "session", "retention", "dead-letters", "pending", "move" or "no-consumer".
    */
   'kind'?: (string);
   /**
@@ -20,7 +20,7 @@ export interface TopicHolding__Output {
   'topic': (string);
   'bytes': (number);
   /**
-   * The largest holder: "group", "session", "retention", "dead-letters", "pending" or "no-consumer".
+   * The largest holder: "group", "session", "retention", "dead-letters", "pending", "move" or "no-consumer".
    */
   'kind': (string);
   /**
