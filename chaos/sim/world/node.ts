@@ -1,3 +1,4 @@
+import { refused } from '../../../src/errors/outcome.ts';
 import { join } from 'node:path';
 import { MemberAdmin } from '../../../src/broker/members/member-admin.ts';
 import { Replica } from '../../../src/broker/replica/replica.ts';
@@ -110,6 +111,7 @@ export class SimNode implements SimServer {
   readonly #random: Stream;
   #incarnation: Incarnation | undefined;
   #transport: SimTransport | undefined;
+  #keepsEverything = false;
   #gateway: SimGateway | undefined;
 
   constructor(options: NodeOptions, deps: NodeDeps) {
@@ -238,6 +240,14 @@ export class SimNode implements SimServer {
   keepEverything(): void {
     this.#retention.maxAgeMs = Number.MAX_SAFE_INTEGER;
     this.#retention.maxBytes = Number.MAX_SAFE_INTEGER;
+    this.#keepsEverything = true;
+    this.#stopTrims();
+  }
+
+  /** Consumed messages below the floor are trimmed with any settings, which must not happen while the checks read the replicas. */
+  #stopTrims(): void {
+    if (this.#keepsEverything && this.session !== undefined)
+      this.session.trims.release = (_release, reply) => reply(refused('CLOSED', 'the run is over'));
   }
 
   /** Ends all faults on the machine, and starts its process if none is running. */
@@ -281,6 +291,7 @@ export class SimNode implements SimServer {
       onFatal: (error) => this.#exit(incarnation, error),
       onLeading: (session) => {
         if (incarnation.alive) this.#gateway?.lead(session);
+        this.#stopTrims();
       },
     });
     if (!incarnation.alive) return;
