@@ -295,6 +295,14 @@ const boards = {
         [`nodejs_heap_used_bytes${at} / nodejs_heap_limit_bytes${at}`],
       ]),
       lines('Buffers', 'bytes', [[`nodejs_external_memory_bytes${at}`]]),
+      lines('Memory budget', 'bytes', [
+        [`flotilla_memory_used_bytes${at}`, '{{instance}} {{use}}'],
+        [`flotilla_memory_budget_bytes${at}`, '{{instance}} budget'],
+      ]),
+      lines('Clients at the memory limit', 'cps', [
+        [`sum by (use) (${rate('flotilla_memory_waits_total')})`, '{{use}} waited'],
+        [`sum by (use) (${rate('flotilla_memory_refusals_total')})`, '{{use}} refused'],
+      ]),
       lines('Open files', 'percentunit', [[`process_open_fds${at} / process_max_fds${at}`]]),
       lines('Rejected connections', 'cps', [
         [`sum by (port) (${rate('flotilla_connections_turned_away_total')})`, '{{port}} port'],

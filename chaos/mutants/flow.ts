@@ -9,6 +9,14 @@ const bug = '-';
 export const flowMutants: readonly Mutant[] = [
   {
     bug,
+    name: 'a stalled upload keeps its reservation',
+    rule: 'S46',
+    file: 'src/net/memory/uploads.ts',
+    old: 'upload.stalledMs += elapsedMs',
+    new: 'upload.stalledMs = elapsedMs',
+  },
+  {
+    bug,
     name: 'a duplicate of a stored message is refused for its backlog',
     rule: 'S38',
     file: 'src/store/leader/send/sends.ts',

@@ -17,6 +17,7 @@ import { packLimits } from '../../dist/src/model/message/pack/layout.js';
 import { sliceCount, topicQueuesMax } from '../../dist/src/model/placement.js';
 import { listedRowsMax } from '../../dist/src/model/sessions/listing.js';
 import { defaultMaxBrokers } from '../../dist/src/namesrv/registry.js';
+import { uploadLimits } from '../../dist/src/net/memory/uploads.js';
 import { inFlightMax as searches } from '../../dist/src/store/leader/history.js';
 import { defaultLimits as store } from '../../dist/src/store/limits.js';
 import { growthsMax } from '../../dist/src/store/topics/growth.js';
@@ -41,6 +42,21 @@ export const generalSections = [
       ],
       [packLimits, { messages: 'Messages per pack (producer batch)', bytes: 'Size of a pack' }],
       [{ pendingRequests }, { pendingRequests: 'Requests that await a reply, per server' }],
+    ],
+  },
+  {
+    title: 'Memory',
+    note: 'These limits apply to all protocols, but only while the [memory budget](../operations/memory.md) is short.',
+    parts: [
+      [
+        uploadLimits,
+        {
+          smallBytes: 'Request that never waits for memory',
+          mediumBytes: 'Request that does not wait behind larger ones',
+          progressBytes: 'Progress that an upload must make while others wait',
+          stallMs: 'Time in which it must make that progress',
+        },
+      ],
     ],
   },
   {

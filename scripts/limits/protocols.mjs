@@ -61,8 +61,6 @@ export const protocolSections = [
           requests: 'Requests in flight per connection, at which the server stops reading',
           requestBytes: 'Size of those requests, at which the server stops reading',
           unreadBytes: 'Unread responses per connection, at which the server stops reading and refuses pulls',
-          totalBytes:
-            "Buffers of all of a server's connections, at which it closes those with incomplete frames",
           calls: "Requests from the server that await one client's response",
           idleMs: 'Idle time after which the server closes a connection',
         },
@@ -204,7 +202,6 @@ export const protocolSections = [
           transactionMessages: 'Sends, and separately acknowledgements, per transaction',
           transactionBytes: 'All messages of a transaction together',
           transactionMs: 'Duration of a transaction, from its first operation',
-          transactionBytesPerBroker: 'All open transactions of a broker together',
           bufferedMessages:
             'Unacknowledged messages per topic subscriber or temporary queue, at which delivery pauses',
           bufferedBytes: 'Size of those messages, at which delivery pauses',

@@ -60,6 +60,7 @@ import { ownAddresses, startDiscovery, watchNameServers } from './discovery.ts';
 import { peerAddresses, Replica, type ReplicaPlatform } from './replica/replica.ts';
 import { Startup } from './startup.ts';
 import { fronts as allFronts, type OpenFront } from '../fronts/fronts.ts';
+import { memoryBudget } from '../net/memory/budget.ts';
 
 const drainMs = 2000;
 /**
@@ -130,6 +131,7 @@ export class Broker {
       onFatal = resolve;
     });
     const startup = new Startup();
+    memoryBudget.configure(config.memoryBudgetBytes);
     const metrics = new Metrics();
     stack.use(observeProcess(metrics, openFiles));
     const security = await Security.open(config.security, { stack, logger });
@@ -182,6 +184,7 @@ export class Broker {
         selfName: config.name,
         refusals,
         sendTimes,
+        memory: memoryBudget,
       }),
     );
     const shared = { clock: systemClock, group: config.group, backend: router };
@@ -198,6 +201,7 @@ export class Broker {
       localLeader,
       leaderHint: () => ({ leader: replica.node.soft.leader, term: replica.node.soft.term }),
       refusals,
+      memory: memoryBudget,
     });
     const peerServices = [replica.transport.service(), forward];
     stack.use(

@@ -157,6 +157,7 @@ export function resolveBrokerConfig(sources: Sources): BrokerConfig & ProcessSet
     stompListen: values['stomp.listen'],
     createTopicsOnUse: values.createTopicsOnUse,
     maxDelayMs: values['messages.maxDelay'],
+    memoryBudgetBytes: values['memory.budgetBytes'],
     avoid: values['sends.avoid'],
     ...(values['consumerGroups.idleExpiry'] !== neverMs && {
       idleExpiryMs: values['consumerGroups.idleExpiry'],

@@ -8,6 +8,7 @@ import { flag, key, lowerCase, type Key } from './key.ts';
 import { mqttKeys } from './mqtt-config.ts';
 import type { MemberAddress } from './types.ts';
 import { consumerGroupKeys } from './consumer-group-keys.ts';
+import { memoryKeys } from './memory-keys.ts';
 import { bytes, duration, quantity } from './quantity.ts';
 import { formatBytes, formatDuration, parseBytes } from './units.ts';
 
@@ -328,6 +329,7 @@ export const brokerKeys = {
   ...securityKeys,
   ...classicBrokerKeys,
   'messages.maxDelay': maxDelay,
+  ...memoryKeys,
   ...consumerGroupKeys,
   'sends.avoid': key(avoidTable, {
     type: 'rocketmq-5|rocketmq-4|off|list of LATENCY=TIME',
@@ -390,6 +392,7 @@ export const namesrvKeys = {
   ...securityKeys,
   ...classicRouteKeys,
   'messages.maxDelay': maxDelay,
+  ...memoryKeys,
   stopTimeout,
   'log.level': logLevel,
 } as const;

@@ -216,6 +216,8 @@ export interface BrokerConfig {
   readonly internalAddresses?: readonly string[];
   /** Maximum delay of a delayed message. @default 40 days */
   readonly maxDelayMs: number;
+  /** The memory for the messages of all clients. @default derived from the process's memory limit */
+  readonly memoryBudgetBytes?: number | undefined;
   /** The rules that say how long new messages bypass a broker group that was slow to commit. @default the RocketMQ 5 preset */
   readonly avoid?: AvoidTable;
   /** The idle expiry of the consumer groups that do not have their own. @default never */
@@ -264,6 +266,8 @@ export interface NamesrvConfig {
   readonly internalAddresses?: readonly string[];
   /** Maximum delay of a delayed message. @default 40 days */
   readonly maxDelayMs: number;
+  /** The memory for the messages of all clients. @default derived from the process's memory limit */
+  readonly memoryBudgetBytes?: number | undefined;
   readonly logLevel: string;
 }
 

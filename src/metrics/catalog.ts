@@ -1,3 +1,4 @@
+import { memoryCatalog } from './memory-catalog.ts';
 import { usageMetrics } from './usage-catalog.ts';
 
 /**
@@ -24,6 +25,7 @@ export const processMetrics = {
     help: 'JavaScript heap limit. The process exits if it is exceeded.',
   },
   nodejs_external_memory_bytes: { kind: 'gauge', help: 'Buffer memory outside the JavaScript heap.' },
+  ...memoryCatalog,
   process_cpu_seconds_total: { kind: 'counter', help: 'User and system CPU time.' },
   process_start_time_seconds: { kind: 'gauge', help: 'Process start time as a Unix timestamp.' },
   process_open_fds: {

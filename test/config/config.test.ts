@@ -150,6 +150,7 @@ test('every key reaches the configuration that the broker gets', (t) => {
     maxSeries: 200,
     sabotage: [],
     maxDelayMs: 3_456_000_000,
+    memoryBudgetBytes: undefined,
     avoid: [
       { latencyMs: 1000, avoidMs: 2000 },
       { latencyMs: 3000, avoidMs: 60_000 },

@@ -17,7 +17,7 @@ export interface BrokerContext {
   readonly logger: GatewayLogger;
   readonly dropped: Dropped;
   /** The bytes that count against the broker's limits. */
-  readonly usage: { transactions: number; buffers: number };
+  readonly usage: { buffers: number };
   /** The objects whose `tick` is called once a second. */
   readonly tickers: Set<{ tick(): void }>;
   /** Aborted when the front has stopped. */

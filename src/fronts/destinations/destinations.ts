@@ -104,7 +104,7 @@ function createContext(
     createTopicsOnUse,
     logger,
     dropped: { expired: 0, undeliverable: 0 },
-    usage: { transactions: 0, buffers: 0 },
+    usage: { buffers: 0 },
     tickers: new Set(),
     signal,
     retry: (call, bytes = 0) =>

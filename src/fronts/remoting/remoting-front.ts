@@ -12,7 +12,7 @@ import type { FrontHost } from '../front-host.ts';
 import type { Front } from '../front.ts';
 import { Addresses } from './addresses.ts';
 import type { FrontState } from './call.ts';
-import { Connection, type Budget } from './connection.ts';
+import { Connection } from './connection.ts';
 import { FailedQueries } from './consume/failed-queries.ts';
 import { brokerHandlers, nameServerHandlers } from './handlers.ts';
 import { Decompressor } from './produce/decompressor.ts';
@@ -33,7 +33,6 @@ export class RemotingFront implements Front {
   readonly #host: FrontHost;
   readonly #state: FrontState;
   readonly #sessions = new Set<Session>();
-  readonly #budget: Budget = { used: 0 };
   readonly #times = new Map<number, (code: string, ms: number) => void>();
   #idleTimer: Scheduled | undefined;
 
@@ -59,7 +58,7 @@ export class RemotingFront implements Front {
 
   accept(socket: Socket): void {
     const host = (socket.remoteAddress ?? '').replace(/^::ffff:(?=\d+\.)/i, '');
-    const connection = new Connection(socket, this.#budget, {
+    const connection = new Connection(socket, {
       request: (command, respond) => void this.#serve(command, session, respond),
       closed: () => {
         this.#sessions.delete(session);

@@ -10,6 +10,7 @@ import type { Respond, StreamHandler, UnaryHandler } from '../../net/direct-serv
 import type { CallHead, Responses } from '../../net/http2-call.ts';
 import { firstPart, wholeHeader } from '../grpc/headers.ts';
 import { CancelSignal, type Cancellation } from '../../gateway/api.ts';
+import { disableReadAhead } from '../grpc/request-buffers.ts';
 import type { CallContext, StreamResponse } from './context.ts';
 
 /** The context of a gRPC call. It listens for the call's cancellation only on demand, because most calls need no listener. */
@@ -187,6 +188,7 @@ export function bidiStream<Req, Res>(
       },
       new GrpcContext(call),
     );
+    disableReadAhead(call);
     call.on('data', (request: Req | Undecodable) => {
       if (over) return;
       if (isUndecodable(request)) fail('INVALID_ARGUMENT', 'the stream message cannot be decoded');

@@ -52,6 +52,14 @@ export class Connection implements WireListener {
     this.#options = options;
   }
 
+  get bufferedBytes(): number {
+    return this.#parser.bufferedBytes;
+  }
+
+  get expectedBytes(): number {
+    return this.#parser.expectedBytes;
+  }
+
   onData(chunk: Buffer): void {
     this.#parser.push(chunk);
     this.#process();
@@ -73,6 +81,10 @@ export class Connection implements WireListener {
   onTimeout(): void {
     const expected = this.#session === undefined ? 'CONNECT' : 'a heartbeat';
     this.#pipeline.fail(refused('CLOSED', `the client did not send ${expected} in time`));
+  }
+
+  onOverload(refusal: Refusal): void {
+    this.#evict(refusal);
   }
 
   onShutdown(): void {
@@ -203,6 +215,7 @@ export class Connection implements WireListener {
 
   #close(): void {
     this.#wire.close();
+    this.#parser.clear();
     void this.#session?.close(this.#unacknowledged);
   }
 }

@@ -19,6 +19,8 @@ const lineFeed = 0x0a;
 export class Parser {
   /** The negotiated version. Until it is set, the parser accepts only CONNECT and STOMP. */
   version: Version | undefined;
+  /** The size of the unfinished body with its NUL byte, or the limit if the size is unknown. It is 0 outside a body. */
+  expectedBytes = 0;
   readonly #input = new InputBuffer();
   /** The number of unread bytes that are known not to contain the next delimiter. */
   #scanned = 0;
@@ -37,7 +39,12 @@ export class Parser {
   }
 
   push(chunk: Buffer): void {
-    this.#input.push(chunk);
+    this.#input.push(chunk, this.expectedBytes);
+  }
+
+  /** Discards the unread bytes. */
+  clear(): void {
+    this.#consume(this.bufferedBytes);
   }
 
   /**
@@ -109,9 +116,11 @@ export class Parser {
   }
 
   #readBody(head: Head): Buffer | undefined {
-    const length = integerHeader(head, 'content-length') ?? this.#scanBody();
+    const declared = integerHeader(head, 'content-length');
+    const length = declared ?? this.#scanBody();
     const limit = head.command === 'SEND' ? limits.bodyBytes : limits.paddingBytes;
     if (length > limit) invalid(`the body of ${head.command} is larger than ${limit} bytes`);
+    this.expectedBytes = (declared ?? limit) + 1;
     if (length >= this.bufferedBytes) return undefined;
     const { bytes, start } = this.#input;
     const end = start + length;
@@ -130,5 +139,6 @@ export class Parser {
   #consume(count: number): void {
     this.#input.consume(count);
     this.#scanned = 0;
+    this.expectedBytes = 0;
   }
 }

@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { createServer } from 'node:http';
 import { Duplex } from 'node:stream';
 import { WebSocketServer, type WebSocket } from 'ws';
-import type { Carrier } from './channel.ts';
+import type { BufferedInput, Carrier } from './channel.ts';
 
 export interface WebSocketOptions {
   /** The subprotocols to accept, in order of preference. */
@@ -51,6 +51,29 @@ export function webSocketUpgrader(
   };
 }
 
+/** The size of the header and mask of a client's ping or pong. */
+const controlHeaderBytes = 6;
+
+/** Estimates how much of an unfinished message `ws` has buffered. The estimate is too low by at most one chunk. */
+function watchInput(
+  webSocket: WebSocket,
+  socket: Duplex,
+  stream: Duplex,
+  expectedBytes: number,
+): BufferedInput {
+  const input = { bufferedBytes: 0, expectedBytes };
+  const skip = ({ length }: Buffer): void => {
+    input.bufferedBytes = Math.max(0, input.bufferedBytes - controlHeaderBytes - length);
+  };
+  socket.prependListener('data', ({ length }: Buffer) => (input.bufferedBytes += length));
+  webSocket
+    .prependListener('message', () => (input.bufferedBytes = 0))
+    .on('ping', skip)
+    .on('pong', skip);
+  socket.on('data', ({ length }: Buffer) => stream.emit('input', length));
+  return input;
+}
+
 function openCarrier(webSocket: WebSocket, socket: Duplex, options: WebSocketOptions): Carrier {
   const keepsBoundaries = options.framing === 'messages';
   let allowedBytes = options.unauthenticatedBytes;
@@ -62,10 +85,10 @@ function openCarrier(webSocket: WebSocket, socket: Duplex, options: WebSocketOpt
     if (allowedBytes <= 0) webSocket.pause();
   };
   const read = (): void => {
-    if (allowedBytes > 0) webSocket.resume();
+    if (allowedBytes > 0 && !stream.isPaused()) webSocket.resume();
   };
   socket.on('data', count);
-  const stream = new Duplex({
+  const stream: Duplex = new Duplex({
     allowHalfOpen: false,
     read,
     writev(chunks: { chunk: Buffer }[], done) {
@@ -85,6 +108,7 @@ function openCarrier(webSocket: WebSocket, socket: Duplex, options: WebSocketOpt
       done(error);
     },
   });
+  stream.on('pause', () => webSocket.pause()).on('resume', read);
   webSocket.on('message', (data, isBinary) => {
     if (stream.destroyed) return;
     if (!(isBinary || keepsBoundaries) || !Buffer.isBuffer(data)) stream.destroy();
@@ -97,6 +121,7 @@ function openCarrier(webSocket: WebSocket, socket: Duplex, options: WebSocketOpt
   return {
     stream,
     keepsBoundaries,
+    input: watchInput(webSocket, socket, stream, options.messageBytes),
     onAccept() {
       socket.off('data', count);
       allowedBytes = Infinity;

@@ -1,11 +1,14 @@
 import type { Duplex } from 'node:stream';
 import type { Logger } from 'pino';
-import { channelLimits, type Channel } from './channel.ts';
+import type { Refusal } from '../../errors/outcome.ts';
+import { smallBytes } from '../../net/memory/budget.ts';
+import { socketReadAheadBytes, Upload, uploads } from '../../net/memory/uploads.ts';
+import { channelLimits, type BufferedInput, type Channel } from './channel.ts';
 import { tickMs, type ConnectionSet, type PortConnection } from './connection-set.ts';
 import { Output } from './output.ts';
 
 /** A wire never calls its listener after it has been closed. */
-export interface WireListener {
+export interface WireListener extends BufferedInput {
   onData(chunk: Buffer): void;
   /** `Wire.isFull` has become false. */
   onDrain(): void;
@@ -13,6 +16,8 @@ export interface WireListener {
   onEnd(): void;
   /** The handshake took too long, or the client was silent for too long. The listener must close the wire. */
   onTimeout(): void;
+  /** The server has no memory for the unfinished request. The listener must close the wire. */
+  onOverload(refusal: Refusal): void;
   /** The port is closing. The listener must close the wire. */
   onShutdown(): void;
   /** Called before each write to the socket, so that the listener can add the responses that it has batched. */
@@ -29,6 +34,8 @@ export interface KeepAlive {
   readonly heartbeat: Buffer;
 }
 
+const noInput: BufferedInput = { bufferedBytes: 0, expectedBytes: 0 };
+
 /** One client's connection as a stream of bytes. It enforces timeouts, and writes to the socket once per turn of the event loop. */
 export class Wire implements PortConnection {
   readonly remoteAddress: string;
@@ -42,6 +49,10 @@ export class Wire implements PortConnection {
   readonly #keepsBoundaries: boolean;
   readonly #set: ConnectionSet;
   readonly #listener: WireListener;
+  readonly #carrierInput: BufferedInput | undefined;
+  /** Created when the client first sends a large request. */
+  #upload: Upload | undefined;
+  #isPausedByListener = false;
   #state: 'new' | 'open' | 'closed' = 'new';
   #heartbeats: KeepAlive | undefined;
   /** The time counted towards the state's timeout. It grows by ticks, so a stalled broker does not disconnect its clients. */
@@ -58,12 +69,14 @@ export class Wire implements PortConnection {
     this.#stream = channel.stream;
     this.#onAccept = channel.onAccept;
     this.#keepsBoundaries = channel.keepsBoundaries === true;
+    this.#carrierInput = channel.input;
     this.#set = set;
     set.members.add(this);
     // Bound methods use less memory than closures, which matters for a large fleet of idle clients.
     const onEnd = this.#end.bind(this);
     channel.stream.on('data', this.receive.bind(this)).on('drain', this.#drained.bind(this));
     channel.stream.on('end', onEnd).on('error', onEnd).on('close', onEnd);
+    if (channel.input !== undefined) channel.stream.on('input', this.#countInput.bind(this));
     this.#listener = createListener(this);
   }
 
@@ -131,17 +144,21 @@ export class Wire implements PortConnection {
 
   /** Stops reading. This suspends the keep-alive timeout, unless the client has stopped reading too. */
   pause(): void {
+    this.#isPausedByListener = true;
     if (this.#state !== 'closed') this.#stream.pause();
   }
 
+  /** Continues to read, as soon as the memory budget allows. */
   resume(): void {
-    this.#stream.resume();
+    this.#isPausedByListener = false;
+    this.#countInput(0);
   }
 
   /** Sends the remaining output and closes the connection. */
   close(): void {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
+    if (this.#upload !== undefined) uploads.close(this.#upload);
     this.#waitedMs = 0;
     this.output.flush(this.#stream);
     // Keep reading, because closing a socket with unread bytes resets it, and the client could lose the last output.
@@ -159,10 +176,11 @@ export class Wire implements PortConnection {
   }
 
   receive(chunk: Buffer): void {
-    if (this.#state === 'closed') return;
+    if (this.#state === 'closed' || this.#upload?.state === 'closed') return;
     this.restartTimeout();
     try {
       this.#listener.onData(chunk);
+      if (this.#carrierInput === undefined) this.#countInput(chunk.length);
     } catch (error) {
       this.logger.error({ err: error, client: this.remoteAddress }, "failed to process a client's input");
       this.destroy();
@@ -191,6 +209,43 @@ export class Wire implements PortConnection {
     // A client that reads is alive, even if its heartbeats are stuck behind input that is paused.
     if (this.isPaused) this.restartTimeout();
     this.flushSoon();
+  }
+
+  /** Counts the buffered input against the memory budget, and pauses or resumes reading. */
+  #countInput(receivedBytes: number): void {
+    const listener = this.#listener;
+    const carrier = this.#carrierInput ?? noInput;
+    const isCarrierBuffering = carrier.bufferedBytes > smallBytes;
+    if (this.#state === 'closed') {
+      // A closed wire reads only to discard the input, which a carrier cannot do in the middle of a message.
+      if (isCarrierBuffering) this.#stream.destroy();
+      return;
+    }
+    if (receivedBytes > 0) this.restartTimeout();
+    const bufferedBytes = listener.bufferedBytes + carrier.bufferedBytes;
+    const { expectedBytes } = isCarrierBuffering ? carrier : listener;
+    if (bufferedBytes > smallBytes) this.#upload ??= this.#createUpload();
+    if (this.#upload !== undefined) uploads.update(this.#upload, bufferedBytes, expectedBytes, receivedBytes);
+    this.#regulate();
+  }
+
+  #regulate(): void {
+    const state = this.#upload?.state;
+    if (this.#isPausedByListener || state === 'waiting' || state === 'closed') this.#stream.pause();
+    else this.#stream.resume();
+  }
+
+  #createUpload(): Upload {
+    return new Upload({
+      readAheadBytes: socketReadAheadBytes,
+      isHeldBack: () => this.#isPausedByListener && !this.isFull,
+      proceed: () => this.#regulate(),
+      // The listener must not be called from within one of its own calls to the wire.
+      refuse: (refusal) =>
+        queueMicrotask(() => {
+          if (this.#state !== 'closed') this.#listener.onOverload(refusal);
+        }),
+    });
   }
 
   #checkKeepAlive(): void {

@@ -91,7 +91,10 @@ export class ForwardSession implements StreamEvents {
     this.#unsentBytes = 0;
     const held = [...this.#held.values()];
     this.#held.clear();
-    for (const { cancel } of held) cancel?.();
+    for (const { bytes, cancel } of held) {
+      this.#deps.memory?.addRequest(-bytes);
+      cancel?.();
+    }
     const clientIds = this.#recent.clients(this.#deps.clock.monotonicMs());
     this.#leader(this.#deps.groupName)?.responsesLost(clientIds, leaseLimits.lostResponsesMs);
   }
@@ -155,9 +158,11 @@ export class ForwardSession implements StreamEvents {
     const held: Held = { bytes, cancel: undefined };
     this.#held.set(id, held);
     this.#heldBytes += bytes;
+    this.#deps.memory?.addRequest(bytes);
     held.cancel = leader.run(operation, what.request, (outcome) => {
       if (!this.#held.delete(id)) return;
       this.#heldBytes -= bytes;
+      this.#deps.memory?.addRequest(-bytes);
       const isUnwanted = outcome.kind === 'done' && operation.giveBack !== undefined && this.#isFull;
       const clientId =
         outcome.kind === 'done' ? operation.leasesTo?.(what.request, outcome.value) : undefined;

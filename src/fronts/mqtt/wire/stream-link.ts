@@ -1,3 +1,4 @@
+import type { Refusal } from '../../../errors/outcome.ts';
 import type { StoredMqttMessage } from '../../../model/mqtt/message.ts';
 import { tickMs } from '../../transport/connection-set.ts';
 import type { Wire, WireListener } from '../../transport/wire.ts';
@@ -62,6 +63,14 @@ export class StreamLink implements Link, WireListener {
 
   get isFull(): boolean {
     return this.#wire.isFull;
+  }
+
+  get bufferedBytes(): number {
+    return this.#framer.bufferedBytes;
+  }
+
+  get expectedBytes(): number {
+    return Math.min(this.#framer.packetBytes, limits.publishBytes);
   }
 
   get hasPendingDisconnect(): boolean {
@@ -152,6 +161,10 @@ export class StreamLink implements Link, WireListener {
     if (this.#state === 'new') return this.#wire.destroy();
     const text = `the client sent nothing for ${this.#wire.timeoutMs / 1000} s, which is 1.5 times its keep-alive interval`;
     this.close({ code: reason.keepAliveTimeout, text });
+  }
+
+  onOverload({ message }: Refusal): void {
+    this.close({ code: reason.serverBusy, text: message });
   }
 
   onShutdown(): void {

@@ -29,6 +29,7 @@ import { ResponseQueue } from './response-queue.ts';
 import { runOf } from './runs.ts';
 import { StreamSettler } from './settler.ts';
 import { defaultGroupSettings } from '../../../model/groups.ts';
+import { disableReadAhead } from '../../grpc/request-buffers.ts';
 import { filterOf } from '../filter.ts';
 
 interface SessionDeps {
@@ -99,6 +100,7 @@ export class ConsumeSession {
 
   start(): void {
     const call = this.#call;
+    disableReadAhead(call);
     call.on('data', (frame: Buffer) => this.#onFrame(frame));
     call.on('end', () => this.#leave(undefined));
     // Clean up on `cancelled`, which grpc-js emits at the end of every call, even a successful one.

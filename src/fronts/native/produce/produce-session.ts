@@ -28,6 +28,7 @@ import {
   type ProduceResult,
   type ProduceHeader,
 } from '../../../proto/produce-wire.ts';
+import { disableReadAhead } from '../../grpc/request-buffers.ts';
 
 /** Counters summed over all produce streams of this server. */
 export interface ProduceStats {
@@ -93,6 +94,7 @@ export class ProduceSession {
   start(): void {
     const call = this.#call;
     this.#deps.stats.streams += 1;
+    disableReadAhead(call);
     call.on('data', (frame: Buffer) => this.#onFrame(frame));
     call.on('drain', () => {
       this.#blocked = false;
