@@ -137,6 +137,14 @@ groups:
           summary: '{{ $labels.instance }} is overloaded: its event loop delay is {{ $value | humanizeDuration }}'
           runbook: docs/runbooks/event-loop-blocked.md
 
+      - alert: FlotillaMemoryBudget
+        expr: rate(flotilla_memory_refusals_total[5m]) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} refuses clients, because its memory budget for {{ $labels.use }} is exhausted'
+          runbook: docs/runbooks/memory-budget.md
+
       - alert: FlotillaOpenFiles
         expr: process_open_fds{job="flotilla"} / process_max_fds > 0.8
         for: 5m
