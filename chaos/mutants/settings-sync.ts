@@ -4,6 +4,14 @@ import type { Mutant } from './mutant.ts';
 export const settingsSyncMutants: readonly Mutant[] = [
   {
     bug: '-',
+    name: 'a login survives the re-creation of its user',
+    rule: 'S44',
+    file: 'src/gateway/access/login.ts',
+    old: 'after.all <= before.all',
+    new: 'after.all >= before.all',
+  },
+  {
+    bug: '-',
     name: 'older change counts',
     rule: 'multi-group-topics.md',
     file: 'src/store/settings/version.ts',

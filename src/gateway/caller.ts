@@ -8,7 +8,14 @@ import type { GroupSettings } from '../model/groups.ts';
 import type { BrokerHistory, HistoryQuery } from '../model/history.ts';
 import type { TopicConfig } from '../model/topics.ts';
 import { MqttRights } from './access/mqtt-rights.ts';
-import { authorize, authorizeAdministrator, withPublicTopic, type Rights } from './access/rights.ts';
+import {
+  authorize,
+  authorizeAdministrator,
+  revocationOf,
+  withPublicTopic,
+  type Rights,
+} from './access/rights.ts';
+import type { Unwatch } from './access/rights-watcher.ts';
 import { Inventory } from './admin/inventory.ts';
 import { readHistory } from './admin/history.ts';
 import { ClusterAdmin, type ClusterQueries } from './admin/cluster-admin.ts';
@@ -20,6 +27,7 @@ import type { Origin } from './audit/records.ts';
 import type { CallLimits } from './call-limits.ts';
 import type { TrackedClient } from './clients/client-registry.ts';
 import type { ClientTracker } from './clients/clients.ts';
+import type { CloseConnection } from './clients/open-connections.ts';
 import { findTopic, type GatewayState } from './gateway-state.ts';
 import { groupSettings } from './operations/consumer-groups.ts';
 import { MessageReader } from './read/message-reader.ts';
@@ -70,6 +78,34 @@ export class Caller {
 
   get clients(): ClientTracker {
     return this.#state.clients;
+  }
+
+  /** A refusal if the login is revoked, because its user was deleted, disabled or evicted. */
+  get revocation(): Refusal | undefined {
+    return revocationOf(this.#rights);
+  }
+
+  /**
+   * Binds the client's connection to this login. The gateway calls `close` when the login is revoked or an administrator closes the
+   * connection. The front must call the result when the connection has closed.
+   */
+  bindConnection(close: CloseConnection): Unwatch {
+    const unwatch = this.onRevoked(close);
+    const remove = this.#state.connections.add(this.#origin.address, close);
+    return () => {
+      unwatch();
+      remove();
+    };
+  }
+
+  /** Calls `end` when the login is revoked. It serves streams whose connection may also carry the calls of other users. */
+  onRevoked(end: (reason: Refusal) => void): Unwatch {
+    return this.#state.watcher.onRefused(this.#rights, () => this.revocation, end);
+  }
+
+  /** Calls `listener` shortly after the user's rights may have changed. */
+  onRightsChange(listener: () => void): Unwatch {
+    return this.#state.watcher.onChange(this.#rights, listener);
   }
 
   /** Lists the client in `flotilla cluster clients`. The front must close the record when the stream or connection ends. */

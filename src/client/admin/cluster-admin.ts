@@ -267,6 +267,7 @@ export class ClusterAdmin implements Admin, Disposable {
 
   readonly #inventory = inventoryOf(this);
   readonly clients: Admin['clients'] = (...args) => this.#inventory.clients(...args);
+  readonly disconnect: Admin['disconnect'] = (...args) => this.#inventory.disconnect(...args);
   readonly topicSizes: Admin['topicSizes'] = (...args) => this.#inventory.topicSizes(...args);
   readonly brokerConfigs: Admin['brokerConfigs'] = (...args) => this.#inventory.brokerConfigs(...args);
 

@@ -1,5 +1,10 @@
 import type { ClientList } from '../../client/admin/types/inventory.ts';
-import { consumedText, type ClientFilter, type ConnectedClient } from '../../model/clients.ts';
+import {
+  consumedText,
+  type ClientFilter,
+  type ConnectedClient,
+  type ConnectionName,
+} from '../../model/clients.ts';
 import { count } from '../../model/figures.ts';
 import { paged, sorted, type ListQuery, type SortKeys } from '../read/listing.ts';
 import type { Download } from '../download.ts';
@@ -35,7 +40,15 @@ function lines<T>(items: readonly T[], show: (item: T) => Content, hasMore = fal
   return markup`<ul class="lines">${items.slice(0, shownMax).map((item) => markup`<li>${show(item)}</li>`)}${more !== false && markup`<li><small>${more}</small></li>`}</ul>`;
 }
 
-function columnsOf(clients: readonly ConnectedClient[]): readonly Column<ConnectedClient>[] {
+function closeLink({ server, address }: ConnectionName): Content {
+  const query = new URLSearchParams({ server, address }).toString();
+  return markup` <a href="/clients/disconnect?${query}" aria-label="Close the connection from ${address}">Close</a>`;
+}
+
+function columnsOf(
+  clients: readonly ConnectedClient[],
+  mayClose = false,
+): readonly Column<ConnectedClient>[] {
   const hasUsers = clients.some(({ user }) => user !== '');
   return [
     { header: 'Client', sort: 'name', value: ({ id }) => id, wraps: true },
@@ -62,7 +75,11 @@ function columnsOf(clients: readonly ConnectedClient[]): readonly Column<Connect
       header: 'Connections',
       value: (client) => connectionsOf(client).join(', '),
       cell: ({ connections }) =>
-        lines(connections, ({ address, server }) => markup`${address} <small>to ${server}</small>`),
+        lines(
+          connections,
+          ({ address, server }) =>
+            markup`${address} <small>to ${server}${mayClose && closeLink({ server, address })}</small>`,
+        ),
     },
     {
       header: 'Since',
@@ -80,7 +97,12 @@ function searchText(client: ConnectedClient): string {
   return [id, protocol, libraryOf(client), user, ...connectionsOf(client), ...topics].join('\n');
 }
 
-export function clientsPage({ clients, missing }: ClientList, filter: ClientFilter, query: ListQuery): Page {
+export function clientsPage(
+  { clients, missing }: ClientList,
+  filter: ClientFilter,
+  query: ListQuery,
+  mayClose = false,
+): Page {
   const { topic, group } = filter;
   const flags = [
     topic === undefined ? '' : command` --topic ${topic}`,
@@ -98,13 +120,24 @@ export function clientsPage({ clients, missing }: ClientList, filter: ClientFilt
 ${(topic ?? group) !== undefined && markup`<p>Only clients${scope} are listed. <a href="/clients">Show all clients</a></p>`}
 ${missingServers(missing, 'Clients may be missing')}
 ${listTable(paged(sorted(clients, query, { keys, name: searchText }), query.page), {
-  columns: columnsOf(clients),
+  columns: columnsOf(clients, mayClose),
   id: ({ id, protocol, user }) => encodeURIComponent(`${protocol} ${user} ${id}`),
   query,
   noun: 'client',
   searched: 'Any column',
   isPartial: missing.length > 0,
 })}`,
+  };
+}
+
+export function disconnectPage({ server, address }: ConnectionName): Page {
+  return {
+    title: 'Close a connection',
+    commands: [command`flotilla cluster disconnect ${address} --server ${server}`],
+    isLive: false,
+    main: markup`<p class="path"><a href="/clients">Clients</a></p><h1>Close a connection</h1>
+<p class="effect">This closes the connection from ${address} to ${server}. Most clients reconnect by themselves. To lock a client out, disable its user.</p>
+<form method="post" class="line"><button class="danger">Close the connection</button> <a href="/clients">Cancel</a></form>`,
   };
 }
 

@@ -9,7 +9,7 @@ import {
   type Outcome,
 } from '../../errors/outcome.ts';
 import { isRetryable } from '../../errors/retry-policy.ts';
-import { shorten } from '../../gateway/api.ts';
+import { shorten, type Unwatch } from '../../gateway/api.ts';
 import type { HeldClaim } from './claims.ts';
 import type { BrokerContext } from './context.ts';
 import type {
@@ -58,6 +58,7 @@ export class ConnectedClient implements Client {
   readonly #transactions = new Set<OpenTransaction>();
   /** `close` waits for these requests, so that it also ends what they open. */
   readonly #requests = new Set<Promise<unknown>>();
+  readonly #unbind: Unwatch;
   #listener: ClientListener | undefined;
   #idClaim: HeldClaim | undefined;
   #failure: Failure | undefined;
@@ -85,6 +86,7 @@ export class ConnectedClient implements Client {
     this.#temporaries = new Temporaries(this.#scope);
     this.#clients = clients.add(this);
     context.tickers.add(this);
+    this.#unbind = caller.bindConnection((reason) => this.fail(reason));
   }
 
   async start(isExclusive: boolean, listener: ClientListener): Promise<Outcome<Client>> {
@@ -158,6 +160,7 @@ export class ConnectedClient implements Client {
 
   close(unsettled: Unsettled): Promise<Outcome<null>> {
     return (this.#closing ??= this.#close(unsettled).finally(() => {
+      this.#unbind();
       this.#scope.tracked.close();
       this.#scope.tickers.delete(this);
       this.#clients.delete(this);

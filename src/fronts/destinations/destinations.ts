@@ -12,6 +12,7 @@ import type { BrokerContext } from './context.ts';
 import type { Client, ClientListener, ClientOptions, Destinations } from './contracts.ts';
 import { destinationLimits } from './limits.ts';
 import { SharedReads } from './receive/shared-reads.ts';
+import { claimsTopic as ownTopic } from '../../model/sessions/claims.ts';
 
 export interface DestinationsOptions {
   readonly brokerName: string;
@@ -20,8 +21,6 @@ export interface DestinationsOptions {
   readonly logger: GatewayLogger;
 }
 
-/** The topic that holds the claims and the messages of temporary destinations. It is created when the first client connects. */
-const ownTopic = 'amqp';
 const tickMs = 1000;
 const sweepMs = 5000;
 /** How long a stopping broker waits for its clients to close. After that, they are treated as if the broker had died. */

@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import { defaultClassicSettings } from '../../config/classic-config.ts';
+import type { Refusal } from '../../errors/outcome.ts';
 import { Rejected, type Credentials, type Gateway } from '../../gateway/api.ts';
 import type { ClusterView } from '../../model/cluster.ts';
 import { joinAddress } from '../../net/address.ts';
@@ -109,11 +110,9 @@ export class RemotingFront implements Front {
       this.#gateway.requiresCredentials ? credentialsOf(command) : undefined,
       session,
     );
-    if (authenticated.kind !== 'done') {
-      const isSilent = command.code === requestCodes.queryConsumerOffset && isTransient(authenticated);
-      return isSilent ? undefined : failureResponse(authenticated);
-    }
+    if (authenticated.kind !== 'done') return refuseLogin(command, session, authenticated);
     const [caller, front] = [authenticated.value, this.#state];
+    session.bind(caller);
     const ofBroker = brokerHandlers.get(command.code);
     if (ofBroker === undefined)
       return (
@@ -149,6 +148,14 @@ export class RemotingFront implements Front {
       remark: 'INTERNAL: the request failed unexpectedly; see the log of the server',
     };
   }
+}
+
+function refuseLogin({ code }: Command, session: Session, refusal: Refusal): Response | undefined {
+  if (isTransient(refusal))
+    return code === requestCodes.queryConsumerOffset ? undefined : failureResponse(refusal);
+  // A consumer whose secret key was replaced can no longer pull, so it must not keep its queues.
+  if (code === requestCodes.heartbeat) session.leaveGroups();
+  return failureResponse(refusal);
 }
 
 function credentialsOf({ fields, body }: Command): Credentials | undefined {

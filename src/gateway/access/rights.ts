@@ -11,8 +11,10 @@ export interface Rights {
   readonly user: string;
   /** Whether the caller may manage users, membership and leadership. */
   readonly administrator: boolean;
-  /** The user's current rules, or undefined if the user is disabled, deleted or not a stored user. */
+  /** The user's current rules, or undefined if the login is revoked or its user is not a stored user. Any change of the user replaces the array. */
   readonly rules?: readonly AccessRule[] | undefined;
+  /** Whether the login has lost all rights for good, because its user was deleted, disabled or evicted. @default false */
+  readonly isRevoked?: boolean | undefined;
   may(action: Action, resource: ResourceKind, name: string): boolean;
 }
 
@@ -24,6 +26,9 @@ export function withPublicTopic(rights: Rights, topic: string): Rights {
     user: rights.user,
     get administrator() {
       return rights.administrator;
+    },
+    get isRevoked() {
+      return rights.isRevoked;
     },
     get rules() {
       return rights.rules;
@@ -75,7 +80,19 @@ export function authorize(
   if (isOne ? rights.may(needed, resource, name) : needed.some((one) => rights.may(one, resource, name)))
     return undefined;
   const right = isOne ? needed : needed.join('" or "');
-  return refused('FORBIDDEN', `user ${rights.user} lacks the right "${right}" on ${resource} ${name}`);
+  return (
+    revocationOf(rights) ??
+    refused('FORBIDDEN', `user ${rights.user} lacks the right "${right}" on ${resource} ${name}`)
+  );
+}
+
+/** Returns a refusal if the caller's login is revoked. */
+export function revocationOf({ user, isRevoked }: Rights): Refusal | undefined {
+  if (isRevoked !== true) return undefined;
+  return refused(
+    'UNAUTHORIZED',
+    `user ${user} was deleted or disabled, or its secret key was revoked; connect again with valid credentials`,
+  );
 }
 
 /** Returns a refusal unless the caller is an administrator. */

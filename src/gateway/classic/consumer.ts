@@ -1,14 +1,15 @@
 import { done, mapDone, refused, type Outcome, type Refusal } from '../../errors/outcome.ts';
-import type {
-  GroupQueue,
-  LockRequest,
-  OffsetCommit,
-  PullRequest,
-  PullResult,
+import {
+  classicLimits,
+  type GroupQueue,
+  type LockRequest,
+  type OffsetCommit,
+  type PullRequest,
+  type PullResult,
 } from '../../model/classic/queues.ts';
 import { topicQueuesMax } from '../../model/placement.ts';
 import type { Rights } from '../access/rights.ts';
-import type { CallLimits } from '../call-limits.ts';
+import { detachedLimits, type CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
 import { beginOffsets, describeQueues, lockQueues, pull, queryOffset } from '../operations/classic-queues.ts';
 import { checkFilter } from '../validate/filter.ts';
@@ -19,6 +20,8 @@ import { partsOf } from './routes.ts';
 
 /** The maximum number of queues in one lock request to the leader. Their commands must fit in a log entry of the smallest size. */
 const locksPerRequest = 256;
+/** How long the gateway tries to release the lock of a client that has lost its rights. */
+const unlockMs = 10_000;
 
 /**
  * Serves a classic consumer's requests to one broker group. Each request requires the right `sub` on its topic and its consumer
@@ -43,8 +46,11 @@ export class ClassicConsumer {
       this.#check(request) ??
       validated(() => checkFilter(request.filter, filters));
     if (filter.kind !== 'done') return Promise.resolve(filter);
+    // The user may lose its rights while the pull waits at the leader (S45).
     const fromLeader = (): Promise<Outcome<PullResult>> =>
-      backend.call(pull, { ...request, brokerGroup: this.#brokerGroup }, limits);
+      backend
+        .call(pull, { ...request, brokerGroup: this.#brokerGroup }, limits)
+        .then((outcome) => this.#check(request) ?? outcome);
     // If this replica cannot be read, the leader's copy may be intact.
     return (
       local
@@ -139,9 +145,29 @@ export class ClassicConsumer {
       };
       const outcome = await backend.call(lockQueues, part, limits);
       if (outcome.kind !== 'done') return outcome;
+      for (const queue of outcome.value.flatMap((index) => part.queues[index] ?? []))
+        this.#watchLock({ ...queue, group }, part.clientId);
       held.push(...outcome.value.map((index) => at + index));
     }
     return done(held);
+  }
+
+  /** Releases a lock if its owner loses the right to consume the queue, so that the next owner need not wait for its expiry. */
+  #watchLock(locked: GroupQueue, clientId: string): void {
+    const { backend, watcher } = this.#state;
+    const { group, topic, queue } = locked;
+    const unlock = {
+      brokerGroup: this.#brokerGroup,
+      group,
+      clientId,
+      queues: [{ topic, queue }],
+      isRelease: true,
+    };
+    watcher.hold(`lock ${this.#brokerGroup} ${group} ${topic} ${queue}`, this.#rights, {
+      forMs: classicLimits.lockMs,
+      authorize: () => this.#check(locked),
+      release: () => void backend.call(lockQueues, unlock, detachedLimits(unlockMs)),
+    });
   }
 
   #check(request: GroupQueue & { readonly offset?: number }): Refusal | undefined {

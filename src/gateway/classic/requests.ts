@@ -1,9 +1,9 @@
-import { done, mapDone, refused, type Outcome } from '../../errors/outcome.ts';
+import { done, mapDone, refused, unknown, type Outcome } from '../../errors/outcome.ts';
 import { classicContent } from '../../model/classic/content.ts';
 import { asRequest, requestNames, type ReturnAddress } from '../../model/classic/requests.ts';
 import { messageType } from '../../model/message/fields.ts';
 import { messageView } from '../../model/message/message-record.ts';
-import { authorize, type Rights } from '../access/rights.ts';
+import { authorize, revocationOf, type Rights } from '../access/rights.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
 import { Sender } from '../send/sender.ts';
@@ -46,6 +46,8 @@ export class Requests {
     // Wait even if the outcome of the send is unknown, because a reply proves that the request was stored.
     const reply = await pending.reply;
     if (reply.kind !== 'done') return reply;
+    const revocation = revocationOf(this.#rights);
+    if (revocation !== undefined) return unknown(revocation.message);
     return reply.value === undefined
       ? mapDone(sent, () => undefined)
       : done(messageView.message(reply.value, 0));

@@ -55,7 +55,9 @@ export class MessageReader {
       maxBytes: Math.min(request.maxBytes, bytesMax),
       pollMs: Math.min(request.pollMs, limits.pollMs),
     };
-    return this.#state.backend.call(readMessages, capped, callLimits);
+    const outcome = await this.#state.backend.call(readMessages, capped, callLimits);
+    // The user may have lost the right while the read waited (S45).
+    return this.#authorize(request.topic) ?? outcome;
   }
 
   /** Reads one queue's messages from this broker's own replica, which may lag behind the leader. */

@@ -271,7 +271,8 @@ export class Feed {
     if (deliveries.length === 0) {
       this.#batches.unused(number);
       if (drain === this.#drain) this.#endDrain();
-    } else if (signal.aborted) this.#backend.giveBack(receive, request, deliveries);
+    } else if (signal.aborted || this.#host.authorize() !== undefined)
+      this.#backend.giveBack(receive, request, deliveries);
     else if (!this.#deliver(request, { number, deliveries }))
       await this.#release(request, { number, deliveries });
   }

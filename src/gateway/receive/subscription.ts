@@ -12,6 +12,7 @@ import type {
 } from '../../store/api.ts';
 import { parseHandle } from '../../store/consumers/handle.ts';
 import { authorize, type Rights } from '../access/rights.ts';
+import type { Unwatch } from '../access/rights-watcher.ts';
 import { operationLimits, type CallLimits } from '../call-limits.ts';
 import { findTopic, type GatewayState } from '../gateway-state.ts';
 import { changeEach, giveBackRun } from '../operations/give-back-run.ts';
@@ -50,6 +51,8 @@ interface Keys {
 type Run = Pick<GiveBackRequest, 'handle' | 'count'>;
 type ChangedRun = ReturnType<typeof changeEach>;
 
+/** How long after a client's last poll the gateway still ends its renewed leases if it loses its rights. */
+const leaseWatchMs = 5 * 60_000;
 const noHandle = refused('RECEIPT_INVALID', 'the receipt handle is empty');
 
 function notReadable(): Rejected {
@@ -81,6 +84,11 @@ export class Subscription {
     );
   }
 
+  /** Calls `end` once, shortly after the user has lost a right that `authorize` requires. */
+  onRefused(end: (refusal: Refusal) => void): Unwatch {
+    return this.#state.watcher.onRefused(this.#rights, () => this.authorize(), end);
+  }
+
   /**
    * Returns the topic's settings. If the topic does not exist yet, records that the consumer group must start at the topic's
    * first message once the topic is created.
@@ -98,10 +106,12 @@ export class Subscription {
     const topic = await this.lookUpTopic(operationLimits(call));
     if (topic.kind !== 'done') return topic;
     if (!isReadable(topic.value)) return notReadable();
+    if (request.value.autoRenew) this.#watchLeases(request.value.clientId);
     return longPoll(
       this.#state,
       topic.value.type === 'FIFO' ? withAttemptId(request.value) : request.value,
       call,
+      this,
     );
   }
 
@@ -229,6 +239,16 @@ export class Subscription {
     return refusal === undefined
       ? this.#state.backend.call(operation, request, callLimits)
       : Promise.resolve(refusal);
+  }
+
+  /** A client that may no longer acknowledge its messages must not keep their leases alive with its heartbeats. */
+  #watchLeases(clientId: string): void {
+    const { watcher, backend } = this.#state;
+    watcher.hold(`leases ${this.group} ${this.topic} ${clientId}`, this.#rights, {
+      forMs: leaseWatchMs,
+      authorize: () => this.authorize(),
+      release: () => backend.clientGone(clientId),
+    });
   }
 
   #keys(): Keys {

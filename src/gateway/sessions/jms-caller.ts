@@ -10,10 +10,12 @@ import { sentTo } from '../admin/parts.ts';
 import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
 import { findTopic } from '../gateway-state.ts';
+import { giveBackRun } from '../operations/give-back-run.ts';
 import { beginGroup, declareQueue } from '../operations/shared-groups.ts';
 import { createTopic } from '../operations/topics.ts';
 import type { FeedOptions } from '../receive/feed.ts';
 import { HostedConsumer, type ConsumerHost } from '../receive/hosted-consumer.ts';
+import type { SettledSubscription } from '../receive/settlements.ts';
 import type { Subscription } from '../receive/subscription.ts';
 import { formatOf } from '../view/formats.ts';
 import { groupsWith } from '../view/topics.ts';
@@ -43,9 +45,38 @@ export class JmsCaller {
     };
     const feed = { clientId, isOrdered: true, ...selection };
     return new HostedConsumer(
-      { subscription, feed, keepAlive: notify('clientAlive'), leave: notify('clientGone') },
+      {
+        subscription,
+        settler: this.#settlerOf(subscription),
+        feed,
+        keepAlive: notify('clientAlive'),
+        leave: notify('clientGone'),
+      },
       host,
     );
+  }
+
+  /**
+   * Lets a consumer that has lost its rights still release its messages, without counting an attempt. This is safe, because the
+   * receipt handles come from the broker and not from the client.
+   */
+  #settlerOf(subscription: Subscription): SettledSubscription {
+    const { topic, group } = subscription;
+    return {
+      topic,
+      group,
+      ack: (...args) => subscription.ack(...args),
+      deadLetterRun: (...args) => subscription.deadLetterRun(...args),
+      giveBack: (run, limits) => {
+        if (subscription.authorize() === undefined) return subscription.giveBack(run, limits);
+        const { handle, count } = run;
+        return giveBackRun(
+          this.#backend,
+          { topic, group, handle, count, invisibleMs: 0, isUntouched: true },
+          limits,
+        );
+      },
+    };
   }
 
   /**

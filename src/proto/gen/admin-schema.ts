@@ -31,6 +31,7 @@ export const adminMethods = {
   BrokerStatus: ['BrokerStatusRequest', 'BrokerStatusResponse'],
   BrokerConfig: ['BrokerConfigRequest', 'BrokerConfigResponse'],
   ListClients: ['ListClientsRequest', 'ListClientsResponse'],
+  Disconnect: ['DisconnectRequest', 'DisconnectResponse'],
   History: ['HistoryRequest', 'HistoryResponse'],
   NameServerStatus: ['NameServerStatusRequest', 'NameServerStatusResponse'],
   ReadQueue: ['ReadQueueRequest', 'ReadQueueResponse'],
@@ -47,6 +48,7 @@ export const adminMethods = {
   ListUsers: ['ListUsersRequest', 'ListUsersResponse'],
   SetUser: ['SetUserRequest', 'SetUserResponse'],
   DeleteUser: ['DeleteUserRequest', 'DeleteUserResponse'],
+  EvictUser: ['EvictUserRequest', 'EvictUserResponse'],
   SetRule: ['SetRuleRequest', 'SetRuleResponse'],
   DeleteRule: ['DeleteRuleRequest', 'DeleteRuleResponse'],
   ListAuditRecords: ['ListAuditRecordsRequest', 'ListAuditRecordsResponse'],
@@ -88,6 +90,10 @@ export const adminMessages = {
     { name: 'name', number: 1, type: 'string', label: 'single' },
   ],
   DeleteUserResponse: [],
+  EvictUserRequest: [
+    { name: 'name', number: 1, type: 'string', label: 'single' },
+  ],
+  EvictUserResponse: [],
   SetRuleRequest: [
     { name: 'user', number: 1, type: 'string', label: 'single' },
     { name: 'rule', number: 2, type: 'AccessRule', label: 'single' },
@@ -468,6 +474,13 @@ export const adminMessages = {
     { name: 'value', number: 2, type: 'string', label: 'optional' },
     { name: 'origin', number: 3, type: 'string', label: 'single' },
     { name: 'scope', number: 4, type: 'string', label: 'single' },
+  ],
+  DisconnectRequest: [
+    { name: 'address', number: 1, type: 'string', label: 'single' },
+    { name: 'nameServer', number: 2, type: 'string', label: 'single' },
+  ],
+  DisconnectResponse: [
+    { name: 'existed', number: 1, type: 'bool', label: 'single' },
   ],
   ListClientsRequest: [
     { name: 'topic', number: 1, type: 'string', label: 'single' },

@@ -184,7 +184,13 @@ export class Connection implements WireListener {
         identity: { id: clientId, protocol: 'amqp', library, version, address },
       },
       {
-        failed: (failure) => this.#abort(errorOf(failure, 'amqp:connection:forced')),
+        failed: (failure) =>
+          this.#abort(
+            errorOf(
+              failure,
+              caller.revocation === undefined ? 'amqp:connection:forced' : 'amqp:unauthorized-access',
+            ),
+          ),
         ready: () => this.#read(),
       },
     );

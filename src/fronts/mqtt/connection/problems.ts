@@ -51,6 +51,14 @@ export function publishProblem({ code, message }: Refusal): Problem {
   return { code: reasons[code] ?? reason.unspecifiedError, text: message };
 }
 
+/** Translates the reason for which the gateway closes a connection. */
+export function closeProblem({ code, message }: Refusal): Problem {
+  return {
+    code: code === 'UNAUTHORIZED' ? reason.notAuthorized : reason.administrativeAction,
+    text: message,
+  };
+}
+
 /** A CONNACK reports as "server unavailable" what a DISCONNECT reports as "server busy" or "server shutting down". */
 export function beforeConnack({ code, text }: Problem): Problem {
   const isUnavailable = code === reason.serverBusy || code === reason.serverShuttingDown;

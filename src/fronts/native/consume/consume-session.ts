@@ -105,6 +105,10 @@ export class ConsumeSession {
     call.on('end', () => this.#leave(undefined));
     // Clean up on `cancelled`, which grpc-js emits at the end of every call, even a successful one.
     call.once('cancelled', () => this.#close());
+    call.once(
+      'cancelled',
+      this.#deps.caller.onRevoked((reason) => this.#fail(reason)),
+    );
     // Send the response headers at once, to confirm to the client that the stream has reached this process.
     const headers = new Metadata();
     advertiseFormats(headers);
@@ -203,6 +207,10 @@ export class ConsumeSession {
       settler: new StreamSettler(subscription),
       feed: feed.value,
     };
+    this.#call.once(
+      'cancelled',
+      subscription.onRefused((refusal) => this.#fail(refusal)),
+    );
     this.#reportLeader(subscription.topic);
     return undefined;
   }
@@ -321,9 +329,18 @@ export class ConsumeSession {
   }
 
   #fail(failure: Refusal): void {
+    if (this.#isEnded) return;
     this.#isEnded = true;
     this.#opened?.feed.close();
     this.#responses.end(failure);
+    if (this.#opened?.subscription.authorize() === undefined) return;
+    // The client can no longer settle its messages, so its leases must end.
+    const { clientId, subscription } = this.#opened;
+    this.#deps.caller.clients.leave(clientId, {
+      connection: this.#call.getPeer(),
+      authority: '',
+      group: subscription.group,
+    });
   }
 
   #close(): void {

@@ -28,6 +28,7 @@ import {
   type ProduceResult,
   type ProduceHeader,
 } from '../../../proto/produce-wire.ts';
+import { serverError } from '../server-error.ts';
 import { disableReadAhead } from '../../grpc/request-buffers.ts';
 
 /** Counters summed over all produce streams of this server. */
@@ -106,6 +107,8 @@ export class ProduceSession {
     });
     for (const event of ['cancelled', 'error', 'close']) call.on(event, () => this.#closed.abort());
     this.#closed.signal.addEventListener('abort', () => this.#client.close());
+    const unwatch = this.#deps.caller.onRevoked((reason) => call.emit('error', serverError(reason)));
+    this.#closed.signal.addEventListener('abort', unwatch);
     // Send the response headers at once, because the client waits for them before it sends its first request.
     const headers = new Metadata();
     advertiseFormats(headers);

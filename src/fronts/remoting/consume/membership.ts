@@ -93,14 +93,21 @@ function filterOf({ subString, expressionType }: z.infer<typeof subscriptionData
 }
 
 function register(call: BrokerCall, client: ClassicClient): Promise<Refusal | undefined> {
-  const { session, classic } = call;
+  const {
+    session,
+    caller,
+    classic: { members },
+  } = call;
   const peer = session.membership?.peer ?? peerOf(call);
-  session.membership = { client, peer, members: classic.members };
+  session.membership?.unwatch();
+  // Registering again removes the consumers that have lost a right, so that the other members take over their queues.
+  const unwatch = caller.onRightsChange(() => void members.register(peer, client));
+  session.membership = { client, peer, members, unwatch };
   const tracked = session.tracked(call);
   tracked?.reintroduce(classicIdentity(call.command, session));
   for (const { group, subscriptions } of client.consumers)
     for (const { topic } of subscriptions) tracked?.consumes(topic, group);
-  return classic.members.register(peer, client);
+  return members.register(peer, client);
 }
 
 /** Serves UNREGISTER_CLIENT. */

@@ -25,6 +25,7 @@ import { OpenProcessor } from './opens.ts';
 import { Projection } from '../commits/projection.ts';
 import { RetainedProcessor } from './retained.ts';
 import { StepProcessor } from './steps.ts';
+import { deleteSessionsOfUser } from './user-sessions.ts';
 import { forAll, transact } from '../commits/transact.ts';
 import type { Transaction, TransactionDeps } from '../commits/transaction.ts';
 import type { Processor } from '../processor.ts';
@@ -125,6 +126,10 @@ export class SessionProcessors {
         );
       },
     );
+  }
+
+  deleteOfUser(user: string, reply: Reply<number>): void {
+    deleteSessionsOfUser(this.#deps, this.holders, user, reply);
   }
 
   #delete(key: RowKey, reply: Reply<boolean>): void {
