@@ -171,6 +171,7 @@ const boards = {
         ['trusted', 'green'],
         ['untrusted: age-based retention suspended', 'orange'],
       ]),
+      lines('Clock skew', 's', [[`flotilla_clock_skew_seconds${at}`, '{{instance}}']]),
       lines('Damaged ranges', 'short', [
         [`sum(flotilla_log_damaged_ranges${at})`, 'damaged'],
         [`sum(flotilla_log_unreadable_ranges${at})`, 'unreadable'],

@@ -6,7 +6,7 @@ import type { RaftSettings, RetentionSettings } from '../../src/config/types.ts'
 import { rareChoices, type RareChoice } from '../../src/marks/buggify.ts';
 import type { NetworkConditions } from './platform/sim-network.ts';
 
-const plannedSeparately = ['absent', 'seedTrouble', 'rollBack', 'drain'] as const;
+const plannedSeparately = ['absent', 'seedTrouble', 'rollBack', 'drain', 'wrongClocks'] as const;
 const drawnElsewhere = new Set<FaultKind>([
   ...plannedSeparately,
   ...churnKinds,
@@ -105,6 +105,7 @@ export function drawPlan(seed: number): SimPlan {
   const sound = faults.every(({ kind }) => kind !== 'rot');
   if (sound) faults.push(...drawRollBacks(choices.stream('plan roll back'), options));
   faults.push(...drawDrains(choices.stream('plan drain'), options));
+  faults.push(...drawWrongClocks(choices.stream('plan wrong clocks'), options));
   const timed = drawTimedFault(choices, { nodes: options.nodes, seeds: absence.length > 0, rots: !sound });
   const further = drawExtraGroups(seed, { ...options, network });
   const losesGroup = further.some((group) => group.faults.some(({ kind }) => kind === 'loseGroup'));
@@ -165,6 +166,16 @@ function drawDrains(random: Stream, { nodes, loadMs }: Drawn): PlannedFault[] {
     kind: 'drain',
     target: random.chance(0.5) ? 'leader' : random.below(nodes),
     amount: 0,
+  }));
+}
+
+/** In some runs, brokers start with wrong clocks once or twice. */
+function drawWrongClocks(random: Stream, { nodes, loadMs }: Drawn): PlannedFault[] {
+  return Array.from({ length: random.chance(0.15) ? random.between(1, 2) : 0 }, () => ({
+    atMs: random.between(300, loadMs - 1000),
+    kind: 'wrongClocks',
+    target: random.below(nodes),
+    amount: drawAmount('wrongClocks', random),
   }));
 }
 

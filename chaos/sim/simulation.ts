@@ -174,7 +174,11 @@ export class Simulation {
     const converged = (): boolean => repaired() && this.#all(({ cluster }) => cluster.converged);
     const missing = (): number => sumOf(this.#topics, ({ history }) => history.deliveries.missing);
     for (const { injector } of this.#groups) injector.heal(() => true);
+    for (const group of this.#groups) group.correctClocks();
     await this.#until('members whose disk was lost are replaced', repaired);
+    await this.#until('time follows the corrected clocks', () =>
+      this.#all((group) => group.hasRecoveredTime),
+    );
     for (const { history } of this.#topics) history.phase('heal');
     for (const producer of producers) producer.stop();
     await this.#until('every send has an outcome', () => producers.every(({ busy }) => !busy));

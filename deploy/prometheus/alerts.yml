@@ -152,6 +152,14 @@ groups:
           summary: '{{ $labels.instance }} is close to its open file limit and will soon refuse connections'
           runbook: docs/runbooks/open-files.md
 
+      - alert: FlotillaClockSkew
+        expr: abs(flotilla_clock_skew_seconds) > 5
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The clock of {{ $labels.instance }} differs from its broker group by {{ $value | humanizeDuration }}'
+          runbook: docs/runbooks/wrong-clock.md
+
       - alert: FlotillaCertificateExpiring
         # Short-lived certificates are typically renewed when a third of their lifetime is left.
         expr: >-

@@ -228,7 +228,7 @@ export class Broker {
       busyClients,
       mode,
       delayMsMax: config.maxDelayMs,
-      wallMs: () => clock.wallMs(),
+      wallMs: () => replica.time.clock.wallMs(),
       local: {
         secrets: security.secrets,
         diagnostics: () => security.diagnostics(authenticator),
@@ -290,7 +290,7 @@ export class Broker {
     const otherQueues = (): QueueDepths => leaderQueues(replica);
     observeGateway(metrics, { refusals, sendTimes, rpcTimes, router, gateway, otherQueues });
     const clients = (): GatewayStats => gateway.stats();
-    observeBroker(metrics, { replica, clients, clock: systemClock, maxSeries: config.maxSeries });
+    observeBroker(metrics, { replica, clients, clock: replica.time.clock, maxSeries: config.maxSeries });
     const { clientAddress } = ownAddresses(config);
     serveDashboard(admin, stack, {
       access: config.dashboard ?? 'off',

@@ -76,6 +76,11 @@ export class Caller {
     return this.#state.backend.view;
   }
 
+  /** Returns the broker group's time (see `Gateway.wallMs`). */
+  wallMs(): number {
+    return this.#state.wallMs();
+  }
+
   get clients(): ClientTracker {
     return this.#state.clients;
   }

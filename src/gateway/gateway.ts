@@ -84,6 +84,9 @@ export class Gateway {
     };
   }
 
+  /** Returns the broker group's time. Fronts use it for delays and expiration, because the local clock may be wrong (S52). */
+  readonly wallMs = (): number => this.#state.wallMs();
+
   /** Verifies a client's credentials. A failed login is recorded in the audit log. */
   authenticate(credentials: Credentials | undefined, origin: Origin): Checked<Caller> {
     const rights = this.#authenticator.authenticate(credentials);

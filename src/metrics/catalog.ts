@@ -162,6 +162,10 @@ export const storageMetrics = {
     help: 'Disk space level: 0 = enough space, 1 = soft limit (sends are refused), 2 = hard limit (the broker also gives up leadership).',
   },
   ...usageMetrics,
+  flotilla_clock_skew_seconds: {
+    kind: 'gauge',
+    help: "How far this broker's system clock is ahead of its broker group's time. Differences of up to 5 s may be reported as 0.",
+  },
   flotilla_retention_clock_in_doubt: {
     kind: 'gauge',
     help: '1 while age-based retention is delayed because the wall clock may be wrong, otherwise 0.',

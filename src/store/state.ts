@@ -20,6 +20,7 @@ import type {
   ChangeInvisibleCommand,
   FifoLeaseCommand,
   LeaseCommand,
+  LeasingCommand,
   DoubtLeasesCommand,
 } from './commands/leases.ts';
 import type { CheckedCommand, PendingCommand, RollbackCommand } from './commands/pending.ts';
@@ -40,6 +41,7 @@ import type { TopicCommand } from './commands/topics.ts';
 import { TopicTable } from './topics/topic-table.ts';
 import type { TopicState } from './topics/topics.ts';
 import { messageRecord, messageView } from '../model/message/message-record.ts';
+import { Timeline } from './timeline.ts';
 
 /**
  * The replicated state, which is a pure function of the log. The same log entries must produce the same state on every replica,
@@ -60,8 +62,9 @@ export class ReplicatedState {
   readonly transactions = new OpenTransactions();
   readonly #queues: QueueIndex;
   appliedIndex: Index = toIndex(0);
-  /** The newest store timestamp of any applied log entry, in ms since 1970. The value never decreases. */
+  /** The newest store timestamp of any applied log entry, in ms since 1970. Only a clock correction lowers it. */
   lastTimestampMs = 0;
+  timeline = new Timeline();
   /** The newest lease generation. Every command that grants or changes leases increments this counter. */
   generation = 0;
   /** The most recently committed floor. The local log may still contain segments below this floor. */
@@ -90,7 +93,10 @@ export class ReplicatedState {
   apply(batch: BatchInfo): void {
     assert(batch.index === this.appliedIndex + 1, `apply of ${batch.index} after ${this.appliedIndex}`);
     if (batch.kind === 'data') this.#applyRecords(batch);
-    this.lastTimestampMs = Math.max(this.lastTimestampMs, batch.storeTimestampMs);
+    // A term's first entry precedes the leader's correction, so it must not close the gap that reveals a reversal.
+    const gapMs = batch.storeTimestampMs - this.lastTimestampMs;
+    if (gapMs > 0 && (batch.kind === 'data' || !this.timeline.isReversal(gapMs)))
+      this.lastTimestampMs += gapMs;
     this.appliedIndex = batch.index;
   }
 
@@ -179,7 +185,7 @@ export class ReplicatedState {
     this.transactions.open(data, at + messageRecord.idHash, {
       topic,
       checkMs: messageView.queueOffset(data, at),
-      startedMs: messageView.storeTimestampMs(data, at),
+      startedMs: messageView.storeTimestampMs(data, at) + this.timeline.offsetMs,
       position,
       bytes,
     });
@@ -254,18 +260,28 @@ export class ReplicatedState {
   }
 
   #applyCommand(command: Command, batch: BatchInfo, at: number): void {
-    if (command.kind === 'lease' || command.kind === 'leaseFifo')
-      this.#lease(command, batch.storeTimestampMs);
-    else if (hasSubject(command, 'leases')) this.#changeLeases(command);
+    const nowMs = batch.storeTimestampMs + this.timeline.offsetMs;
+    if (hasSubject(command, 'leases')) this.#applyLeasing(command, nowMs);
+    else if (hasSubject(command, 'clock')) this.#correctClock(command.offsetMs, batch);
     else if (hasSubject(command, 'audit')) this.audit.apply(command.record);
     else if (hasSubject(command, 'offsets')) applyOffsetsCommand(this, command);
     else if (hasSubject(command, 'settings')) this.#applySettings(command);
     else if (hasSubject(command, 'floor')) this.#applyRetention(command);
     else if (hasSubject(command, 'pending')) this.#applyPending(command);
     else if (hasSubject(command, 'classic')) this.#applyClassic(command);
-    else if (hasSubject(command, 'sessions')) applySessionCommand(this, command, batch.storeTimestampMs);
+    else if (hasSubject(command, 'sessions')) applySessionCommand(this, command, nowMs);
     else if (hasSubject(command, 'sweeps')) this.sessions.saved.apply(command);
     else this.#changeTopic(command, batch.offset + at);
+  }
+
+  #correctClock(offsetMs: number, { offset: position, storeTimestampMs: toMs }: BatchInfo): void {
+    this.timeline = this.timeline.with({ position, fromMs: this.lastTimestampMs, toMs, offsetMs });
+    this.lastTimestampMs = toMs;
+  }
+
+  #applyLeasing(command: LeasingCommand, nowMs: number): void {
+    if (command.kind === 'lease' || command.kind === 'leaseFifo') this.#lease(command, nowMs);
+    else this.#changeLeases(command);
   }
 
   #applySettings(command: SettingsCommand): void {

@@ -82,6 +82,22 @@ tests:
               summary: expired.crt on a has expired, so new TLS connections fail
               runbook: docs/runbooks/certificate-expiry.md
 
+  - name: a clock that is behind
+    interval: 1m
+    input_series:
+      - series: 'flotilla_clock_skew_seconds{instance="a"}'
+        values: '-3600x5'
+      - series: 'flotilla_clock_skew_seconds{instance="b"}'
+        values: '1x5'
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: FlotillaClockSkew
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a }
+            exp_annotations:
+              summary: The clock of a differs from its broker group by 1h 0m 0s
+              runbook: docs/runbooks/wrong-clock.md
+
   - name: a growing backlog, refused topics, and unread messages that are deleted
     interval: 1m
     input_series:

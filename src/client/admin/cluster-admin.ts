@@ -95,6 +95,10 @@ export class ClusterAdmin implements Admin, Disposable {
     return this.#callPartial(options, (client, onMissing) => client.describeTopic(this.key(name), onMissing));
   }
 
+  async queuesSince(name: string, sinceMs: number, options: CallOptions): Promise<TopicStatus['queues']> {
+    return (await this.#call(options, (client) => client.call('DescribeTopic', { name, sinceMs }))).since;
+  }
+
   async countMessagesBefore(topic: string, time: Date, options: CallOptions = {}): Promise<number> {
     expect('topic', topic, named('a topic'));
     using source = new ReaderSource(this.#session, this, this.key(topic));

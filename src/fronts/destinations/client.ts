@@ -50,6 +50,7 @@ const tooManyTransactions = refused(
 
 /** Owns everything that one connection has opened, and ends it in the right order. */
 export class ConnectedClient implements Client {
+  readonly wallMs: () => number;
   readonly #scope: ClientScope;
   readonly #clients: Set<ConnectedClient>;
   readonly #producer: Producer;
@@ -82,6 +83,7 @@ export class ConnectedClient implements Client {
         this.fail(unknown("an internal error occurred; see the broker's log"));
       },
     };
+    this.wallMs = context.wallMs;
     this.#producer = new Producer(this.#scope, () => this.#listener?.ready());
     this.#temporaries = new Temporaries(this.#scope);
     this.#clients = clients.add(this);

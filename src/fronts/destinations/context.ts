@@ -16,6 +16,7 @@ export interface BrokerContext {
   readonly createTopicsOnUse: boolean;
   readonly logger: GatewayLogger;
   readonly dropped: Dropped;
+  readonly wallMs: () => number;
   /** The bytes that count against the broker's limits. */
   readonly usage: { buffers: number };
   /** The objects whose `tick` is called once a second. */

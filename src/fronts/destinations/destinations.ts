@@ -105,6 +105,7 @@ function createContext(
     dropped: { expired: 0, undeliverable: 0 },
     usage: { buffers: 0 },
     tickers: new Set(),
+    wallMs: gateway.wallMs,
     signal,
     retry: (call, bytes = 0) =>
       retry(call, { timeoutMs: sessionTimes.isolationMs, signal, bytes, retriesOn }),

@@ -53,7 +53,12 @@ export class Session {
       else if (outcome.kind === 'refused') metrics.refused.send += 1;
       complete(outcome);
     };
-    this.#client.send(destination, toMessage(frame), count, this.#transactionOf(frame.head));
+    this.#client.send(
+      destination,
+      toMessage(frame, this.#client.wallMs()),
+      count,
+      this.#transactionOf(frame.head),
+    );
   }
 
   /** Executes any frame but SEND. */

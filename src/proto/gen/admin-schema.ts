@@ -197,6 +197,7 @@ export const adminMessages = {
   DescribeTopicRequest: [
     { name: 'name', number: 1, type: 'string', label: 'single' },
     { name: 'partial', number: 2, type: 'bool', label: 'single' },
+    { name: 'sinceMs', number: 3, type: 'uint64', label: 'single' },
   ],
   DescribeTopicResponse: [
     { name: 'topic', number: 1, type: 'TopicSettings', label: 'single' },
@@ -204,6 +205,7 @@ export const adminMessages = {
     { name: 'pending', number: 3, type: 'uint64', label: 'single' },
     { name: 'expired', number: 4, type: 'uint64', label: 'single' },
     { name: 'missing', number: 5, type: 'string', label: 'repeated' },
+    { name: 'since', number: 6, type: 'QueueRange', label: 'repeated' },
   ],
   QueueRange: [
     { name: 'queueId', number: 1, type: 'uint32', label: 'single' },

@@ -3,6 +3,7 @@ import { recordKind, recordPrefix } from '../../commitlog/format/layout.ts';
 import { assert } from '../../errors/flotilla-error.ts';
 import { readAuditCommand, writeAuditCommand, type AuditCommand } from './audit.ts';
 import { readClassicCommand, writeClassicCommand, type ClassicCommand } from './classic.ts';
+import { readClockCommand, writeClockCommand, type ClockCommand } from './clock.ts';
 import { readFloorCommand, writeFloorCommand, type FloorCommand } from './floor.ts';
 import { readLeasingCommand, writeLeasingCommand, type LeasingCommand } from './leases.ts';
 import { readOffsetsCommand, writeOffsetsCommand, type OffsetsCommand } from './offsets.ts';
@@ -21,6 +22,7 @@ interface Commands {
   readonly offsets: OffsetsCommand;
   readonly pending: PendingCommand;
   readonly classic: ClassicCommand;
+  readonly clock: ClockCommand;
   readonly audit: AuditCommand;
   readonly sessions: SessionCommand;
   readonly sweeps: SweepCommand;
@@ -82,6 +84,7 @@ export const commandKinds: KindTable = {
   rewindSweep: { code: 45, subject: 'sweeps' },
   saveMessage: { code: 46, subject: 'sweeps' },
   dropSaved: { code: 47, subject: 'sweeps' },
+  correctClock: { code: 54, subject: 'clock' },
 };
 const kindsByCode = new Map(
   Object.keys(commandKinds)
@@ -102,6 +105,7 @@ const codecs: { readonly [S in Subject]: Codec<Commands[S]> } = {
   offsets: { write: writeOffsetsCommand, read: readOffsetsCommand },
   pending: { write: writePendingCommand, read: readPendingCommand },
   classic: { write: writeClassicCommand, read: readClassicCommand },
+  clock: { write: writeClockCommand, read: readClockCommand },
   audit: { write: writeAuditCommand, read: readAuditCommand },
   sessions: { write: writeSessionCommand, read: readSessionCommand },
   sweeps: { write: writeSweepCommand, read: readSweepCommand },

@@ -205,11 +205,11 @@ export class ConsumerGroupProcessor {
   }
 
   async #addLagTimes(parts: readonly GroupPart[], reply: Reply<readonly GroupPart[]>): Promise<void> {
-    const { state, clock } = this.#context;
+    const { state, time } = this.#context;
     const timed: GroupPart[] = [];
     for (const part of parts) {
       const consumed = { group: part.group, topics: state.topics.topicsOf(part.group) };
-      timed.push({ ...part, lagMs: await lagMs(this.#context, consumed, clock()) });
+      timed.push({ ...part, lagMs: await lagMs(this.#context, consumed, time.storeMs()) });
       if (timed.length % groupsPerTurn === 0) await new Promise<void>(this.#soon);
     }
     reply(done(timed));

@@ -141,9 +141,9 @@ export class MessageReads {
     const indexed = read.request.unacknowledgedBy === undefined ? IndexedRead.of(read) : undefined;
     if (indexed !== undefined && (await indexed.run(this.#searched)))
       return { records: indexed.records, isSpent: true };
-    const { log, queues, state, clock } = this.#context;
+    const { log, queues, state, time } = this.#context;
     let cache: ScanCache | undefined;
-    if (isSequential(read) && clock() - state.lastTimestampMs < writingMs) {
+    if (isSequential(read) && time.storeMs() - state.lastTimestampMs < writingMs) {
       cache = this.#spareCache ?? new ScanCache(log);
       this.#spareCache = undefined;
     }

@@ -84,6 +84,7 @@ export interface BrokerGroupLeader {
  * leadership ends.
  */
 export class LeaderSession implements BrokerGroupLeader {
+  readonly time: SessionContext['time'];
   readonly sends: SendProcessor;
   readonly redirects: RedirectProcessor;
   readonly receives: ReceiveProcessor;
@@ -130,6 +131,7 @@ export class LeaderSession implements BrokerGroupLeader {
     store.state.touched.clear();
     this.#clocks = new SessionClocks(options.now, store.state.lastTimestampMs);
     this.#context = createContext(store, options, this.#clocks);
+    this.time = this.#context.time;
     this.settingsSync = this.#context.settingsSync;
     const deletedLeases = new LeasesBelowFloor(this.#context);
     this.trims = new TrimProcessor(this.#context, (topic) => deletedLeases.scan(topic));
@@ -220,6 +222,7 @@ export class LeaderSession implements BrokerGroupLeader {
       this.history,
       this.#context.reads,
       this.settingsSync,
+      this.time,
     ];
     this.#wakeable = this.processors.filter((processor) => processor.wake !== undefined);
   }

@@ -129,7 +129,7 @@ export class BrowseCursor implements Cursor {
     return mapDone(page, ({ records, positions, isEnd }) => {
       this.#positions = positions;
       if (isEnd) this.#endedRead = this.#reads;
-      take(records.flatMap(readStored).filter((message) => !message.isExpired(Date.now())));
+      take(records.flatMap(readStored).filter((message) => !message.isExpired(this.#context.wallMs())));
     });
   }
 

@@ -98,7 +98,7 @@ export class GroupConsumer implements Consumer {
   }
 
   #deliver(deliveries: Batch['deliveries']): void {
-    const nowMs = Date.now();
+    const nowMs = this.#context.wallMs();
     let unused = 0;
     let isBlocked = false;
     for (const { record, handle, attempt } of deliveries)

@@ -106,7 +106,7 @@ export class LocalQueue {
     if (!this.#isSorted) this.#waiting.sort((a, b) => a.sequence - b.sequence);
     this.#isSorted = true;
     const waiting = this.#waiting;
-    const nowMs = Date.now();
+    const nowMs = this.#context.wallMs();
     let kept = 0;
     let visited = 0;
     for (const entry of waiting) {

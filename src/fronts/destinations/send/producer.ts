@@ -123,6 +123,7 @@ export class Producer {
       message,
       target.value,
       destination.kind === 'topic' ? this.#context.connectionId : '',
+      this.#context.wallMs(),
     );
     if (storable.kind === 'refused') return callback(storable);
     if (transaction !== undefined) return callback(transaction.add(topic, storable.value, bytes));

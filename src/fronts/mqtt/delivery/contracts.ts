@@ -63,6 +63,8 @@ export interface Subscribers {
 export type DropCause = 'expired' | 'tooLarge' | 'notAuthorized';
 
 export interface SubscribersOptions {
+  /** Returns the time by which messages expire. @default the system clock */
+  readonly wallMs?: () => number;
   /** Without it, shared subscriptions are refused. */
   readonly shared?: SharedSubscriptions;
   /** Called for each PUBLISH packet that is sent. */

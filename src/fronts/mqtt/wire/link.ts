@@ -17,6 +17,8 @@ export interface DeliveryOptions {
   readonly isDuplicate: boolean;
   readonly retain: boolean;
   readonly subscriptionIds: readonly number[];
+  /** The time from which the message's remaining expiry interval counts. @default the system clock */
+  readonly sentMs?: number;
 }
 
 /**

@@ -101,7 +101,7 @@ export function readSendHeader({ code, fields }: Command): SendHeader {
 export function readMessages(
   header: SendHeader,
   body: Buffer,
-  { topic, bornHost }: { readonly topic: string; readonly bornHost: string },
+  { topic, bornHost, nowMs }: { readonly topic: string; readonly bornHost: string; readonly nowMs: number },
 ): ClassicSend[] {
   const { bornMs, reconsumeTimes, isBatch } = header;
   const entries = isBatch
@@ -112,8 +112,8 @@ export function readMessages(
     const properties = decodeProperties(entry.properties);
     for (const name of transient) properties.delete(name);
     if (!properties.has(propertyNames.uniqueKey))
-      properties.set(propertyNames.uniqueKey, newUniqueKey(Date.now()));
-    const handling = handlingOf(properties, header);
+      properties.set(propertyNames.uniqueKey, newUniqueKey(nowMs));
+    const handling = handlingOf(properties, header, nowMs);
     if (isBatch && handling.type !== 'NORMAL')
       throw new RemotingFormatError('a batch cannot contain delayed or transactional messages');
     return {
@@ -125,7 +125,7 @@ export function readMessages(
 
 const normal: Handling = { type: 'NORMAL' };
 
-function handlingOf(properties: Map<string, string>, { producerGroup }: SendHeader): Handling {
+function handlingOf(properties: Map<string, string>, { producerGroup }: SendHeader, nowMs: number): Handling {
   if (properties.get(propertyNames.transactionPrepared) === 'true') {
     if (!properties.has(propertyNames.producerGroup))
       properties.set(propertyNames.producerGroup, producerGroup);
@@ -135,17 +135,17 @@ function handlingOf(properties: Map<string, string>, { producerGroup }: SendHead
       timeMs: immunitySeconds < 0 ? undefined : Math.min(immunitySeconds * 1000, limits.recoveryMs),
     };
   }
-  const timeMs = deliveryMs(properties);
+  const timeMs = deliveryMs(properties, nowMs);
   return timeMs === undefined ? normal : { type: 'DELAY', timeMs: Math.max(0, timeMs) };
 }
 
 /** Returns the time at which a delayed message is due, or undefined if the message has no delay. */
-function deliveryMs(properties: ReadonlyMap<string, string>): number | undefined {
+function deliveryMs(properties: ReadonlyMap<string, string>, nowMs: number): number | undefined {
   const level = numberOf(properties, propertyNames.delayLevel) ?? 0;
-  if (level > 0) return Date.now() + delayLevelMs(level);
+  if (level > 0) return nowMs + delayLevelMs(level);
   const seconds = numberOf(properties, propertyNames.timerDelaySec);
   const delayMs = seconds === undefined ? numberOf(properties, propertyNames.timerDelayMs) : seconds * 1000;
-  return delayMs === undefined ? numberOf(properties, propertyNames.timerDeliverMs) : Date.now() + delayMs;
+  return delayMs === undefined ? numberOf(properties, propertyNames.timerDeliverMs) : nowMs + delayMs;
 }
 
 /** @throws RemotingFormatError if the property is set and is not an integer */

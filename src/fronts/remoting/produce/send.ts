@@ -26,7 +26,11 @@ export async function send(call: BrokerCall): Promise<Response> {
     const body = isCompressed(header.sysFlag)
       ? await front.decompressor.run(command.body, header.sysFlag)
       : command.body;
-    const messages = readMessages(header, body, { topic, bornHost: session.address });
+    const messages = readMessages(header, body, {
+      topic,
+      bornHost: session.address,
+      nowMs: call.caller.wallMs(),
+    });
     const group = groupOfRetries(topic);
     if (group !== undefined) return await sendRetry(call, header, group, messages);
     caller.clients.markBusy(session.clientId);
@@ -52,6 +56,7 @@ export async function sendReply(call: BrokerCall): Promise<Response> {
     const [reply] = readMessages({ ...header, isBatch: false }, body, {
       topic: classicTopicKey(header.topic),
       bornHost: session.address,
+      nowMs: call.caller.wallMs(),
     });
     const clientId = reply?.content.properties.get(propertyNames.replyToClient);
     if (reply === undefined || clientId === undefined)

@@ -295,7 +295,7 @@ export class OffsetProcessor {
     const base = topic.baseOffset(queueId);
     if (topic.maxOffset(queueId) === base) return true;
     return (
-      this.#context.clock() - (await this.#lookups.storedMs(topic, queueId, base)) <
+      this.#context.time.storeMs() - (await this.#lookups.storedMs(topic, queueId, base)) <
       classicLimits.youngQueueMs
     );
   }

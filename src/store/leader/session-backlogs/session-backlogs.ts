@@ -90,7 +90,7 @@ export class SessionBacklogs {
   async #sweepTopic(topic: TopicState): Promise<boolean> {
     const swept = this.#of(topic);
     const inputs = this.#inputsOf(topic, swept);
-    if (inputs === swept.inputs && this.#deps.context.clock() <= swept.nextExpiryMs) return false;
+    if (inputs === swept.inputs && this.#deps.context.time.storeMs() <= swept.nextExpiryMs) return false;
     const { index, stalledBelow } = swept;
     const ended = swept.ended.splice(0);
     swept.inputs = '';
