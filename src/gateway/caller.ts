@@ -8,13 +8,7 @@ import type { GroupSettings } from '../model/groups.ts';
 import type { BrokerHistory, HistoryQuery } from '../model/history.ts';
 import type { TopicConfig } from '../model/topics.ts';
 import { MqttRights } from './access/mqtt-rights.ts';
-import {
-  authorize,
-  authorizeAdministrator,
-  revocationOf,
-  withPublicTopic,
-  type Rights,
-} from './access/rights.ts';
+import { authorize, authorizeAdministrator, authorizeMessaging, revocationOf, withPublicTopic, type Rights } from './access/rights.ts';
 import type { Unwatch } from './access/rights-watcher.ts';
 import { Inventory } from './admin/inventory.ts';
 import { readHistory } from './admin/history.ts';
@@ -26,7 +20,7 @@ import { Changes } from './admin/changes.ts';
 import type { Origin } from './audit/records.ts';
 import type { CallLimits } from './call-limits.ts';
 import type { TrackedClient } from './clients/client-registry.ts';
-import type { ClientTracker } from './clients/clients.ts';
+import { ClientTracker } from './clients/client-tracker.ts';
 import type { CloseConnection } from './clients/open-connections.ts';
 import { findTopic, type GatewayState } from './gateway-state.ts';
 import { groupSettings } from './operations/consumer-groups.ts';
@@ -56,6 +50,7 @@ export class Caller {
   readonly #rights: Rights;
   readonly #origin: Origin;
   #sender: Sender | undefined;
+  #clients: ClientTracker | undefined;
 
   constructor(state: GatewayState, rights: Rights, origin: Origin) {
     this.#state = state;
@@ -82,7 +77,7 @@ export class Caller {
   }
 
   get clients(): ClientTracker {
-    return this.#state.clients;
+    return (this.#clients ??= new ClientTracker(this.#state.clients, this.user));
   }
 
   /** A refusal if the login is revoked, because its user was deleted, disabled or evicted. */
@@ -220,6 +215,11 @@ export class Caller {
    */
   authorize(action: Action, resource: ResourceKind, key: string): Refusal | undefined {
     return authorize(this.#rights, action, resource, key);
+  }
+
+  /** Returns a refusal unless the user may send or receive anything. Fronts check this before they store state that no rule covers. */
+  authorizeMessaging(): Refusal | undefined {
+    return authorizeMessaging(this.#rights);
   }
 
   /** Returns what this broker has recorded about the cluster, a topic or a consumer group, as far as the user may see it. */

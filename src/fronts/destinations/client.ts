@@ -10,6 +10,7 @@ import {
 } from '../../errors/outcome.ts';
 import { isRetryable } from '../../errors/retry-policy.ts';
 import { shorten, type Unwatch } from '../../gateway/api.ts';
+import { clientKey } from '../../model/client-key.ts';
 import type { HeldClaim } from './claims.ts';
 import type { BrokerContext } from './context.ts';
 import type {
@@ -92,7 +93,9 @@ export class ConnectedClient implements Client {
   }
 
   async start(isExclusive: boolean, listener: ClientListener): Promise<Outcome<Client>> {
-    const claimed = isExclusive ? await this.#request(() => this.#claimId()) : done(null);
+    // A claim is written to the log, so a user without rights gets none (S43).
+    const needsClaim = isExclusive && this.#scope.caller.authorizeMessaging() === undefined;
+    const claimed = needsClaim ? await this.#request(() => this.#claimId()) : done(null);
     const outcome = this.#failure ?? claimed;
     if (outcome.kind === 'done') this.#listener = listener;
     else await this.close('released');
@@ -190,7 +193,7 @@ export class ConnectedClient implements Client {
   async #claimId(): Promise<Outcome<void>> {
     const { claims, clientId, caller, fail } = this.#scope;
     const lockedText = `client id ${shorten(clientId)} is in use by another connection; close it, or choose another id`;
-    const request = { name: `client/${clientId}`, user: caller.user, subscription: null, lockedText };
+    const request = { name: `client/${clientKey(caller.user, clientId)}`, user: caller.user, subscription: null, lockedText };
     return mapDone(await claims.hold(request, fail), (claim) => void (this.#idClaim = claim));
   }
 

@@ -1,6 +1,6 @@
-import type { AccessRule, Action, ResourceKind } from '../../model/access.ts';
+import { mayUser, type AccessRule, type Action, type ResourceKind } from '../../model/access.ts';
 import type { User } from '../../store/settings/access-codec.ts';
-import { mayUser, type Rights } from './rights.ts';
+import type { Rights } from './rights.ts';
 
 /** Returns the users of the cluster, or undefined while this process has not loaded them. */
 export type UserSource = () => ReadonlyMap<string, User> | undefined;

@@ -7,15 +7,15 @@ import {
   type PullRequest,
   type PullResult,
 } from '../../model/classic/queues.ts';
+import { clientKey } from '../../model/client-key.ts';
 import { topicQueuesMax } from '../../model/placement.ts';
 import type { Rights } from '../access/rights.ts';
 import { detachedLimits, type CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
 import { beginOffsets, describeQueues, lockQueues, pull, queryOffset } from '../operations/classic-queues.ts';
 import { checkFilter } from '../validate/filter.ts';
-import { limits as gatewayLimits } from '../validate/limits.ts';
 import { validated } from '../validate/rejected.ts';
-import { authorizeConsuming } from './access.ts';
+import { authorizeConsuming, checkClassicId } from './access.ts';
 import { partsOf } from './routes.ts';
 
 /** The maximum number of queues in one lock request to the leader. Their commands must fit in a log entry of the smallest size. */
@@ -125,11 +125,8 @@ export class ClassicConsumer {
   async lock(request: LockRequest, limits: CallLimits): Promise<Outcome<readonly number[]>> {
     const { backend, classic } = this.#state;
     const { group, clientId, queues } = request;
-    if (clientId === '' || clientId.length > gatewayLimits.clientIdChars)
-      return refused(
-        'INVALID_ARGUMENT',
-        `a client id must have 1 to ${gatewayLimits.clientIdChars} characters`,
-      );
+    const invalid = checkClassicId(clientId);
+    if (invalid !== undefined) return invalid;
     for (const queue of queues) {
       const refusal = this.#check({ ...queue, group });
       if (refusal !== undefined) return refusal;
@@ -140,6 +137,7 @@ export class ClassicConsumer {
     for (let at = 0; at < queues.length; at += locksPerRequest) {
       const part = {
         ...request,
+        clientId: clientKey(this.#rights.user, clientId),
         brokerGroup: this.#brokerGroup,
         queues: queues.slice(at, at + locksPerRequest),
       };

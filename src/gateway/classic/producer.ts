@@ -2,6 +2,7 @@ import { done, mapDone, refused, type Outcome, type Refusal } from '../../errors
 import { classicContent } from '../../model/classic/content.ts';
 import type { QueueSendResult } from '../../model/classic/queues.ts';
 import { classicRecord } from '../../model/classic/record.ts';
+import { withReturnAddressOf } from '../../model/classic/requests.ts';
 import { messageView } from '../../model/message/message-record.ts';
 import { topicQueuesMax } from '../../model/placement.ts';
 import { isPerBrokerGroup } from '../../model/resource-key.ts';
@@ -126,7 +127,8 @@ export class ClassicProducer {
     const prepared = validated(() =>
       messages.map((message) => {
         checkSend(message, { nowMs: wallMs(), delayMsMax });
-        return classicRecord(message.content, handlingIn(type, message), uniqueKey());
+        const content = withReturnAddressOf(this.#rights.user, message.content);
+ return classicRecord(content, handlingIn(type, message), uniqueKey());
       }),
     );
     if (prepared.kind !== 'done') return prepared;
@@ -172,7 +174,9 @@ export class ClassicProducer {
       );
     const topic = messageView.topic(record, 0);
     const idHash = messageView.idHash(record, 0);
-    return this.#authorize(topic) ?? backend.call(endTransaction, { topic, idHash, resolution }, limits);
+    return this.#rights.may('pub', 'topic', topic)
+      ? backend.call(endTransaction, { topic, idHash, resolution }, limits)
+      : refused('FORBIDDEN', `user ${this.#rights.user} lacks the right "pub" on the transaction's topic`);
   }
 
   /** Cancels a delayed message. `key` is the `key` from the result of its send. */

@@ -36,7 +36,7 @@ export class Requests {
     const groups =
       authorize(this.#rights, 'pub', 'topic', prepared.value.topic) ?? (await this.#brokerGroups(limits));
     if (groups.kind !== 'done') return groups;
-    const opened = (await requests.register(groups.value, this.#rights)) ?? requests.open(limits);
+    const opened = (await requests.register(groups.value)) ?? requests.open(limits);
     if (opened.kind !== 'done') return opened;
     using pending = opened.value;
     const timeoutMs = Math.max(1, Math.ceil(limits.deadlineMs - performance.now()));

@@ -12,7 +12,7 @@ import type { GatewayState } from '../gateway-state.ts';
 import { readAt, storeRetry } from '../operations/classic-queues.ts';
 import { validated } from '../validate/rejected.ts';
 import { topicInView } from '../view/topics.ts';
-import { authorizeConsuming } from './access.ts';
+import { authorizeReadingAt } from './access.ts';
 import { checkSend, uniqueKey } from './prepare.ts';
 
 /** What happens to a message that a consumer failed to process: another delivery after a delay, or the dead-letter topic. */
@@ -62,7 +62,7 @@ export class ClassicRetries {
     if (record === null || !messageView.isMessage(record, 0))
       return refused('INVALID_ARGUMENT', `no message is stored at offset ${physicalOffset}`);
     const failed = classicContent(record);
-    const refusal = authorizeConsuming(this.#rights, { topic: failed.topic, group });
+    const refusal = authorizeReadingAt(this.#rights, failed.topic, physicalOffset);
     if (refusal !== undefined) return refusal;
     const isRetry = failed.topic === retryKey(group);
     const properties = new Map(failed.properties);

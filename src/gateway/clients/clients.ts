@@ -26,26 +26,12 @@ interface ClientsOptions extends ClientLimits {
   readonly busyClients?: BusyClientTable;
 }
 
-/** The methods through which a front reports client activity and checks whether to refuse a client. */
-export type ClientTracker = Pick<
-  Clients,
-  | 'keepAlive'
-  | 'markBusy'
-  | 'leave'
-  | 'cutOff'
-  | 'attach'
-  | 'detach'
-  | 'closedRefusal'
-  | 'streamRefusal'
-  | 'unread'
->;
-
 /** The minimum interval between two reports to the leaders that a client is alive. */
 const reportEveryMs = 5000;
 
 /**
  * Tracks the clients of this process across all fronts. It records whether each client is alive, its long polls, its buffered
- * responses, and the streams on which it accepts transaction checks.
+ * responses, and the streams on which it accepts transaction checks. Every `clientId` here is a client key.
  */
 export class Clients {
   readonly sessions = new SessionTable();

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { mapDone, refused, done, type Outcome, type Refusal, type Checked } from '../../errors/outcome.ts';
+import { clientKey } from '../../model/client-key.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { FilterExpression } from '../../model/filter/message-filter.ts';
 import type { TopicConfig } from '../../model/topics.ts';
@@ -127,7 +128,7 @@ export class Subscription {
       return checkFilter(options.filter, filters);
     });
     if (filter.kind !== 'done') return filter;
-    const request = earlyConsumers.marked({ ...options, ...this.#keys(), filter: filter.value });
+    const request = earlyConsumers.marked({ ...options, ...this.#keys(), filter: filter.value, clientId: this.#keyOf(options.clientId), resume: options.resume && { ...options.resume, id: this.#keyOf(options.resume.id) } });
     const failed = (failure: Refusal): void => {
       this.#noteIfEarly(failure);
       host.failed(failure);
@@ -251,6 +252,10 @@ export class Subscription {
     });
   }
 
+  #keyOf(id: string): string {
+    return clientKey(this.#rights.user, id);
+  }
+
   #keys(): Keys {
     return { group: this.group, topic: this.topic };
   }
@@ -278,8 +283,8 @@ export class Subscription {
           ? limits.clientAliveMs
           : checkInvisibleTime(invisibleMs, limits.invisibleMinMs),
       autoRenew: invisibleMs === undefined,
-      clientId: checkClientId(clientId),
-      attemptId: checkAttemptId(attemptId),
+      clientId: this.#keyOf(checkClientId(clientId)),
+      attemptId: attemptId === '' ? '' : this.#keyOf(checkAttemptId(attemptId)),
       pollMs: Math.min(pollMs, limits.pollMs),
     });
   }

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { done, type Outcome } from '../../errors/outcome.ts';
+import { clientKey } from '../../model/client-key.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { queueGroup } from '../../model/jms.ts';
 import type { TopicConfig } from '../../model/topics.ts';
@@ -40,7 +41,7 @@ export class JmsCaller {
   hostConsumer({ name, subscription, ...selection }: ConsumerOptions, host: ConsumerHost): HostedConsumer {
     const clientId = `${hostedPrefix}${name.slice(0, 64)}/${randomUUID().slice(-12)}`;
     const notify = (notice: 'clientAlive' | 'clientGone') => () => {
-      this.#backend[notice](clientId);
+      this.#backend[notice](clientKey(this.#rights.user, clientId));
       return Promise.resolve(done(null));
     };
     const feed = { clientId, isOrdered: true, ...selection };

@@ -23,6 +23,7 @@ export interface ClassicConsumer {
 
 /** A connected classic client, as its last heartbeat describes it. */
 export interface ClassicClient {
+  /** `ClassicMembers` converts between the id that fronts use and the client key that reporters and leaders use. */
   readonly clientId: string;
   /** The client's end of the connection, as host:port. */
   readonly address: string;

@@ -44,10 +44,14 @@ for (const protocol of [amqp, stomp]) {
     t.is(await root.unsubscribe('daily'), 'accepted');
     t.is(await guest.subscribe('/topic/news', 'daily'), 'accepted');
     t.is(await guest.unsubscribe('daily'), 'accepted');
+    t.is(await root.subscribe('/topic/news', 'daily'), 'accepted');
+    t.is(await guest.subscribe('/topic/news', 'daily'), forbidden, "rights do not open another user's subscription");
+    t.is(await guest.unsubscribe('daily'), forbidden);
   });
 
   test.serial(`${name} opens the front's own topic only for sends to a temporary destination`, async (t) => {
-    const { guest, root, amqpAddress } = await start(t, protocol);
+    const { guest, root, amqpAddress, allow } = await start(t, protocol);
+await allow('sub', 'topic', 'news');
     const owner = open(t, amqpAddress, { username: 'guest', password });
     const [replies, unrelated] = [await Inbox.open(owner, temporary), await Inbox.open(owner, temporary)];
     const address = `/queue/${replies.link.source.address}`;
@@ -73,7 +77,8 @@ for (const protocol of [amqp, stomp]) {
 
 // STOMP clients cannot create temporary destinations.
 test.serial('AMQP stops serving a temporary destination to a deleted user', async (t) => {
-  const { root, flotilla, amqpAddress } = await start(t, amqp);
+  const { root, flotilla, amqpAddress, allow } = await start(t, amqp);
+await allow('pub', 'topic', 'news');
   const owner = open(t, amqpAddress, { username: 'guest', password });
   const { link } = await Inbox.open(owner, { ...temporary, credit_window: 1 });
   const { link: other } = await Inbox.open(open(t, amqpAddress, { username: 'root', password }), temporary);
@@ -92,4 +97,5 @@ test.serial("AMQP does not reveal a stored subscription's topic to a user withou
   const { link } = await Inbox.open(guest, { name: 'daily', credit_window: 0 });
   await within(60_000, () => link.error !== undefined, 'the link is refused');
   t.is(conditionOf(link.error), amqp.errors.forbidden);
+  t.notRegex(JSON.stringify(link.error), /salaries/);
 });

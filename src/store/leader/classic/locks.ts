@@ -1,5 +1,6 @@
 import { done } from '../../../errors/outcome.ts';
 import { classicLimits, type GroupQueue, type LockRequest } from '../../../model/classic/queues.ts';
+import { clientIdOf } from '../../../model/client-key.ts';
 import { groupOfRetries } from '../../../model/resource-key.ts';
 import type { Reply } from '../../api.ts';
 import type { LockCommand } from '../../commands/classic.ts';
@@ -55,8 +56,10 @@ export class LockProcessor {
   #acquire(queue: GroupQueue, clientId: string): LockCommand[] {
     const { state, steadyClock } = this.#context;
     const owner = state.locks.ownerOf(queue);
+    // An older release, or a broker without authentication, locks under the plain id. Its client keeps the lock when it changes brokers.
+    const isSameClient = owner === clientIdOf(clientId) || clientIdOf(owner) === clientId;
     const isFree =
-      owner === '' ? state.locks.all.size < classicLimits.locks : this.#isExpired(lockKey(queue));
+      owner === '' ? state.locks.all.size < classicLimits.locks : isSameClient || this.#isExpired(lockKey(queue));
     if (owner !== clientId && !(isFree && this.#exists(queue))) return [];
     this.#renewedMs.set(lockKey(queue), steadyClock());
     return owner === clientId ? [] : [{ kind: 'lock', ...queue, from: owner, to: clientId }];

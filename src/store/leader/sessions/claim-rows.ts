@@ -13,6 +13,8 @@ import type { Transaction } from '../commits/transaction.ts';
 
 /** The expiry of a row that lasts until it is deleted. */
 const thousandYearsMs = 1000 * 365 * 24 * 3_600_000;
+/** Matches the name of a subscription that has no client id. */
+const globalName = /^(durable|shared)\/\//;
 const noHolder = { user: '', holder: '', number: 0 };
 
 /** Field 0 stays empty, because it is read as a list of MQTT subscriptions. */
@@ -46,6 +48,12 @@ export class ClaimRows {
     return subscriptionOf(this.#transaction.session(this.#name));
   }
 
+  /** A subscription belongs to its user, unless its name is global. The user '' means that authentication is disabled. */
+  isForeignTo(user: string): boolean {
+    const owner = this.#transaction.session(this.#name)?.user ?? '';
+    return user !== '' && owner !== '' && owner !== user && !globalName.test(this.#name);
+  }
+
   holds(): SessionRow[] {
     const row = this.#transaction.session(this.#name);
     return (row === undefined ? [] : holdNames(row))
@@ -67,7 +75,7 @@ export class ClaimRows {
     const members = Buffer.from([...this.holds().map(({ name }) => name), member].join(' '));
     return (
       this.#open(member, change, 0) &&
-      this.#open(this.#name, noHolder, thousandYearsMs) &&
+      this.#open(this.#name, { ...noHolder, user: change.user }, thousandYearsMs) &&
       this.#setFields(definition, members)
     );
   }

@@ -34,6 +34,7 @@ const tooManyMembers = refused(
   'LIMIT_EXCEEDED',
   `a shared subscription has at most ${claimLimits.members} consumers`,
 );
+const foreignSubscription = refused('FORBIDDEN', 'the subscription belongs to another user; choose another client id or subscription name');
 
 interface Attempt {
   readonly change: ClaimChange;
@@ -151,6 +152,7 @@ export class ClaimProcessor {
     rows.deleteIfAbandoned();
     const key = hash('md5', `${topic}\0claim\0${holder}\0${number}`, 'buffer');
     if (action === 'release' || own !== undefined || transaction.isKnown(key)) return done({ state: 'done' });
+    if (rows.isForeignTo(change.user)) return foreignSubscription;
     if ((rows.subscription?.group ?? '') !== change.expectedGroup) return done({ state: 'changed' });
     const verdict = action === 'hold' ? this.#hold(attempt) : this.#delete(attempt);
     if (verdict !== undefined) return verdict;
