@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { defaultClassicSettings } from '../../config/classic-config.ts';
-import type { Refusal } from '../../errors/outcome.ts';
-import { Rejected, type Credentials, type Gateway } from '../../gateway/api.ts';
+import type { Checked, Refusal } from '../../errors/outcome.ts';
+import { Rejected, type Caller, type Credentials, type Gateway } from '../../gateway/api.ts';
 import type { ClusterView } from '../../model/cluster.ts';
 import { joinAddress } from '../../net/address.ts';
 import { requestCodes, responseCodes } from '../../proto/remoting/codes.ts';
@@ -92,24 +92,26 @@ export class RemotingFront implements Front {
   ): Promise<void> {
     const startMs = performance.now();
     let response: Response | undefined;
+    let user: string | undefined;
     try {
-      response = await this.#handle(command, session);
+    const authenticated = this.#gateway.authenticate(
+      this.#gateway.requiresCredentials ? credentialsOf(command) : undefined,
+      session,
+    );
+      if (authenticated.kind === 'done') ({ user } = authenticated.value);
+      response = await this.#handle(command, session, authenticated);
     } catch (error) {
       response = this.#errorResponse(error);
     }
     if (command.code === requestCodes.queryConsumerOffset)
-      this.#state.failedQueries.note(session, command, response);
+      this.#state.failedQueries.note({ session, command, user }, response, startMs);
     respond(response);
     const result = response === undefined ? 'noResponse' : (codeNames.get(response.code ?? 0) ?? 'other');
     this.#times.get(command.code)?.(result, performance.now() - startMs);
   }
 
-  #handle(command: Command, session: Session): Promise<Response | undefined> | Response | undefined {
+  #handle(command: Command, session: Session, authenticated: Checked<Caller>): Promise<Response | undefined> | Response | undefined {
     const { brokerName, brokerGroup } = this.#host;
-    const authenticated = this.#gateway.authenticate(
-      this.#gateway.requiresCredentials ? credentialsOf(command) : undefined,
-      session,
-    );
     if (authenticated.kind !== 'done') return refuseLogin(command, session, authenticated);
     const [caller, front] = [authenticated.value, this.#state];
     session.bind(caller);

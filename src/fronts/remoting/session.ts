@@ -27,6 +27,7 @@ export class Session implements Origin {
   readonly connection: Connection;
   /** The client's end of the connection, as host:port. */
   readonly address: string;
+  readonly openedMs = performance.now();
   /** The client as of its last heartbeat, or undefined if it has sent none on this connection. */
   membership: Membership | undefined;
   /** The end of the connection's chain of lock requests. A late unlock must not overtake a later lock of the same queue. */

@@ -42,12 +42,13 @@ export function withPublicTopic(rights: Rights, topic: string): Rights {
 const messagingRules = new WeakMap<readonly AccessRule[], boolean>();
 
 /** Returns a refusal unless the caller may send to or receive from at least one topic or MQTT topic name (S43). */
-export function authorizeMessaging({ user, administrator, rules = [] }: Rights): Refusal | undefined {
+export function authorizeMessaging(rights: Rights): Refusal | undefined {
+  const { user, administrator, rules = [] } = rights;
   if (administrator) return undefined;
   if (!messagingRules.has(rules)) messagingRules.set(rules, allowsMessaging(rules));
   return messagingRules.get(rules) === true
     ? undefined
-    : refused('FORBIDDEN', `user ${user} lacks the right "pub" or "sub" on any topic`);
+    : revocationOf(rights) ?? refused('FORBIDDEN', `user ${user} lacks the right "pub" or "sub" on any topic`);
 }
 
 function allowsMessaging(rules: readonly AccessRule[]): boolean {
