@@ -53,3 +53,8 @@ export function readerBacklogs(store: HolderSource, topic: TopicState): readonly
     }
   return [...backlogs.values()];
 }
+
+/** Whether a refused send may name a topic's readers. In a cluster with users, the producer may have no right to see them. */
+export function mayNameReaders({ state }: SessionContext): boolean {
+  return state.access.users.size === 0;
+}
