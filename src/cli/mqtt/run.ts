@@ -6,7 +6,7 @@ import type { MqttSession, RetainedMessage } from '../../model/mqtt/inspection.t
 import { listedRowsMax } from '../../model/sessions/listing.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { confirm } from '../shared/confirm.ts';
-import { escapeControls } from '../shared/escape.ts';
+import { escapeLine } from '../shared/escape.ts';
 import { formatOf, note, print, printList, printObject, type OutputOptions } from '../shared/format.ts';
 import type { ClusterOptions } from '../shared/options.ts';
 import type { Column } from '../shared/table.ts';
@@ -19,7 +19,7 @@ type DeleteOptions = MqttOptions & { readonly yes: boolean };
 
 /** Clients choose their ids and payloads. A line break in one must not look like another row, even in a file. */
 function column<T>(header: string, text: (row: T) => string): Column<T> {
-  return { header, cell: (row) => escapeControls(text(row).replaceAll(/\s+/g, ' ')) || '-' };
+  return { header, cell: (row) => escapeLine(text(row).replaceAll(/\s+/g, ' ')) || '-' };
 }
 
 function time(atMs: number | undefined): string {
