@@ -8,7 +8,14 @@ import type { GroupSettings } from '../model/groups.ts';
 import type { BrokerHistory, HistoryQuery } from '../model/history.ts';
 import type { TopicConfig } from '../model/topics.ts';
 import { MqttRights } from './access/mqtt-rights.ts';
-import { authorize, authorizeAdministrator, authorizeMessaging, revocationOf, withPublicTopic, type Rights } from './access/rights.ts';
+import {
+  authorize,
+  authorizeAdministrator,
+  authorizeMessaging,
+  revocationOf,
+  withPublicTopic,
+  type Rights,
+} from './access/rights.ts';
 import type { Unwatch } from './access/rights-watcher.ts';
 import { Inventory } from './admin/inventory.ts';
 import { readHistory } from './admin/history.ts';

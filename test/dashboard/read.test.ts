@@ -121,7 +121,9 @@ test('only administrators see the metrics that have labels', async (t) => {
     logLines: undefined,
   };
   const namesFor = async (isAdministrator: boolean): Promise<string[]> =>
-    (await readNode(process, { user: 'bob', isAdministrator, mayChange: false })).readings.map(({ name }) => name);
+    (await readNode(process, { user: 'bob', isAdministrator, mayChange: false })).readings.map(
+      ({ name }) => name,
+    );
   t.deepEqual(await namesFor(true), ['process_open_fds', 'lag']);
   t.deepEqual(await namesFor(false), ['process_open_fds']);
 });

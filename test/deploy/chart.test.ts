@@ -49,7 +49,9 @@ test('the plain manifests keep the fields that Kubernetes cannot change in an in
 
 helmTest('the Ingress publishes every page of the dashboard, and nothing else', (t) => {
   const objects = render({ security, ingress: { enabled: true, host: 'mq.example.com' } });
-  const paths = JSON.stringify(objects.get('Ingress/flotilla-dashboard')).matchAll(/"path":"(.*?)","pathType":"(\w+)"/g);
+  const paths = JSON.stringify(objects.get('Ingress/flotilla-dashboard')).matchAll(
+    /"path":"(.*?)","pathType":"(\w+)"/g,
+  );
   t.deepEqual(
     Array.from(paths, ([, path, type]) => `${type} ${path}`),
     ['Exact /', ...['assets', 'login', 'logout', ...sections.keys()].map((name) => `Prefix /${name}`)],

@@ -44,7 +44,12 @@ test('each probe responds based on its own checks', async (t) => {
 
 test('only the exact path serves the metrics, so that a proxy can withhold them', async (t) => {
   await using http = await AdminHttp.listen('127.0.0.1:0', { checks: none, metrics: new Metrics() });
-  for (const path of ['/topics/../metrics', '/topics/..\\metrics', '/topics/%2e%2e/metrics', '//topics/metrics']) {
+  for (const path of [
+    '/topics/../metrics',
+    '/topics/..\\metrics',
+    '/topics/%2e%2e/metrics',
+    '//topics/metrics',
+  ]) {
     const socket = connect(splitAddress(http.address));
     socket.write(`GET ${path} HTTP/1.0\r\n\r\n`);
     t.regex((await socket.toArray()).join(''), /^HTTP\/1.1 404/, path);

@@ -55,7 +55,8 @@ export function messagePrinter(options: OutputOptions): (message: Message | Deli
       { header: 'encoding', cell: ({ encoding }) => encoding },
     ],
     name: ({ messageId }) => messageId,
-    line: ({ queueId, queueOffset, tag, body }) => `${queueId}:${queueOffset}  ${escapeLine(tag ?? '-')}  ${body}`,
+    line: ({ queueId, queueOffset, tag, body }) =>
+      `${queueId}:${queueOffset}  ${escapeLine(tag ?? '-')}  ${body}`,
   });
   return (message) => print(shown(message));
 }

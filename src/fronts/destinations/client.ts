@@ -193,7 +193,12 @@ export class ConnectedClient implements Client {
   async #claimId(): Promise<Outcome<void>> {
     const { claims, clientId, caller, fail } = this.#scope;
     const lockedText = `client id ${shorten(clientId)} is in use by another connection; close it, or choose another id`;
-    const request = { name: `client/${clientKey(caller.user, clientId)}`, user: caller.user, subscription: null, lockedText };
+    const request = {
+      name: `client/${clientKey(caller.user, clientId)}`,
+      user: caller.user,
+      subscription: null,
+      lockedText,
+    };
     return mapDone(await claims.hold(request, fail), (claim) => void (this.#idClaim = claim));
   }
 

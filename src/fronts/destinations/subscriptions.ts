@@ -105,5 +105,8 @@ function authorize({ caller }: ClientScope, { topic, group }: StoredSubscription
 function authorizeStored(scope: ClientScope, stored: StoredSubscription): Refusal | undefined {
   return authorize(scope, stored) === undefined
     ? undefined
-    : refused('FORBIDDEN', `user ${scope.caller.user} lacks the right "sub" on the topic or consumer group of the existing subscription`);
+    : refused(
+        'FORBIDDEN',
+        `user ${scope.caller.user} lacks the right "sub" on the topic or consumer group of the existing subscription`,
+      );
 }

@@ -94,10 +94,10 @@ export class RemotingFront implements Front {
     let response: Response | undefined;
     let user: string | undefined;
     try {
-    const authenticated = this.#gateway.authenticate(
-      this.#gateway.requiresCredentials ? credentialsOf(command) : undefined,
-      session,
-    );
+      const authenticated = this.#gateway.authenticate(
+        this.#gateway.requiresCredentials ? credentialsOf(command) : undefined,
+        session,
+      );
       if (authenticated.kind === 'done') ({ user } = authenticated.value);
       response = await this.#handle(command, session, authenticated);
     } catch (error) {
@@ -110,7 +110,11 @@ export class RemotingFront implements Front {
     this.#times.get(command.code)?.(result, performance.now() - startMs);
   }
 
-  #handle(command: Command, session: Session, authenticated: Checked<Caller>): Promise<Response | undefined> | Response | undefined {
+  #handle(
+    command: Command,
+    session: Session,
+    authenticated: Checked<Caller>,
+  ): Promise<Response | undefined> | Response | undefined {
     const { brokerName, brokerGroup } = this.#host;
     if (authenticated.kind !== 'done') return refuseLogin(command, session, authenticated);
     const [caller, front] = [authenticated.value, this.#state];

@@ -34,7 +34,10 @@ export function withPublicTopic(rights: Rights, topic: string): Rights {
     },
     may: (action, resource, name) =>
       rights.may(action, resource, name) ||
-      (action === 'pub' && resource === 'topic' && name === topic && authorizeMessaging(rights) === undefined),
+      (action === 'pub' &&
+        resource === 'topic' &&
+        name === topic &&
+        authorizeMessaging(rights) === undefined),
   };
 }
 
@@ -48,7 +51,8 @@ export function authorizeMessaging(rights: Rights): Refusal | undefined {
   if (!messagingRules.has(rules)) messagingRules.set(rules, allowsMessaging(rules));
   return messagingRules.get(rules) === true
     ? undefined
-    : revocationOf(rights) ?? refused('FORBIDDEN', `user ${user} lacks the right "pub" or "sub" on any topic`);
+    : (revocationOf(rights) ??
+        refused('FORBIDDEN', `user ${user} lacks the right "pub" or "sub" on any topic`));
 }
 
 function allowsMessaging(rules: readonly AccessRule[]): boolean {

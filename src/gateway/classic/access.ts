@@ -31,10 +31,17 @@ export function authorizeSeeing(rights: Rights, topic: string): Refusal | undefi
 }
 
 /** Returns a refusal unless the caller may read a message that it found by physical offset. The refusal does not reveal the topic. */
-export function authorizeReadingAt(rights: Rights, topic: string, physicalOffset: number): Refusal | undefined {
+export function authorizeReadingAt(
+  rights: Rights,
+  topic: string,
+  physicalOffset: number,
+): Refusal | undefined {
   return authorizeReading(rights, topic) === undefined
     ? undefined
-    : refused('FORBIDDEN', `user ${rights.user} lacks the right "sub" on the topic of the message at offset ${physicalOffset}`);
+    : refused(
+        'FORBIDDEN',
+        `user ${rights.user} lacks the right "sub" on the topic of the message at offset ${physicalOffset}`,
+      );
 }
 
 /** Returns a refusal if a client id is empty or too long, or could be mistaken for another client's key. */

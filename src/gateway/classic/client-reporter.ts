@@ -157,7 +157,12 @@ export class ClientReporter {
       changes.push({ connection, client: registration?.client });
       chars += registration?.text.length ?? 0;
     }
-    return { reporter: this.#id, sequence: (this.#sequence += 1), isRestart, changes: this.#isLegacy ? changes.flatMap(legacyChanges) : changes };
+    return {
+      reporter: this.#id,
+      sequence: (this.#sequence += 1),
+      isRestart,
+      changes: this.#isLegacy ? changes.flatMap(legacyChanges) : changes,
+    };
   }
 
   async #poll(): Promise<void> {
@@ -216,9 +221,13 @@ export class ClientReporter {
  * format 7 would pass keys to consumers, which would not find their own id in the list and would stop consuming.
  */
 function legacyChanges({ connection, client }: Change): Change[] {
-  const isSplit = client !== undefined && client.consumers.length > 0 && clientIdOf(client.clientId) !== client.clientId;
+  const isSplit =
+    client !== undefined && client.consumers.length > 0 && clientIdOf(client.clientId) !== client.clientId;
   return [
     { connection: 2 * connection, client: isSplit ? { ...client, consumers: [] } : client },
-    { connection: 2 * connection + 1, client: isSplit ? { ...withClientId(client), producerGroups: [] } : undefined },
+    {
+      connection: 2 * connection + 1,
+      client: isSplit ? { ...withClientId(client), producerGroups: [] } : undefined,
+    },
   ];
 }

@@ -57,7 +57,8 @@ export class ClassicLookups {
     const record = found.value;
     return record === null
       ? done(undefined)
-      : (authorizeReadingAt(this.#rights, messageView.topic(record, 0), physicalOffset) ?? done({ record, physicalOffset }));
+      : (authorizeReadingAt(this.#rights, messageView.topic(record, 0), physicalOffset) ??
+          done({ record, physicalOffset }));
   }
 
   /** Lists the consumer groups of a topic that the caller may see. Requires any right on the topic. */

@@ -9,7 +9,13 @@ import {
 import type { ClassicContent } from '../../model/classic/content.ts';
 import { classicRecord } from '../../model/classic/record.ts';
 import { clientIdOf, clientKey } from '../../model/client-key.ts';
-import { authorize, authorizeAdministrator, authorizeMessaging, maySeeGroup, type Rights } from '../access/rights.ts';
+import {
+  authorize,
+  authorizeAdministrator,
+  authorizeMessaging,
+  maySeeGroup,
+  type Rights,
+} from '../access/rights.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
 import { callClient, listClients, signOff } from '../operations/classic-clients.ts';
@@ -99,7 +105,9 @@ export class ClassicMembers {
   async reply(to: string, content: ClassicContent, limits: CallLimits): Promise<Outcome<boolean>> {
     const { wallMs, delayMsMax } = this.#state;
     const handling = { type: 'NORMAL' } as const;
-    const checked = authorizeMessaging(this.#rights) ?? validated(() => checkSend({ content, handling }, { nowMs: wallMs(), delayMsMax }));
+    const checked =
+      authorizeMessaging(this.#rights) ??
+      validated(() => checkSend({ content, handling }, { nowMs: wallMs(), delayMsMax }));
     if (checked.kind !== 'done') return checked;
     const payload = classicRecord(content, handling, uniqueKey());
     const outcome = await this.#call({ kind: 'reply', to, payload }, limits);

@@ -128,7 +128,7 @@ export class ClassicProducer {
       messages.map((message) => {
         checkSend(message, { nowMs: wallMs(), delayMsMax });
         const content = withReturnAddressOf(this.#rights.user, message.content);
- return classicRecord(content, handlingIn(type, message), uniqueKey());
+        return classicRecord(content, handlingIn(type, message), uniqueKey());
       }),
     );
     if (prepared.kind !== 'done') return prepared;

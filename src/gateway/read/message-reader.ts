@@ -119,7 +119,8 @@ export class MessageReader {
     if (groups.kind !== 'done') return groups;
     const trace = await traceInGroups(backend, { messageId, topic }, [...groups.value.keys()], callLimits);
     const maySee = ({ topic: name, group }: TracedPlace & { readonly group: string }): boolean =>
-      this.#mayRead(name) && (group === '' || maySeeGroup(this.#rights, group) || this.#rights.may('admin', 'topic', name));
+      this.#mayRead(name) &&
+      (group === '' || maySeeGroup(this.#rights, group) || this.#rights.may('admin', 'topic', name));
     return mapDone(trace, ({ steps, consumption, gaps }) => ({
       steps: steps.filter(maySee).map(withClientId),
       consumption: consumption.filter(maySee),

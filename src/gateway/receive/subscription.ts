@@ -128,7 +128,13 @@ export class Subscription {
       return checkFilter(options.filter, filters);
     });
     if (filter.kind !== 'done') return filter;
-    const request = earlyConsumers.marked({ ...options, ...this.#keys(), filter: filter.value, clientId: this.#keyOf(options.clientId), resume: options.resume && { ...options.resume, id: this.#keyOf(options.resume.id) } });
+    const request = earlyConsumers.marked({
+      ...options,
+      ...this.#keys(),
+      filter: filter.value,
+      clientId: this.#keyOf(options.clientId),
+      resume: options.resume && { ...options.resume, id: this.#keyOf(options.resume.id) },
+    });
     const failed = (failure: Refusal): void => {
       this.#noteIfEarly(failure);
       host.failed(failure);

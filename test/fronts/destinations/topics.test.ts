@@ -145,7 +145,13 @@ test.serial('any consumer can reply to a temporary queue, and only its connectio
   t.is(codeOf(await stranger.client.createTemporary('queue')), 'FORBIDDEN');
   const foreign = valueOf(await app.client.createTemporary('queue'));
   t.deepEqual(await stranger.trySend(foreign.name, ['x']), ['FORBIDDEN']);
-  await flotilla.admin.users.setRule('guest', { effect: 'allow', resource: 'topic', match: 'exact', name: 'requests', actions: ['sub'] });
+  await flotilla.admin.users.setRule('guest', {
+    effect: 'allow',
+    resource: 'topic',
+    match: 'exact',
+    name: 'requests',
+    actions: ['sub'],
+  });
   const [owner, server] = [await front.connect('owner', 'guest'), await front.connect('server', 'guest')];
   const queue = valueOf(await owner.client.createTemporary('queue'));
   const topic = valueOf(await owner.client.createTemporary('topic'));

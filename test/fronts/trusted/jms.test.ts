@@ -45,13 +45,17 @@ for (const protocol of [amqp, stomp]) {
     t.is(await guest.subscribe('/topic/news', 'daily'), 'accepted');
     t.is(await guest.unsubscribe('daily'), 'accepted');
     t.is(await root.subscribe('/topic/news', 'daily'), 'accepted');
-    t.is(await guest.subscribe('/topic/news', 'daily'), forbidden, "rights do not open another user's subscription");
+    t.is(
+      await guest.subscribe('/topic/news', 'daily'),
+      forbidden,
+      "rights do not open another user's subscription",
+    );
     t.is(await guest.unsubscribe('daily'), forbidden);
   });
 
   test.serial(`${name} opens the front's own topic only for sends to a temporary destination`, async (t) => {
     const { guest, root, amqpAddress, allow } = await start(t, protocol);
-await allow('sub', 'topic', 'news');
+    await allow('sub', 'topic', 'news');
     const owner = open(t, amqpAddress, { username: 'guest', password });
     const [replies, unrelated] = [await Inbox.open(owner, temporary), await Inbox.open(owner, temporary)];
     const address = `/queue/${replies.link.source.address}`;
@@ -78,7 +82,7 @@ await allow('sub', 'topic', 'news');
 // STOMP clients cannot create temporary destinations.
 test.serial('AMQP stops serving a temporary destination to a deleted user', async (t) => {
   const { root, flotilla, amqpAddress, allow } = await start(t, amqp);
-await allow('pub', 'topic', 'news');
+  await allow('pub', 'topic', 'news');
   const owner = open(t, amqpAddress, { username: 'guest', password });
   const { link } = await Inbox.open(owner, { ...temporary, credit_window: 1 });
   const { link: other } = await Inbox.open(open(t, amqpAddress, { username: 'root', password }), temporary);

@@ -1,7 +1,17 @@
 import test from 'ava';
 import { rawRequest } from '../../../src/classic-client/request.ts';
-import { getMaxOffset, pullMessages, queryOffset, sendBack } from '../../../src/classic-client/requests/consume.ts';
-import { heartbeat, listConsumers, lockQueues, unlockQueues } from '../../../src/classic-client/requests/membership.ts';
+import {
+  getMaxOffset,
+  pullMessages,
+  queryOffset,
+  sendBack,
+} from '../../../src/classic-client/requests/consume.ts';
+import {
+  heartbeat,
+  listConsumers,
+  lockQueues,
+  unlockQueues,
+} from '../../../src/classic-client/requests/membership.ts';
 import { sendMessage } from '../../../src/classic-client/requests/produce.ts';
 import { connect } from '../../../src/client/index.ts';
 import { allRights, authorizeMessaging } from '../../../src/gateway/access/rights.ts';
@@ -15,9 +25,11 @@ import { addUser, rule, signedBy, startGuarded } from './support.ts';
 const { flotilla, peer, address } = await startBroker({ isSecure: true });
 const root = peer();
 const credentials = { accessKey: 'guest', secretKey };
-await flotilla.admin.users.set({ name: 'guest', secretKey });
-for (const text of ['allow topic public* pub sub', 'allow group guests sub'])
-  await flotilla.admin.users.setRule('guest', rule(text));
+test.before(async () => {
+  await flotilla.admin.users.set({ name: 'guest', secretKey });
+  for (const text of ['allow topic public* pub sub', 'allow group guests sub'])
+    await flotilla.admin.users.setRule('guest', rule(text));
+});
 
 const body = Buffer.from('confidential');
 
@@ -76,7 +88,9 @@ test("a client cannot register the return address of the SDK's requests", async 
   const reply = flotilla.request('prices', '?', { timeoutMs: 60_000 });
   const request = await firstIn(queue);
   const returnAddress = propertiesOf(request)['REPLY_TO_CLIENT'] ?? '';
-  await t.throwsAsync(peer({ credentials }).call(heartbeat(returnAddress, {})), { message: /must not contain/ });
+  await t.throwsAsync(peer({ credentials }).call(heartbeat(returnAddress, {})), {
+    message: /must not contain/,
+  });
   await replyTo(request);
   t.is(String((await reply).value), 'confidential');
 });

@@ -55,13 +55,16 @@ export class FailedQueries {
     if (own !== undefined) return own.hasFailed;
     const clients = session.membership === undefined ? ['any'] : ['unknown', clientOf(session)];
     return clients.some(
-      (client) => session.openedMs >= (recall(this.#byClient, `${user} ${client} ${queue}`)?.startMs ?? Infinity),
+      (client) =>
+        session.openedMs >= (recall(this.#byClient, `${user} ${client} ${queue}`)?.startMs ?? Infinity),
     );
   }
 }
 
 function isFailure(response: Response | undefined): boolean {
-  return response === undefined || (response.code !== undefined && response.code !== responseCodes.queryNotFound);
+  return (
+    response === undefined || (response.code !== undefined && response.code !== responseCodes.queryNotFound)
+  );
 }
 
 /** Returns a copy, because a substring would keep the whole request header in memory. */

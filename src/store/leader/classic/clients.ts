@@ -102,7 +102,11 @@ export class ClientProcessor {
     const { state, classicActivity, clock } = this.#context;
     // During the warm-up, the group may have consumers that no gateway has reported yet.
     if (clock() < this.#warmAtMs) return;
-    if (this.#table.clients({ role: 'consumer', group }).some((client) => clientIdOf(client.clientId) !== clientId))
+    if (
+      this.#table
+        .clients({ role: 'consumer', group })
+        .some((client) => clientIdOf(client.clientId) !== clientId)
+    )
       return;
     for (const topic of state.topics.topicsOf(group)) classicActivity.end(topic, group);
   }
@@ -216,7 +220,9 @@ export class ClientProcessor {
   }
 
   #producersOf(group: string): readonly ClientEntry[] {
-    return [...this.#table.entries('producer', group)].filter(({ reporter }) => this.#table.isAlive(reporter));
+    return [...this.#table.entries('producer', group)].filter(({ reporter }) =>
+      this.#table.isAlive(reporter),
+    );
   }
 
   /**
@@ -233,7 +239,8 @@ export class ClientProcessor {
     });
     const producer = authorized[checks % authorized.length] ?? producers[0];
     const isPosted =
-      producer !== undefined && this.#post(producer.reporter, { kind: 'check', to, id: position, payload: record });
+      producer !== undefined &&
+      this.#post(producer.reporter, { kind: 'check', to, id: position, payload: record });
     return isPosted && authorized.length > 0 ? [{ idHash: messageView.idHash(record, 0), checks }] : [];
   }
 

@@ -59,7 +59,9 @@ export class LockProcessor {
     // An older release, or a broker without authentication, locks under the plain id. Its client keeps the lock when it changes brokers.
     const isSameClient = owner === clientIdOf(clientId) || clientIdOf(owner) === clientId;
     const isFree =
-      owner === '' ? state.locks.all.size < classicLimits.locks : isSameClient || this.#isExpired(lockKey(queue));
+      owner === ''
+        ? state.locks.all.size < classicLimits.locks
+        : isSameClient || this.#isExpired(lockKey(queue));
     if (owner !== clientId && !(isFree && this.#exists(queue))) return [];
     this.#renewedMs.set(lockKey(queue), steadyClock());
     return owner === clientId ? [] : [{ kind: 'lock', ...queue, from: owner, to: clientId }];

@@ -34,7 +34,10 @@ const tooManyMembers = refused(
   'LIMIT_EXCEEDED',
   `a shared subscription has at most ${claimLimits.members} consumers`,
 );
-const foreignSubscription = refused('FORBIDDEN', 'the subscription belongs to another user; choose another client id or subscription name');
+const foreignSubscription = refused(
+  'FORBIDDEN',
+  'the subscription belongs to another user; choose another client id or subscription name',
+);
 
 interface Attempt {
   readonly change: ClaimChange;
