@@ -20,7 +20,7 @@ interface Watch {
 
 const checkEveryMs = 250;
 /** Beyond this number, a holding is not watched, and only its own timeout releases it. */
-const holdingsMax = 200_000;
+const holdingsMax = 100_000;
 const unwatched: Unwatch = () => undefined;
 
 /**
@@ -60,8 +60,10 @@ export class RightsWatcher {
 
   /** Releases a holding when its user loses the right to it. It replaces the previous holding with the same key. */
   hold(key: string, rights: Rights, { forMs, authorize, release }: Holding): void {
+    if (rights.isRevoked === undefined) return;
     this.#forget(key);
-    if (rights.isRevoked === undefined || this.#holdings.size >= holdingsMax) return;
+    if (rights.rules !== undefined && authorize() !== undefined) return release();
+    if (this.#holdings.size >= holdingsMax) return;
     const unwatch = this.onRefused(rights, authorize, () => {
       this.#forget(key);
       release();

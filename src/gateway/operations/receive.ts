@@ -287,6 +287,18 @@ export const giveBackLeases: Operation<GiveBackRequest, readonly number[]> = {
   run: ({ giveBacks }, request, reply) => giveBacks.giveBack(request, reply),
 };
 
+/** Ends the leases of a client that has lost its rights. */
+export const releaseLeases: Operation<Pick<ReceiveRequest, 'topic' | 'group' | 'clientId'>, null> = {
+  name: 'releaseLeases',
+  code: 188,
+  since: dataFormats.retention,
+  route: { to: 'topic', topic: ({ topic }) => topic, shared: { to: 'parts', join: () => null } },
+  changes: true,
+  request: struct({ group: text, topic: text, clientId: text }),
+  result: nothing,
+  run: ({ giveBacks }, request, reply) => giveBacks.releaseAll(request, reply),
+};
+
 export const deadLetter: Operation<DeadLetterRequest, null> = {
   name: 'deadLetter',
   code: 16,

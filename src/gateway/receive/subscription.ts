@@ -14,11 +14,11 @@ import type {
 import { parseHandle } from '../../store/consumers/handle.ts';
 import { authorize, type Rights } from '../access/rights.ts';
 import type { Unwatch } from '../access/rights-watcher.ts';
-import { operationLimits, type CallLimits } from '../call-limits.ts';
+import { detachedLimits, operationLimits, type CallLimits } from '../call-limits.ts';
 import { findTopic, type GatewayState } from '../gateway-state.ts';
 import { changeEach, giveBackRun } from '../operations/give-back-run.ts';
 import type { Operation } from '../operations/operation.ts';
-import { ack, changeInvisible, checkLeases, deadLetter } from '../operations/receive.ts';
+import { ack, changeInvisible, checkLeases, deadLetter, releaseLeases } from '../operations/receive.ts';
 import { MessageReader } from '../read/message-reader.ts';
 import { checkFilter } from '../validate/filter.ts';
 import { limits } from '../validate/limits.ts';
@@ -52,8 +52,9 @@ interface Keys {
 type Run = Pick<GiveBackRequest, 'handle' | 'count'>;
 type ChangedRun = ReturnType<typeof changeEach>;
 
-/** How long after a client's last poll the gateway still ends its renewed leases if it loses its rights. */
+/** How long the gateway watches a client's leases beyond their duration, because they may be renewed or extended. */
 const leaseWatchMs = 5 * 60_000;
+const releaseMs = 10_000;
 const noHandle = refused('RECEIPT_INVALID', 'the receipt handle is empty');
 
 function notReadable(): Rejected {
@@ -91,6 +92,19 @@ export class Subscription {
   }
 
   /**
+   * Ends the client's leases if its user loses the right to settle them, even after the client has disconnected. `poll` calls this
+   * method. A front that uses `feed` calls it every few seconds.
+   */
+  watchLeases(clientId: string, leaseMs: number): void {
+    const owner = clientKey(this.#rights.user, clientId);
+    this.#state.watcher.hold(`leases ${this.group} ${this.topic} ${owner}`, this.#rights, {
+      forMs: leaseMs + leaseWatchMs,
+      authorize: () => this.authorize(),
+      release: () => void this.#releaseLeases(owner),
+    });
+  }
+
+  /**
    * Returns the topic's settings. If the topic does not exist yet, records that the consumer group must start at the topic's
    * first message once the topic is created.
    */
@@ -107,7 +121,7 @@ export class Subscription {
     const topic = await this.lookUpTopic(operationLimits(call));
     if (topic.kind !== 'done') return topic;
     if (!isReadable(topic.value)) return notReadable();
-    if (request.value.autoRenew) this.#watchLeases(request.value.clientId);
+    this.watchLeases(options.clientId, request.value.invisibleMs);
     return longPoll(
       this.#state,
       topic.value.type === 'FIFO' ? withAttemptId(request.value) : request.value,
@@ -248,14 +262,15 @@ export class Subscription {
       : Promise.resolve(refusal);
   }
 
-  /** A client that may no longer acknowledge its messages must not keep their leases alive with its heartbeats. */
-  #watchLeases(clientId: string): void {
-    const { watcher, backend } = this.#state;
-    watcher.hold(`leases ${this.group} ${this.topic} ${clientId}`, this.#rights, {
-      forMs: leaseWatchMs,
-      authorize: () => this.authorize(),
-      release: () => backend.clientGone(clientId),
-    });
+  async #releaseLeases(clientId: string): Promise<void> {
+    const { backend } = this.#state;
+    const outcome = await backend.call(
+      releaseLeases,
+      { clientId, ...this.#keys() },
+      detachedLimits(releaseMs),
+    );
+    // A leader without data format 7 can still end the leases that it renews.
+    if (outcome.kind !== 'done') backend.clientGone(clientId);
   }
 
   #keyOf(id: string): string {

@@ -171,7 +171,7 @@ test.serial('any consumer can reply to a temporary queue, and only its connectio
   valueOf(await owner.client.deleteTemporary(topic));
   t.is(codeOf(await server.client.openProducer(topic)), 'TOPIC_NOT_FOUND');
   await flotilla.admin.users.delete('guest');
-  t.deepEqual(await server.trySend(queue.name, ['c']), ['FORBIDDEN']);
+  t.deepEqual(await server.trySend(queue.name, ['c']), ['UNAUTHORIZED']);
   await owner.client.close('released');
   t.deepEqual(await app.trySend(queue.name, ['d']), ['TOPIC_NOT_FOUND']);
 });

@@ -130,7 +130,7 @@ for (const name of ['deleted', 'disabled', 'denied'] as const) {
     t.is((await client.consumer(topic, { group: topic }).receive({ waitMs })).length, 1);
     await revoke(topic);
     await using other = flotilla.consumer(topic, { group: topic });
-    t.is((await other.receive({ waitMs })).length, 1);
+    t.is((await other.receive({ waitMs }))[0]?.attempt, 1);
   });
 }
 
@@ -160,9 +160,9 @@ test('a member of a shared subscription takes no messages while it lacks the rig
     await mqtt(t, 'root'),
   ];
   for (const member of [denied, busy]) await subscribe(member, '$share/pool/jobs/#');
-  const shared = (await admin.groups()).filter(({ name }) => name.includes('pool'));
+  const shared = (await admin.groups()).filter(({ group }) => group.includes('pool'));
   t.is(shared.length, 1);
-  for (const { name } of shared) await admin.setGroup(name, { maxAttempts: 1 });
+  for (const { group } of shared) await admin.updateGroup({ name: group, maxAttempts: 1 });
   await admin.users.deleteRule('worker', ruleFor('mqtt'));
   for (const job of [1, 2, 3]) await publish(publisher, `jobs/${job}`);
   t.is((await busy.next('publish')).topic, 'jobs/1');

@@ -44,8 +44,8 @@ interface SessionDeps {
 
 interface Opened {
   readonly clientId: string;
-  /** Whether the leader keeps renewing this stream's leases for as long as the client is alive. */
-  readonly autoRenew: boolean;
+  /** If it is 0, the leader keeps renewing this stream's leases for as long as the client is alive. */
+  readonly leaseMs: number;
   readonly subscription: Subscription;
   readonly settler: StreamSettler;
   readonly feed: Feed;
@@ -123,8 +123,9 @@ export class ConsumeSession {
   tick(): void {
     this.#responses.sendKeepalive();
     if (this.#opened === undefined) return;
-    const { clientId } = this.#opened;
-    const { group, topic } = this.#opened.subscription;
+    const { clientId, subscription, leaseMs } = this.#opened;
+    const { group, topic } = subscription;
+    if (!this.#isEnded) subscription.watchLeases(clientId, leaseMs);
     this.#keepAlive(clientId);
     const drained = this.#deps.caller.clients.streamRefusal(clientId);
     if (drained !== undefined) this.#leave(drained);
@@ -202,7 +203,7 @@ export class ConsumeSession {
     this.#opened = {
       client,
       clientId,
-      autoRenew: leaseMs === 0,
+      leaseMs,
       subscription,
       settler: new StreamSettler(subscription),
       feed: feed.value,
@@ -211,6 +212,7 @@ export class ConsumeSession {
       'cancelled',
       subscription.onRefused((refusal) => this.#fail(refusal)),
     );
+    subscription.watchLeases(clientId, leaseMs);
     this.#reportLeader(subscription.topic);
     return undefined;
   }
@@ -333,14 +335,6 @@ export class ConsumeSession {
     this.#isEnded = true;
     this.#opened?.feed.close();
     this.#responses.end(failure);
-    if (this.#opened?.subscription.authorize() === undefined) return;
-    // The client can no longer settle its messages, so its leases must end.
-    const { clientId, subscription } = this.#opened;
-    this.#deps.caller.clients.leave(clientId, {
-      connection: this.#call.getPeer(),
-      authority: '',
-      group: subscription.group,
-    });
   }
 
   #close(): void {
@@ -351,8 +345,7 @@ export class ConsumeSession {
     this.#deps.onEnd();
     // The stream ended cleanly only if `stopped` reached the client. Otherwise, the client may have missed some deliveries.
     const isOrderly = this.#stopped && hasSentAll && !wasReset(this.#call);
-    if (this.#opened?.autoRenew === true && !isOrderly)
-      this.#deps.caller.clients.cutOff(this.#opened.clientId);
+    if (this.#opened?.leaseMs === 0 && !isOrderly) this.#deps.caller.clients.cutOff(this.#opened.clientId);
   }
 }
 
