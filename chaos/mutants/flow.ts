@@ -116,7 +116,7 @@ export const flowMutants: readonly Mutant[] = [
     name: 'messages pile up for a gateway that does not read',
     rule: 'flow-control.md',
     file: 'src/gateway/forward/session.ts',
-    old: 'operation.giveBack !== undefined && this.#isFull',
-    new: 'operation.giveBack !== undefined && this.#isFull && this.#ended',
+    old: 'this.#isFull && this.#isDroppable',
+    new: 'this.#isFull && this.#ended && this.#isDroppable',
   },
 ];

@@ -205,12 +205,22 @@ export const protocolSections = [
           bufferedMessages:
             'Unacknowledged messages per topic subscriber or temporary queue, at which delivery pauses',
           bufferedBytes: 'Size of those messages, at which delivery pauses',
-          bufferedBytesPerBroker:
-            'Size of all such messages of a broker, at which only subscribers without any continue',
         },
       ],
-      [store, { maxLeasesPerQueue: 'Unacknowledged messages per queue, at which delivery pauses' }],
-      [channelLimits, { unsentBytes: 'Unread output per connection, at which delivery pauses' }],
+      [
+        store,
+        {
+          maxLeasesPerQueue: 'Unacknowledged messages per queue, at which delivery pauses',
+          unsentBytesAtLimit: 'The same while the memory budget for deliveries is used up',
+        },
+      ],
+      [
+        channelLimits,
+        {
+          unsentBytes: 'Unread output per connection, at which delivery pauses',
+          unsentBytesAtLimit: 'The same while the memory budget for deliveries is used up',
+        },
+      ],
       [
         sessionLimits,
         { sessions: 'Client ids, subscriptions, temporary destinations and MQTT sessions per broker group' },

@@ -17,8 +17,6 @@ export interface BrokerContext {
   readonly logger: GatewayLogger;
   readonly dropped: Dropped;
   readonly wallMs: () => number;
-  /** The bytes that count against the broker's limits. */
-  readonly usage: { buffers: number };
   /** The objects whose `tick` is called once a second. */
   readonly tickers: Set<{ tick(): void }>;
   /** Aborted when the front has stopped. */

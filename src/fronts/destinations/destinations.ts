@@ -103,7 +103,7 @@ function createContext(
     createTopicsOnUse,
     logger,
     dropped: { expired: 0, undeliverable: 0 },
-    usage: { buffers: 0 },
+
     tickers: new Set(),
     wallMs: gateway.wallMs,
     signal,

@@ -1,6 +1,9 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
+import { sizeOf } from '../../bytes/shared-bytes.ts';
 import { memoryBudget, smallBytes } from '../../net/memory/budget.ts';
+import { deliveryMemory, deliveryMemoryLimits } from '../../net/memory/delivery-memory.ts';
+import { Outbox } from '../../net/memory/outbox.ts';
 import { socketReadAheadBytes, Upload, uploads } from '../../net/memory/uploads.ts';
 import { responseCodes, versions } from '../../proto/remoting/codes.ts';
 import {
@@ -49,6 +52,7 @@ const notReading: Response = {
 /** One classic client's connection. It splits the stream into requests, writes responses, and bounds the memory of both. */
 export class Connection {
   readonly #socket: Socket;
+  readonly #outbox: Outbox;
   readonly #events: ConnectionEvents;
   readonly #reader = new FrameReader();
   readonly #upload = new Upload({
@@ -65,11 +69,12 @@ export class Connection {
   /** The part of `#requestBytes` that counts against the memory budget. */
   #chargedBytes = 0;
   #opaque = 0;
-  #isCorked = false;
+  #isFlushScheduled = false;
   #lastReadMs = performance.now();
 
   constructor(socket: Socket, events: ConnectionEvents) {
     this.#socket = socket;
+    this.#outbox = new Outbox(socket, { evict: () => this.close(), onWritten: this.#account });
     this.#events = events;
     socket.setNoDelay(true);
     socket.on('data', (chunk: Buffer) => this.#onData(chunk));
@@ -80,7 +85,7 @@ export class Connection {
 
   /** Whether every request has been answered and every response has been written. */
   get isIdle(): boolean {
-    return this.#socket.destroyed || (this.#requests === 0 && this.#socket.writableLength === 0);
+    return this.#socket.destroyed || (this.#requests === 0 && this.#outbox.bytes === 0);
   }
 
   closeIfSilent(nowMs: number): void {
@@ -116,7 +121,7 @@ export class Connection {
   }
 
   get #isCongested(): boolean {
-    return this.#socket.writableLength > connectionLimits.unreadBytes;
+    return this.#outbox.bytes > connectionLimits.unreadBytes;
   }
 
   #onData(chunk: Buffer): void {
@@ -152,9 +157,16 @@ export class Connection {
     });
   };
 
+  /** Only requests that change nothing have a response with a body, so the client can repeat them. */
+  #dropsBody({ body, parts }: Response): boolean {
+    if (body === undefined && parts === undefined) return false;
+    return (
+      this.#isCongested || (this.#outbox.bytes >= deliveryMemoryLimits.smallBytes && deliveryMemory.isFull)
+    );
+  }
+
   #respond(wanted: Response, opaque: number, encoding: HeaderEncoding): void {
-    // Only requests that change nothing have a response with a body, so the client can repeat them.
-    const response = wanted.body !== undefined && this.#isCongested ? notReading : wanted;
+    const response = this.#dropsBody(wanted) ? notReading : wanted;
     const { code = responseCodes.success, remark = '', fields = noFields, body = noBody } = response;
     const header = {
       code,
@@ -165,7 +177,7 @@ export class Connection {
       version: versions.v4_9_8,
     } as const;
     try {
-      this.#write({ ...header, remark, fields, body, encoding });
+      this.#write({ ...header, remark, fields, body, encoding }, response.parts);
     } catch (error) {
       if (!(error instanceof RemotingFormatError)) throw error;
       this.#respond(
@@ -192,24 +204,18 @@ export class Connection {
   }
 
   /** Writes a frame. All frames of one event loop turn share one system call. */
-  #write(command: Command): void {
-    const socket = this.#socket;
-    if (!socket.writable) return;
-    const head = encodeCommand(command);
-    if (!this.#isCorked) {
-      this.#isCorked = true;
-      socket.cork();
-      process.nextTick(this.#uncork);
-    }
-    socket.write(head);
-    if (command.body.length > 0) socket.write(command.body);
+  #write(command: Command, body: readonly Buffer[] = [command.body]): void {
+    const bodyBytes = sizeOf(body);
+    const head = encodeCommand(command, bodyBytes);
+    this.#outbox.add(bodyBytes === 0 ? [head] : [head, ...body]);
+    if (this.#isFlushScheduled) return;
+    this.#isFlushScheduled = true;
+    process.nextTick(this.#flush);
   }
 
-  readonly #uncork = (): void => {
-    this.#isCorked = false;
-    // The callback of the empty write runs when the kernel has accepted all earlier bytes.
-    if (this.#socket.writable) this.#socket.write(noBody, this.#account);
-    this.#socket.uncork();
+  readonly #flush = (): void => {
+    this.#isFlushScheduled = false;
+    this.#outbox.flush();
   };
 
   /** Whether the connection must wait for the outcomes of its requests before it reads more. */
@@ -234,6 +240,7 @@ export class Connection {
 
   #onClose(): void {
     for (const end of this.#calls.values()) end(undefined);
+    this.#outbox.close();
     uploads.close(this.#upload);
     this.#events.closed();
   }

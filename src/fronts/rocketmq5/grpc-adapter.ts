@@ -113,10 +113,13 @@ export function serverStream<Req>(
   };
 }
 
-async function writeAll(responses: Responses, { frames, undelivered, over }: StreamResponse): Promise<void> {
+async function writeAll(
+  responses: Responses,
+  { frames, retained, undelivered, over }: StreamResponse,
+): Promise<void> {
   let delivered = false;
   try {
-    delivered = await responses.write(frames);
+    delivered = await responses.write(frames, retained);
   } finally {
     over?.();
     if (!delivered) undelivered?.();
@@ -128,7 +131,7 @@ async function writeAll(responses: Responses, { frames, undelivered, over }: Str
 export function onGrpcJs<Req>(handle: StreamHandler<Req>): handleServerStreamingCall<Req, Buffer> {
   return (call) =>
     handle(call, {
-      write: (messages) => writeMessages(call, messages),
+      write: (messages, retained) => writeMessages(call, messages, retained),
       end: (failure) => void (failure === undefined ? call.end() : call.emit('error', failure)),
     });
 }

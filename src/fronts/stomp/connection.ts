@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { sizeOf } from '../../bytes/shared-bytes.ts';
 import { refused, unknown, type Failure, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import type { DestinationFrontOptions } from '../destinations/front-options.ts';
 import { logInWithPassword } from '../transport/login.ts';
@@ -163,15 +164,15 @@ export class Connection implements WireListener {
     this.#parser.version = version;
     this.#session = new Session(client.value, { handshake, wire, metrics, failed });
     if (this.#hasInputEnded) this.#session.stopDelivery();
-    wire.write(encodeConnected(handshake, sessionId));
+    wire.write(...encodeConnected(handshake, sessionId));
     wire.keepAlive(handshake.keepAlive);
     return client;
   }
 
   #confirm(receipt: string): void {
     const frame = encodeFrame(this.#version, 'RECEIPT', [['receipt-id', receipt]]);
-    this.#wire.write(frame);
-    if (this.#wire.isFull) this.#unsentReceiptBytes += frame.length;
+    this.#wire.write(...frame);
+    if (this.#wire.isFull) this.#unsentReceiptBytes += sizeOf(frame);
   }
 
   #evict(failure: Failure): void {
@@ -195,13 +196,13 @@ export class Connection implements WireListener {
   /** Clients take an ERROR frame for a refusal, so an unknown outcome closes the connection without one. */
   #fail(failure: Failure, receipt: string | undefined): void {
     if (this.#session === undefined) this.#options.metrics.refused.connect += 1;
-    if (failure.kind === 'refused') this.#wire.write(this.#encodeError(failure, receipt));
+    if (failure.kind === 'refused') this.#wire.write(...this.#encodeError(failure, receipt));
     const code = failure.kind === 'refused' ? failure.code : 'OUTCOME_UNKNOWN';
     this.#warn(code, { client: this.#wire.remoteAddress, code, reason: failure.message });
     this.#close();
   }
 
-  #encodeError({ code, message }: Refusal, receipt: string | undefined): Buffer {
+  #encodeError({ code, message }: Refusal, receipt: string | undefined): Buffer[] {
     const version = this.#session === undefined ? versions.join(',') : undefined;
     const headers = {
       message,

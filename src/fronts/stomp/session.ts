@@ -115,7 +115,7 @@ export class Session {
       deliver: (deliveries) => {
         const subscription = this.#subscriptions.get(request.id);
         if (subscription === undefined || !this.#isDelivering) return;
-        for (const delivery of deliveries) wire.write(subscription.deliver(delivery, handshake.version));
+        for (const delivery of deliveries) wire.write(...subscription.deliver(delivery, handshake.version));
         metrics.sent += deliveries.length;
         subscription.grantCredit();
       },

@@ -2,6 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { createServer } from 'node:http';
 import { Duplex } from 'node:stream';
 import { WebSocketServer, type WebSocket } from 'ws';
+import { sizeOf } from '../../bytes/shared-bytes.ts';
 import type { BufferedInput, Carrier } from './channel.ts';
 
 export interface WebSocketOptions {
@@ -13,7 +14,7 @@ export interface WebSocketOptions {
   readonly unauthenticatedBytes: number;
   /**
    * `stream` refuses text messages, and sends a batch of chunks as one binary message. `messages` accepts both types, and sends
-   * each chunk as its own message, which is text if the chunk is valid UTF-8.
+   * the messages that the wire announces, as text if they are valid UTF-8. Each chunk is a fragment of its message.
    */
   readonly framing: 'stream' | 'messages';
 }
@@ -77,9 +78,17 @@ function watchInput(
 function openCarrier(webSocket: WebSocket, socket: Duplex, options: WebSocketOptions): Carrier {
   const keepsBoundaries = options.framing === 'messages';
   let allowedBytes = options.unauthenticatedBytes;
+  /** The announced messages, and how many of their bytes are unsent. */
+  const messages: { readonly isText: boolean; bytes: number }[] = [];
+  const announce = (parts: readonly Buffer[]): void =>
+    void messages.push({ isText: parts.every((part) => isUtf8(part)), bytes: sizeOf(parts) });
   // A failed send means that the WebSocket is closing. The stream then ends, after the bytes that were received.
-  const send = (chunk: Buffer, done?: () => void): void =>
-    webSocket.send(chunk, { binary: !keepsBoundaries || !isUtf8(chunk) }, done && (() => done()));
+  const send = (chunk: Buffer, done?: () => void): void => {
+    const [message] = messages;
+    const fin = message === undefined || (message.bytes -= chunk.length) === 0;
+    if (fin) messages.shift();
+    webSocket.send(chunk, { binary: message?.isText !== true, fin }, done && (() => done()));
+  };
   const count = (chunk: Buffer): void => {
     allowedBytes -= chunk.length;
     if (allowedBytes <= 0) webSocket.pause();
@@ -120,7 +129,7 @@ function openCarrier(webSocket: WebSocket, socket: Duplex, options: WebSocketOpt
   webSocket.on('close', () => stream.push(null));
   return {
     stream,
-    keepsBoundaries,
+    announce: keepsBoundaries ? announce : undefined,
     input: watchInput(webSocket, socket, stream, options.messageBytes),
     onAccept() {
       socket.off('data', count);

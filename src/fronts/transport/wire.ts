@@ -1,7 +1,12 @@
 import type { Duplex } from 'node:stream';
 import type { Logger } from 'pino';
+import { largeBytes } from '../../bytes/shared-bytes.ts';
 import type { Refusal } from '../../errors/outcome.ts';
+import { evictionText, type Account } from '../../net/memory/account.ts';
+import { Admission } from '../../net/memory/admission.ts';
 import { smallBytes } from '../../net/memory/budget.ts';
+import { deliveryMemory } from '../../net/memory/delivery-memory.ts';
+import { Outbox } from '../../net/memory/outbox.ts';
 import { socketReadAheadBytes, Upload, uploads } from '../../net/memory/uploads.ts';
 import { channelLimits, type BufferedInput, type Channel } from './channel.ts';
 import { tickMs, type ConnectionSet, type PortConnection } from './connection-set.ts';
@@ -46,7 +51,8 @@ export class Wire implements PortConnection {
   timeoutMs = 0;
   readonly #stream: Duplex;
   readonly #onAccept: Channel['onAccept'];
-  readonly #keepsBoundaries: boolean;
+  readonly #announce: Channel['announce'];
+  readonly #outbox: Outbox;
   readonly #set: ConnectionSet;
   readonly #listener: WireListener;
   readonly #carrierInput: BufferedInput | undefined;
@@ -61,6 +67,8 @@ export class Wire implements PortConnection {
   #hasEnded = false;
   #isFlushScheduled = false;
   #owesDrain = false;
+  #admission: Admission | undefined;
+  #unsentBytesMax: number = channelLimits.unsentBytes;
 
   constructor(channel: Channel, set: ConnectionSet, createListener: (wire: Wire) => WireListener) {
     this.remoteAddress = channel.remoteAddress;
@@ -68,13 +76,14 @@ export class Wire implements PortConnection {
     this.#waitedMs = channel.waitedMs;
     this.#stream = channel.stream;
     this.#onAccept = channel.onAccept;
-    this.#keepsBoundaries = channel.keepsBoundaries === true;
+    this.#announce = channel.announce;
+    this.#outbox = new Outbox(channel.stream, this);
     this.#carrierInput = channel.input;
     this.#set = set;
     set.members.add(this);
     // Bound methods use less memory than closures, which matters for a large fleet of idle clients.
     const onEnd = this.#end.bind(this);
-    channel.stream.on('data', this.receive.bind(this)).on('drain', this.#drained.bind(this));
+    channel.stream.on('data', this.receive.bind(this));
     channel.stream.on('end', onEnd).on('error', onEnd).on('close', onEnd);
     if (channel.input !== undefined) channel.stream.on('input', this.#countInput.bind(this));
     this.#listener = createListener(this);
@@ -84,13 +93,18 @@ export class Wire implements PortConnection {
     return this.#set.logger;
   }
 
+  /** A protocol charges the deliveries that it cannot write yet to this account. */
+  get account(): Account {
+    return this.#outbox.account;
+  }
+
   get isNew(): boolean {
     return this.#state === 'new';
   }
 
   /** Whether the client has too many unread bytes. The listener's `onDrain` follows when it has read them. */
   get isFull(): boolean {
-    return this.output.bytes + this.#stream.writableLength >= channelLimits.unsentBytes;
+    return this.output.bytes + this.#outbox.bytes >= this.#unsentBytesMax;
   }
 
   get isPaused(): boolean {
@@ -121,17 +135,38 @@ export class Wire implements PortConnection {
     if (this.#state === 'open') this.#waitedMs = 0;
   }
 
-  /** The caller must not modify the bytes afterwards. */
-  write(bytes: Buffer): void {
+  get awaitsMemory(): boolean {
+    return this.#admission?.isWaiting === true;
+  }
+
+  /**
+   * Returns whether a payload fits the memory budget, for a protocol that reads once for all its clients. If not, the listener's
+   * `onDrain` follows when memory is reserved.
+   */
+  admit(payload: Buffer): boolean {
+    if (payload.length < largeBytes || this.#state === 'closed') return true;
+    this.#admission ??= new Admission(() => {
+      this.#owesDrain = true;
+      this.flushSoon();
+    });
+    return this.#admission.admitNow([payload]) !== undefined;
+  }
+
+  /** Writes one message. The caller must not modify its parts afterwards. */
+  write(...parts: readonly Buffer[]): void {
     if (this.#state === 'closed') return;
-    if (this.#keepsBoundaries) this.output.appendChunk(bytes);
-    else this.output.append(bytes);
+    this.#announce?.(parts);
+    for (const part of parts)
+      if (this.#announce === undefined) this.output.append(part);
+      else this.output.appendChunk(part);
     this.queued();
   }
 
   /** Schedules the write of the bytes that were added to `output`. */
   queued(): void {
     this.#sinceWriteMs = 0;
+    // Large output is charged to the memory budget at once, because the flush may be several turns away.
+    if (this.output.bytes >= largeBytes) this.#outbox.add(this.output.take());
     this.#owesDrain ||= this.isFull;
     this.flushSoon();
   }
@@ -158,11 +193,13 @@ export class Wire implements PortConnection {
   close(): void {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
+    this.#admission?.close();
     if (this.#upload !== undefined) uploads.close(this.#upload);
     this.#waitedMs = 0;
-    this.output.flush(this.#stream);
+    this.#outbox.add(this.output.take());
+    this.#outbox.finish(() => this.#stream.end());
     // Keep reading, because closing a socket with unread bytes resets it, and the client could lose the last output.
-    this.#stream.end().resume();
+    this.#stream.resume();
   }
 
   shutDown(): void {
@@ -198,17 +235,28 @@ export class Wire implements PortConnection {
     if (this.#state !== 'closed') this.#listener.onFlush?.();
     this.#isFlushScheduled = false;
     const stream = this.#stream;
-    if (this.#state === 'closed' || stream.writableNeedDrain) return;
-    this.output.flush(stream);
+    if (this.#state === 'closed') return;
+    if (!stream.writableNeedDrain) this.#outbox.add(this.output.take());
+    this.#outbox.flush();
+    this.#unsentBytesMax = deliveryMemory.isFull
+      ? channelLimits.unsentBytesAtLimit
+      : channelLimits.unsentBytes;
+    this.#owesDrain ||= this.isFull;
     if (!this.#owesDrain || this.isFull || !stream.writable) return;
     this.#owesDrain = false;
     this.#listener.onDrain();
   }
 
-  #drained(): void {
+  /** Disconnects a client that has stopped reading, because other clients need its memory. */
+  evict(): void {
+    this.logger.warn({ client: this.remoteAddress }, evictionText);
+    this.destroy();
+  }
+
+  onWritten(): void {
     // A client that reads is alive, even if its heartbeats are stuck behind input that is paused.
     if (this.isPaused) this.restartTimeout();
-    this.flushSoon();
+    if (this.#owesDrain || this.output.bytes > 0) this.flushSoon();
   }
 
   /** Counts the buffered input against the memory budget, and pauses or resumes reading. */
@@ -268,7 +316,10 @@ export class Wire implements PortConnection {
   }
 
   #end(): void {
-    if (this.#stream.destroyed) this.#set.members.delete(this);
+    if (this.#stream.destroyed) {
+      this.#set.members.delete(this);
+      this.#outbox.close();
+    }
     if (this.#hasEnded || this.#state === 'closed') return;
     this.#hasEnded = true;
     this.#listener.onEnd();

@@ -12,9 +12,17 @@ import { topicQueuesMax } from '../../model/placement.ts';
 import type { Rights } from '../access/rights.ts';
 import { detachedLimits, type CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
-import { beginOffsets, describeQueues, lockQueues, pull, queryOffset } from '../operations/classic-queues.ts';
+import {
+  beginOffsets,
+  describeQueues,
+  lockQueues,
+  pull,
+  pulledRecords,
+  queryOffset,
+} from '../operations/classic-queues.ts';
 import { checkFilter } from '../validate/filter.ts';
 import { validated } from '../validate/rejected.ts';
+import { readWithinBudget } from '../within-budget.ts';
 import { authorizeConsuming, checkClassicId } from './access.ts';
 import { partsOf } from './routes.ts';
 
@@ -46,16 +54,16 @@ export class ClassicConsumer {
       this.#check(request) ??
       validated(() => checkFilter(request.filter, filters));
     if (filter.kind !== 'done') return Promise.resolve(filter);
-    // The user may lose its rights while the pull waits at the leader (S45).
     const fromLeader = (): Promise<Outcome<PullResult>> =>
-      backend
-        .call(pull, { ...request, brokerGroup: this.#brokerGroup }, limits)
-        .then((outcome) => this.#check(request) ?? outcome);
+      backend.call(pull, { ...request, brokerGroup: this.#brokerGroup }, limits);
     // If this replica cannot be read, the leader's copy may be intact.
-    return (
+    const run = (): Promise<Outcome<PullResult>> =>
       local
         .pull?.(request, filters.get(filter.value).matcher)
-        ?.then((value) => ({ kind: 'done', value }), fromLeader) ?? fromLeader()
+        ?.then((value) => ({ kind: 'done', value }), fromLeader) ?? fromLeader();
+    // The user may lose its rights while the pull waits (S45).
+    return readWithinBudget({ records: pulledRecords, run }, limits).then(
+      (outcome) => this.#check(request) ?? outcome,
     );
   }
 

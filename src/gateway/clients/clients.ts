@@ -14,8 +14,6 @@ export interface ClientLimits {
   readonly pollsMax?: number;
   /** The maximum number of waiting long polls per client. @default 1,000 */
   readonly pollsPerClientMax?: number;
-  /** The maximum total size of the messages that this process buffers for clients that are not reading them. @default 256 MiB */
-  readonly unreadBytesMax?: number;
   /** The maximum size of the unread messages that are buffered for one connection. @default 64 MiB */
   readonly unreadBytesPerConnectionMax?: number;
 }
@@ -48,10 +46,7 @@ export class Clients {
       max: options.pollsMax ?? 20_000,
       maxPerClient: options.pollsPerClientMax ?? 1000,
     });
-    this.unread = new UnreadBytes({
-      max: options.unreadBytesMax ?? 256 * 1024 * 1024,
-      maxPerConnection: options.unreadBytesPerConnectionMax ?? 64 * 1024 * 1024,
-    });
+    this.unread = new UnreadBytes(options.unreadBytesPerConnectionMax ?? 64 * 1024 * 1024);
     this.#busy = options.busyClients ?? new BusyClientTable();
     this.#drainPolicy = new DrainPolicy(options.mode);
     this.#checks = new TransactionCheckDispatcher({

@@ -164,6 +164,7 @@ export function acceptGrpc(
     call.emit('error', { code: status.INVALID_ARGUMENT, details });
   };
   const events = accept({
+    format: advertisedFormats(call.metadata).known,
     write: writerOf(call, call.metadata),
     pause: () => void call.pause(),
     resume: () => void call.resume(),

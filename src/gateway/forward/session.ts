@@ -1,5 +1,7 @@
 import { refused, type Outcome } from '../../errors/outcome.ts';
 import { DecodeError } from '../../bytes/bytes.ts';
+import { dataFormats } from '../../model/data-formats.ts';
+import { isSmall } from '../../net/memory/admission.ts';
 import type { BrokerGroupLeader } from '../../store/leader/session.ts';
 import { leaseLimits } from '../../store/consumers/lease-limits.ts';
 import { operationsByCode } from '../operations/by-code.ts';
@@ -59,7 +61,10 @@ export class ForwardSession implements StreamEvents {
   constructor(stream: AcceptedStream, deps: SessionDeps) {
     this.#stream = stream;
     this.#deps = deps;
-    this.#packer = new FramePacker(deps.groupName);
+    this.#packer = new FramePacker(
+      deps.groupName,
+      (stream.format ?? dataFormats.first) >= dataFormats.retention,
+    );
     deps.stats.streams += 1;
   }
 
@@ -163,7 +168,8 @@ export class ForwardSession implements StreamEvents {
       if (!this.#held.delete(id)) return;
       this.#heldBytes -= bytes;
       this.#deps.memory?.addRequest(-bytes);
-      const isUnwanted = outcome.kind === 'done' && operation.giveBack !== undefined && this.#isFull;
+      const isUnwanted =
+        outcome.kind === 'done' && this.#isFull && this.#isDroppable(operation, outcome.value);
       const clientId =
         outcome.kind === 'done' ? operation.leasesTo?.(what.request, outcome.value) : undefined;
       if (clientId !== undefined) this.#recent.add(clientId, this.#deps.clock.monotonicMs());
@@ -174,6 +180,12 @@ export class ForwardSession implements StreamEvents {
   /** Whether the replies that the gateway has not read yet exceed `limits.unsentBytes`. */
   get #isFull(): boolean {
     return this.#unsentBytes + this.#packer.bytes > this.#deps.limits.unsentBytes;
+  }
+
+  /** Whether a result would add messages that the gateway can request again. */
+  #isDroppable(operation: AnyOperation, result: unknown): boolean {
+    const records = operation.records?.of(result) ?? [];
+    return (operation.giveBack !== undefined || !isSmall(records)) && !this.#packer.carries(records);
   }
 
   #givenBack(
@@ -192,12 +204,15 @@ export class ForwardSession implements StreamEvents {
   }
 
   #respond(id: number, operation: AnyOperation, outcome: Outcome<unknown>): void {
+    if (this.#packer.full) {
+      const records = outcome.kind === 'done' ? operation.records?.of(outcome.value) : undefined;
+      if (!this.#packer.carries(records ?? [])) this.#cut();
+    }
     packOutcome(this.#packer, id, {
       operation,
       outcome,
       hint: outcome.kind === 'refused' ? this.#hint() : noHint,
     });
-    if (this.#packer.full) this.#cut();
     this.#schedule();
   }
 

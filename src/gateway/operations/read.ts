@@ -2,9 +2,9 @@ import { partOfQueue, positionsOfPart } from '../../model/placement.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { ReadMessagesRequest, ReadMessagesResult } from '../../store/api.ts';
 import {
-  buffers,
   filterCodec,
   formatOfFilter,
+  listOf,
   numbers,
   optionalTail,
   queuePositions,
@@ -14,11 +14,17 @@ import {
   whole,
   wholeNumber,
 } from './codecs.ts';
-import type { Operation } from './operation.ts';
+import type { Operation, ResultRecords } from './operation.ts';
+
+export const readRecords: ResultRecords<ReadMessagesResult> = {
+  of: ({ records }) => records,
+  replace: (result, records) => ({ ...result, records }),
+};
 
 /** Reads messages without a consumer group. */
 export const readMessages: Operation<ReadMessagesRequest, ReadMessagesResult> = {
   name: 'readMessages',
+  records: readRecords,
   code: 30,
   since: dataFormats.packs,
   formatOf: (request) =>
@@ -40,7 +46,10 @@ export const readMessages: Operation<ReadMessagesRequest, ReadMessagesResult> = 
     unacknowledgedBy: optionalTail(text, undefined),
   }),
   result: struct({
-    records: buffers,
+    records: listOf<Buffer>({
+      write: (writer, record) => void writer.sharedBytes(record),
+      read: (reader) => reader.sharedBytes(),
+    }),
     positions: queuePositions,
     queues: varint,
     histories: optionalTail(numbers, []),

@@ -34,6 +34,7 @@ import {
   wholeNumber,
 } from './codecs.ts';
 import { smallRequestBytes, type Operation } from './operation.ts';
+import { withRecords } from './records.ts';
 
 /**
  * The value of the receive request's queue field that means "any queue". Gateways always send this value and ignore the queue
@@ -64,8 +65,14 @@ function encodeReceiveFlags(
   );
 }
 
+export const receivedRecords: ResultRecords<readonly Delivery[]> = {
+  of: (deliveries) => deliveries.map(({ record }) => record),
+  replace: withRecords,
+};
+
 export const receive: Operation<ReceiveRequest, readonly Delivery[]> = {
   name: 'receive',
+  records: receivedRecords,
   code: 2,
   formatOf: formatOfFilter,
   route: {
@@ -104,10 +111,10 @@ export const receive: Operation<ReceiveRequest, readonly Delivery[]> = {
   },
   result: listOf({
     write(writer, { record, attempt, handle, invisibleMs }) {
-      writer.bytes(record).varint(attempt).string(handle).varint(whole(invisibleMs));
+      writer.sharedBytes(record).varint(attempt).string(handle).varint(whole(invisibleMs));
     },
     read: (reader) => ({
-      record: reader.bytes(),
+      record: reader.sharedBytes(),
       attempt: reader.varint(),
       handle: reader.string(),
       invisibleMs: reader.varint(),

@@ -39,3 +39,14 @@ export function unassigned(records: Buffer): Buffer {
   }
   return copy;
 }
+
+/** Replaces each item's record with the one at the same index. */
+export function withRecords<T extends { readonly record: Buffer }>(
+  items: readonly T[],
+  records: readonly Buffer[],
+): T[] {
+  return items.map((item, index) => {
+    const record = records[index] ?? item.record;
+    return record === item.record ? item : { ...item, record };
+  });
+}

@@ -4,13 +4,15 @@ import { searchLimits, type MessageScan, type MessageSearch } from '../../model/
 import type { MessageTrace, TracedPlace } from '../../model/message-trace.ts';
 import { messageView } from '../../model/message/message-record.ts';
 import { topicQueuesMax } from '../../model/topics.ts';
+import { deliveryMemory } from '../../net/memory/delivery-memory.ts';
 import type { ReadMessagesRequest, ReadMessagesResult } from '../../store/api.ts';
 import { authorize, maySeeGroup, type Rights } from '../access/rights.ts';
 import { noReplica } from '../admin/local-replica.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
-import { readMessages } from '../operations/read.ts';
+import { readMessages, readRecords } from '../operations/read.ts';
 import { limits } from '../validate/limits.ts';
+import { readWithinBudget } from '../within-budget.ts';
 import { listDelayedInGroups, type DelayedPage, type DelayedRequest } from './delayed-messages.ts';
 import { parsePlaces, type Places } from './found-messages.ts';
 import {
@@ -53,10 +55,13 @@ export class MessageReader {
     const capped = {
       ...request,
       maxMessages: Math.min(request.maxMessages, messagesMax),
-      maxBytes: Math.min(request.maxBytes, bytesMax),
+      maxBytes: Math.min(request.maxBytes, deliveryMemory.batchBytes(bytesMax)),
       pollMs: Math.min(request.pollMs, limits.pollMs),
     };
-    const outcome = await this.#state.backend.call(readMessages, capped, callLimits);
+    const outcome = await readWithinBudget(
+      { records: readRecords, run: () => this.#state.backend.call(readMessages, capped, callLimits) },
+      callLimits,
+    );
     // The user may have lost the right while the read waited (S45).
     return this.#authorize(request.topic) ?? outcome;
   }

@@ -6,8 +6,10 @@ import type { Delivery, ReceiveRequest } from '../../store/api.ts';
 import type { Unwatch } from '../access/rights-watcher.ts';
 import type { Cancellation, ClientDeadline } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
-import { receive } from '../operations/receive.ts';
+import { giveBackAll } from '../operations/give-back-run.ts';
+import { receive, receivedRecords } from '../operations/receive.ts';
 import { Rejected } from '../validate/rejected.ts';
+import { readWithinBudget } from '../within-budget.ts';
 
 /** The deadline, cancellation signal and connection of the client request that started a long poll. */
 export interface PollCall extends ClientDeadline {
@@ -114,7 +116,20 @@ async function pollCluster(
   const start = performance.now();
   const end = start + request.pollMs;
   const spare = Math.min(2500, Math.max(0, (deadlineMs - end) / 2));
-  const outcome = await backend.call(receive, request, { deadlineMs: end + spare, signal });
+  const limits = { deadlineMs: end + spare, signal };
+  let next = request;
+  const outcome = await readWithinBudget(
+    {
+      records: receivedRecords,
+      run: () => backend.call(receive, next, limits),
+      giveBack(deliveries) {
+        // The wait for memory replaces the rest of the long poll.
+        next = { ...request, pollMs: 0 };
+        return giveBackAll(backend, request, deliveries);
+      },
+    },
+    { deadlineMs: end + spare / 2, signal },
+  );
   const pause = Math.min(end, start + leaderlessPauseMs) - performance.now();
   if (outcome.kind === 'refused' && isUnavailable(outcome.code) && pause > 0) await delay(pause, signal);
   return outcome;

@@ -73,10 +73,10 @@ export function decodeCommand(frame: Buffer): Command {
 }
 
 /** Returns the prefix and the header. The caller writes `command.body` after them. Throws if the frame is too large. */
-export function encodeCommand(command: Command): Buffer {
+export function encodeCommand(command: Command, bodyBytes: number = command.body.length): Buffer {
   const isJson = command.encoding === 'json';
   const head = isJson ? encodeJson(command) : encodeBinary(command);
-  const size = head.length + command.body.length;
+  const size = head.length + bodyBytes;
   if (size > maxFrameBytes)
     throw new RemotingFormatError(`the frame has ${size} bytes, but the limit is ${maxFrameBytes}`);
   head.writeUInt32BE(size - 4, 0);

@@ -3,6 +3,7 @@ import type { Subscription } from '../../../gateway/api.ts';
 import type { FilterExpression } from '../../../model/filter/message-filter.ts';
 import { versionOf } from '../../../model/placement.ts';
 import type { TopicConfig } from '../../../model/topics.ts';
+import type { Admission } from '../../../net/memory/admission.ts';
 import type { QueuePosition } from '../../../proto/read-wire.ts';
 import { delay, systemClock } from '../../../runtime/clock.ts';
 import type { BrokerContext, ClientContext } from '../context.ts';
@@ -11,8 +12,11 @@ import { pageLimits, type SharedReads } from './shared-reads.ts';
 
 /** Reads messages from a position that is kept only in memory. */
 export interface Cursor {
-  /** Reads the next page, which may be empty, and passes it to `take` in the same turn in which the position advances. */
-  next(take: (messages: readonly StoredMessage[]) => void): Promise<Outcome<void>>;
+  /**
+   * Reads the next page, which may be empty, and passes it to `take` in the same turn in which the position advances. If `admission`
+   * refuses the page, the position stays.
+   */
+  next(take: (messages: readonly StoredMessage[]) => void, admission: Admission): Promise<Outcome<void>>;
   /** Returns a function that reports whether the cursor has passed all messages that are stored now. */
   markEnd(): Promise<Outcome<() => boolean>>;
 }
@@ -45,7 +49,10 @@ export class TopicCursor implements Cursor {
     });
   }
 
-  async next(take: (messages: readonly StoredMessage[]) => void): Promise<Outcome<void>> {
+  async next(
+    take: (messages: readonly StoredMessage[]) => void,
+    admission: Admission,
+  ): Promise<Outcome<void>> {
     const { topic, accepts, authorize } = this.#selection;
     const config = this.#context.store.knownTopic(topic);
     const refreshed =
@@ -53,6 +60,12 @@ export class TopicCursor implements Cursor {
     if (refreshed.kind !== 'done') return refreshed;
     const from = Array.from(this.#offsets, ([queueId, queueOffset]) => ({ queueId, queueOffset }));
     const page = await this.#reads.read(topic, from);
+    if (
+      page.kind === 'done' &&
+      page.value.messages.some(accepts) &&
+      (await admission.admit(page.value.records)) === undefined
+    )
+      return done(undefined);
     return (
       authorize() ??
       mapDone(page, ({ messages, positions }) => {

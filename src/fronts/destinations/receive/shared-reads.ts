@@ -1,4 +1,5 @@
 import { mapDone, type Outcome } from '../../../errors/outcome.ts';
+import { deliveryMemory } from '../../../net/memory/delivery-memory.ts';
 import type { QueuePosition } from '../../../proto/read-wire.ts';
 import type { BrokerContext } from '../context.ts';
 import { readStored, type StoredMessage } from '../stored/decode.ts';
@@ -9,6 +10,8 @@ const pollMs = 1500;
 
 export interface Page {
   readonly messages: readonly StoredMessage[];
+  /** The memory of the messages. */
+  readonly records: readonly Buffer[];
   /** Where the next read starts. */
   readonly positions: readonly QueuePosition[];
 }
@@ -37,10 +40,12 @@ export class SharedReads {
 
   async #read(topic: string, positions: readonly QueuePosition[]): Promise<Outcome<Page>> {
     const { store, retry, logger } = this.#context;
-    const request = { topic, positions, filter: allMessages, pollMs, ...pageLimits };
+    const maxBytes = deliveryMemory.batchBytes(pageLimits.maxBytes);
+    const request = { topic, positions, filter: allMessages, pollMs, ...pageLimits, maxBytes };
     const outcome = await retry((limits) => store.read(request, limits), pageLimits.maxBytes);
     return mapDone(outcome, ({ records, positions: next }) => {
-      const messages = records.flatMap(readStored);
+      const shared = records.map((record) => deliveryMemory.buffers.deduplicate(record));
+      const messages = shared.flatMap(readStored);
       const skipped = sumOf(next) - sumOf(positions) - messages.length;
       if (skipped > 0)
         logger.warn(
@@ -48,7 +53,7 @@ export class SharedReads {
           'retention deleted messages before a non-durable subscriber read them',
         );
       // The leader serves the first queues first, so rotate them to keep a busy queue from starving the others.
-      return { messages, positions: [...next.slice(1), ...next.slice(0, 1)] };
+      return { messages, records: shared, positions: [...next.slice(1), ...next.slice(0, 1)] };
     });
   }
 }

@@ -91,6 +91,11 @@ export class Window {
     );
   }
 
+  /** Returns whether the message fits the memory budget. If not, the window has no room until it does. */
+  admit({ payload }: StoredMqttMessage): boolean {
+    return this.#owner.recipient.link.admit(payload);
+  }
+
   get lastId(): number {
     return this.#lastId;
   }

@@ -62,7 +62,7 @@ export class StreamLink implements Link, WireListener {
   }
 
   get isFull(): boolean {
-    return this.#wire.isFull;
+    return this.#wire.isFull || this.#wire.awaitsMemory;
   }
 
   get bufferedBytes(): number {
@@ -83,6 +83,10 @@ export class StreamLink implements Link, WireListener {
     this.#state = 'open';
     this.#wire.accept();
     this.#processSoon();
+  }
+
+  admit(payload: Buffer): boolean {
+    return this.#wire.admit(payload);
   }
 
   publish(message: StoredMqttMessage, options: DeliveryOptions): boolean {
@@ -176,7 +180,7 @@ export class StreamLink implements Link, WireListener {
    * interval, so that the client does not mistake backpressure for a dead connection.
    */
   #keepClientAlive(): void {
-    this.#unreadMs = this.#wire.isPaused && !this.isFull ? this.#unreadMs + tickMs : 0;
+    this.#unreadMs = this.#wire.isPaused && !this.#wire.isFull ? this.#unreadMs + tickMs : 0;
     if (this.#wire.timeoutMs === 0 || this.#unreadMs < this.#wire.timeoutMs / 3) return;
     this.#unreadMs = 0;
     this.#respond(pingResponse);
@@ -202,7 +206,7 @@ export class StreamLink implements Link, WireListener {
 
   #queuedResponse(bytes: number): void {
     this.#wire.queued();
-    if (this.isFull) this.#responseBytes += bytes;
+    if (this.#wire.isFull) this.#responseBytes += bytes;
   }
 
   /** Defers processing, so that the listener is never called from within one of its own calls to the link. */

@@ -2,6 +2,7 @@ import type { handleUnaryCall } from '@grpc/grpc-js';
 import { mapDone, refused } from '../../../errors/outcome.ts';
 import type { Gateway } from '../../../gateway/api.ts';
 import { memoryBudget, smallBytes } from '../../../net/memory/budget.ts';
+import { respondWithParts } from '../../../net/message-parts.ts';
 import { passUndecodable } from '../../../proto/decoding.ts';
 import {
   decodeReplyCall,
@@ -49,7 +50,10 @@ export function createRequestService(gateway: Gateway): FrontService {
         call.once('cancelled', unread.add(connection, outcome.value.length));
       return outcome;
     });
-    serve(call, callback);
+    serve(call, (error, response) => {
+      if (error === null && Buffer.isBuffer(response)) respondWithParts(call, [response], callback);
+      else callback(error);
+    });
   };
   const reply = unaryMethod(gateway, async ({ classic }, call: ReplyCall, limits) =>
     mapDone(await classic.requests.reply(call.message, call, limits), encodeReplyResponse),
