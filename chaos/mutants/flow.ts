@@ -9,6 +9,22 @@ const bug = '-';
 export const flowMutants: readonly Mutant[] = [
   {
     bug,
+    name: 'large messages are delivered beyond the memory budget',
+    rule: 'S47',
+    file: 'src/net/memory/admission.ts',
+    old: 'memory.isOverrun : memory.isFull',
+    new: 'memory.isOverrun : false',
+  },
+  {
+    bug,
+    name: 'messages that start and end alike are mixed up',
+    rule: 'S47',
+    file: 'src/net/memory/held-buffers.ts',
+    old: 'isSame(held, bytes)',
+    new: 'isSame(held, held)',
+  },
+  {
+    bug,
     name: 'a stalled upload keeps its reservation',
     rule: 'S46',
     file: 'src/net/memory/uploads.ts',

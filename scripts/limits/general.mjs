@@ -17,6 +17,7 @@ import { packLimits } from '../../dist/src/model/message/pack/layout.js';
 import { sliceCount, topicQueuesMax } from '../../dist/src/model/placement.js';
 import { listedRowsMax } from '../../dist/src/model/sessions/listing.js';
 import { defaultMaxBrokers } from '../../dist/src/namesrv/registry.js';
+import { deliveryMemoryLimits } from '../../dist/src/net/memory/delivery-memory.js';
 import { uploadLimits } from '../../dist/src/net/memory/uploads.js';
 import { inFlightMax as searches } from '../../dist/src/store/leader/history.js';
 import { defaultLimits as store } from '../../dist/src/store/limits.js';
@@ -48,6 +49,15 @@ export const generalSections = [
     title: 'Memory',
     note: 'These limits apply to all protocols, but only while the [memory budget](../operations/memory.md) is short.',
     parts: [
+      [
+        deliveryMemoryLimits,
+        {
+          smallBytes: 'Batch of deliveries from which a consumer may wait for memory',
+          progressBytes: 'Progress that a consumer must make while others wait',
+          stallMs: 'Time in which the consumer must make that progress',
+          overrunStallMs: 'The same while deliveries exceed their limit by a quarter',
+        },
+      ],
       [
         uploadLimits,
         {

@@ -12,14 +12,8 @@ import { topicQueuesMax } from '../../model/placement.ts';
 import type { Rights } from '../access/rights.ts';
 import { detachedLimits, type CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
-import {
-  beginOffsets,
-  describeQueues,
-  lockQueues,
-  pull,
-  pulledRecords,
-  queryOffset,
-} from '../operations/classic-queues.ts';
+import { beginOffsets, describeQueues, lockQueues, pull, queryOffset } from '../operations/classic-queues.ts';
+import { pulledRecords } from '../operations/records.ts';
 import { checkFilter } from '../validate/filter.ts';
 import { validated } from '../validate/rejected.ts';
 import { readWithinBudget } from '../within-budget.ts';

@@ -34,8 +34,8 @@ import {
   whole,
   withDefault,
 } from './codecs.ts';
-import type { Operation, Placed, ResultRecords } from './operation.ts';
-import { checkRecords, unassigned, withRecords } from './records.ts';
+import type { Operation, Placed } from './operation.ts';
+import { checkRecords, unassigned, pulledRecords } from './records.ts';
 
 const brokerGroupOf = ({ brokerGroup }: Placed<unknown>): string => brokerGroup;
 const ofGroup = {
@@ -75,11 +75,6 @@ const locatedRecords = listOf<LocatedRecord>({
   write: (writer, { record, physicalOffset }) => void writer.sharedBytes(record).varint(physicalOffset),
   read: (reader) => ({ record: reader.sharedBytes(), physicalOffset: reader.varint() }),
 });
-
-export const pulledRecords: ResultRecords<PullResult> = {
-  of: ({ records }) => records.map(({ record }) => record),
-  replace: (result, records) => ({ ...result, records: withRecords(result.records, records) }),
-};
 
 export const pull: Operation<Placed<PullRequest>, PullResult> = {
   ...ofTopic,

@@ -14,12 +14,8 @@ import {
   whole,
   wholeNumber,
 } from './codecs.ts';
-import type { Operation, ResultRecords } from './operation.ts';
-
-export const readRecords: ResultRecords<ReadMessagesResult> = {
-  of: ({ records }) => records,
-  replace: (result, records) => ({ ...result, records }),
-};
+import type { Operation } from './operation.ts';
+import { readRecords } from './records.ts';
 
 /** Reads messages without a consumer group. */
 export const readMessages: Operation<ReadMessagesRequest, ReadMessagesResult> = {

@@ -34,7 +34,7 @@ import {
   wholeNumber,
 } from './codecs.ts';
 import { smallRequestBytes, type Operation } from './operation.ts';
-import { withRecords } from './records.ts';
+import { receivedRecords } from './records.ts';
 
 /**
  * The value of the receive request's queue field that means "any queue". Gateways always send this value and ignore the queue
@@ -64,11 +64,6 @@ function encodeReceiveFlags(
     (isDrain === true && format >= dataFormats.selectors ? receiveFlag.drain : 0)
   );
 }
-
-export const receivedRecords: ResultRecords<readonly Delivery[]> = {
-  of: (deliveries) => deliveries.map(({ record }) => record),
-  replace: withRecords,
-};
 
 export const receive: Operation<ReceiveRequest, readonly Delivery[]> = {
   name: 'receive',

@@ -8,11 +8,12 @@ import { dataFormats } from '../../model/data-formats.ts';
 import type { Delivery, ReceiveRequest } from '../../store/api.ts';
 import { messagesIn } from '../../store/messages/runs.ts';
 import type { ClusterBackend } from '../backend.ts';
+import { receivedRecords } from '../operations/records.ts';
 import { BatchNumbers } from './batch-numbers.ts';
 import { WaitingCalls } from './waiting-calls.ts';
 import { giveBackAll } from '../operations/give-back-run.ts';
 import { limits } from '../validate/limits.ts';
-import { receive, receivedRecords } from '../operations/receive.ts';
+import { receive } from '../operations/receive.ts';
 import { formatOf } from '../view/formats.ts';
 import type { FilterExpression } from '../../model/filter/message-filter.ts';
 

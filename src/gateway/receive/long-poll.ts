@@ -7,7 +7,8 @@ import type { Unwatch } from '../access/rights-watcher.ts';
 import type { Cancellation, ClientDeadline } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
 import { giveBackAll } from '../operations/give-back-run.ts';
-import { receive, receivedRecords } from '../operations/receive.ts';
+import { receive } from '../operations/receive.ts';
+import { receivedRecords } from '../operations/records.ts';
 import { Rejected } from '../validate/rejected.ts';
 import { readWithinBudget } from '../within-budget.ts';
 
