@@ -379,5 +379,5 @@ function isFollowing({ node: { soft } }: Replica): boolean {
 }
 
 function memberAdminDeps({ node, transport, log, self }: Replica): Omit<MemberAdminDeps, 'formatGap'> {
-  return { node, transport, log, self, clock: systemClock };
+  return { node, transport, log, self, clock: systemClock, random: systemRandom };
 }

@@ -11,18 +11,13 @@ import { applyOffsetsCommand } from './topics/apply-offsets-command.ts';
 import { applyRetentionCommand } from './topics/apply-retention-command.ts';
 import { applyTopicCommand } from './topics/apply-topic-command.ts';
 import { AuditTable } from './audit/audit-table.ts';
+import { beginHistory } from './begin-history.ts';
 import { BrokerGroupTable } from './settings/broker-groups.ts';
 import { expiredOffset, notInQueue } from './api.ts';
 import { decodeCommand, hasSubject, type Command } from './commands/commands.ts';
 import type { AdvanceFloorCommand, FloorCommand } from './commands/floor.ts';
-import type {
-  AckCommand,
-  ChangeInvisibleCommand,
-  FifoLeaseCommand,
-  LeaseCommand,
-  LeasingCommand,
-  DoubtLeasesCommand,
-} from './commands/leases.ts';
+import type { FifoLeaseCommand, LeaseCommand, LeasingCommand } from './commands/leases.ts';
+import type { OffsetsCommand } from './commands/offsets.ts';
 import type { CheckedCommand, PendingCommand, RollbackCommand } from './commands/pending.ts';
 import type { SettingsCommand } from './commands/settings.ts';
 import type { GroupChange } from './settings/group-settings.ts';
@@ -264,7 +259,7 @@ export class ReplicatedState {
     if (hasSubject(command, 'leases')) this.#applyLeasing(command, nowMs);
     else if (hasSubject(command, 'clock')) this.#correctClock(command.offsetMs, batch);
     else if (hasSubject(command, 'audit')) this.audit.apply(command.record);
-    else if (hasSubject(command, 'offsets')) applyOffsetsCommand(this, command);
+    else if (hasSubject(command, 'recovery')) beginHistory(this, { id: command.id, beganMs: nowMs });
     else if (hasSubject(command, 'settings')) this.#applySettings(command);
     else if (hasSubject(command, 'floor')) this.#applyRetention(command);
     else if (hasSubject(command, 'pending')) this.#applyPending(command);
@@ -277,11 +272,6 @@ export class ReplicatedState {
   #correctClock(offsetMs: number, { offset: position, storeTimestampMs: toMs }: BatchInfo): void {
     this.timeline = this.timeline.with({ position, fromMs: this.lastTimestampMs, toMs, offsetMs });
     this.lastTimestampMs = toMs;
-  }
-
-  #applyLeasing(command: LeasingCommand, nowMs: number): void {
-    if (command.kind === 'lease' || command.kind === 'leaseFifo') this.#lease(command, nowMs);
-    else this.#changeLeases(command);
   }
 
   #applySettings(command: SettingsCommand): void {
@@ -316,7 +306,8 @@ export class ReplicatedState {
     }
   }
 
-  #changeTopic(command: TopicCommand, position: number): void {
+  #changeTopic(command: TopicCommand | OffsetsCommand, position: number): void {
+    if (hasSubject(command, 'offsets')) return applyOffsetsCommand(this, command);
     if (command.kind === 'deleteTopic') return this.#deleteTopic(command.name);
     const topic = applyTopicCommand(this, command, position);
     if (topic !== undefined) this.#touch(topic);
@@ -340,7 +331,8 @@ export class ReplicatedState {
     }
   }
 
-  #changeLeases(command: AckCommand | ChangeInvisibleCommand | DoubtLeasesCommand): void {
+  #applyLeasing(command: LeasingCommand, nowMs: number): void {
+    if (command.kind === 'lease' || command.kind === 'leaseFifo') return this.#lease(command, nowMs);
     const topic = this.topics.get(command.topic);
     const progress = topic?.progress(command.group, command.queueId);
     this.generation += 1;

@@ -32,6 +32,7 @@ import type { AdminClient } from './admin-client.ts';
 import { AdminConnections } from './admin-connections.ts';
 import { policyOf } from './retry-list.ts';
 import * as rules from './arguments.ts';
+import { Histories } from '../reader/histories.ts';
 import { ReaderSource } from '../reader/source.ts';
 import { countBefore, startOffsets } from '../reader/start.ts';
 import { sleep } from '../wire/aborts.ts';
@@ -145,6 +146,8 @@ export class ClusterAdmin implements Admin, Disposable {
       given === undefined
         ? all
         : all.filter((queue) => given.some((position) => position.queueId === queue.queueId));
+    if (given?.some(({ history }) => history !== undefined) === true)
+      await new Histories(source.topic, given).probe(source, queues, options);
     const offsets = await startOffsets(source, queues, { from: to, options });
     const positions = queues.map(({ queueId }, at) => ({ queueId, queueOffset: offsets[at] ?? 0 }));
     const reset = { group: this.key(group), topic: source.topic, positions, dryRun };

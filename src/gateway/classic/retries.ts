@@ -23,6 +23,8 @@ export interface SendBack {
   readonly physicalOffset: number;
   /** The id under which the consumer knows the stored message. */
   readonly offsetMessageId: string;
+  /** The message id that the consumer has sent, or '' if it has sent none. */
+  readonly messageId: string;
   /** Decides the message's fate, given how often it has been retried so far. */
   readonly fateOf: (reconsumeTimes: number) => RetryFate;
 }
@@ -51,7 +53,7 @@ export class ClassicRetries {
 
   /** Stores a copy of the message at a physical offset for another attempt, or as a dead letter. */
   async sendBack(
-    { group, physicalOffset, offsetMessageId, fateOf }: SendBack,
+    { group, physicalOffset, offsetMessageId, messageId, fateOf }: SendBack,
     limits: CallLimits,
   ): Promise<Outcome<null>> {
     const found =
@@ -64,6 +66,9 @@ export class ClassicRetries {
     const failed = classicContent(record);
     const refusal = authorizeReadingAt(this.#rights, failed.topic, physicalOffset);
     if (refusal !== undefined) return refusal;
+    // After a restore, another message may have this offset. The refusal makes the consumer send its own copy.
+    if (!mayIdentify(messageId, record, physicalOffset))
+      return refused('INVALID_ARGUMENT', `the message at offset ${physicalOffset} has another id`);
     const isRetry = failed.topic === retryKey(group);
     const properties = new Map(failed.properties);
     if (!isRetry) properties.set('RETRY_TOPIC', failed.topic).set('ORIGIN_MESSAGE_ID', offsetMessageId);
@@ -125,4 +130,13 @@ export class ClassicRetries {
       limits,
     );
   }
+}
+
+/** Clients send either no id, the message's own id, or an offset message id, which ends with the physical offset. */
+function mayIdentify(id: string, record: Buffer, physicalOffset: number): boolean {
+  return (
+    id === '' ||
+    id === messageView.messageId(record, 0) ||
+    Number.parseInt(id.slice(-16), 16) === physicalOffset
+  );
 }

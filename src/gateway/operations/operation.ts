@@ -96,6 +96,8 @@ export interface SharedPartsRoute<Req, Res> {
   isReady?(result: Res, request: Req): boolean;
   /** Returns the topic's settings from the result. If their placement has more broker groups than the gateway knew, it asks again. */
   config?(result: Res): TopicConfig;
+  /** Whether the request may concern more broker groups than the gateway knows. If so, it first asks the leaders for the placement. */
+  mayExceed?(request: Req, parts: number): boolean;
 }
 export type SharedRoute<Req, Res> =
   SharedWriteRoute<Req, Res> | SharedHolderRoute<Req> | SharedPartsRoute<Req, Res> | SharedHomeRoute;

@@ -1,4 +1,4 @@
-import { partOfQueue, positionsOfPart } from '../../model/placement.ts';
+import { exceedsParts, partOfQueue, positionsOfPart } from '../../model/placement.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { ReadMessagesRequest, ReadMessagesResult } from '../../store/api.ts';
 import {
@@ -28,7 +28,7 @@ export const readMessages: Operation<ReadMessagesRequest, ReadMessagesResult> = 
   route: {
     to: 'topic',
     topic: ({ topic }) => topic,
-    shared: { to: 'parts', part: partOfRead, join: joinedReads, isReady: hasMoved },
+    shared: { to: 'parts', part: partOfRead, join: joinedReads, isReady: hasMoved, mayExceed: exceedsParts },
   },
   changes: false,
   parks: true,

@@ -8,6 +8,7 @@ import { readFloorCommand, writeFloorCommand, type FloorCommand } from './floor.
 import { readLeasingCommand, writeLeasingCommand, type LeasingCommand } from './leases.ts';
 import { readOffsetsCommand, writeOffsetsCommand, type OffsetsCommand } from './offsets.ts';
 import { readPendingCommand, writePendingCommand, type PendingCommand } from './pending.ts';
+import { readBeginHistory, writeBeginHistory, type BeginHistoryCommand } from './recovery.ts';
 import { readSessionCommand, writeSessionCommand, type SessionCommand } from './sessions.ts';
 import { readSettingsCommand, writeSettingsCommand, type SettingsCommand } from './settings.ts';
 import { readSweepCommand, writeSweepCommand, type SweepCommand } from './sweeps.ts';
@@ -26,6 +27,7 @@ interface Commands {
   readonly audit: AuditCommand;
   readonly sessions: SessionCommand;
   readonly sweeps: SweepCommand;
+  readonly recovery: BeginHistoryCommand;
 }
 type Subject = keyof Commands;
 export type Command = Commands[Subject];
@@ -84,6 +86,7 @@ export const commandKinds: KindTable = {
   rewindSweep: { code: 45, subject: 'sweeps' },
   saveMessage: { code: 46, subject: 'sweeps' },
   dropSaved: { code: 47, subject: 'sweeps' },
+  beginHistory: { code: 52, subject: 'recovery' },
   correctClock: { code: 54, subject: 'clock' },
 };
 const kindsByCode = new Map(
@@ -109,6 +112,7 @@ const codecs: { readonly [S in Subject]: Codec<Commands[S]> } = {
   audit: { write: writeAuditCommand, read: readAuditCommand },
   sessions: { write: writeSessionCommand, read: readSessionCommand },
   sweeps: { write: writeSweepCommand, read: readSweepCommand },
+  recovery: { write: writeBeginHistory, read: readBeginHistory },
 };
 
 function codecOf<S extends Subject>(subject: S): Codec<Commands[S]> {

@@ -156,7 +156,8 @@ export class MessageReads {
 
   #resultOf({ next, topic }: Read, records: readonly Buffer[]): ReadMessagesResult {
     const positions = [...next].map(([queueId, queueOffset]) => ({ queueId, queueOffset }));
-    const history = epochOf(this.#context.term) + 1;
+    // Older releases recovered a log without `beginHistory`, so only the epoch identifies such a history.
+    const history = this.#context.state.topics.history?.id ?? epochOf(this.#context.term) + 1;
     return { records, positions, queues: topic.config.queues, histories: positions.map(() => history) };
   }
 }

@@ -9,6 +9,15 @@ import { QueueProgress } from '../consumers/progress.ts';
 import { StartOffsets } from './start-offsets.ts';
 import { TopicState } from './topics.ts';
 
+/** Identifies the log's history since its latest restore or forced recovery. */
+export interface HistoryStart {
+  readonly id: number;
+  readonly beganMs: number;
+}
+
+/** The flag bits of the table's own fields. */
+const tableFlag = { keepsBelowFloor: 1, history: 2 } as const;
+
 /** All topics, and the consumer groups' progress on them. */
 export class TopicTable {
   readonly #all = new Map<string, TopicState>();
@@ -18,6 +27,8 @@ export class TopicTable {
   #indexes = { version: -1, settings: new Map<string, TopicIndex>() };
   /** Increases whenever a topic is created, changed or deleted. */
   version = 0;
+  /** The history to which the topics' offsets belong. Undefined until the first `beginHistory`. */
+  history: HistoryStart | undefined;
   #keepsBelowFloor = false;
   readonly #starts = new StartOffsets();
 
@@ -235,12 +246,20 @@ export class TopicTable {
 
   /** Encodes the table's own fields. The result is empty until a command of data format 7 has changed them. */
   encodeRetention(): Buffer {
-    if (!this.#keepsBelowFloor && this.#starts.size === 0) return Buffer.alloc(0);
-    return this.#starts.write(new Writer().u8(Number(this.#keepsBelowFloor))).finish();
+    const { history } = this;
+    const flags =
+      (this.#keepsBelowFloor ? tableFlag.keepsBelowFloor : 0) +
+      (history === undefined ? 0 : tableFlag.history);
+    if (flags === 0 && this.#starts.size === 0) return Buffer.alloc(0);
+    const writer = new Writer().u8(flags);
+    if (history !== undefined) writer.varint(history.id).varint(history.beganMs);
+    return this.#starts.write(writer).finish();
   }
 
   readRetention(reader: Reader): void {
-    if (reader.u8() === 1) this.keepBelowFloor();
+    const flags = reader.u8();
+    if ((flags & tableFlag.keepsBelowFloor) !== 0) this.keepBelowFloor();
+    if ((flags & tableFlag.history) !== 0) this.history = { id: reader.varint(), beganMs: reader.varint() };
     this.#starts.read(reader);
   }
 

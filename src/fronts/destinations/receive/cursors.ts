@@ -1,4 +1,4 @@
-import { done, mapDone, type Outcome, type Refusal } from '../../../errors/outcome.ts';
+import { done, mapDone, refused, type Outcome, type Refusal } from '../../../errors/outcome.ts';
 import type { Subscription } from '../../../gateway/api.ts';
 import type { FilterExpression } from '../../../model/filter/message-filter.ts';
 import { versionOf } from '../../../model/placement.ts';
@@ -8,7 +8,7 @@ import type { QueuePosition } from '../../../proto/read-wire.ts';
 import { delay, systemClock } from '../../../runtime/clock.ts';
 import type { BrokerContext, ClientContext } from '../context.ts';
 import { readStored, type StoredMessage } from '../stored/decode.ts';
-import { pageLimits, type SharedReads } from './shared-reads.ts';
+import { pageLimits, type Histories, type SharedReads } from './shared-reads.ts';
 
 /** Reads messages from a position that is kept only in memory. */
 export interface Cursor {
@@ -34,6 +34,7 @@ export class TopicCursor implements Cursor {
   readonly #selection: Selection;
   /** The next offset by queue id, in the order in which the queues are read. */
   readonly #offsets = new Map<number, number>();
+  readonly #histories = new Map<number, number>();
   #layout = '';
 
   constructor(context: ClientContext, reads: SharedReads, selection: Selection) {
@@ -43,10 +44,11 @@ export class TopicCursor implements Cursor {
   }
 
   async start(): Promise<Outcome<Cursor>> {
-    return mapDone(await this.#findEnds(), (ends) => {
-      this.#advance(ends);
-      return this;
-    });
+    const ends = await this.#findEnds();
+    if (ends.kind !== 'done') return ends;
+    this.#advance(ends.value);
+    const histories = await this.#reads.histories(this.#selection.topic, ends.value);
+    return histories.kind === 'done' ? (this.#verify(histories.value) ?? done(this)) : histories;
   }
 
   async next(
@@ -68,6 +70,7 @@ export class TopicCursor implements Cursor {
       return done(undefined);
     return (
       authorize() ??
+      (page.kind === 'done' ? this.#verify(page.value.histories) : undefined) ??
       mapDone(page, ({ messages, positions }) => {
         const accepted = messages.filter(accepts);
         this.#advance(positions);
@@ -96,6 +99,19 @@ export class TopicCursor implements Cursor {
         return queues.map(({ queueId, maxOffset }) => ({ queueId, queueOffset: maxOffset }));
       },
     );
+  }
+
+  /** Returns a refusal if the offsets predate a restore or recovery, because the cursor would skip new messages (S48). */
+  #verify(histories: Histories): Refusal | undefined {
+    for (const [queueId, history] of histories) {
+      if (history !== (this.#histories.get(queueId) ?? history))
+        return refused(
+          'POSITION_INVALID',
+          `topic ${this.#selection.topic} was restored or recovered; subscribe again`,
+        );
+      this.#histories.set(queueId, history);
+    }
+    return undefined;
   }
 
   #advance(positions: readonly QueuePosition[]): void {

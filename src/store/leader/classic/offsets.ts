@@ -16,6 +16,7 @@ import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
 import { noTopic } from '../refusals.ts';
 import type { LookupProcessor } from './lookups.ts';
+import { LostOffsets } from './lost-offsets.ts';
 import { mayWriteProgress, classicWork } from './write-commands.ts';
 
 /** Builds the command that sets a consumer group's offset on one queue. */
@@ -29,6 +30,12 @@ export function setOffset(
   return { kind: 'setOffset', reason, group, topic: topic.config.name, queueId, before, offset };
 }
 
+interface CommitEffect {
+  readonly reason: SetOffsetCommand['reason'];
+  readonly to: number;
+  readonly problem: string;
+}
+
 function refKey({ topic, group, queueId }: QueueRef): string {
   return `${topic}/${group}/${queueId}`;
 }
@@ -38,6 +45,7 @@ function refKey({ topic, group, queueId }: QueueRef): string {
  * and ordering barriers work alike for both kinds of consumer.
  */
 export class OffsetProcessor {
+  readonly lost: LostOffsets;
   readonly #context: SessionContext;
   readonly #lookups: LookupProcessor;
   /** The fenced queues for which an `unfence` command is in flight. */
@@ -50,6 +58,7 @@ export class OffsetProcessor {
   constructor(context: SessionContext, lookups: LookupProcessor) {
     this.#context = context;
     this.#lookups = lookups;
+    this.lost = new LostOffsets(context);
   }
 
   /** Stores offsets. Replies with the reason for which each one was ignored, or '' if it was stored. */
@@ -89,20 +98,28 @@ export class OffsetProcessor {
     if (given > topic.maxOffset(queueId)) return `offset ${given} is beyond the end of the queue`;
     const progress = topic.progress(group, queueId);
     if (this.fencedAt(progress) !== undefined)
-      return `consumer group ${group} was reset, and its consumers have not followed yet`;
+      return `consumer group ${group} was reset or restored, and its consumers have not followed yet`;
     const offset = Math.max(given, topic.baseOffset(queueId));
     if (this.#isStored(progress, offset)) return '';
-    const missed = this.#firstMissed(progress, offset);
-    const command = setOffset(
-      topic,
-      { group, queueId, offset: missed ?? offset },
-      missed === undefined ? 'commit' : 'fence',
-    );
+    const { reason, to, problem } = this.#effectOf(topic, { group, topic: name, queue, offset });
+    const command = setOffset(topic, { group, queueId, offset: to }, reason);
     commands.push(command);
     this.#countWriting(command, 1);
-    return missed === undefined
-      ? ''
-      : `gRPC consumers of group ${group} have not finished the message at offset ${missed}`;
+    return problem;
+  }
+
+  /** Decides whether to store a commit, or to move its consumer back because it would skip messages. */
+  #effectOf(topic: TopicState, commit: OffsetCommit): CommitEffect {
+    const { group, queue, offset } = commit;
+    const safe = this.lost.rewindTo(topic, commit);
+    if (safe !== undefined) {
+      const problem = `offset ${offset} may predate a restore or recovery; use flotilla group reset to set it`;
+      return { reason: 'restore', to: Math.min(safe, offset), problem };
+    }
+    const missed = this.#firstMissed(topic.progress(group, topic.firstQueue + queue), offset);
+    if (missed === undefined) return { reason: 'commit', to: offset, problem: '' };
+    const problem = `gRPC consumers of group ${group} have not finished the message at offset ${missed}`;
+    return { reason: 'fence', to: missed, problem };
   }
 
   /**
@@ -133,15 +150,16 @@ export class OffsetProcessor {
     );
   }
 
-  /** Returns the offset to which a reset has moved the consumer group, or undefined if the queue is not fenced. */
+  /** Returns the offset to which a reset or restore has moved the consumer group, or undefined if the queue is not fenced. */
   fencedAt(progress: QueueProgress | undefined): number | undefined {
-    return progress?.mode === 'fenced' && !this.#unfencing.has(progress) ? progress.next : undefined;
+    return progress?.isFenced === true && !this.#unfencing.has(progress) ? progress.next : undefined;
   }
 
   notePull(pull: PullRequest): void {
     const topic = this.#noteActivity(pull);
     if (topic === undefined) return;
     this.unfenceIfFollowed(topic, pull);
+    this.lost.noteStart(topic, pull, pull.offset);
     const progress = topic.progress(pull.group, topic.firstQueue + pull.queue);
     if (progress === undefined || progress.leases.size === 0) return;
     this.#replayedFrom.set(progress, Math.min(pull.offset, this.#replayedFrom.get(progress) ?? Infinity));
@@ -166,7 +184,7 @@ export class OffsetProcessor {
       for (const progress of topic.groups.get(group) ?? []) {
         if (progress === undefined) continue;
         this.#replayedFrom.delete(progress);
-        if (this.fencedAt(progress) !== undefined) this.#unfence(topic, progress);
+        if (progress.mode === 'fenced' && !this.#unfencing.has(progress)) this.#unfence(topic, progress);
       }
     classicActivity.touch(topic, group);
     return topic;
@@ -190,7 +208,8 @@ export class OffsetProcessor {
 
   /** Replies with the offset at which a consumer continues, after all earlier commits have been applied. */
   query(queue: GroupQueue, reply: Reply<StoredOffset>): void {
-    this.#noteActivity(queue);
+    const queried = this.#noteActivity(queue);
+    if (queried !== undefined) this.lost.noteStart(queried, queue);
     const respond = (outcome: Outcome<StoredOffset>): void => {
       const topic = this.#context.state.topics.get(queue.topic);
       if (outcome.kind !== 'done' || outcome.value.isNew === 'no' || topic === undefined)

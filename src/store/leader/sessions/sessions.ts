@@ -73,7 +73,9 @@ export class SessionProcessors {
 
   open(request: OpenSessionsRequest, reply: Reply<OpenSessionsResult>): void {
     this.holders.seen(request);
-    this.#opens.open(request, reply);
+    const refusal = this.holders.openRefusal(request);
+    if (refusal === undefined) this.#opens.open(request, reply);
+    else reply(refusal);
   }
 
   step(request: StepRequest, reply: Reply<StepResult>): void {
