@@ -143,7 +143,7 @@ test('a refused read by offset does not name the topic', async (t) => {
 
 test("a trace and a refused send do not name another user's consumer group", async (t) => {
   await flotilla.admin.createTopic({ name: 'public-full', queues: 1, maxBacklogMessages: 1 });
-  const { id } = await flotilla.send('public-full', 'x');
+  const { messageId: id } = await flotilla.send('public-full', 'x');
   await flotilla.admin.resetGroup({ group: 'layoffs', create: true, topic: 'public-full', to: 'earliest' });
   await using guest = await connect({ addresses: address, credentials });
   t.regex(JSON.stringify(await flotilla.admin.messageTrace(id)), /layoffs/);

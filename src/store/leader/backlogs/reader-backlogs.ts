@@ -3,6 +3,7 @@ import type { TopicConfig } from '../../../model/topics.ts';
 import { unacknowledged } from '../../queues/backlog.ts';
 import { readersOf, type HolderSource } from '../../retention/holders.ts';
 import type { TopicState } from '../../topics/topics.ts';
+import type { SessionContext } from '../context.ts';
 
 export interface Amount {
   messages: number;
