@@ -85,12 +85,12 @@ test.serial('AMQP stops serving a temporary destination to a deleted user', asyn
   await allow('pub', 'topic', 'news');
   const owner = open(t, amqpAddress, { username: 'guest', password });
   const { link } = await Inbox.open(owner, { ...temporary, credit_window: 1 });
-  const { link: other } = await Inbox.open(open(t, amqpAddress, { username: 'root', password }), temporary);
-  const ended = closed(link.on('message', () => t.fail('the message was delivered')));
+  link.on('message', () => t.fail('the message was delivered'));
   await flotilla.admin.users.delete('guest');
   await root.send(link.source.address);
-  t.is(await ended, amqp.errors.forbidden);
-  t.deepEqual(await send(owner, undefined, { to: other.source.address, body: 'x' }), [amqp.errors.forbidden]);
+  await within(60_000, () => owner.error !== undefined, 'the broker closes the connection');
+  t.is(conditionOf(owner.error), amqp.errors.forbidden);
+  t.is(await root.send(link.source.address), amqp.errors.notFound);
 });
 
 // STOMP clients cannot look up a subscription by its name.
