@@ -18,6 +18,8 @@ import { moment } from './words.ts';
 
 /** The number of topics or connections in one cell. The CSV export has all of them. */
 const shownMax = 5;
+/** The number of connections in one cell if the visitor may close them. */
+const closableMax = 50;
 
 const libraryOf = ({ library, version }: ConnectedClient): string | undefined =>
   `${library} ${version}`.trim() || undefined;
@@ -33,11 +35,16 @@ const keys: SortKeys<ConnectedClient> = {
   since: sinceOf,
 };
 
-function lines<T>(items: readonly T[], show: (item: T) => Content, hasMore = false): Content {
+function lines<T>(
+  items: readonly T[],
+  show: (item: T) => Content,
+  hasMore = false,
+  most = shownMax,
+): Content {
   if (items.length === 0) return markup`<span class="unknown">${hasMore ? 'unknown' : 'none'}</span>`;
-  const hidden = items.length - shownMax;
+  const hidden = items.length - most;
   const more = hasMore ? 'and more' : hidden > 0 && `and ${count(hidden)} more`;
-  return markup`<ul class="lines">${items.slice(0, shownMax).map((item) => markup`<li>${show(item)}</li>`)}${more !== false && markup`<li><small>${more}</small></li>`}</ul>`;
+  return markup`<ul class="lines">${items.slice(0, most).map((item) => markup`<li>${show(item)}</li>`)}${more !== false && markup`<li><small>${more}</small></li>`}</ul>`;
 }
 
 function closeLink({ server, address }: ConnectionName): Content {
@@ -79,6 +86,8 @@ function columnsOf(
           connections,
           ({ address, server }) =>
             markup`${address} <small>to ${server}${mayClose && closeLink({ server, address })}</small>`,
+          false,
+          mayClose ? closableMax : shownMax,
         ),
     },
     {

@@ -96,7 +96,7 @@ export class Subscription {
    * method. A front that uses `feed` calls it every few seconds.
    */
   watchLeases(clientId: string, leaseMs: number): void {
-    const owner = clientKey(this.#rights.user, clientId);
+    const owner = this.#keyOf(clientId);
     this.#state.watcher.hold(`leases ${this.group} ${this.topic} ${owner}`, this.#rights, {
       forMs: leaseMs + leaseWatchMs,
       authorize: () => this.authorize(),

@@ -204,3 +204,25 @@ test('`cluster disconnect` closes one connection, for administrators only', asyn
   t.false(await admin.disconnect(connection));
   await t.throwsAsync(admin.disconnect({ ...connection, server: 'b' }), { code: 'MEMBER_NOT_FOUND' });
 });
+
+test('an SDK client that renews its credentials continues after an eviction', async (t) => {
+  const name = 'renewing';
+  const { flotilla, clientAddress } = await start(name);
+  let secretKey: string = password;
+  await using client = await connect({
+    addresses: clientAddress,
+    credentials: () => ({ accessKey: name, secretKey }),
+  });
+  const consumer = client.consumer(name, { group: name });
+  const exchange = async (): Promise<void> => {
+    await client.send(name, 'job', { timeoutMs: waitMs });
+    const [message] = await consumer.receive({ waitMs });
+    t.is(message?.attempt, 1);
+    await message?.ack();
+  };
+  await exchange();
+  secretKey = 'another-secret-of-enough-characters';
+  await flotilla.admin.users.set({ name, secretKey });
+  await flotilla.admin.users.evict(name);
+  await exchange();
+});

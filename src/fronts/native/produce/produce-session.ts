@@ -200,6 +200,8 @@ export class ProduceSession {
 
   async #store(prepared: PreparedMessages, isApart: boolean, limits: CallLimits): Promise<Outcome<Places>> {
     const { caller } = this.#deps;
+    // CLOSED makes the client retry on a new stream, which it may open with renewed credentials.
+    if (caller.revocation !== undefined) return refused('CLOSED', caller.revocation.message);
     const drained = caller.clients.streamRefusal(this.#clientId);
     if (drained !== undefined) return drained;
     const { topic, types } = prepared;

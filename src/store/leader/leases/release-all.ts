@@ -49,7 +49,7 @@ export function releaseAll(context: SessionContext, owner: LeaseOwner, reply: Re
       },
       failed: (failure) => reply(failure.kind === 'refused' ? unknown(failure.message) : failure),
     });
-    return context.workQueue.submit(work);
+    context.workQueue.submit(work);
   };
   releaseNext();
 }
