@@ -74,6 +74,8 @@ export interface SimPlan {
   readonly further?: readonly ExtraGroup[] | undefined;
   /** Whether the first broker group also runs the session workload. @default false */
   readonly sessions?: boolean | undefined;
+  /** Whether the run ends with a forced recovery of the first broker group. @default false */
+  readonly recovery?: boolean | undefined;
 }
 
 /** Returns a broker group's random source. Each group has its own, so removing one group barely affects the others. */
@@ -116,7 +118,13 @@ export function drawPlan(seed: number): SimPlan {
     // A timed fault replaces the absence, because it keeps a broker down itself.
     faults: inTime([...(timed === undefined ? absence : [timed]), ...faults]),
     further,
+    recovery: drawRecovery(choices.stream('plan recovery'), sound),
   };
+}
+
+/** A recovery needs an undamaged log, so runs with bit rot have none. */
+function drawRecovery(random: Stream, isSound: boolean): boolean {
+  return isSound && random.chance(0.3);
 }
 
 /** A third of the runs start in data format 6, and about half of those are upgraded under load. */
