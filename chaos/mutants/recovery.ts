@@ -7,7 +7,7 @@ export const recoveryMutants: readonly Mutant[] = [
     name: 'new history reuses lease generations',
     rule: 'S48',
     file: 'src/store/begin-history.ts',
-    old: 'state.generation += start.id;',
+    old: 'state.generation += id;',
     new: 'state.generation += 0;',
   },
   {

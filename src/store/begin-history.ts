@@ -4,7 +4,7 @@ import type { Random } from '../runtime/random.ts';
 import { encodeCommand } from './commands/commands.ts';
 import type { QueueProgress } from './consumers/progress.ts';
 import type { SessionTable } from './sessions/session-table.ts';
-import type { HistoryStart, TopicTable } from './topics/topic-table.ts';
+import type { TopicTable } from './topics/topic-table.ts';
 import type { TopicState } from './topics/topics.ts';
 
 /*
@@ -14,6 +14,8 @@ import type { TopicState } from './topics/topics.ts';
 
 interface HistoryState {
   generation: number;
+  readonly lastTimestampMs: number;
+  readonly timeline: { readonly offsetMs: number };
   readonly topics: TopicTable;
   readonly sessions: SessionTable;
   readonly dirtyTopics: Set<TopicState>;
@@ -29,10 +31,12 @@ export function newHistoryRecord(random: Random): Buffer {
 }
 
 /** Ensures that nothing that clients remember from the lost history affects a new message (S48). */
-export function beginHistory(state: HistoryState, start: HistoryStart): void {
-  state.topics.history = start;
+export function beginHistory(state: HistoryState, id: number, writtenMs: number): void {
+  // No leader has written this entry, so its time may be far behind the log's.
+  const beganMs = Math.max(writtenMs, state.lastTimestampMs + state.timeline.offsetMs);
+  state.topics.history = { id, beganMs };
   // With a fixed increment, two restores of one backup would issue the same receipt handles.
-  state.generation += start.id;
+  state.generation += id;
   for (const topic of state.topics.all()) {
     topic.beginHistory();
     state.dirtyTopics.add(topic);
@@ -42,7 +46,7 @@ export function beginHistory(state: HistoryState, start: HistoryStart): void {
       state.dirtyProgress.add(progress);
     }
   }
-  closeSessions(state.sessions, start.beganMs);
+  closeSessions(state.sessions, beganMs);
 }
 
 /** Disconnects all sessions, because their holders' positions and marks are offsets of the lost history. */

@@ -259,7 +259,7 @@ export class ReplicatedState {
     if (hasSubject(command, 'leases')) this.#applyLeasing(command, nowMs);
     else if (hasSubject(command, 'clock')) this.#correctClock(command.offsetMs, batch);
     else if (hasSubject(command, 'audit')) this.audit.apply(command.record);
-    else if (hasSubject(command, 'recovery')) beginHistory(this, { id: command.id, beganMs: nowMs });
+    else if (hasSubject(command, 'recovery')) beginHistory(this, command.id, nowMs);
     else if (hasSubject(command, 'settings')) this.#applySettings(command);
     else if (hasSubject(command, 'floor')) this.#applyRetention(command);
     else if (hasSubject(command, 'pending')) this.#applyPending(command);

@@ -94,8 +94,9 @@ test('S48 a classic consumer that started after the backup goes back to the firs
 
 test('a new classic consumer chooses its own start after a restore', async (t) => {
   await using world = await classicWorld();
+  await fill(world, 0, 'a');
   recover(world);
-  await fill(world, 0, 'abc');
+  await fill(world, 0, 'bc');
   await fill(world, 1, 'xyz');
   await query(world, 0);
   t.is(await commit(world, 2, 0), '');

@@ -4,10 +4,10 @@ import { systemRandom } from '../../src/runtime/random.ts';
 import { newHistoryRecord } from '../../src/store/begin-history.ts';
 import { World } from './support.ts';
 
-/** Forces a recovery that loses no entry. */
+/** Forces a recovery that loses no entry, on a machine whose clock is far behind. */
 export function recover(world: World): void {
   world.session.resign();
-  world.applyTo(world.log.append(singleRecordDraft(newHistoryRecord(systemRandom), world.nowMs)).index);
+  world.applyTo(world.log.append(singleRecordDraft(newHistoryRecord(systemRandom), 0)).index);
   world.elect();
 }
 

@@ -10,7 +10,7 @@ import { StartOffsets } from './start-offsets.ts';
 import { TopicState } from './topics.ts';
 
 /** Identifies the log's history since its latest restore or forced recovery. */
-export interface HistoryStart {
+interface HistoryStart {
   readonly id: number;
   readonly beganMs: number;
 }
