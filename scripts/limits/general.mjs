@@ -22,6 +22,7 @@ import { uploadLimits } from '../../dist/src/net/memory/uploads.js';
 import { inFlightMax as searches } from '../../dist/src/store/leader/history.js';
 import { defaultLimits as store } from '../../dist/src/store/limits.js';
 import { growthsMax } from '../../dist/src/store/topics/growth.js';
+import { fieldLimits } from '../../dist/src/bytes/request-reader.js';
 
 export const generalSections = [
   {
@@ -39,6 +40,14 @@ export const generalSections = [
           delayMs: 'Delivery delay, unless you change `messages.maxDelay`',
           messagesPerRequest: 'Messages per send request or produce frame',
           requestBytes: 'All messages of one request together',
+        },
+      ],
+      [
+        fieldLimits,
+        {
+          message: 'Protobuf fields per message, at all depths',
+          batch: 'Protobuf fields of all messages or acknowledgements of a request',
+          request: 'Protobuf fields of most other requests',
         },
       ],
       [packLimits, { messages: 'Messages per pack (producer batch)', bytes: 'Size of a pack' }],
@@ -96,7 +105,6 @@ export const generalSections = [
           maxUsers: 'Users',
           maxRulesPerUser: 'Access rules per user',
           maxConfiguredGroups: 'Consumer groups with their own settings',
-          maxTopics: 'Topics per broker group',
           maxPendingDelays: 'Pending delayed messages per broker group',
           dedupWindow: 'Recent message ids that a broker group remembers for deduplication',
           maxPendingBytes: "Requests that wait for a leader's log",
@@ -112,6 +120,23 @@ export const generalSections = [
           sliceCount: 'Slices (hash slots) that the broker groups of a multi-group topic share',
           membersMax: 'Members per broker group, including learners',
           defaultMaxBrokers: 'Brokers that can register with a NameServer',
+        },
+      ],
+    ],
+  },
+  {
+    title: 'Quotas',
+    note: 'These are the defaults per broker group, of which one user may take 80 %. [Quotas](../operations/quotas.md) explains how to change them.',
+    parts: [
+      [
+        store.quotas,
+        {
+          topics: 'Topics',
+          consumerGroups: 'Consumer groups, counted once per topic and 16 queues',
+          sessions: 'MQTT sessions',
+          claims: 'AMQP and STOMP client ids, subscriptions and temporary destinations',
+          retained: 'Retained messages',
+          locks: 'Queue locks',
         },
       ],
     ],

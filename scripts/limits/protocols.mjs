@@ -5,10 +5,10 @@ import { pendingBytesMax, pendingMax } from '../../dist/src/fronts/mqtt/connecti
 import { clientIdBytesMax, willBytesMax } from '../../dist/src/fronts/mqtt/connection/login.js';
 import { deliveryLimits } from '../../dist/src/fronts/mqtt/delivery/limits.js';
 import { limits as mqtt } from '../../dist/src/fronts/mqtt/wire/limits.js';
-import { jsonBytesMax } from '../../dist/src/fronts/remoting/call.js';
+import { jsonBytesMax, jsonValuesMax } from '../../dist/src/fronts/remoting/call.js';
 import { connectionLimits } from '../../dist/src/fronts/remoting/connection.js';
 import { messagesMax, responseBytes } from '../../dist/src/fronts/remoting/consume/pull.js';
-import { batchMessagesMax } from '../../dist/src/fronts/remoting/produce/incoming.js';
+import { batchMessagesMax, batchPropertiesMax } from '../../dist/src/fronts/remoting/produce/incoming.js';
 import { silentIntervals } from '../../dist/src/fronts/stomp/handshake.js';
 import { limits as stomp } from '../../dist/src/fronts/stomp/limits.js';
 import { channelLimits } from '../../dist/src/fronts/transport/channel.js';
@@ -21,10 +21,12 @@ import { nameLimits } from '../../dist/src/model/mqtt/names.js';
 import { sharedLimits } from '../../dist/src/model/mqtt/shared-groups.js';
 import { claimLimits } from '../../dist/src/model/sessions/claims.js';
 import { sessionLimits } from '../../dist/src/model/sessions/session.js';
-import { maxFrameBytes } from '../../dist/src/proto/remoting/command.js';
+import { maxFrameBytes, maxFields } from '../../dist/src/proto/remoting/command.js';
 import { maxHeaderBytes } from '../../dist/src/proto/remoting/frame-reader.js';
 import { maxPropertiesBytes } from '../../dist/src/proto/remoting/properties.js';
 import { defaultLimits as store } from '../../dist/src/store/limits.js';
+import { groupsPerClient } from '../../dist/src/fronts/remoting/consume/membership.js';
+import { propertiesMax } from '../../dist/src/model/mqtt/properties.js';
 
 export const protocolSections = [
   {
@@ -42,6 +44,15 @@ export const protocolSections = [
           batchMessagesMax: 'Messages per batch',
           topicCharsMax: 'Topic name, including its namespace',
           groupCharsMax: 'Consumer group name, including its namespace',
+        },
+      ],
+      [
+        { batchPropertiesMax, maxFields, jsonValuesMax, groupsPerClient },
+        {
+          batchPropertiesMax: 'Properties and keys of all messages of a batch',
+          maxFields: 'Fields of a header',
+          jsonValuesMax: 'Keys and values in a JSON body',
+          groupsPerClient: 'Consumer groups, and separately producer groups, per client',
         },
       ],
       [
@@ -65,10 +76,7 @@ export const protocolSections = [
           idleMs: 'Idle time after which the server closes a connection',
         },
       ],
-      [
-        classicLimits,
-        { parkedPulls: 'Waiting pulls per broker group', locks: 'Queue locks per broker group' },
-      ],
+      [classicLimits, { parkedPulls: 'Waiting pulls per broker group' }],
       [clientLimits, { connections: 'Connections per broker group' }],
     ],
   },
@@ -77,6 +85,7 @@ export const protocolSections = [
     note: 'The [MQTT page](../mqtt.md) lists the reason codes. A persistent session uses less than half of its Receive Maximum for QoS 2 deliveries, but at least 1.',
     parts: [
       [limits, { bodyBytes: 'Payload' }],
+      [{ propertiesMax }, { propertiesMax: 'Properties per packet' }],
       [nameLimits, { bytes: 'Topic name or filter', levels: 'Levels of a topic name or filter' }],
       [
         { clientIdBytesMax, willBytesMax },
@@ -115,10 +124,8 @@ export const protocolSections = [
         sessionLimits,
         {
           sessionBytes: 'Size of a session',
-          sessions: 'Sessions per broker group',
           sessionTableBytes: 'All sessions of a broker group together',
           retainedBytes: 'Size of a retained message',
-          retained: 'Retained messages per broker group',
           retainedTableBytes: 'All retained messages of a broker group together',
           saved: 'Messages saved for sessions, per broker group',
           savedTableBytes: 'All saved messages of a broker group together',
@@ -140,7 +147,7 @@ export const protocolSections = [
           frameBytes: 'Frame',
           frameBytesMin: "Minimum of a client's `max-frame-size`",
           depth: 'Nesting depth of values',
-          values: 'Values per frame, or per message outside its body',
+          values: 'Values per frame or per message outside its body, and sections per message',
           sessions: 'Sessions per connection',
           links: 'Links per connection',
           handles: 'Links per connection, including refused ones that the client has not detached',
@@ -223,7 +230,10 @@ export const protocolSections = [
       ],
       [
         sessionLimits,
-        { sessions: 'Client ids, subscriptions, temporary destinations and MQTT sessions per broker group' },
+        {
+          sessionTableBytes:
+            'All client ids, subscriptions and temporary destinations of a broker group together',
+        },
       ],
       [claimLimits, { members: 'Consumers per shared subscription' }],
     ],

@@ -277,6 +277,14 @@ export class Reader {
     this.#take(bytes);
   }
 
+  /** Consumes the next bytes if they equal `prefix`, and returns whether they did. */
+  accept(prefix: Buffer): boolean {
+    const end = this.#position + prefix.length;
+    if (end > this.#end || prefix.compare(this.#buffer, this.#position, end) !== 0) return false;
+    this.#position = end;
+    return true;
+  }
+
   /** Consumes the next `bytes` bytes, and returns a reader that is limited to them. */
   sub(bytes: number): Reader {
     const at = this.#take(bytes);

@@ -12,6 +12,7 @@ import { memoryKeys } from './memory-keys.ts';
 import { bytes, duration, quantity } from './quantity.ts';
 import { securityKeys } from './security-keys.ts';
 import { formatBytes, formatDuration, parseBytes } from './units.ts';
+import { quotaKeys } from './quota-keys.ts';
 
 const NAME = z
   .string()
@@ -277,6 +278,7 @@ export const brokerKeys = {
   'messages.maxDelay': maxDelay,
   ...memoryKeys,
   ...consumerGroupKeys,
+  ...quotaKeys,
   'sends.avoid': key(avoidTable, {
     type: 'rocketmq-5|rocketmq-4|off|list of LATENCY=TIME',
     about:

@@ -2,6 +2,7 @@ import type { ClassicSettings } from './classic-config.ts';
 import type { AvoidTable } from './avoid-table.ts';
 import type { SettingScope } from './key.ts';
 import type { MqttSettings } from './mqtt-config.ts';
+import type { QuotaLimits } from '../model/quotas.ts';
 
 export interface MemberAddress {
   readonly name: string;
@@ -224,6 +225,7 @@ export interface BrokerConfig {
   readonly idleExpiryMs?: number;
   /** The offline queue limit of MQTT sessions. The leader applies it even if it does not serve MQTT itself. @default no limit */
   readonly maxOfflineMessages?: number;
+  readonly quotas?: QuotaLimits;
   readonly transactions: TransactionSettings;
   /**
    * Limits the cardinality of metrics. At most this many topics, and at most this many (topic, consumer group) pairs, get their

@@ -37,6 +37,8 @@ import { TopicTable } from './topics/topic-table.ts';
 import type { TopicState } from './topics/topics.ts';
 import { messageRecord, messageView } from '../model/message/message-record.ts';
 import { Timeline } from './timeline.ts';
+import { OwnerTable } from './owner-table.ts';
+import type { OwnerCommand } from './commands/owners.ts';
 
 /**
  * The replicated state, which is a pure function of the log. The same log entries must produce the same state on every replica,
@@ -44,6 +46,7 @@ import { Timeline } from './timeline.ts';
  */
 export class ReplicatedState {
   readonly topics = new TopicTable();
+  readonly owners = new OwnerTable(this.topics);
   readonly access = new AccessTable();
   readonly groups = new GroupTable();
   readonly brokerGroups = new BrokerGroupTable();
@@ -306,8 +309,9 @@ export class ReplicatedState {
     }
   }
 
-  #changeTopic(command: TopicCommand | OffsetsCommand, position: number): void {
+  #changeTopic(command: TopicCommand | OffsetsCommand | OwnerCommand, position: number): void {
     if (hasSubject(command, 'offsets')) return applyOffsetsCommand(this, command);
+    if (command.kind === 'setOwner') return this.owners.apply(command);
     if (command.kind === 'deleteTopic') return this.#deleteTopic(command.name);
     const topic = applyTopicCommand(this, command, position);
     if (topic !== undefined) this.#touch(topic);

@@ -74,6 +74,7 @@ type ReplicaConfig = Pick<
   | 'sabotage'
   | 'idleExpiryMs'
   | 'maxOfflineMessages'
+  | 'quotas'
 > & {
   readonly transactions?: TransactionSettings;
   readonly avoid?: AvoidTable;
@@ -148,6 +149,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
         avoid: config.avoid ?? defaultAvoidTable,
         idleExpiryMs: config.idleExpiryMs ?? Infinity,
         maxOfflineMessages: config.maxOfflineMessages ?? 0,
+        ...(config.quotas && { quotas: config.quotas }),
         ...config.limits,
         ...sabotage.limits,
       },

@@ -12,7 +12,7 @@ import type { BrokerContext } from './context.ts';
 import type { Client, ClientListener, ClientOptions, Destinations } from './contracts.ts';
 import { destinationLimits } from './limits.ts';
 import { SharedReads } from './receive/shared-reads.ts';
-import { claimsTopic as ownTopic } from '../../model/sessions/claims.ts';
+import { claimsTopic } from '../../model/sessions/claims.ts';
 
 export interface DestinationsOptions {
   readonly brokerName: string;
@@ -48,7 +48,7 @@ export function createDestinations(gateway: Gateway, options: DestinationsOption
   sweep(context).catch(gateway.onInternalError);
 
   function onHolderFailed({ message }: Failure): void {
-    const fields = { topic: ownTopic, connections: clients.size, reason: message };
+    const fields = { topic: claimsTopic, connections: clients.size, reason: message };
     options.logger.warn(
       fields,
       'cannot serve AMQP and STOMP connections, because their state cannot be stored',
@@ -96,7 +96,7 @@ function createContext(
   { createTopicsOnUse, logger }: DestinationsOptions,
   signal: AbortSignal,
 ): BrokerContext {
-  const trusted = gateway.trusted(ownTopic);
+  const trusted = gateway.trusted(claimsTopic);
   return {
     store: trusted.destinations,
     allowSends: (caller) => trusted.allowSends(caller),
@@ -117,7 +117,7 @@ function createContext(
 async function sweep({ store, signal }: BrokerContext): Promise<void> {
   const limits = (): ReturnType<typeof detachedLimits> => ({ ...detachedLimits(cleanUpMs), signal });
   while (!signal.aborted) {
-    const ended = store.knownTopic(store.topic) === undefined ? undefined : await store.sweep(limits());
+    const ended = store.knclaimsTopic(store.topic) === undefined ? undefined : await store.sweep(limits());
     if (ended?.kind === 'done') for (const group of ended.value) await store.deleteEnded(group, limits());
     await delay(systemClock, sweepMs, signal);
   }

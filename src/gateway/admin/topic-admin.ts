@@ -16,6 +16,7 @@ import { changeTopic } from './topic-changes.ts';
 import { onceReady } from '../view/once-ready.ts';
 import { readyForSettings, wantedPlacement, wantedSpread } from './wanted-groups.ts';
 import { describeQueues } from '../operations/classic-queues.ts';
+import { byUser } from '../../model/quotas.ts';
 
 interface Spread {
   readonly name: string;
@@ -59,7 +60,7 @@ export class TopicAdmin {
     if (placement.kind !== 'done') return placement;
     return this.#backend.call(
       createTopic,
-      { ...topic, ...(placement.value && { placement: placement.value }) },
+      byUser(this.#rights, { ...topic, ...(placement.value && { placement: placement.value }) }),
       limits,
     );
   }

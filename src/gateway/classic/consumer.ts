@@ -19,6 +19,7 @@ import { validated } from '../validate/rejected.ts';
 import { readWithinBudget } from '../within-budget.ts';
 import { authorizeConsuming, checkClassicId } from './access.ts';
 import { partsOf } from './routes.ts';
+import { byUser } from '../../model/quotas.ts';
 
 /** The maximum number of queues in one lock request to the leader. Their commands must fit in a log entry of the smallest size. */
 const locksPerRequest = 256;
@@ -64,14 +65,17 @@ export class ClassicConsumer {
   /** Stores an offset shortly after the call, together with other offsets. The consumer repeats the commit if it is lost. */
   commitLater(commit: OffsetCommit): Refusal | undefined {
     const refusal = this.#check(commit);
-    if (refusal === undefined) this.#state.classic.of(this.#brokerGroup).committer.add(commit);
+    if (refusal === undefined)
+      this.#state.classic.of(this.#brokerGroup).committer.add(byUser(this.#rights, commit));
     return refusal;
   }
 
   async commit(commit: OffsetCommit): Promise<Outcome<null>> {
     return (
       this.#check(commit) ??
-      new Promise((resolve) => this.#state.classic.of(this.#brokerGroup).committer.add(commit, resolve))
+      new Promise((resolve) =>
+        this.#state.classic.of(this.#brokerGroup).committer.add(byUser(this.#rights, commit), resolve),
+      )
     );
   }
 
@@ -82,7 +86,7 @@ export class ClassicConsumer {
     if (refusal !== undefined) return refusal;
     // The queue's previous consumer may just have committed its last offset through this gateway.
     await classic.of(this.#brokerGroup).committer.flush();
-    const request = { ...queue, brokerGroup: this.#brokerGroup };
+    const request = byUser(this.#rights, { ...queue, brokerGroup: this.#brokerGroup });
     const stored = await backend.call(queryOffset, request, limits);
     if (stored.kind !== 'done' || stored.value.isNew === 'no') return mapDone(stored, ({ offset }) => offset);
     const others = await this.#otherGroups(queue, limits);
@@ -93,7 +97,9 @@ export class ClassicConsumer {
     const { group, topic } = queue;
     const groups = [this.#brokerGroup, ...others.value.names];
     const [begun] = await Promise.all(
-      groups.map((brokerGroup) => backend.call(beginOffsets, { brokerGroup, group, topic }, limits)),
+      groups.map((brokerGroup) =>
+        backend.call(beginOffsets, byUser(this.#rights, { brokerGroup, group, topic }), limits),
+      ),
     );
     if (begun !== undefined && begun.kind !== 'done') return begun;
     return mapDone(await backend.call(queryOffset, request, limits), ({ offset }) => offset);

@@ -1,8 +1,6 @@
 import { done, mapDone, refused, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import { classicContent } from '../../model/classic/content.ts';
 import type { QueueSendResult } from '../../model/classic/queues.ts';
-import { classicRecord } from '../../model/classic/record.ts';
-import { withReturnAddressOf } from '../../model/classic/requests.ts';
 import { messageView } from '../../model/message/message-record.ts';
 import { topicQueuesMax } from '../../model/placement.ts';
 import { isPerBrokerGroup } from '../../model/resource-key.ts';
@@ -17,10 +15,10 @@ import { recall } from '../operations/send.ts';
 import { createTopic } from '../operations/topics.ts';
 import { endTransaction } from '../operations/transactions.ts';
 import { sendApart } from '../send/send-apart.ts';
-import { validated } from '../validate/rejected.ts';
 import { traceTopic } from './names.ts';
-import { checkSend, handlingIn, uniqueKey, type ClassicSend } from './prepare.ts';
+import { prepareSend, type ClassicSend } from './prepare.ts';
 import { holderOf, partsOf } from './routes.ts';
+import { byUser } from '../../model/quotas.ts';
 
 export interface QueueSend {
   readonly topic: string;
@@ -108,7 +106,7 @@ export class ClassicProducer {
           { user: this.#rights.user, origin: this.#origin },
           { action: 'topic.create', resource: `topic:${name}`, details: { ...settings, automatic: true } },
           limits,
-          () => backend.call(createTopic, { name, ...settings }, limits),
+          () => backend.call(createTopic, byUser(this.#rights, { name, ...settings }), limits),
         )
         .finally(() => classic.creations.delete(name));
     classic.creations.set(name, creation);
@@ -124,13 +122,8 @@ export class ClassicProducer {
     limits: CallLimits,
   ): Promise<Outcome<QueueSent>> {
     const { backend, wallMs, delayMsMax } = this.#state;
-    const prepared = validated(() =>
-      messages.map((message) => {
-        checkSend(message, { nowMs: wallMs(), delayMsMax });
-        const content = withReturnAddressOf(this.#rights.user, message.content);
-        return classicRecord(content, handlingIn(type, message), uniqueKey());
-      }),
-    );
+    const preparing = prepareSend(messages, { type, user: this.#rights.user }, { nowMs: wallMs(), delayMsMax });
+    const prepared = preparing instanceof Promise ? await preparing : preparing;
     if (prepared.kind !== 'done') return prepared;
     const [first, second] = prepared.value;
     const records = first !== undefined && second === undefined ? first : Buffer.concat(prepared.value);

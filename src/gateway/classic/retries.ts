@@ -14,6 +14,7 @@ import { validated } from '../validate/rejected.ts';
 import { topicInView } from '../view/topics.ts';
 import { authorizeReadingAt } from './access.ts';
 import { checkSend, uniqueKey } from './prepare.ts';
+import { byUser } from '../../model/quotas.ts';
 
 /** What happens to a message that a consumer failed to process: another delivery after a delay, or the dead-letter topic. */
 export type RetryFate = { readonly delayMs: number } | keyof typeof deadLetterReason;
@@ -126,7 +127,13 @@ export class ClassicRetries {
         : classicRecord(retry, { type: 'DELAY', timeMs: wallMs() + fate.delayMs }, uniqueKey());
     return backend.call(
       storeRetry,
-      { brokerGroup: this.#brokerGroup, group, topic, isDeadLetter: typeof fate === 'string', record },
+      byUser(this.#rights, {
+        brokerGroup: this.#brokerGroup,
+        group,
+        topic,
+        isDeadLetter: typeof fate === 'string',
+        record,
+      }),
       limits,
     );
   }

@@ -20,6 +20,7 @@ import type { SettledSubscription } from '../receive/settlements.ts';
 import type { Subscription } from '../receive/subscription.ts';
 import { formatOf } from '../view/formats.ts';
 import { groupsWith } from '../view/topics.ts';
+import { byUser } from '../../model/quotas.ts';
 
 interface ConsumerOptions extends Pick<FeedOptions, 'filter' | 'isSelective'> {
   /** Identifies the client in `flotilla group describe`. */
@@ -94,7 +95,11 @@ export class JmsCaller {
       (await findTopic(this.#backend, origin, limits));
     if (found.kind !== 'done') return found;
     const [host] = groupsWith(origin, this.#backend.view.groups);
-    return this.#backend.call(sentTo(createTopic, host?.name), deadLetterTopicConfig(name), limits);
+    return this.#backend.call(
+      sentTo(createTopic, host?.name),
+      byUser(this.#rights, deadLetterTopicConfig(name)),
+      limits,
+    );
   }
 
   /** Makes a declared queue, or one that has no consumer group, keep its messages. Requires the right `pub` on the topic. */
@@ -104,8 +109,12 @@ export class JmsCaller {
     const groups = hosts.length > 0 ? hosts : this.#backend.view.groups;
     if (groups.some((group) => formatOf(group) < dataFormats.retention)) return done(null);
     const refusal = authorize(this.#rights, 'pub', 'topic', topic);
-    if (isDeclared) return refusal ?? this.#backend.call(declareQueue, { topic }, limits);
-    return refusal ?? this.#backend.call(beginGroup, { topic, group: queueGroup(topic) }, limits);
+    if (isDeclared)
+      return refusal ?? this.#backend.call(declareQueue, byUser(this.#rights, { topic }), limits);
+    return (
+      refusal ??
+      this.#backend.call(beginGroup, byUser(this.#rights, { topic, group: queueGroup(topic) }), limits)
+    );
   }
 
   /**
@@ -116,6 +125,6 @@ export class JmsCaller {
     const refusal = this.#rights.may('admin', 'topic', topic)
       ? undefined
       : (authorize(this.#rights, 'sub', 'topic', topic) ?? authorize(this.#rights, 'sub', 'group', group));
-    return refusal ?? this.#backend.call(beginGroup, { topic, group }, limits);
+    return refusal ?? this.#backend.call(beginGroup, byUser(this.#rights, { topic, group }), limits);
   }
 }

@@ -33,6 +33,8 @@ const namedProperties: readonly NamedProperty[] = [
   },
 ];
 const stringBytesMax = 0xffff;
+/** The number of properties in one packet. */
+export const propertiesMax = 1024;
 
 /**
  * Converts encoded MQTT properties to Flotilla properties. If a name is repeated, its last value counts, and User Properties
@@ -43,7 +45,7 @@ export function textProperties(encoded: Buffer): Map<string, string> | undefined
   const reader = new PropertyReader(encoded);
   const named: [string, string][] = [];
   let seen = 0;
-  while (reader.hasMore) {
+  for (let count = 0; reader.hasMore && count < propertiesMax; count += 1) {
     const id = reader.byte();
     if (id === propertyId.user) {
       texts.set(reader.string(), reader.string());
@@ -93,9 +95,9 @@ class PropertyReader {
     return this.#at < this.#bytes.length;
   }
 
-  /** Whether all values so far were complete, and all strings were well-formed. */
+  /** Whether all bytes were read as complete values, and all strings were well-formed. */
   get isValid(): boolean {
-    return this.#hasValidText && this.#at <= this.#bytes.length;
+    return this.#hasValidText && this.#at === this.#bytes.length;
   }
 
   byte(): number {

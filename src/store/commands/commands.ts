@@ -13,6 +13,7 @@ import { readSessionCommand, writeSessionCommand, type SessionCommand } from './
 import { readSettingsCommand, writeSettingsCommand, type SettingsCommand } from './settings.ts';
 import { readSweepCommand, writeSweepCommand, type SweepCommand } from './sweeps.ts';
 import { readTopicCommand, writeTopicCommand, type TopicCommand } from './topics.ts';
+import { readOwnerCommand, writeOwner, type OwnerCommand } from './owners.ts';
 
 /** The commands of each subject. The file with the subject's name defines and encodes them. */
 interface Commands {
@@ -21,6 +22,7 @@ interface Commands {
   readonly floor: FloorCommand;
   readonly settings: SettingsCommand;
   readonly offsets: OffsetsCommand;
+  readonly owners: OwnerCommand;
   readonly pending: PendingCommand;
   readonly classic: ClassicCommand;
   readonly clock: ClockCommand;
@@ -88,6 +90,7 @@ export const commandKinds: KindTable = {
   dropSaved: { code: 47, subject: 'sweeps' },
   beginHistory: { code: 52, subject: 'recovery' },
   correctClock: { code: 54, subject: 'clock' },
+  setOwner: { code: 56, subject: 'owners' },
 };
 const kindsByCode = new Map(
   Object.keys(commandKinds)
@@ -106,6 +109,7 @@ const codecs: { readonly [S in Subject]: Codec<Commands[S]> } = {
   floor: { write: writeFloorCommand, read: readFloorCommand },
   settings: { write: writeSettingsCommand, read: readSettingsCommand },
   offsets: { write: writeOffsetsCommand, read: readOffsetsCommand },
+  owners: { write: writeOwner, read: readOwnerCommand },
   pending: { write: writePendingCommand, read: readPendingCommand },
   classic: { write: writeClassicCommand, read: readClassicCommand },
   clock: { write: writeClockCommand, read: readClockCommand },

@@ -21,6 +21,7 @@ import type { PassedBarriers } from './waiting-receives/passed-barriers.ts';
 import type { SubscriptionConflict } from './waiting-receives/subscriptions.ts';
 import type { WallTime } from './leader-time.ts';
 import type { StoreTime } from './store-time.ts';
+import type { Quotas } from './quotas.ts';
 
 /** A transaction that was rolled back because no producer reported its outcome. */
 export interface ExpiredTransaction {
@@ -69,6 +70,7 @@ export interface SessionContext extends StoreParts {
   readonly classicActivity: ClassicActivity;
   readonly reads: ReadProcessor;
   readonly settingsSync: SettingsSync;
+  readonly quotas: Quotas;
   readonly firstEnds: FirstEnds;
   readonly avoidance: Avoidance;
   readonly barriers: PassedBarriers;

@@ -11,6 +11,7 @@ import { PassedBarriers } from './waiting-receives/passed-barriers.ts';
 import { Avoidance } from './send/avoidance.ts';
 import type { SessionClocks } from './leader-time.ts';
 import { StoreTime } from './store-time.ts';
+import { Quotas } from './quotas.ts';
 
 /** Creates the state that the processors of a new leader session share. */
 export function createContext(
@@ -42,6 +43,7 @@ export function createContext(
     classicActivity: new ClassicActivity(steadyClock),
     reads,
     settingsSync,
+    quotas: new Quotas(state, limits.quotas),
     firstEnds: new FirstEnds(state.topics.all(), clock()),
     avoidance: new Avoidance(limits.avoid, steadyClock),
     barriers: new PassedBarriers(state, clock),

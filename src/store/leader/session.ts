@@ -99,6 +99,7 @@ export class LeaderSession implements BrokerGroupLeader {
   readonly access: AccessProcessor;
   readonly audit: AuditProcessor;
   readonly settingsSync: SettingsSync;
+  readonly quotas: SessionContext['quotas'];
   readonly brokerGroups: BrokerGroupProcessor;
   readonly deadLetters: DeadLetterProcessor;
   readonly consumerGroups: ConsumerGroupProcessor;
@@ -133,6 +134,7 @@ export class LeaderSession implements BrokerGroupLeader {
     this.#context = createContext(store, options, this.#clocks);
     this.time = this.#context.time;
     this.settingsSync = this.#context.settingsSync;
+    this.quotas = this.#context.quotas;
     const deletedLeases = new LeasesBelowFloor(this.#context);
     this.trims = new TrimProcessor(this.#context, (topic) => deletedLeases.scan(topic));
     this.sends = new SendProcessor(this.#context);

@@ -8,6 +8,7 @@ import type { QueueRef } from '../commands/leases.ts';
 import { QueueProgress } from '../consumers/progress.ts';
 import { StartOffsets } from './start-offsets.ts';
 import { TopicState } from './topics.ts';
+import { groupRows } from '../../model/quotas.ts';
 
 /** Identifies the log's history since its latest restore or forced recovery. */
 interface HistoryStart {
@@ -22,8 +23,12 @@ const tableFlag = { keepsBelowFloor: 1, history: 2 } as const;
 export class TopicTable {
   readonly #all = new Map<string, TopicState>();
   readonly #live = new Map<string, TopicConfig>();
-  /** Maps each consumer group to the topics that it consumes. */
-  readonly #groups = new Map<string, Set<TopicState>>();
+  /** Maps each consumer group to the topics that it consumes, and each of those to its part of `groupRows`. */
+  readonly #groups = new Map<string, Map<TopicState, number>>();
+  /** How much of `limits.consumerGroups` is taken. It is not replicated. */
+  groupRows = 0;
+  /** Called when a consumer group has lost its progress on a topic, or with the group '' when the topic was deleted. */
+  onRemoved: (topic: string, group: string) => void = () => undefined;
   #indexes = { version: -1, settings: new Map<string, TopicIndex>() };
   /** Increases whenever a topic is created, changed or deleted. */
   version = 0;
@@ -82,7 +87,7 @@ export class TopicTable {
   }
 
   topicsOf(group: string): readonly TopicState[] {
-    return [...(this.#groups.get(group) ?? [])];
+    return [...(this.#groups.get(group)?.keys() ?? [])];
   }
 
   /**
@@ -176,6 +181,7 @@ export class TopicTable {
     topic.growths = [];
     topic.barriers.clear();
     this.#live.delete(name);
+    this.onRemoved(name, '');
     this.version += 1;
     return removed;
   }
@@ -280,12 +286,16 @@ export class TopicTable {
     const byQueue = topic.groups.get(group) ?? [];
     byQueue[queueId - topic.firstQueue] = progress;
     topic.groups.set(group, byQueue);
-    const topics = this.#groups.get(group) ?? new Set();
-    this.#groups.set(group, topics.add(topic));
+    const topics = this.#groups.get(group) ?? new Map<TopicState, number>();
+    const rows = groupRows(topic.config, group);
+    this.groupRows += rows - (topics.get(topic) ?? 0);
+    this.#groups.set(group, topics.set(topic, rows));
   }
 
   #forgetGroup(group: string, topic: TopicState): void {
     const topics = this.#groups.get(group);
+    this.groupRows -= topics?.get(topic) ?? 0;
+    this.onRemoved(topic.config.name, group);
     topics?.delete(topic);
     if (topics?.size === 0) this.#groups.delete(group);
   }

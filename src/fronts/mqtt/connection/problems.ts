@@ -26,7 +26,7 @@ export const problems = {
   },
   retainedTooLarge: {
     code: reason.quotaExceeded,
-    text: `the message was not stored, because a retained message may have at most ${sessionLimits.retainedBytes} bytes or the table of retained messages is full`,
+    text: `the message was not stored, because a retained message may have at most ${sessionLimits.retainedBytes} bytes or a quota is full (limits.retained, limits.retainedPerUser)`,
   },
 } as const satisfies Record<string, Problem>;
 

@@ -1,6 +1,6 @@
 import { limits, type ClassicSend } from '../../../gateway/api.ts';
 import type { Handling } from '../../../model/classic/record.ts';
-import { decodeBatch } from '../../../proto/remoting/batch.ts';
+import { decodeBatch, type BatchEntry } from '../../../proto/remoting/batch.ts';
 import { delayLevelMs, propertyNames, requestCodes } from '../../../proto/remoting/codes.ts';
 import type { Command } from '../../../proto/remoting/command.ts';
 import {
@@ -13,6 +13,8 @@ import {
 import { RemotingFormatError } from '../../../proto/remoting/format-error.ts';
 import { uniqueKeyGenerator } from '../../../proto/remoting/message-id.ts';
 import { decodeProperties, propertiesSize } from '../../../proto/remoting/properties.ts';
+import { mapInTurns } from '../../../runtime/map-in-turns.ts';
+import { systemNames } from '../../../model/classic/content.ts';
 
 /** The header of a send. */
 export interface SendHeader {
@@ -58,6 +60,10 @@ const shortNames = {
 
 /** The maximum number of messages in one batch. Clients limit only a batch's size, to 4 MiB. */
 export const batchMessagesMax = 65_536;
+/** The maximum number of properties and keys of all messages in one batch. */
+export const batchPropertiesMax = 524_288;
+
+const weightOf = ({ properties }: BatchEntry): number => 1 + properties.length / 64;
 
 /** The properties that describe one request or one delivery. A consumer that forwards a message sends them back. */
 export const transient = [
@@ -102,14 +108,20 @@ export function readMessages(
   header: SendHeader,
   body: Buffer,
   { topic, bornHost, nowMs }: { readonly topic: string; readonly bornHost: string; readonly nowMs: number },
-): ClassicSend[] {
+): ClassicSend[] | Promise<ClassicSend[]> {
   const { bornMs, reconsumeTimes, isBatch } = header;
   const entries = isBatch
     ? decodeBatch(body, batchMessagesMax)
     : [{ flag: header.flag, body, properties: header.properties }];
-  return entries.map((entry) => {
+  let count = 0;
+  return mapInTurns(entries, weightOf, (entry) => {
     propertiesSize(entry.properties);
     const properties = decodeProperties(entry.properties);
+    if (isBatch) count += properties.size + (properties.get(systemNames.keys)?.split(' ').length ?? 0);
+    if (count > batchPropertiesMax)
+      throw new RemotingFormatError(
+        `the batch has more than ${batchPropertiesMax} properties and keys; split it`,
+      );
     for (const name of transient) properties.delete(name);
     if (!properties.has(propertyNames.uniqueKey))
       properties.set(propertyNames.uniqueKey, newUniqueKey(nowMs));

@@ -18,6 +18,8 @@ import { noTopic } from '../refusals.ts';
 import type { LookupProcessor } from './lookups.ts';
 import { LostOffsets } from './lost-offsets.ts';
 import { mayWriteProgress, classicWork } from './write-commands.ts';
+import type { ByUser } from '../../../model/quotas.ts';
+import { Admission } from '../admission.ts';
 
 /** Builds the command that sets a consumer group's offset on one queue. */
 export function setOffset(
@@ -62,9 +64,10 @@ export class OffsetProcessor {
   }
 
   /** Stores offsets. Replies with the reason for which each one was ignored, or '' if it was stored. */
-  commit(commits: readonly OffsetCommit[], reply: Reply<readonly string[]>): void {
+  commit(commits: readonly ByUser<OffsetCommit>[], reply: Reply<readonly string[]>): void {
     for (const commit of commits) this.#noteActivity(commit);
     const commands: SetOffsetCommand[] = [];
+    const admission = new Admission(this.#context);
     let problems: readonly string[] = [];
     const end = (outcome: Outcome<readonly string[]>): void => {
       for (const command of commands) this.#countWriting(command, -1);
@@ -73,7 +76,7 @@ export class OffsetProcessor {
     const work = classicWork({
       count: commits.length,
       build: () => {
-        problems = commits.map((commit) => this.#add(commit, commands));
+        problems = commits.map((commit) => this.#overQuota(commit, admission) ?? this.#add(commit, commands));
         return commands;
       },
       applied: () => {
@@ -83,7 +86,14 @@ export class OffsetProcessor {
       },
       failed: end,
     });
-    this.#context.workQueue.submit(work);
+    this.#context.workQueue.submit(admission.around(work));
+  }
+
+  #overQuota({ topic: name, group, user }: ByUser<OffsetCommit>, admission: Admission): string | undefined {
+    const topic = this.#context.state.topics.get(name);
+    return topic === undefined || admission.admitsGroup(topic, group, user)
+      ? undefined
+      : admission.refusal?.message;
   }
 
   #add({ group, topic: name, queue, offset: given }: OffsetCommit, commands: SetOffsetCommand[]): string {
@@ -207,7 +217,7 @@ export class OffsetProcessor {
   }
 
   /** Replies with the offset at which a consumer continues, after all earlier commits have been applied. */
-  query(queue: GroupQueue, reply: Reply<StoredOffset>): void {
+  query(queue: ByUser<GroupQueue>, reply: Reply<StoredOffset>): void {
     const queried = this.#noteActivity(queue);
     if (queried !== undefined) this.lost.noteStart(queried, queue);
     const respond = (outcome: Outcome<StoredOffset>): void => {
@@ -219,28 +229,33 @@ export class OffsetProcessor {
         return done({ ...outcome.value, offset: isYoung ? outcome.value.minOffset : undefined });
       });
     };
+    const admission = new Admission(this.#context);
     const work = classicWork({
       count: 1,
-      build: () => this.#beginAtFirst(queue),
+      build: () => this.#beginAtFirst(queue, admission),
       applied: () => {
         this.#noteActivity(queue);
-        this.#context.reads.read(respond, () => this.#stored(queue));
+        this.#context.reads.read(respond, () => admission.refusal ?? this.#stored(queue));
       },
       failed: reply,
     });
-    this.#context.workQueue.submit(work);
+    this.#context.workQueue.submit(admission.around(work));
   }
 
   /**
    * Builds the command that stores the start offset of a consumer group that starts at the first message. Its first commit comes
    * seconds later, but ordering barriers, resets and retention must already apply to its first pull.
    */
-  #beginAtFirst({ group, topic: name, queue }: GroupQueue): SetOffsetCommand[] {
+  #beginAtFirst(
+    { group, topic: name, queue, user }: ByUser<GroupQueue>,
+    admission: Admission,
+  ): SetOffsetCommand[] {
     const { state, classicClients, queues } = this.#context;
     const topic = mayWriteProgress(this.#context, name, group) ? state.topics.get(name) : undefined;
     if (topic === undefined || classicClients.startOf(group) !== 'first') return [];
     const queueId = topic.firstQueue + queue;
     if (!topic.has(queueId) || topic.progress(group, queueId) !== undefined) return [];
+    if (!admission.admitsGroup(topic, group, user)) return [];
     return [setOffset(topic, { group, queueId, offset: minOffset(topic, queues, queueId) }, 'begin')];
   }
 
@@ -277,7 +292,7 @@ export class OffsetProcessor {
    * Starts a new consumer group at the end of every queue of a topic. As in RocketMQ, the group still gets all messages of a young
    * queue, so a consumer that starts just after its producer misses nothing.
    */
-  begin({ group, topic: name }: Pick<GroupQueue, 'group' | 'topic'>, reply: Reply<null>): void {
+  begin({ group, topic: name, user }: ByUser<Pick<GroupQueue, 'group' | 'topic'>>, reply: Reply<null>): void {
     const topic = this.#context.state.topics.get(name);
     if (topic === undefined) return this.#context.reads.read(reply, () => noTopic(name));
     const ends = topic.queueIds.map((queueId) => ({ group, queueId, offset: topic.maxOffset(queueId) }));
@@ -290,14 +305,16 @@ export class OffsetProcessor {
         outcome.value.every(
           ({ queueId, offset }) => topic.has(queueId) && offset >= topic.baseOffset(queueId),
         );
-      const build = (): SetOffsetCommand[] => (isNew() ? outcome.value : []);
+      const admission = new Admission(this.#context);
+      const build = (): SetOffsetCommand[] =>
+        isNew() && admission.admitsGroup(topic, group, user) ? outcome.value : [];
       const work = classicWork({
         count: ends.length,
         build,
-        applied: () => reply(done(null)),
+        applied: () => reply(admission.refusal ?? done(null)),
         failed: reply,
       });
-      this.#context.workQueue.submit(work);
+      this.#context.workQueue.submit(admission.around(work));
     };
     return this.#lookups.run(write, async () => {
       const commands: SetOffsetCommand[] = [];

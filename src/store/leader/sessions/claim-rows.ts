@@ -85,7 +85,6 @@ export class ClaimRows {
     const { subscription } = this;
     this.#transaction.write({ kind: 'deleteSession', ...this.#transaction.keyOf(this.#name) });
     if (subscription === null) return;
-    // This row always fits, because it is smaller than the deleted one.
     this.#open(endedPrefix + subscription.group, noHolder, thousandYearsMs);
     this.ended.push(subscription.group);
   }
@@ -98,7 +97,12 @@ export class ClaimRows {
   #open(name: string, { user, holder, number }: typeof noHolder, expiryMs: number): boolean {
     const epoch = (this.#projection.lastEpoch += 1);
     const row = { ...this.#transaction.keyOf(name), user, holder, connection: number, epoch, expiryMs };
-    return this.#transaction.write({ kind: 'openSession', isResumed: false, will: undefined, ...row });
+    // The row of an ended subscription replaces a larger one, so it is stored even if the table exceeds a lowered quota.
+    const isBounded = !name.startsWith(endedPrefix);
+    return this.#transaction.write(
+      { kind: 'openSession', isResumed: false, will: undefined, ...row },
+      isBounded,
+    );
   }
 
   #setFields(...values: readonly Buffer[]): boolean {

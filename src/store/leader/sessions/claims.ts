@@ -10,7 +10,6 @@ import {
   type ClaimResult,
   type StoredSubscription,
 } from '../../../model/sessions/claims.ts';
-import { sessionLimits } from '../../../model/sessions/session.ts';
 import type { Reply } from '../../api.ts';
 import type { RowKey, SessionRow } from '../../codecs/session-rows.ts';
 import { ClaimRows, holdNames, subscriptionOf } from './claim-rows.ts';
@@ -25,11 +24,6 @@ const sweepMax = 256;
 /** An upper bound on the log bytes that listing or removing one member needs. */
 const memberBytes = 128;
 
-const tableFull = refused(
-  'LIMIT_EXCEEDED',
-  `a broker group holds at most ${sessionLimits.sessions} client ids, subscriptions, temporary destinations and MQTT sessions, ` +
-    `with ${sessionLimits.sessionBytes} bytes each and ${sessionLimits.sessionTableBytes} bytes in total; delete unused ones`,
-);
 const tooManyMembers = refused(
   'LIMIT_EXCEEDED',
   `a shared subscription has at most ${claimLimits.members} consumers`,
@@ -174,7 +168,7 @@ export class ClaimProcessor {
     if (obstacle !== undefined) return obstacle;
     if (!isKept) rows.delete();
     if (rows.holds().length >= claimLimits.members) return tooManyMembers;
-    return rows.hold(change, isKept ? stored : change.subscription) ? undefined : tableFull;
+    return rows.hold(change, isKept ? stored : change.subscription) ? undefined : transaction.refusal;
   }
 
   #delete(attempt: Attempt): Verdict | undefined {

@@ -1,12 +1,13 @@
 import { done, refused, type Outcome } from '../../../errors/outcome.ts';
 import type { WatchSessionsRequest, WatchSessionsResult } from '../../../model/sessions/requests.ts';
-import { sessionLimits, sessionTimes } from '../../../model/sessions/session.ts';
+import { sessionTimes } from '../../../model/sessions/session.ts';
 import type { Reply } from '../../api.ts';
 import type { SessionRow } from '../../codecs/session-rows.ts';
 import type { SessionContext } from '../context.ts';
 import { noTopic, notLeader } from '../refusals.ts';
 import { textOf } from '../commits/projection.ts';
 import { ParkedRequests, type ParkedRequest } from '../parked-requests.ts';
+import { defaultQuotas } from '../../../model/quotas.ts';
 
 /** The longest time that a watch waits. Only its arrival proves that the holder is alive. */
 const pollMsMax = 3000;
@@ -107,7 +108,7 @@ export class Holders {
   /** Tells a session's holder to close the connection. */
   revoke(row: SessionRow, cause: Revocation['cause']): void {
     const holder = this.#holder(row);
-    if (holder.revoked.length >= sessionLimits.sessions) return this.resync(row);
+    if (holder.revoked.length >= defaultQuotas.sessions) return this.resync(row);
     holder.revoked.push({ name: row.name, epoch: row.epoch, cause });
     return this.#respond(holder);
   }

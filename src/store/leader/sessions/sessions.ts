@@ -57,7 +57,7 @@ export class SessionProcessors {
       if (row !== undefined) this.#expiry.changed(row);
       if (row === undefined || row.holder === '') this.#opens.released(key);
     };
-    this.#deps = { context, sends, projection: new Projection(context.state), onChanged };
+    this.#deps = { context, sends, projection: new Projection(context.state, context.quotas), onChanged };
     this.holders = new Holders(context);
     sends.onTopicDeleted = (topic) => this.holders.topicDeleted(topic);
     this.claims = new ClaimProcessor(this.#deps, this.holders);
