@@ -156,6 +156,10 @@ const boards = {
         [`sum by (reason) (${rate('flotilla_messages_discarded_total')})`, '{{reason}}'],
       ]),
       lines('Dead letters about to expire', 'short', [[`flotilla_dead_letters_expiring${at}`]]),
+      lines('Quotas used', 'percentunit', [[`flotilla_quota_used_ratio${at}`, '{{table}} {{user}}']]),
+      lines('Refusals by quotas', 'cps', [
+        [`sum by (table) (${rate('flotilla_quota_refusals_total')})`, '{{table}}'],
+      ]),
       lines('Log size', 'bytes', [[`flotilla_log_bytes${at}`]]),
       lines('Entries deleted by retention', 'short', [[`flotilla_log_floor_index${at}`]]),
       states('Disk space', `flotilla_disk_full${at}`, [

@@ -63,7 +63,8 @@ export const protocolSections = [
           jsonBytesMax: 'JSON body of a request',
           messagesMax: 'Messages per pull response',
           responseBytes: 'Approximate size of a pull response, unless its only message is larger',
-          subscriptionBytes: "Subscriptions of all of a server's classic clients",
+          subscriptionBytes:
+            "Subscriptions of all of a server's classic clients, of which one user may take 80 %",
         },
       ],
       [

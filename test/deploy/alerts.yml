@@ -107,6 +107,10 @@ tests:
         values: '700000x20'
       - series: 'flotilla_disk_refused_topics{instance="a"}'
         values: '2x20'
+      - series: 'flotilla_quota_used_ratio{instance="a",table="sessions",user="fleet"}'
+        values: '0.9x20'
+      - series: 'flotilla_quota_used_ratio{instance="a",table="sessions"}'
+        values: '0.72x20'
       - series: 'flotilla_dead_letters_expiring{instance="a"}'
         values: '1x20'
       - series: 'flotilla_messages_discarded_total{instance="a",reason="no-consumer"}'
@@ -135,6 +139,13 @@ tests:
             exp_annotations:
               summary: a deleted unread messages (no-consumer)
               runbook: docs/runbooks/messages-discarded.md
+      - eval_time: 16m
+        alertname: FlotillaQuotaNearlyFull
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a, table: sessions, user: fleet }
+            exp_annotations:
+              summary: a will soon refuse new sessions
+              runbook: docs/runbooks/quota-full.md
       - eval_time: 16m
         alertname: FlotillaDeadLettersExpiring
         exp_alerts:

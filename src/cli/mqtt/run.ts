@@ -10,6 +10,7 @@ import { escapeLine } from '../shared/escape.ts';
 import { formatOf, note, print, printList, printObject, type OutputOptions } from '../shared/format.ts';
 import type { ClusterOptions } from '../shared/options.ts';
 import type { Column } from '../shared/table.ts';
+import { prune, type PruneOptions } from '../shared/prune.ts';
 
 interface MqttOptions extends ClusterOptions, OutputOptions {
   readonly topic: string;
@@ -133,4 +134,32 @@ export async function deleteRetained(name: string, options: DeleteOptions): Prom
   if (!options.yes) await confirm('delete the retained message', name);
   if (await withMqtt(options, (mqtt) => mqtt.deleteRetained(name, { topic: options.topic }))) print(name);
   else note(`"${name}" has no retained message, or it was already deleted`);
+}
+
+export async function pruneSessions(
+  prefix: string | undefined,
+  options: MqttOptions & PruneOptions & { readonly user?: string },
+): Promise<void> {
+  const { topic, user } = options;
+  const ids = await readRows({ ...options, limit: Infinity }, async (mqtt, page) => {
+    const { sessions, next } = await mqtt.sessions({ ...page, prefix, state: 'disconnected' });
+    return [
+      sessions.filter((one) => user === undefined || one.user === user).map(({ clientId }) => clientId),
+      next,
+    ];
+  });
+  await withMqtt(options, (mqtt) =>
+    prune('session', ids, options, (id) => mqtt.deleteSession(id, { topic })),
+  );
+}
+
+export async function pruneRetained(filter: string, options: MqttOptions & PruneOptions): Promise<void> {
+  const { topic } = options;
+  const names = await readRows({ ...options, limit: Infinity }, async (mqtt, page) => {
+    const { messages, next } = await mqtt.retained({ ...page, filter });
+    return [messages.map(({ name }) => name), next];
+  });
+  await withMqtt(options, (mqtt) =>
+    prune('retained message', names, options, (name) => mqtt.deleteRetained(name, { topic })),
+  );
 }

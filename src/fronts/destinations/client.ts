@@ -36,7 +36,7 @@ import { OpenTransaction } from './transaction.ts';
 
 type Unsettled = 'released' | 'failed';
 
-interface ClientHost extends Pick<ClientScope, 'claims' | 'reads'> {
+interface ClientHost extends Pick<ClientScope, 'claims' | 'reads' | 'tagReads'> {
   readonly context: BrokerContext;
   /** A client is in this set until it has closed. */
   readonly clients: Set<ConnectedClient>;
@@ -67,13 +67,14 @@ export class ConnectedClient implements Client {
   #closing: Promise<Outcome<null>> | undefined;
 
   constructor(
-    { context, claims, reads, clients }: ClientHost,
+    { context, claims, reads, tagReads, clients }: ClientHost,
     { caller, identity, clientId }: ClientOptions,
   ) {
     this.#scope = {
       ...context,
       claims,
       reads,
+      tagReads,
       clientId,
       caller: context.allowSends(caller),
       connectionId: randomBytes(9).toString('base64url'),

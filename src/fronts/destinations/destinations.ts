@@ -13,6 +13,7 @@ import type { Client, ClientListener, ClientOptions, Destinations } from './cont
 import { destinationLimits } from './limits.ts';
 import { SharedReads } from './receive/shared-reads.ts';
 import { claimsTopic } from '../../model/sessions/claims.ts';
+import { TagReads } from './receive/tag-reads.ts';
 
 export interface DestinationsOptions {
   readonly brokerName: string;
@@ -38,6 +39,7 @@ export function createDestinations(gateway: Gateway, options: DestinationsOption
   setMaxListeners(0, stopped.signal);
   const context = createContext(gateway, options, stopped.signal);
   const reads = new SharedReads(context);
+  const tagReads = new TagReads(context, reads);
   const clients = new Set<ConnectedClient>();
   const timers = [
     watchDrain(() => clients),
@@ -70,7 +72,7 @@ export function createDestinations(gateway: Gateway, options: DestinationsOption
     const ready = await claims.holder.ready;
     if (ready.kind !== 'done') return ready;
     if (isStopping || claims.holder.hasEnded) return stopping;
-    return new ConnectedClient({ context, claims, reads, clients }, client).start(
+    return new ConnectedClient({ context, claims, reads, tagReads, clients }, client).start(
       client.isExclusive,
       listener,
     );

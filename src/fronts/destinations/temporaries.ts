@@ -110,9 +110,10 @@ export class Temporaries {
   }
 
   async #follow(name: string, selects: Selects): Promise<Outcome<LocalQueue>> {
-    const { store, reads, caller } = this.#scope;
+    const { store, reads, tagReads, caller } = this.#scope;
     const cursor = new TopicCursor(this.#scope, reads, {
       topic: store.topic,
+      tagged: { tag: name, reads: tagReads },
       accepts: (message) => message.fields.tag === name && selects(message),
       authorize: () => caller.authorizeMessaging(),
     });

@@ -19,6 +19,7 @@ import { limits } from './limits.ts';
 import { Parser } from './parser.ts';
 import { Pipeline, type Complete, type Timing } from './pipeline.ts';
 import { Session } from './session.ts';
+import { nextTurn, weightPerTurn } from '../../runtime/map-in-turns.ts';
 
 /** All other commands are exclusive. */
 const timings: Partial<Record<Command, Timing>> = {
@@ -45,6 +46,7 @@ export class Connection implements WireListener {
   /** The bytes of the receipts queued since the wire became full. */
   #unsentReceiptBytes = 0;
   #isProcessing = false;
+  #isYielding = false;
   #hasInputEnded = false;
 
   constructor(wire: Wire, options: DestinationFrontOptions, warn: Warn) {
@@ -97,6 +99,7 @@ export class Connection implements WireListener {
   }
 
   get #isReady(): boolean {
+    if (this.#isYielding) return false;
     if (!this.#pipeline.isReady || this.#session?.isFull === true || this.#session?.isClosed === true)
       return false;
     return this.#unsentReceiptBytes < limits.unsentReceiptBytes || this.#hasInputEnded;
@@ -105,12 +108,25 @@ export class Connection implements WireListener {
   #process(): void {
     if (this.#isProcessing) return;
     this.#isProcessing = true;
-    while (this.#isReady && this.#processFrame());
+    this.#processFrames();
     this.#isProcessing = false;
     const isFinished = this.#session?.isClosed === true || (this.#hasInputEnded && this.#isReady);
     if (isFinished && this.#pipeline.isEmpty) this.#close();
     else if (this.#isReady) this.#wire.resume();
     else if (this.#parser.bufferedBytes >= limits.readAheadBytes) this.#wire.pause();
+  }
+
+  /** One WebSocket message can hold more than 100,000 frames, so they are spread over several turns of the event loop. */
+  #processFrames(): void {
+    for (let count = 1; this.#isReady && this.#processFrame(); count += 1)
+      if (count === weightPerTurn) void this.#yield();
+  }
+
+  async #yield(): Promise<void> {
+    this.#isYielding = true;
+    await nextTurn();
+    this.#isYielding = false;
+    this.#process();
   }
 
   /** Returns false if no complete, well-formed frame is buffered. */

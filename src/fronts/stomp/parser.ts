@@ -14,6 +14,7 @@ import {
 import { limits } from './limits.ts';
 
 const lineFeed = 0x0a;
+const carriageReturn = 0x0d;
 
 /** Splits a byte stream into frames. It takes linear time however the stream is divided into chunks. */
 export class Parser {
@@ -64,14 +65,24 @@ export class Parser {
     return { head, body };
   }
 
+  /** Consumes the empty lines between frames, which are heartbeats, without creating a string for each. */
+  #skipHeartbeats(): void {
+    const { bytes, start, length } = this.#input;
+    let count = 0;
+    for (let at = 0; at < length; at += 1) {
+      if (bytes[start + at] === lineFeed) count = at + 1;
+      else if (bytes[start + at] !== carriageReturn || at > count) break;
+    }
+    if (count > 0) this.#consume(count);
+  }
+
   #readHead(): Head | undefined {
+    if (this.#command === undefined) this.#skipHeartbeats();
     for (let line = this.#readLine(); line !== undefined; line = this.#readLine()) {
       if (this.#command !== undefined) {
         if (line === '') return { command: this.#command, headers: this.#headers, bytes: this.#headBytes };
         this.#addHeader(line);
-      } else if (line === '')
-        this.#headBytes = 0; // An empty line between frames is a heartbeat.
-      else this.#command = this.#parseCommand(line);
+      } else this.#command = this.#parseCommand(line);
     }
     return undefined;
   }

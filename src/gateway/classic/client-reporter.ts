@@ -12,6 +12,7 @@ import { detachedLimits } from '../call-limits.ts';
 import { pollNotices, reportClients, respondToCall } from '../operations/classic-clients.ts';
 import { formatOf } from '../view/formats.ts';
 import { Flusher } from './flusher.ts';
+import { Usage, userShare } from '../../model/quotas.ts';
 
 /** A connection on which the server can send requests to a classic client. */
 export interface ClientPeer {
@@ -60,7 +61,7 @@ export class ClientReporter {
   #isLegacy = false;
   #sequence = 0;
   #connections = 0;
-  #chars = 0;
+  readonly #chars = new Usage();
   #checks = 0;
   #isPolling = false;
 
@@ -77,10 +78,16 @@ export class ClientReporter {
   async register(peer: ClientPeer, client: ClassicClient, rights: Rights): Promise<Refusal | undefined> {
     const old = this.#registered.get(peer);
     const text = JSON.stringify(client);
-    const chars = this.#chars + text.length - (old?.text.length ?? 0);
-    if (chars > charsMax)
+    const growth = text.length - (old?.text.length ?? 0);
+    if (this.#chars.total.bytes + growth > charsMax)
       return refused('OVERLOADED', 'the subscriptions of the classic clients of this server exceed 64 MiB');
-    this.#chars = chars;
+    if (this.#chars.of(rights.user).bytes + growth > charsMax * userShare)
+      return refused(
+        'LIMIT_EXCEEDED',
+        `the classic clients of user ${rights.user} have too many subscriptions on this server; stop unused clients`,
+      );
+    if (old !== undefined) this.#chars.add(old.rights.user, -1, -old.text.length);
+    this.#chars.add(rights.user, 1, text.length);
     const registration = {
       peer,
       connection: old?.connection ?? (this.#connections += 1),
@@ -99,7 +106,7 @@ export class ClientReporter {
     const registration = this.#registered.get(peer);
     if (registration === undefined) return;
     this.#registered.delete(peer);
-    this.#chars -= registration.text.length;
+    this.#chars.add(registration.rights.user, -1, -registration.text.length);
     this.#changed.set(registration.connection, undefined);
     void this.#flusher.flush();
   }

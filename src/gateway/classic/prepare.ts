@@ -70,13 +70,17 @@ const weightOf = ({ content }: ClassicSend): number => 1 + content.properties.si
 /** Validates a send's messages, and builds their records. Only a large batch returns a promise. */
 export function prepareSend(
   messages: readonly ClassicSend[],
-{ type, user }: { readonly type: TopicType; readonly user: string },
+  { type, user }: { readonly type: TopicType; readonly user: string },
   times: Parameters<typeof checkSend>[1],
 ): Checked<Buffer[]> | Promise<Checked<Buffer[]>> {
   try {
     const records = mapInTurns(messages, weightOf, (message) => {
       checkSend(message, times);
-      return classicRecord(withReturnAddressOf(user, message.content), handlingIn(type, message), uniqueKey());
+      return classicRecord(
+        withReturnAddressOf(user, message.content),
+        handlingIn(type, message),
+        uniqueKey(),
+      );
     });
     return Array.isArray(records) ? done(records) : records.then(done, asRefusal);
   } catch (error) {

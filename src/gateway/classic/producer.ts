@@ -122,7 +122,11 @@ export class ClassicProducer {
     limits: CallLimits,
   ): Promise<Outcome<QueueSent>> {
     const { backend, wallMs, delayMsMax } = this.#state;
-    const preparing = prepareSend(messages, { type, user: this.#rights.user }, { nowMs: wallMs(), delayMsMax });
+    const preparing = prepareSend(
+      messages,
+      { type, user: this.#rights.user },
+      { nowMs: wallMs(), delayMsMax },
+    );
     const prepared = preparing instanceof Promise ? await preparing : preparing;
     if (prepared.kind !== 'done') return prepared;
     const [first, second] = prepared.value;

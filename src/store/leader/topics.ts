@@ -75,7 +75,7 @@ export class TopicProcessor {
     const work = commandWork({
       bytes: 512,
       mayProceed: () => {
-        if (!this.#isExempt(config.name))
+        if (!this.#isExempt(config.name, user))
           admission.admits('topics', { topic: config.name, name: '', user, rows: 1 });
         if (admission.refusal !== undefined) reply(admission.refusal);
         return admission.refusal === undefined;
@@ -101,10 +101,12 @@ export class TopicProcessor {
   }
 
   /** A full quota must not stop the retries and dead letters of an existing consumer group, or the expiry of transactions. */
-  #isExempt(name: string): boolean {
+  #isExempt(name: string, user: string): boolean {
     const { topics } = this.#context.state;
     return (
-      topics.live.has(name) || isExpiredTopic(name) || topics.topicsOf(groupOwning(name) ?? '').length > 0
+      topics.live.has(name) ||
+      (isExpiredTopic(name) && user === '') ||
+      topics.topicsOf(groupOwning(name) ?? '').length > 0
     );
   }
 

@@ -8,7 +8,8 @@ import type { QueuePosition } from '../../../proto/read-wire.ts';
 import { delay, systemClock } from '../../../runtime/clock.ts';
 import type { BrokerContext, ClientContext } from '../context.ts';
 import { readStored, type StoredMessage } from '../stored/decode.ts';
-import { pageLimits, type Histories, type SharedReads } from './shared-reads.ts';
+import { pageLimits, type Histories, type Page, type SharedReads } from './shared-reads.ts';
+import type { TagReads, TagWait } from './tag-reads.ts';
 
 /** Reads messages from a position that is kept only in memory. */
 export interface Cursor {
@@ -19,10 +20,14 @@ export interface Cursor {
   next(take: (messages: readonly StoredMessage[]) => void, admission: Admission): Promise<Outcome<void>>;
   /** Returns a function that reports whether the cursor has passed all messages that are stored now. */
   markEnd(): Promise<Outcome<() => boolean>>;
+  /** Ends a read that would otherwise wait for a message indefinitely. */
+  interrupt?(): void;
 }
 
 interface Selection {
   readonly topic: string;
+  /** Set for a temporary destination, which waits for the messages with its tag. */
+  readonly tagged?: { readonly tag: string; readonly reads: TagReads };
   readonly accepts: (message: StoredMessage) => boolean;
   readonly authorize: () => Refusal | undefined;
 }
@@ -36,6 +41,9 @@ export class TopicCursor implements Cursor {
   readonly #offsets = new Map<number, number>();
   readonly #histories = new Map<number, number>();
   #layout = '';
+  /** The ends that the latest `markEnd` found. */
+  #marked: readonly QueuePosition[] = [];
+  #wait: TagWait | undefined;
 
   constructor(context: ClientContext, reads: SharedReads, selection: Selection) {
     this.#context = context;
@@ -61,7 +69,8 @@ export class TopicCursor implements Cursor {
       config === undefined || layoutOf(config) === this.#layout ? done(null) : await this.#findEnds();
     if (refreshed.kind !== 'done') return refreshed;
     const from = Array.from(this.#offsets, ([queueId, queueOffset]) => ({ queueId, queueOffset }));
-    const page = await this.#reads.read(topic, from);
+    const page = await this.#read(from);
+    this.#wait = undefined;
     if (
       page.kind === 'done' &&
       page.value.messages.some(accepts) &&
@@ -80,11 +89,26 @@ export class TopicCursor implements Cursor {
   }
 
   async markEnd(): Promise<Outcome<() => boolean>> {
-    return mapDone(
-      await this.#findEnds(),
-      (ends) => () =>
-        ends.every(({ queueId, queueOffset }) => (this.#offsets.get(queueId) ?? 0) >= queueOffset),
-    );
+    return mapDone(await this.#findEnds(), (ends) => {
+      this.#marked = ends;
+      this.interrupt();
+      return () => this.#hasPassed(ends);
+    });
+  }
+
+  interrupt(): void {
+    if (this.#wait !== undefined) this.#selection.tagged?.reads.end(this.#wait);
+  }
+
+  /** Up to a marked end, the cursor needs every page, because a drain waits for its position. */
+  #read(from: readonly QueuePosition[]): Promise<Outcome<Page>> {
+    const { topic, tagged } = this.#selection;
+    if (tagged === undefined || !this.#hasPassed(this.#marked)) return this.#reads.read(topic, from);
+    return new Promise((resolve) => (this.#wait = tagged.reads.wait(tagged.tag, from, resolve)));
+  }
+
+  #hasPassed(ends: readonly QueuePosition[]): boolean {
+    return ends.every(({ queueId, queueOffset }) => (this.#offsets.get(queueId) ?? 0) >= queueOffset);
   }
 
   /** Also adds the queues that the topic has gained, starting at their first message. */

@@ -87,6 +87,7 @@ export class LocalQueue {
 
   close(): void {
     if (this.#isClosed) return;
+    this.cursor.interrupt?.();
     this.#isClosed = true;
     this.#waiting = [];
     this.#memory.close();

@@ -12,11 +12,12 @@ import {
   encodeRefusal,
   encodeResults,
 } from './encode-responses.ts';
-import { Framer } from './framer.ts';
+import { Framer, packetsPerTurn } from './framer.ts';
 import { limits } from './limits.ts';
 import type { Acceptance, DeliveryOptions, Link, LinkListener, OnConnect } from './link.ts';
 import { reason, type Acknowledgement, type Problem, type Version } from './packets.ts';
 import { malformed, PacketError } from './reader.ts';
+import { nextTurn } from '../../../runtime/map-in-turns.ts';
 
 const pingResponse = Buffer.of(firstByte.pingresp, 0);
 const acknowledgementBytes = 4;
@@ -42,6 +43,7 @@ export class StreamLink implements Link, WireListener {
   #unreadMs = 0;
   #isPaused = false;
   #isProcessing = false;
+  #isYielding = false;
   #hasInputEnded = false;
 
   constructor(wire: Wire, onConnect: OnConnect) {
@@ -216,14 +218,18 @@ export class StreamLink implements Link, WireListener {
 
   get #isHeld(): boolean {
     if (this.#state !== 'open') return this.#state !== 'new';
-    return this.#isPaused || (this.#responseBytes >= limits.unsentResponseBytes && !this.#hasInputEnded);
+    return (
+      this.#isPaused ||
+      this.#isYielding ||
+      (this.#responseBytes >= limits.unsentResponseBytes && !this.#hasInputEnded)
+    );
   }
 
   #process(): void {
     if (this.#isProcessing) return;
     this.#isProcessing = true;
     try {
-      while (!this.#isHeld && this.#framer.readHeader() && this.#processPacket());
+      this.#processPackets();
       if (this.#state === 'open' && this.#isPaused) this.#lookAhead();
     } catch (error) {
       this.#fail(error);
@@ -233,6 +239,18 @@ export class StreamLink implements Link, WireListener {
       if (this.#framer.bufferedBytes >= limits.readAheadBytes) this.#wire.pause();
     } else if (this.#hasInputEnded) this.close();
     else this.#wire.resume();
+  }
+
+  #processPackets(): void {
+    for (let count = 1; !this.#isHeld && this.#framer.readHeader() && this.#processPacket(); count += 1)
+      if (count === packetsPerTurn) void this.#yield();
+  }
+
+  async #yield(): Promise<void> {
+    this.#isYielding = true;
+    await nextTurn();
+    this.#isYielding = false;
+    this.#process();
   }
 
   /** Finds the buffered packets that must not wait for `resume`. */

@@ -1,6 +1,6 @@
 import { done } from '../../../errors/outcome.ts';
 import { classicLimits, type GroupQueue, type LockRequest } from '../../../model/classic/queues.ts';
-import { clientIdOf, userOf} from '../../../model/client-key.ts';
+import { clientIdOf, userOf } from '../../../model/client-key.ts';
 import { groupOfRetries } from '../../../model/resource-key.ts';
 import type { Reply } from '../../api.ts';
 import type { LockCommand } from '../../commands/classic.ts';
@@ -60,9 +60,7 @@ export class LockProcessor {
     const owner = state.locks.ownerOf(queue);
     // An older release, or a broker without authentication, locks under the plain id. Its client keeps the lock when it changes brokers.
     const isSameClient = owner === clientIdOf(clientId) || clientIdOf(owner) === clientId;
-    const isFree =
-      owner === ''
-        || isSameClient || this.#isExpired(lockKey(queue));
+    const isFree = owner === '' || isSameClient || this.#isExpired(lockKey(queue));
     if (owner !== clientId && !(isFree && this.#exists(queue))) return [];
     const row = { topic: queue.topic, name: lockKey(queue), user: userOf(clientId), rows: 1 };
     if (owner === '' && !admission.admits('locks', row)) return [];
