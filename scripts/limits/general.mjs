@@ -64,6 +64,7 @@ export const generalSections = [
           smallBytes: 'Batch of deliveries from which a consumer may wait for memory',
           progressBytes: 'Progress that a consumer must make while others wait',
           stallMs: 'Time in which the consumer must make that progress',
+          inFlightBytes: 'Sends in flight at which large uploads are throttled',
           overrunStallMs: 'The same while deliveries exceed their limit by a quarter',
         },
       ],

@@ -31,7 +31,7 @@ class Sender {
 
   /** Sends one chunk, if the server reads. */
   send(): void {
-    if (this.upload.state === 'waiting' || this.refusal !== '') return;
+    if (this.upload.isPaused) return;
     const bytes = Math.min(chunkBytes, this.#size / 2, this.#size - this.sent);
     this.sent += bytes;
     this.#uploads.update(this.upload, this.sent % this.#size, this.#size, bytes);
@@ -106,4 +106,18 @@ test('an upload waits for sends in flight, and may then stall while no other upl
   budget.add('sends', -32 * MiB);
   uploads.tick(60_000);
   t.is(upload.state, 'reserved');
+});
+
+test('large uploads finish one at a time while many sends are in flight', (t) => {
+  const { budget, uploads, senders } = crowd(200);
+  const reserved = senders.filter(({ upload }) => upload.state === 'reserved');
+  const doneAfter = (elapsedMs: number): number => {
+    uploads.tick(elapsedMs);
+    for (const sender of reserved) while (!sender.isDone && !sender.upload.isPaused) sender.send();
+    return reserved.filter((sender) => sender.isDone).length;
+  };
+  budget.add('sends', 32 * MiB);
+  t.deepEqual([0, 500, 500, 60_000].map(doneAfter), [0, 0, 1, 2]);
+  budget.add('sends', -32 * MiB);
+  t.is(doneAfter(0), reserved.length);
 });

@@ -42,7 +42,7 @@ class StreamUpload implements UploadSource {
     // The reader discards the input of a call that has ended.
     if (stream.writableEnded) return uploads.close(upload);
     uploads.update(upload, this.#bufferedBytes, this.#size, chunk.length);
-    if (upload.state === 'waiting') stream.pause();
+    if (upload.isPaused && upload.state !== 'closed') stream.pause();
   }
 
   proceed(): void {

@@ -231,9 +231,8 @@ export class Connection {
   /** Pauses or resumes reading. */
   readonly #account = (): void => {
     const socket = this.#socket;
-    const { state } = this.#upload;
-    const lacksMemory =
-      state === 'waiting' || (state !== 'reserved' && memoryBudget.pausesSender(this.#chargedBytes));
+    const { state, isPaused } = this.#upload;
+    const lacksMemory = isPaused || (state !== 'reserved' && memoryBudget.pausesSender(this.#chargedBytes));
     if (this.#isFull || lacksMemory || this.#isCongested) socket.pause();
     else if (socket.isPaused()) socket.resume();
   };

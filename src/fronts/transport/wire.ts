@@ -278,8 +278,7 @@ export class Wire implements PortConnection {
   }
 
   #regulate(): void {
-    const state = this.#upload?.state;
-    if (this.#isPausedByListener || state === 'waiting' || state === 'closed') this.#stream.pause();
+    if (this.#isPausedByListener || this.#upload?.isPaused === true) this.#stream.pause();
     else this.#stream.resume();
   }
 

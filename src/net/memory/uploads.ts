@@ -8,12 +8,16 @@ export const uploadLimits = {
   /** While others wait, an upload with a reservation must receive `progressBytes` in every `stallMs`. */
   progressBytes: 64 << 10,
   stallMs: 5000,
+  /** Above this size of the sends in flight, uploads with a reservation are throttled once they exceed `mediumBytes`. */
+  inFlightBytes: 24 << 20,
 } as const;
 
 /** Node.js reads one more chunk from a paused socket. */
 export const socketReadAheadBytes: number = 64 << 10;
 /** Uploads need no reservation while they hold less than this part of the budget. */
 const unreservedShare = 1 / 16;
+/** One throttled upload per interval may finish anyway, so that other sends cannot starve large ones. */
+const exemptEveryMs = 1000;
 const tickMs = 20;
 /** A late tick counts for at most this long, so that a stalled server does not disconnect its clients. */
 const tickMsMax = 250;
@@ -33,7 +37,7 @@ export interface UploadSource {
   readonly readAheadBytes: number;
   /** Whether the server has paused the source for its own reasons, so that the client is not to blame for a stall. */
   isHeldBack?(): boolean;
-  /** The upload no longer waits. */
+  /** The upload is no longer paused. */
   proceed(): void;
   /** The source must discard its unfinished request and close. */
   refuse(refusal: Refusal): void;
@@ -42,8 +46,8 @@ export interface UploadSource {
 /** The unfinished request of one source. Only `Uploads` changes it. */
 export class Upload {
   readonly source: UploadSource;
-  /** The source must not read while the upload is `waiting`. */
   state: 'unreserved' | 'waiting' | 'reserved' | 'closed' = 'unreserved';
+  throttle: 'off' | 'on' | 'exempt' = 'off';
   bufferedBytes = 0;
   /** The size of the reservation that the upload holds or waits for. */
   size = 0;
@@ -56,6 +60,11 @@ export class Upload {
 
   constructor(source: UploadSource) {
     this.source = source;
+  }
+
+  /** Whether the source must not read. */
+  get isPaused(): boolean {
+    return this.state === 'waiting' || this.state === 'closed' || this.throttle === 'on';
   }
 }
 
@@ -87,6 +96,8 @@ export class Uploads {
   readonly #budget: MemoryBudget;
   readonly #large = new SizeClass(3 / 4);
   readonly #medium = new SizeClass(1 / 4);
+  readonly #throttled = new Set<Upload>();
+  #throttledMs = 0;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(budget: MemoryBudget) {
@@ -108,6 +119,7 @@ export class Uploads {
     upload.bufferedBytes = bufferedBytes;
     this.#charge(upload);
     if (!isSmall && upload.state === 'unreserved' && this.#isShort) this.#request(upload, size);
+    if (bufferedBytes > uploadLimits.mediumBytes) this.#throttle(upload);
   }
 
   close(upload: Upload): void {
@@ -117,7 +129,7 @@ export class Uploads {
     this.#charge(upload);
   }
 
-  /** Passes free memory to the waiting uploads. A timer calls this method while there are any. */
+  /** Passes free memory to the waiting uploads. A timer calls this method while any upload is paused. */
   tick(elapsedMs: number): void {
     for (const sizes of [this.#large, this.#medium]) {
       while (sizes.waiting.length > 0 && this.#hasRoom(sizes)) {
@@ -129,12 +141,17 @@ export class Uploads {
       if (sizes.waiting.length > 0)
         for (const upload of sizes.reserved) this.#checkProgress(upload, elapsedMs);
     }
+    this.#unthrottle(elapsedMs);
     this.#shed();
   }
 
   get #isShort(): boolean {
     const budget = this.#budget;
     return budget.used.uploads > budget.limitBytes * unreservedShare || budget.isFull('sends');
+  }
+
+  get #inFlightBytes(): number {
+    return this.#budget.used.sends - this.#large.reservedBytes - this.#medium.reservedBytes;
   }
 
   #classOf({ size }: Upload): SizeClass {
@@ -144,8 +161,7 @@ export class Uploads {
   /** The next request's size is ignored, so that even a request that exceeds the limit gets its turn. */
   #hasRoom({ reservedBytes, share }: SizeClass): boolean {
     const limit = this.#budget.limitOf('sends');
-    const inFlightBytes = this.#budget.used.sends - this.#large.reservedBytes - this.#medium.reservedBytes;
-    return reservedBytes < limit * share && reservedBytes + inFlightBytes < limit;
+    return reservedBytes < limit * share && reservedBytes + this.#inFlightBytes < limit;
   }
 
   #request(upload: Upload, size: number): void {
@@ -169,11 +185,38 @@ export class Uploads {
     this.#charge(upload);
   }
 
+  /**
+   * Keeps the large uploads from finishing all at once. Their copies would multiply the memory, encoding them would delay Raft's
+   * heartbeats, and small messages would queue behind them for the log.
+   */
+  #throttle(upload: Upload): void {
+    if (upload.state !== 'reserved' || upload.throttle !== 'off') return;
+    if (this.#inFlightBytes <= uploadLimits.inFlightBytes) return;
+    upload.throttle = 'on';
+    this.#throttled.add(upload);
+    this.#schedule();
+  }
+
+  #unthrottle(elapsedMs: number): void {
+    const isBusy = this.#inFlightBytes > uploadLimits.inFlightBytes;
+    this.#throttledMs += elapsedMs;
+    if (isBusy && this.#throttledMs < exemptEveryMs) return;
+    this.#throttledMs = 0;
+    for (const upload of this.#throttled) {
+      this.#throttled.delete(upload);
+      upload.throttle = isBusy ? 'exempt' : 'off';
+      upload.source.proceed();
+      if (isBusy) return;
+    }
+  }
+
   /** Gives up an upload's reservation, or its place in the queue. */
   #release(upload: Upload): void {
     const sizes = this.#classOf(upload);
     if (upload.state === 'waiting') sizes.waiting.splice(sizes.waiting.lastIndexOf(upload), 1);
     else if (sizes.reserved.delete(upload)) {
+      this.#throttled.delete(upload);
+      upload.throttle = 'off';
       sizes.reservedBytes -= upload.size;
       this.#budget.add('sends', -upload.size);
     }
@@ -193,7 +236,7 @@ export class Uploads {
     if (upload.receivedBytes - upload.checkedBytes >= uploadLimits.progressBytes) {
       upload.checkedBytes = upload.receivedBytes;
       upload.stalledMs = 0;
-    } else if (upload.source.isHeldBack?.() !== true) upload.stalledMs += elapsedMs;
+    } else if (!upload.isPaused && upload.source.isHeldBack?.() !== true) upload.stalledMs += elapsedMs;
     if (upload.stalledMs > uploadLimits.stallMs) this.#refuse(upload, tooSlow);
   }
 
@@ -213,7 +256,8 @@ export class Uploads {
   }
 
   #schedule(): void {
-    if (this.#timer !== undefined || this.#large.waiting.length + this.#medium.waiting.length === 0) return;
+    const paused = this.#large.waiting.length + this.#medium.waiting.length + this.#throttled.size;
+    if (this.#timer !== undefined || paused === 0) return;
     const startMs = performance.now();
     this.#timer = setTimeout(() => {
       this.#timer = undefined;
