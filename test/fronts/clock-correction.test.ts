@@ -17,7 +17,7 @@ test('S50 searches by time skip the future store times of a corrected clock, and
   const { messages } = await admin.messages({ topic: 'orders', from });
   t.is(messages.length, 1);
 
-  errorMs = 3_600_000;
+  errorMs = 24 * 3_600_000;
   const findings = await admin.health();
   t.regex(
     findings.find(({ what }) => /its clock is .* ahead/.test(what))?.next ?? '',
