@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava';
 import { within } from '../../support/wait.ts';
-import { closed, conditionOf, Inbox, open, send } from '../amqp/rhea-client.ts';
+import { conditionOf, Inbox, open } from '../amqp/rhea-client.ts';
 import { amqp, stomp, type JmsClient, type JmsProtocol } from './jms-clients.ts';
 import { password, startWithGuest, type GuestBroker } from './users.ts';
 
