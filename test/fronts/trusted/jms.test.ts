@@ -93,6 +93,15 @@ test.serial('AMQP stops serving a temporary destination to a deleted user', asyn
   t.is(await root.send(link.source.address), amqp.errors.notFound);
 });
 
+test.serial("a deleted user's durable subscription passes to the next user", async (t) => {
+  const { guest, root, allow, flotilla } = await start(t, stomp);
+  for (const resource of ['topic', 'group'] as const) await allow('sub', resource, '*');
+  t.is(await guest.subscribe('/topic/news', 'daily'), 'accepted');
+  t.is(await root.subscribe('/topic/news', 'daily'), stomp.errors.forbidden);
+  await flotilla.admin.users.delete('guest');
+  t.is(await root.subscribe('/topic/news', 'daily'), 'accepted');
+});
+
 // STOMP clients cannot look up a subscription by its name.
 test.serial("AMQP does not reveal a stored subscription's topic to a user without rights", async (t) => {
   const { root, amqpAddress } = await start(t, amqp);

@@ -48,10 +48,9 @@ export class ClaimRows {
     return subscriptionOf(this.#transaction.session(this.#name));
   }
 
-  /** A subscription belongs to its user, unless its name is global. The user '' means that authentication is disabled. */
-  isForeignTo(user: string): boolean {
-    const owner = this.#transaction.session(this.#name)?.user ?? '';
-    return user !== '' && owner !== '' && owner !== user && !globalName.test(this.#name);
+  /** The user who last held the claim. It is '' if the name is global or authentication was disabled. */
+  get owner(): string {
+    return globalName.test(this.#name) ? '' : (this.#transaction.session(this.#name)?.user ?? '');
   }
 
   holds(): SessionRow[] {

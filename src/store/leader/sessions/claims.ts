@@ -149,12 +149,20 @@ export class ClaimProcessor {
     rows.deleteIfAbandoned();
     const key = hash('md5', `${topic}\0claim\0${holder}\0${number}`, 'buffer');
     if (action === 'release' || own !== undefined || transaction.isKnown(key)) return done({ state: 'done' });
-    if (rows.isForeignTo(change.user)) return foreignSubscription;
     if ((rows.subscription?.group ?? '') !== change.expectedGroup) return done({ state: 'changed' });
-    const verdict = action === 'hold' ? this.#hold(attempt) : this.#delete(attempt);
+    const verdict =
+      this.#checkOwner(attempt) ?? (action === 'hold' ? this.#hold(attempt) : this.#delete(attempt));
     if (verdict !== undefined) return verdict;
     transaction.remember(key);
     return done({ state: 'done' });
+  }
+
+  /** Refuses another user's subscription, unless that user has been deleted (S42). */
+  #checkOwner({ change: { user }, rows: { owner } }: Attempt): Verdict | undefined {
+    if (user === '' || owner === '' || owner === user) return undefined;
+    return this.#deps.context.state.access.records.get(owner)?.deleted === true
+      ? undefined
+      : foreignSubscription;
   }
 
   /** Returns undefined if the claim was granted. */
