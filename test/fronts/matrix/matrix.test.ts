@@ -121,10 +121,10 @@ testEachFront('another user with the same client id does not disturb a client', 
 testEachFront("an administrator closes one of a user's connections", async (t, fixture) => {
   const closed = await fixture.activeSubscriber(fixture.alice, 'private');
   const kept = await fixture.subscribe(fixture.alice, 'private');
-  const { clients } = await fixture.admin.clients();
+  const { clients } = await fixture.admin.clients({}, { timeoutMs: waitMs });
   const listed = clients.flatMap(({ connections }) => connections).filter(({ address }) => address === closed.relay.sourceAddress);
   t.is(listed.length, 1);
-  for (const connection of listed) await fixture.admin.disconnect(connection);
+  for (const connection of listed) await fixture.admin.disconnect(connection, { timeoutMs: waitMs });
   await within(waitMs, () => closed.hasEnded(), 'the broker disconnects the client');
   await kept.send(Buffer.from('second'));
   await kept.receives('second');

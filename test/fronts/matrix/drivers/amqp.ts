@@ -6,7 +6,6 @@ import { destinationOf, waitMs, type Driver } from './driver.ts';
 export const amqp: Driver = {
   address: 'amqpAddress',
   authenticates: 'connection',
-  webSocket: 'amqp',
   async connect(t, login, listener) {
     const { address, accessKey, secretKey, clientId } = login;
     const connection = open(t, address, {
