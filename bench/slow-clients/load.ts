@@ -48,12 +48,16 @@ function paceOf(role: Role, index: number, { size, sendRate, receiveRate }: Opti
   };
 }
 
-/** Returns whether new clients can exchange a large message. It sends one per second, because a subscriber misses earlier ones. */
+/** Returns whether new clients can exchange a large message. It sends several in turn, because the subscriber may miss the first. */
 export async function recovers(fleet: Fleet, signal: AbortSignal): Promise<boolean> {
   const plan = { topic: recoveryTopic(fleet), pace: fullSpeed, messages: 1 };
   fleet.add('receive', plan);
+  let started = 0;
   for (let second = 0; second < recoverySeconds && fleet.completed.receive === 0; second++) {
-    fleet.add('send', plan);
+    if (fleet.completed.send === started) {
+      started += 1;
+      fleet.add('send', plan);
+    }
     await sleep(1000, undefined, { signal });
   }
   return fleet.completed.receive > 0;

@@ -46,13 +46,22 @@ export class Fixture {
   static async create(t: ExecutionContext, broker: TestBroker, row: Row): Promise<Fixture> {
     const fixture = new Fixture(t, broker, row);
     const { admin, topic, alice, bob } = fixture;
-    await Promise.all([admin.createTopic({ name: topic, type: 'MIXED', queues: 1 }), fixture.addUser(alice), fixture.addUser(bob)]);
+    await Promise.all([
+      admin.createTopic({ name: topic, type: 'MIXED', queues: 1 }),
+      fixture.addUser(alice),
+      fixture.addUser(bob),
+    ]);
     return fixture;
   }
 
   async addUser(name: string, secretKey: string = root.secretKey): Promise<void> {
     await this.admin.users.set({ name, secretKey });
-    await this.admin.users.setRule(name, { effect: 'allow', resource: 'group', actions: ['sub'], ...parsePattern('*') });
+    await this.admin.users.setRule(name, {
+      effect: 'allow',
+      resource: 'group',
+      actions: ['sub'],
+      ...parsePattern('*'),
+    });
     await this.setRights(name, 'allow', 'pub', 'sub');
   }
 
@@ -74,11 +83,18 @@ export class Fixture {
     const client = await this.#row.driver.connect(
       this.#t,
       { address, accessKey, secretKey, clientId, topic: this.topic },
-      { message: (body, isRedelivery) => messages.push({ body, isRedelivery }), ended: () => (hasEnded = true) },
+      {
+        message: (body, isRedelivery) => messages.push({ body, isRedelivery }),
+        ended: () => (hasEnded = true),
+      },
     );
     const texts = (): string[] => messages.map(({ body }) => body.toString());
     const receives = (...wanted: string[]): Promise<void> =>
-      within(waitMs, () => wanted.every((text) => texts().includes(text)), () => `${accessKey} receives [${wanted.join()}], but has [${texts().join()}]`);
+      within(
+        waitMs,
+        () => wanted.every((text) => texts().includes(text)),
+        () => `${accessKey} receives [${wanted.join()}], but has [${texts().join()}]`,
+      );
     return { clientId, relay, messages, texts, receives, hasEnded: () => hasEnded, ...client };
   }
 

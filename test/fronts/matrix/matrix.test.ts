@@ -22,7 +22,9 @@ const refusal = { message: /^(?!not within)/u };
 
 function testEachFront(title: string, run: Case, declare: typeof test | typeof test.serial = test): void {
   for (const row of rows)
-    declare(`${row.name}: ${title}`, async (t) => run(t, await Fixture.create(t, await broker(), row), row.driver));
+    declare(`${row.name}: ${title}`, async (t) =>
+      run(t, await Fixture.create(t, await broker(), row), row.driver),
+    );
 }
 
 test('every front has a row', (t) => {
@@ -60,33 +62,39 @@ for (const [change, revoke] of Object.entries(revocations)) {
   });
 }
 
-testEachFront('a new secret keeps existing logins, and an eviction keeps those with the new secret', async (t, fixture, driver) => {
-  const { admin, alice } = fixture;
-  const old = await fixture.activeSubscriber(alice, 'private');
-  await admin.users.set({ name: alice, secretKey: newSecret });
-  await t.throwsAsync(async () => (await fixture.connect(alice)).send(forbidden), refusal);
-  if (driver.authenticates === 'request') await t.throwsAsync(old.send(forbidden), refusal);
-  else {
-    await old.send(Buffer.from('second'));
-    await old.receives('second');
-  }
-  const renewed = await fixture.subscribe(alice, 'private', { secretKey: newSecret });
-  await admin.users.evict(alice);
-  await within(waitMs, () => old.hasEnded(), 'the broker disconnects the idle client');
-  await renewed.send(Buffer.from('third'));
-  await renewed.receives('third');
-});
+testEachFront(
+  'a new secret keeps existing logins, and an eviction keeps those with the new secret',
+  async (t, fixture, driver) => {
+    const { admin, alice } = fixture;
+    const old = await fixture.activeSubscriber(alice, 'private');
+    await admin.users.set({ name: alice, secretKey: newSecret });
+    await t.throwsAsync(async () => (await fixture.connect(alice)).send(forbidden), refusal);
+    if (driver.authenticates === 'request') await t.throwsAsync(old.send(forbidden), refusal);
+    else {
+      await old.send(Buffer.from('second'));
+      await old.receives('second');
+    }
+    const renewed = await fixture.subscribe(alice, 'private', { secretKey: newSecret });
+    await admin.users.evict(alice);
+    await within(waitMs, () => old.hasEnded(), 'the broker disconnects the idle client');
+    await renewed.send(Buffer.from('third'));
+    await renewed.receives('third');
+  },
+);
 
 for (const sharing of ['shared', 'private'] as const) {
-  testEachFront(`a ${sharing} subscriber that loses its right receives nothing more and uses up no attempt`, async (t, fixture) => {
-    const denied = await fixture.activeSubscriber(fixture.alice, sharing);
-    const other = await fixture.subscribe(fixture.bob, sharing);
-    await fixture.setRights(fixture.alice, 'deny', 'sub');
-    await fixture.publish('second', 'third');
-    await other.receives('second', 'third');
-    t.deepEqual(denied.texts(), ['first']);
-    t.false(other.messages.some(({ body, isRedelivery }) => isRedelivery && body.toString() !== 'first'));
-  });
+  testEachFront(
+    `a ${sharing} subscriber that loses its right receives nothing more and uses up no attempt`,
+    async (t, fixture) => {
+      const denied = await fixture.activeSubscriber(fixture.alice, sharing);
+      const other = await fixture.subscribe(fixture.bob, sharing);
+      await fixture.setRights(fixture.alice, 'deny', 'sub');
+      await fixture.publish('second', 'third');
+      await other.receives('second', 'third');
+      t.deepEqual(denied.texts(), ['first']);
+      t.false(other.messages.some(({ body, isRedelivery }) => isRedelivery && body.toString() !== 'first'));
+    },
+  );
 }
 
 testEachFront('a sender that loses its right stores nothing more', async (t, fixture) => {
@@ -100,35 +108,43 @@ testEachFront('a sender that loses its right stores nothing more', async (t, fix
   t.deepEqual(witness.texts().toSorted(), ['first', 'second']);
 });
 
-testEachFront('another user with the same client id does not disturb a client', async (t, fixture, driver) => {
-  const owner = await fixture.activeSubscriber(fixture.alice, 'shared');
-  const joining = fixture.subscribe(fixture.bob, 'shared', { clientId: owner.clientId });
-  if (driver.hasGlobalClientIds === true) await t.throwsAsync(joining, refusal);
-  else {
-    const other = await joining;
-    await other.leave();
-    t.deepEqual(other.texts(), []);
-  }
-  // The first of these messages may complete a request that was already waiting.
-  for (const text of ['second', 'third']) {
-    await fixture.publish(text);
-    await owner.receives(text);
-  }
-  t.deepEqual(owner.texts(), ['first', 'second', 'third']);
-  t.false(owner.hasEnded());
-});
+testEachFront(
+  'another user with the same client id does not disturb a client',
+  async (t, fixture, driver) => {
+    const owner = await fixture.activeSubscriber(fixture.alice, 'shared');
+    const joining = fixture.subscribe(fixture.bob, 'shared', { clientId: owner.clientId });
+    if (driver.hasGlobalClientIds === true) await t.throwsAsync(joining, refusal);
+    else {
+      const other = await joining;
+      await other.leave();
+      t.deepEqual(other.texts(), []);
+    }
+    // The first of these messages may complete a request that was already waiting.
+    for (const text of ['second', 'third']) {
+      await fixture.publish(text);
+      await owner.receives(text);
+    }
+    t.deepEqual(owner.texts(), ['first', 'second', 'third']);
+    t.false(owner.hasEnded());
+  },
+);
 
-testEachFront("an administrator closes one of a user's connections", async (t, fixture) => {
+const disconnect: Case = async (t, fixture) => {
   const closed = await fixture.activeSubscriber(fixture.alice, 'private');
   const kept = await fixture.subscribe(fixture.alice, 'private');
-  const { clients } = await fixture.admin.clients({}, { timeoutMs: waitMs });
-  const listed = clients.flatMap(({ connections }) => connections).filter(({ address }) => address === closed.relay.sourceAddress);
+  const { clients } = await fixture.admin.clients();
+  const listed = clients
+    .flatMap(({ connections }) => connections)
+    .filter(({ address }) => address === closed.relay.sourceAddress);
   t.is(listed.length, 1);
-  for (const connection of listed) await fixture.admin.disconnect(connection, { timeoutMs: waitMs });
+  for (const connection of listed) await fixture.admin.disconnect(connection);
   await within(waitMs, () => closed.hasEnded(), 'the broker disconnects the client');
   await kept.send(Buffer.from('second'));
   await kept.receives('second');
-});
+};
+
+// These admin calls give a broker only 2 seconds to respond, so they must not compete with the other cases.
+testEachFront("an administrator closes one of a user's connections", disconnect, test.serial);
 
 /** Collects twice, because V8 frees the buffers of one collection in the background until the next one starts. */
 function liveBufferBytes(): number {
@@ -139,17 +155,26 @@ function liveBufferBytes(): number {
 
 const largeMessage: Case = async (t, fixture) => {
   const body = randomBytes(4 * 2 ** 20);
-  const peers = await Promise.all(Array.from({ length: 20 }, () => fixture.subscribe(fixture.alice, 'private')));
+  const peers = await Promise.all(
+    Array.from({ length: 20 }, () => fixture.subscribe(fixture.alice, 'private')),
+  );
   for (const { relay } of peers) relay.pauseAfter(16 * 1024);
   const before = liveBufferBytes();
   await fixture.publish(body);
   await within(waitMs, () => peers.every(({ relay }) => relay.isPaused), 'every delivery has started');
   const copies = (liveBufferBytes() - before) / body.length;
-  t.log(copies);
   t.true(copies < peers.length / 2, `the process holds ${copies.toFixed(1)} copies of the message`);
   for (const { relay } of peers) relay.resume();
-  await within(waitMs, () => peers.every(({ messages }) => messages.length > 0), 'every client has the message');
+  await within(
+    waitMs,
+    () => peers.every(({ messages }) => messages.length > 0),
+    'every client has the message',
+  );
   t.true(peers.every(({ messages }) => messages.length === 1 && messages[0]?.body.equals(body) === true));
 };
 
-testEachFront('slow clients share the bytes of a large message, and all receive it', largeMessage, test.serial);
+testEachFront(
+  'slow clients share the bytes of a large message, and all receive it',
+  largeMessage,
+  test.serial,
+);

@@ -20,11 +20,25 @@ export class Relay {
   async listen(t: ExecutionContext, target: string, webSocket: string | undefined): Promise<string> {
     const sockets: Socket[] = [];
     const server = createServer({ noDelay: true }, (client) => {
-      if (sockets.length > 0) { client.destroy(); return; }
-      const socket = connect({ noDelay: true, ...splitAddress(target) }, () => (this.sourceAddress = `127.0.0.1:${socket.localPort}`));
-      const broker = webSocket === undefined ? socket : createWebSocketStream(new WebSocket(`ws://${target}`, webSocket, { createConnection: () => socket }));
+      if (sockets.length > 0) {
+        client.destroy();
+        return;
+      }
+      const socket = connect(
+        { noDelay: true, ...splitAddress(target) },
+        () => (this.sourceAddress = `127.0.0.1:${socket.localPort}`),
+      );
+      const broker =
+        webSocket === undefined
+          ? socket
+          : createWebSocketStream(
+              new WebSocket(`ws://${target}`, webSocket, { createConnection: () => socket }),
+            );
       client.on('error', () => socket.destroy()).pipe(broker);
-      broker.on('error', () => client.destroy()).pipe(this.#valve()).pipe(client);
+      broker
+        .on('error', () => client.destroy())
+        .pipe(this.#valve())
+        .pipe(client);
       sockets.push(client, socket);
     });
     t.teardown(() => {

@@ -7,7 +7,14 @@ import { native } from './drivers/native.ts';
 import { stomp } from './drivers/stomp.ts';
 
 /** The driver of each front, by the name of its folder in `src/fronts`. */
-export const drivers: Readonly<Record<string, Driver>> = { amqp, mqtt, native, remoting: classic, rocketmq5: grpc, stomp };
+export const drivers: Readonly<Record<string, Driver>> = {
+  amqp,
+  mqtt,
+  native,
+  remoting: classic,
+  rocketmq5: grpc,
+  stomp,
+};
 
 export interface Row {
   readonly name: string;
@@ -18,5 +25,8 @@ export interface Row {
 
 export const rows = Object.entries(drivers).flatMap(([name, driver]): Row[] => {
   const { webSocket } = driver;
-  return [{ name, driver }, ...(webSocket === undefined ? [] : [{ name: `${name} over WebSocket`, driver, webSocket }])];
+  return [
+    { name, driver },
+    ...(webSocket === undefined ? [] : [{ name: `${name} over WebSocket`, driver, webSocket }]),
+  ];
 });

@@ -32,10 +32,14 @@ export const amqp: Driver = {
         await until(() => sender.sendable(), 'the sender has credit');
         const delivery = sender.send({ to: destinationOf(login, 'private'), body });
         await until(() => delivery.remote_settled, 'the send is settled');
-        if (delivery.remote_state?.['error'] !== undefined) throw new Error('the broker rejected the message');
+        if (delivery.remote_state?.['error'] !== undefined)
+          throw new Error('the broker rejected the message');
       },
       subscribe(sharing) {
-        const receiver = connection.open_receiver({ source: destinationOf(login, sharing), autoaccept: false });
+        const receiver = connection.open_receiver({
+          source: destinationOf(login, sharing),
+          autoaccept: false,
+        });
         receiver.on('message', ({ message }: EventContext) => {
           const body: unknown = message?.body;
           listener.message(Buffer.isBuffer(body) ? body : Buffer.of(), (message?.delivery_count ?? 0) > 0);

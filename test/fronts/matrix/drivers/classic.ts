@@ -1,6 +1,12 @@
 import { ClassicConnection } from '../../../../src/classic-client/connection.ts';
 import { pullMessages } from '../../../../src/classic-client/requests/consume.ts';
-import { heartbeat, listConsumers, lockQueues, unlockQueues, unregisterClient } from '../../../../src/classic-client/requests/membership.ts';
+import {
+  heartbeat,
+  listConsumers,
+  lockQueues,
+  unlockQueues,
+  unregisterClient,
+} from '../../../../src/classic-client/requests/membership.ts';
 import { sendMessage } from '../../../../src/classic-client/requests/produce.ts';
 import { eventually } from '../../../support/wait.ts';
 import { groupOf, waitMs, type Driver } from './driver.ts';
@@ -11,7 +17,10 @@ export const classic: Driver = {
   authenticates: 'request',
   connect(t, login, listener) {
     const { address, accessKey, secretKey, clientId, topic } = login;
-    const connection = new ClassicConnection(address, { credentials: { accessKey, secretKey }, timeoutMs: waitMs });
+    const connection = new ClassicConnection(address, {
+      credentials: { accessKey, secretKey },
+      timeoutMs: waitMs,
+    });
     const timer = setInterval(() => connection.isClosed && listener.ended(), 20);
     t.teardown(() => {
       clearInterval(timer);
@@ -24,9 +33,11 @@ export const classic: Driver = {
       return first === clientId && (await connection.call(lockQueues(locks))).length > 0;
     }
     async function pull(): Promise<never> {
-      for (let offset = 0; ; ) {
+      for (let offset = 0; ;) {
         await eventually(waitMs, ownsQueue, 'the consumer owns the queue');
-        const result = await connection.call(pullMessages(locks.consumerGroup, queue, { offset, waitMs: 20_000 }));
+        const result = await connection.call(
+          pullMessages(locks.consumerGroup, queue, { offset, waitMs: 20_000 }),
+        );
         for (const { body, reconsumeTimes } of result.messages) listener.message(body, reconsumeTimes > 0);
         offset = result.nextOffset;
       }
@@ -37,7 +48,11 @@ export const classic: Driver = {
       },
       async subscribe(sharing) {
         locks.consumerGroup = groupOf(login, sharing);
-        await connection.call(heartbeat(clientId, { consumers: [{ groupName: locks.consumerGroup, subscriptions: [{ topic }] }] }));
+        await connection.call(
+          heartbeat(clientId, {
+            consumers: [{ groupName: locks.consumerGroup, subscriptions: [{ topic }] }],
+          }),
+        );
         // A refused pull stops the consumer, but only a closed connection counts as its end.
         pull().catch(() => undefined);
       },

@@ -20,16 +20,24 @@ export const grpc: Driver = {
     const options = { headers: signatureOf(login) };
     let group = '';
     async function receive(): Promise<void> {
-      const request = receiveOf(topic, group, { autoRenew: true, longPollingTimeout: { seconds: pollSeconds } });
+      const request = receiveOf(topic, group, {
+        autoRenew: true,
+        longPollingTimeout: { seconds: pollSeconds },
+      });
       let call: Receive;
       do {
         call = await client.receive(request, options).done();
-        for (const { body, systemProperties } of call.messages) listener.message(body, systemProperties?.deliveryAttempt !== 1);
+        for (const { body, systemProperties } of call.messages)
+          listener.message(body, systemProperties?.deliveryAttempt !== 1);
       } while (call.messages.length > 0 || hasTimedOut(call));
     }
     return {
       async send(body) {
-        const { status } = await client.call('SendMessage', { messages: [message(topic, { body })] }, options);
+        const { status } = await client.call(
+          'SendMessage',
+          { messages: [message(topic, { body })] },
+          options,
+        );
         if (status?.code !== 'OK') throw new Error(`the send failed with ${status?.code}`);
       },
       async subscribe(sharing) {

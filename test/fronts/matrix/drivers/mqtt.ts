@@ -12,7 +12,11 @@ export const mqtt: Driver = {
   webSocket: 'mqtt',
   async connect(t, { address, accessKey, secretKey, clientId, topic }, listener) {
     const client = new RawClient(t, address);
-    const { reasonCode } = await client.connect({ clientId, username: accessKey, password: Buffer.from(secretKey) });
+    const { reasonCode } = await client.connect({
+      clientId,
+      username: accessKey,
+      password: Buffer.from(secretKey),
+    });
     if (reasonCode !== 0) throw new Error(`CONNACK has the reason code ${reasonCode}`);
     const codes: number[] = [];
     async function read(): Promise<void> {
@@ -26,11 +30,13 @@ export const mqtt: Driver = {
     async function request(packet: Packet): Promise<void> {
       client.send(packet);
       await within(waitMs, () => codes.length > 0 || client.socket.closed, `a response to ${packet.cmd}`);
-      if ((codes.shift() ?? firstErrorCode) >= firstErrorCode) throw new Error(`the broker refused the ${packet.cmd}`);
+      if ((codes.shift() ?? firstErrorCode) >= firstErrorCode)
+        throw new Error(`the broker refused the ${packet.cmd}`);
     }
     read().catch(t.log);
     return {
-      send: (payload) => request({ cmd: 'publish', topic, payload, qos: 1, messageId: 1, dup: false, retain: false }),
+      send: (payload) =>
+        request({ cmd: 'publish', topic, payload, qos: 1, messageId: 1, dup: false, retain: false }),
       subscribe(sharing) {
         const filter = sharing === 'shared' ? `$share/workers/${topic}` : topic;
         return request({ cmd: 'subscribe', messageId: 2, subscriptions: [{ topic: filter, qos: 1 }] });
