@@ -29,7 +29,13 @@ test("one user's quotas survive a restart, spare other users and protocols, and 
   const { admin } = broker.flotilla;
   const { secretKey } = root;
   await admin.users.set({ name: 'bob', secretKey });
-  await admin.users.setRule('bob', { resource: 'mqtt', pattern: 'bob/#', actions: ['pub'], effect: 'allow' });
+  await admin.users.setRule('bob', {
+    resource: 'mqtt',
+    match: 'prefix',
+    name: 'bob/',
+    actions: ['pub'],
+    effect: 'allow',
+  });
   const device = async (username: string, clientId: string): Promise<MqttClient> => {
     const stored = {
       protocolVersion: 5,

@@ -1,6 +1,6 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { confirm } from './confirm.ts';
-import { escapeControls } from './escape.ts';
+import { escapeLine } from './escape.ts';
 import { note, print } from './format.ts';
 import { several } from './table.ts';
 
@@ -24,10 +24,10 @@ export async function prune(
   const removeOne = async (name: string): Promise<void> => {
     try {
       if (!dryRun) await remove(name);
-      print(escapeControls(name));
+      print(escapeLine(name));
     } catch (error) {
       if (!FlotillaError.is(error, 'CHANGE_REFUSED')) throw error;
-      note(escapeControls(`skipped ${name}: ${error.message}`));
+      note(escapeLine(`skipped ${name}: ${error.message}`));
     }
   };
   for (let at = 0; at < names.length; at += concurrency)

@@ -119,7 +119,7 @@ function createContext(
 async function sweep({ store, signal }: BrokerContext): Promise<void> {
   const limits = (): ReturnType<typeof detachedLimits> => ({ ...detachedLimits(cleanUpMs), signal });
   while (!signal.aborted) {
-    const ended = store.knclaimsTopic(store.topic) === undefined ? undefined : await store.sweep(limits());
+    const ended = store.knownTopic(store.topic) === undefined ? undefined : await store.sweep(limits());
     if (ended?.kind === 'done') for (const group of ended.value) await store.deleteEnded(group, limits());
     await delay(systemClock, sweepMs, signal);
   }

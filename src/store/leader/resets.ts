@@ -14,7 +14,7 @@ import type { ReceiveProcessor, Reservation } from './waiting-receives/receive-p
 import { notLeader, noTopic, overloaded } from './refusals.ts';
 import type { DraftBuilder, Work } from './work-queue.ts';
 import { isAsSeen } from './leases/seen-progress.ts';
-import { newGroupRefusal } from './admission.ts';
+import { newGroupRefusal } from './quota-admission.ts';
 
 interface Target {
   readonly queueId: number;

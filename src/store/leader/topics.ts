@@ -32,7 +32,7 @@ import {
   type TopicStatus,
   type TopicTotal,
 } from '../../model/topics.ts';
-import { Admission } from './admission.ts';
+import { QuotaAdmission } from './quota-admission.ts';
 import { groupOwning, type ByUser } from '../../model/quotas.ts';
 
 const topicPattern = /^[%|a-zA-Z0-9_-]+$/;
@@ -71,7 +71,7 @@ export class TopicProcessor {
       this.#context.reads.read(reply, () => created(known, config, this.#context.groupName));
       return;
     }
-    const admission = new Admission(this.#context);
+    const admission = new QuotaAdmission(this.#context);
     const work = commandWork({
       bytes: 512,
       mayProceed: () => {

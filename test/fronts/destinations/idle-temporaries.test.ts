@@ -17,9 +17,9 @@ test('a reply wakes only its own temporary queue, and the idle ones miss nothing
   await app.send(late.address, 'early');
   const woken = new Set<TopicCursor>();
   const next = Reflect.get(TopicCursor.prototype, 'next');
-  TopicCursor.prototype.next = function (this: TopicCursor, take) {
+  TopicCursor.prototype.next = function (this: TopicCursor, ...args) {
     woken.add(this);
-    return next.call(this, take);
+    return next.apply(this, args);
   };
   for (const text of numbered(5)) {
     const reply = busy.receiver.take(1);

@@ -7,7 +7,7 @@ import type { LockCommand } from '../../commands/classic.ts';
 import { lockKey } from '../../consumers/queue-locks.ts';
 import type { SessionContext } from '../context.ts';
 import { classicWork } from './write-commands.ts';
-import { Admission } from '../admission.ts';
+import { QuotaAdmission } from '../quota-admission.ts';
 
 /** How often the leader removes expired locks, and how many it removes at once. */
 const sweepMs = 10_000;
@@ -41,7 +41,7 @@ export class LockProcessor {
     const { locks } = this.#context.state;
     const held = (): number[] =>
       queues.flatMap((queue, at) => (locks.ownerOf(queue) === clientId ? [at] : []));
-    const admission = new Admission(this.#context);
+    const admission = new QuotaAdmission(this.#context);
     const work = classicWork({
       count: 2 * queues.length,
       build: () =>
@@ -55,7 +55,7 @@ export class LockProcessor {
     this.#context.workQueue.submit(admission.around(work));
   }
 
-  #acquire(queue: GroupQueue, clientId: string, admission: Admission): LockCommand[] {
+  #acquire(queue: GroupQueue, clientId: string, admission: QuotaAdmission): LockCommand[] {
     const { state, steadyClock } = this.#context;
     const owner = state.locks.ownerOf(queue);
     // An older release, or a broker without authentication, locks under the plain id. Its client keeps the lock when it changes brokers.

@@ -19,7 +19,7 @@ import type { LookupProcessor } from './lookups.ts';
 import { LostOffsets } from './lost-offsets.ts';
 import { mayWriteProgress, classicWork } from './write-commands.ts';
 import type { ByUser } from '../../../model/quotas.ts';
-import { Admission } from '../admission.ts';
+import { QuotaAdmission } from '../quota-admission.ts';
 
 /** Builds the command that sets a consumer group's offset on one queue. */
 export function setOffset(
@@ -67,7 +67,7 @@ export class OffsetProcessor {
   commit(commits: readonly ByUser<OffsetCommit>[], reply: Reply<readonly string[]>): void {
     for (const commit of commits) this.#noteActivity(commit);
     const commands: SetOffsetCommand[] = [];
-    const admission = new Admission(this.#context);
+    const admission = new QuotaAdmission(this.#context);
     let problems: readonly string[] = [];
     const end = (outcome: Outcome<readonly string[]>): void => {
       for (const command of commands) this.#countWriting(command, -1);
@@ -89,7 +89,10 @@ export class OffsetProcessor {
     this.#context.workQueue.submit(admission.around(work));
   }
 
-  #overQuota({ topic: name, group, user }: ByUser<OffsetCommit>, admission: Admission): string | undefined {
+  #overQuota(
+    { topic: name, group, user }: ByUser<OffsetCommit>,
+    admission: QuotaAdmission,
+  ): string | undefined {
     const topic = this.#context.state.topics.get(name);
     return topic === undefined || admission.admitsGroup(topic, group, user)
       ? undefined
@@ -229,7 +232,7 @@ export class OffsetProcessor {
         return done({ ...outcome.value, offset: isYoung ? outcome.value.minOffset : undefined });
       });
     };
-    const admission = new Admission(this.#context);
+    const admission = new QuotaAdmission(this.#context);
     const work = classicWork({
       count: 1,
       build: () => this.#beginAtFirst(queue, admission),
@@ -248,7 +251,7 @@ export class OffsetProcessor {
    */
   #beginAtFirst(
     { group, topic: name, queue, user }: ByUser<GroupQueue>,
-    admission: Admission,
+    admission: QuotaAdmission,
   ): SetOffsetCommand[] {
     const { state, classicClients, queues } = this.#context;
     const topic = mayWriteProgress(this.#context, name, group) ? state.topics.get(name) : undefined;
@@ -305,7 +308,7 @@ export class OffsetProcessor {
         outcome.value.every(
           ({ queueId, offset }) => topic.has(queueId) && offset >= topic.baseOffset(queueId),
         );
-      const admission = new Admission(this.#context);
+      const admission = new QuotaAdmission(this.#context);
       const build = (): SetOffsetCommand[] =>
         isNew() && admission.admitsGroup(topic, group, user) ? outcome.value : [];
       const work = classicWork({

@@ -8,7 +8,7 @@ import { addRecord } from '../command-work.ts';
 import type { SessionContext } from '../context.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
 import type { Beginner } from './first-ends.ts';
-import { Admission } from '../admission.ts';
+import { QuotaAdmission } from '../quota-admission.ts';
 
 /** Whether a new consumer group skips the topic's existing messages. */
 export function beginsAtTheEnd(
@@ -95,7 +95,7 @@ export function admittedBegin(
   user: string,
   end: (refusal: Outcome<never> | undefined) => void,
 ): Work {
-  const admission = new Admission(context);
+  const admission = new QuotaAdmission(context);
   const work = new BeginWork(context, beginner, end);
   return admission.around({
     bytes: work.bytes,

@@ -23,7 +23,7 @@ import { noTopic, notLeader } from '../refusals.ts';
 import type { SubscriptionSide } from './subscriptions.ts';
 import type { Subscription } from '../../../model/groups.ts';
 import type { FilterExpression } from '../../../model/filter/message-filter.ts';
-import { newGroupRefusal } from '../admission.ts';
+import { newGroupRefusal } from '../quota-admission.ts';
 import { userOf } from '../../../model/client-key.ts';
 
 const idleMs = 60_000;

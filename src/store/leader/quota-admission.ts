@@ -24,7 +24,7 @@ export function newGroupRefusal(
  * Reserves quota for what one request creates, until its log entry is applied. The request's work must be wrapped with `around`,
  * and must ask for admission while the entry is built.
  */
-export class Admission {
+export class QuotaAdmission {
   /** The latest refusal. */
   refusal: Refusal | undefined;
   readonly #context: SessionContext;
