@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
-import { Transform } from 'node:stream';
+import { Transform, type Duplex } from 'node:stream';
 import type { ExecutionContext } from 'ava';
 import { createWebSocketStream, WebSocket } from 'ws';
 import { splitAddress } from '../../../src/net/address.ts';
@@ -18,37 +18,19 @@ export class Relay {
 
   /** Returns the address to which the client connects. */
   async listen(t: ExecutionContext, target: string, webSocket: string | undefined): Promise<string> {
-    const sockets: Socket[] = [];
-    const server = createServer({ noDelay: true }, (client) => {
-      if (sockets.length > 0) {
-        client.destroy();
-        return;
-      }
-      const socket = connect(
-        { noDelay: true, ...splitAddress(target) },
-        () => (this.sourceAddress = `127.0.0.1:${socket.localPort}`),
-      );
-      const broker =
-        webSocket === undefined
-          ? socket
-          : createWebSocketStream(
-              new WebSocket(`ws://${target}`, webSocket, { createConnection: () => socket }),
-            );
-      client.on('error', () => socket.destroy()).pipe(broker);
-      broker
-        .on('error', () => client.destroy())
-        .pipe(this.#valve())
-        .pipe(client);
-      sockets.push(client, socket);
+    const address = await acceptOne(t, (client) => {
+      const broker = connect({ noDelay: true, ...splitAddress(target) });
+      broker.on('connect', () => (this.sourceAddress = `127.0.0.1:${broker.localPort}`));
+      client.pipe(broker).pipe(this.#valve()).pipe(client);
+      return broker;
     });
-    t.teardown(() => {
-      server.close();
-      for (const socket of sockets) socket.destroy();
+    if (webSocket === undefined) return address;
+    // `ws` buffers whole messages, so it must be on the client's side of the valve.
+    return acceptOne(t, (client) => {
+      const stream = createWebSocketStream(new WebSocket(`ws://${address}`, webSocket));
+      client.pipe(stream).pipe(client);
+      return stream;
     });
-    await once(server.listen(0, '127.0.0.1'), 'listening');
-    const bound = server.address();
-    if (bound === null || typeof bound === 'string') throw new Error('the relay has no port');
-    return `127.0.0.1:${bound.port}`;
   }
 
   /** Stops reading from the broker after this many more bytes. */
@@ -71,4 +53,24 @@ export class Relay {
       },
     });
   }
+}
+
+/** Listens for a single connection, because gRPC would otherwise reconnect. `forward` returns the outgoing stream. */
+async function acceptOne(t: ExecutionContext, forward: (client: Socket) => Duplex): Promise<string> {
+  const streams: Duplex[] = [];
+  const destroy = (): void => {
+    for (const stream of streams.splice(0)) stream.destroy();
+  };
+  const server = createServer({ noDelay: true }).once('connection', (client: Socket) => {
+    server.on('connection', (later) => later.destroy());
+    streams.push(client.on('error', destroy), forward(client).on('error', destroy));
+  });
+  t.teardown(() => {
+    server.close();
+    destroy();
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const bound = server.address();
+  if (bound === null || typeof bound === 'string') throw new Error('the relay has no port');
+  return `127.0.0.1:${bound.port}`;
 }
