@@ -385,13 +385,10 @@ export class ClusterAdmin implements Admin, Disposable {
 
   async #onlyGroup(options: CallOptions): Promise<string> {
     const names = (await this.cluster(options)).groups.map(({ name }) => name);
-    const [first, ...others] = names;
-    if (first === undefined) throw new FlotillaError('NO_LEADER', 'no broker group is known');
-    if (others.length === 0) return first;
-    throw new FlotillaError(
-      'INVALID_ARGUMENT',
-      `the cluster has several broker groups; set the option brokerGroup to one of: ${names.join(', ')}`,
-    );
+    if (names[0] === undefined) throw new FlotillaError('NO_LEADER', 'no broker group is known');
+    if (names.length === 1) return names[0];
+    const advice = `set the option brokerGroup to one of: ${names.join(', ')}`;
+    throw new FlotillaError('INVALID_ARGUMENT', `the cluster has several broker groups; ${advice}`);
   }
 }
 
