@@ -219,7 +219,6 @@ export const protocolSections = [
         store,
         {
           maxLeasesPerQueue: 'Unacknowledged messages per queue, at which delivery pauses',
-          unsentBytesAtLimit: 'The same while the memory budget for deliveries is used up',
         },
       ],
       [

@@ -125,7 +125,7 @@ test('an outbox writes in slices, and ends the stream after the last one', async
   outbox.add(chunks);
   await new Promise((resolve) => outbox.finish(() => stream.end(resolve)));
   t.true(Buffer.concat(written).equals(Buffer.concat(chunks)));
-  t.deepEqual([outbox.bytes, memoryBudget.used.deliveries], [0, 0]);
+  t.deepEqual([outbox.bytes, memoryBudget.used.deliveries, deliveryMemory.backlogs], [0, 0, 0]);
 });
 
 test('a large conversion runs once for each range of its source', (t) => {

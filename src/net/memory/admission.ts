@@ -48,8 +48,10 @@ export class Admission {
 
   /** Like `admitNow`, but spreads the recipients of the same large messages over several turns of the event loop. */
   async admit(records: readonly Buffer[]): Promise<readonly Buffer[] | undefined> {
-    if (!isSmall(records) && this.#areHeld(records)) await pace(sizeOf(records));
-    return this.admitNow(records);
+    if (isSmall(records)) return records;
+    const shared = records.map((record) => this.#memory.buffers.deduplicate(record));
+    if (this.#areHeld(shared)) await pace(sizeOf(shared));
+    return this.admitNow(shared);
   }
 
   /** Called by the `DeliveryMemory` when it is this consumer's turn. */

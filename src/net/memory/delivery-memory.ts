@@ -42,6 +42,8 @@ export class DeliveryMemory {
   readonly buffers: HeldBuffers = new HeldBuffers();
   /** The clients that hold any memory. */
   readonly recipients: Set<Recipient> = new Set();
+  /** The number of outboxes with a large backlog. */
+  backlogs = 0;
   readonly #waiters: Waiter[] = [];
   #servesNewest = false;
   #timer: NodeJS.Timeout | undefined;
@@ -61,7 +63,7 @@ export class DeliveryMemory {
 
   /** How many bytes one client may pass to its socket at a time. */
   get sliceBytes(): number {
-    const share = Math.floor(slices.totalBytes / this.recipients.size);
+    const share = Math.floor(slices.totalBytes / this.backlogs);
     return Math.max(slices.minBytes, Math.min(share, slices.maxBytes));
   }
 

@@ -1,4 +1,4 @@
-import { isSame, largeBytes, sampleOf } from '../../bytes/shared-bytes.ts';
+import { ConversionCache, isSame, largeBytes, sampleOf } from '../../bytes/shared-bytes.ts';
 
 interface Allocation {
   references: number;
@@ -13,6 +13,8 @@ interface Allocation {
 export class HeldBuffers {
   readonly #allocations = new Map<ArrayBufferLike, Allocation>();
   readonly #large = new Map<string, Buffer>();
+  /** Spares the further recipients of a copy from comparing it again. */
+  readonly #compared = new ConversionCache();
 
   has(bytes: Buffer): boolean {
     return this.#allocations.has(bytes.buffer);
@@ -22,7 +24,8 @@ export class HeldBuffers {
   deduplicate(bytes: Buffer): Buffer {
     if (bytes.length < largeBytes || this.has(bytes)) return bytes;
     const held = this.#large.get(sampleOf(bytes));
-    return held !== undefined && isSame(held, bytes) ? held : bytes;
+    if (held === undefined) return bytes;
+    return this.#compared.get(bytes, () => (isSame(held, bytes) ? held : bytes));
   }
 
   /** Returns the number of bytes by which the held memory grows. */

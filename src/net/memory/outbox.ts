@@ -1,4 +1,5 @@
 import type { Writable } from 'node:stream';
+import { largeBytes } from '../../bytes/shared-bytes.ts';
 import { Account } from './account.ts';
 import { deliveryMemory } from './delivery-memory.ts';
 
@@ -51,7 +52,7 @@ export class Outbox {
     for (const chunk of chunks) {
       left -= 1;
       this.#queue.push({ chunk: this.account.share(chunk), onWritten: left === 0 ? onWritten : undefined });
-      this.#queuedBytes += chunk.length;
+      this.#setQueued(this.#queuedBytes + chunk.length);
     }
   }
 
@@ -77,9 +78,14 @@ export class Outbox {
     this.account.close();
   }
 
+  #setQueued(bytes: number): void {
+    deliveryMemory.backlogs += Number(bytes >= largeBytes) - Number(this.#queuedBytes >= largeBytes);
+    this.#queuedBytes = bytes;
+  }
+
   #discard(): void {
     this.#queue.length = 0;
-    this.#queuedBytes = 0;
+    this.#setQueued(0);
     this.#offset = 0;
   }
 
@@ -93,7 +99,7 @@ export class Outbox {
       this.#offset = end === chunk.length ? 0 : end;
       if (room === 0) break;
     }
-    this.#queuedBytes -= bytes - room;
+    this.#setQueued(this.#queuedBytes - (bytes - room));
     const finished = this.#queue.splice(0, this.#offset === 0 ? pieces.length : pieces.length - 1);
     const last = pieces.pop();
     this.#stream.cork();
