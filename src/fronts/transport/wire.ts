@@ -194,12 +194,15 @@ export class Wire implements PortConnection {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
     this.#admission?.close();
+    const hasBacklog = this.#upload?.isPaused === true;
     if (this.#upload !== undefined) uploads.close(this.#upload);
     this.#waitedMs = 0;
     this.#outbox.add(this.output.take());
     this.#outbox.finish(() => this.#stream.end());
     // Keep reading, because closing a socket with unread bytes resets it, and the client could lose the last output.
-    this.#stream.resume();
+    // A paused upload is the exception: discarding megabytes from each of many clients would delay Raft's heartbeats.
+    if (hasBacklog) this.#waitedMs = channelLimits.lingerMs - tickMs;
+    else this.#stream.resume();
   }
 
   shutDown(): void {

@@ -83,9 +83,9 @@ class GrpcOpened implements OpenedStream {
   constructor(call: ClientDuplexStream<Buffer, Buffer>, events: OpenedEvents) {
     this.#call = call;
     this.#events = events;
-const onDrain = (): void => {
-if (!this.#ended) events.drained();
-};
+    const onDrain = (): void => {
+      if (!this.#ended) events.drained();
+    };
     this.#write = writerOf(call, new Metadata(), onDrain);
     call.on('metadata', (responseHeaders: Metadata) => {
       this.#write = writerOf(call, responseHeaders, onDrain);
@@ -180,9 +180,9 @@ export function acceptGrpc(
     ended = true;
     call.emit('error', { code: status.INVALID_ARGUMENT, details });
   };
-const write = writerOf(call, call.metadata, (): void => {
-if (!ended) events.drained();
-});
+  const write = writerOf(call, call.metadata, (): void => {
+    if (!ended) events.drained();
+  });
   const events = accept({
     format: advertisedFormats(call.metadata).known,
     write,

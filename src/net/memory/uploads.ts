@@ -9,7 +9,7 @@ export const uploadLimits = {
   progressBytes: 64 << 10,
   stallMs: 5000,
   /** Above this size of the sends in flight, uploads with a reservation are throttled once they exceed `mediumBytes`. */
-  inFlightBytes: 24 << 20,
+  inFlightBytes: 16 << 20,
 } as const;
 
 /** Node.js reads one more chunk from a paused socket. */
