@@ -148,5 +148,5 @@ export function printLines(text: string): void {
 
 /** Writes a human-readable line to stderr. */
 export function note(text: string): void {
-  process.stderr.write(`${safeFor(process.stderr, text)}\n`);
+  process.stderr.write(`${escapeLine(text)}\n`);
 }

@@ -136,7 +136,7 @@ test('a refused read by offset does not name the topic', async (t) => {
   const message = await firstIn(queue);
   const view = { code: requestCodes.viewMessageById, fields: { offset: String(message.physicalOffset) } };
   for (const { code, fields } of [view, sendBack('guests', message)]) {
-    const { remark = '' } = await peer({ credentials }).call(rawRequest(code, fields));
+    const { remark } = await peer({ credentials }).call(rawRequest(code, fields));
     t.regex(remark, /^FORBIDDEN(?!.*mergers)/);
   }
 });
