@@ -31,8 +31,8 @@ export const settingsSyncMutants: readonly Mutant[] = [
     name: 'leader assigns a version below the one that it knows',
     rule: 'multi-group-topics.md',
     file: 'src/store/leader/settings-sync.ts',
-    old: 'Math.max(nowMs, knownMs + 1, this.#lastVersionMs + 1)',
-    new: 'Math.max(nowMs, Math.min(knownMs, 0), this.#lastVersionMs + 1)',
+    old: 'Math.max(storeMs, knownMs + 1, this.#lastVersionMs + 1)',
+    new: 'Math.max(storeMs, Math.min(knownMs, 0), this.#lastVersionMs + 1)',
   },
   {
     bug: '-',
