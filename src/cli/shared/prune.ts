@@ -24,7 +24,7 @@ export async function prune(
   const removeOne = async (name: string): Promise<void> => {
     try {
       if (!dryRun) await remove(name);
-      print(escapeLine(name));
+      print(name);
     } catch (error) {
       if (!FlotillaError.is(error, 'CHANGE_REFUSED')) throw error;
       note(escapeLine(`skipped ${name}: ${error.message}`));

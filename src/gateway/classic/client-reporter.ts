@@ -1,6 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import { refused, type Refusal } from '../../errors/outcome.ts';
-import type { ClassicClient, ClientCall, ClientReport, Notice } from '../../model/classic/clients.ts';
+import {
+  consumerIn,
+  type ClassicClient,
+  type ClientCall,
+  type ClientReport,
+  type Notice,
+} from '../../model/classic/clients.ts';
 import type { LocatedRecord } from '../../model/classic/queues.ts';
 import { clientIdOf, withClientId } from '../../model/client-key.ts';
 import { dataFormats } from '../../model/data-formats.ts';
@@ -198,7 +204,7 @@ export class ClientReporter {
 
   #dispatch({ kind, to, id, payload }: Notice): void {
     if (kind === 'rebalance') {
-      for (const { peer } of this.#where(({ client }) => client.consumers.some(({ group }) => group === to)))
+      for (const { peer } of this.#where(({ client }) => consumerIn(client, to) !== undefined))
         peer.rebalance(to);
     } else if (kind === 'check') {
       // Any client can name any producer group, so the message goes only to a producer that may publish to its topic.

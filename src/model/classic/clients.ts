@@ -34,6 +34,15 @@ export interface ClassicClient {
   readonly consumers: readonly ClassicConsumer[];
 }
 
+const consumersByGroup = new WeakMap<ClassicClient, ReadonlyMap<string, ClassicConsumer>>();
+
+/** Returns a client's membership in a consumer group. It keeps an index, because a heartbeat causes a lookup for each of its groups. */
+export function consumerIn(client: ClassicClient, group: string): ClassicConsumer | undefined {
+  const index = consumersByGroup.get(client) ?? new Map(client.consumers.map((one) => [one.group, one]));
+  consumersByGroup.set(client, index);
+  return index.get(group);
+}
+
 /** Selects the clients of one consumer group or producer group. The name '' selects the clients of all such groups. */
 export interface ClientQuery {
   readonly role: 'consumer' | 'producer';

@@ -4,6 +4,7 @@ import {
   type ClassicStart,
   type ClientQuery,
   type ClientReport,
+  consumerIn,
 } from '../../../model/classic/clients.ts';
 import { clientIdOf } from '../../../model/client-key.ts';
 import type { Subscription } from '../../../model/groups.ts';
@@ -134,8 +135,7 @@ export class ClientTable {
     const parts = new Set<string>();
     for (const { client } of this.entries('consumer', group)) {
       parts.add(`client ${clientIdOf(client.clientId)}`);
-      for (const { topic } of client.consumers.find((one) => one.group === group)?.subscriptions ?? [])
-        parts.add(topic);
+      for (const { topic } of consumerIn(client, group)?.subscriptions ?? []) parts.add(topic);
     }
     return [...parts].toSorted().join('\n');
   }
