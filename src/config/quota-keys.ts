@@ -6,7 +6,7 @@ import {
   userShare,
   type QuotaLimits,
   type QuotaTable,
-} from '../model/quotas.ts';
+} from './quotas.ts';
 import { key, type Key } from './key.ts';
 
 const rows = z.coerce.number().int().min(1).max(10_000_000);

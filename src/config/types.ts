@@ -2,7 +2,7 @@ import type { ClassicSettings } from './classic-config.ts';
 import type { AvoidTable } from './avoid-table.ts';
 import type { SettingScope } from './key.ts';
 import type { MqttSettings } from './mqtt-config.ts';
-import type { QuotaLimits } from '../model/quotas.ts';
+import type { QuotaLimits } from './quotas.ts';
 
 export interface MemberAddress {
   readonly name: string;

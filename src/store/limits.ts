@@ -1,5 +1,5 @@
 import { defaultAvoidTable, type AvoidTable } from '../config/avoid-table.ts';
-import { defaultQuotas, type QuotaLimits } from '../model/quotas.ts';
+import { defaultQuotas, type QuotaLimits } from '../config/quotas.ts';
 
 /** The limits of the store. A request that would exceed a limit is refused, never queued indefinitely. */
 export interface StoreLimits {

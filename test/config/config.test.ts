@@ -9,6 +9,7 @@ import { resolveNamesrvConfig } from '../../src/config/namesrv-config.ts';
 import { resolve, type Sources } from '../../src/config/resolve.ts';
 import { noSecurity } from '../../src/config/security-config.ts';
 import { FlotillaError } from '../../src/errors/flotilla-error.ts';
+import { defaultQuotas } from '../../src/config/quotas.ts';
 
 const flags = {
   cluster: 'demo',
@@ -102,18 +103,6 @@ test('every key reaches the configuration that the broker gets', (t) => {
     'mqtt.topic=fleet',
     'mqtt.maxSessionExpiry=1m',
     'mqtt.maxOfflineMessages=50',
-    'limits.topics=20',
-    'limits.topicsPerUser=10',
-    'limits.consumerGroups=21',
-    'limits.consumerGroupsPerUser=11',
-    'limits.sessions=22',
-    'limits.sessionsPerUser=12',
-    'limits.claims=23',
-    'limits.claimsPerUser=13',
-    'limits.retained=24',
-    'limits.retainedPerUser=14',
-    'limits.locks=25',
-    'limits.locksPerUser=15',
     'amqp.listen=h:6',
     'stomp.listen=h:7',
     'createTopicsOnUse=true',
@@ -127,20 +116,7 @@ test('every key reaches the configuration that the broker gets', (t) => {
     classic: { address: ['g0=h:4'], aliases: false, autoCreateTopics: false, vipPort: true },
     mqtt: { listen: 'h:5', topic: 'fleet', maxSessionExpiryMs: 60_000 },
     maxOfflineMessages: 50,
-    quotas: {
-      topics: 20,
-      topicsPerUser: 10,
-      consumerGroups: 21,
-      consumerGroupsPerUser: 11,
-      sessions: 22,
-      sessionsPerUser: 12,
-      claims: 23,
-      claimsPerUser: 13,
-      retained: 24,
-      retainedPerUser: 14,
-      locks: 25,
-      locksPerUser: 15,
-    },
+    quotas: defaultQuotas,
     amqpListen: 'h:6',
     stompListen: 'h:7',
     idleExpiryMs: 3_600_000,

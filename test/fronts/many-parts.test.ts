@@ -19,6 +19,9 @@ import { decodeReadRequest } from '../../src/proto/read-wire.ts';
 import { encodeBatch } from '../../src/proto/remoting/batch.ts';
 import { decodeCommand, encodeCommand, maxFields, type Command } from '../../src/proto/remoting/command.ts';
 import { decodeReplyCall, decodeRequestCall } from '../../src/proto/request-wire.ts';
+import { packetsPerTurn } from '../../src/fronts/mqtt/wire/framer.ts';
+import { MemoryLink } from './mqtt/wire/memory-link.ts';
+import { within } from '../support/wait.ts';
 
 const repeat = (count: number, ...bytes: number[]): Buffer =>
   Buffer.alloc(count * bytes.length, Buffer.from(bytes));
@@ -90,7 +93,7 @@ test('every gRPC method accepts a large request with few fields', (t) => {
     .bytes(Buffer.alloc(100_000))
     .finish();
   for (const [name, method] of Object.entries(methods))
-    t.notThrows(() => method.requestDeserialize(large), name);
+    t.notThrows((): unknown => method.requestDeserialize(large), name);
 });
 
 test('a message with too many fields is refused', (t) => {
@@ -127,4 +130,12 @@ test('a large classic batch is converted in several turns, and its keys are boun
   await t.throwsAsync(async () => batch(40, `KEYS\u0001${'k '.repeat(16_000)}`), {
     message: /properties and keys/,
   });
+});
+
+test('an MQTT link processes the packets of one large chunk over several turns', async (t) => {
+  const memory = await MemoryLink.open(4);
+  const count = 8 * packetsPerTurn;
+  await memory.send(repeat(count, 0x40, 2, 0, 1));
+  t.true(memory.packets.length < count);
+  await within(60_000, () => memory.packets.length === count, 'all packets are processed');
 });

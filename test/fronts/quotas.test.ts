@@ -10,6 +10,7 @@ import { flotilla as cli } from '../cli/flotilla.ts';
 import { tempDir } from '../support/temp-dir.ts';
 import { within } from '../support/wait.ts';
 import { root, startBroker } from './broker.ts';
+import { splitAddress } from '../../src/net/address.ts';
 
 test("one user's quotas survive a restart, spare other users and protocols, and are freed in bulk", async (t) => {
   t.timeout(180_000);
@@ -70,10 +71,12 @@ test("one user's quotas survive a restart, spare other users and protocols, and 
   await t.throwsAsync(retain(resumed, 'test/2'), { code: 0x97 });
   await resumed.endAsync();
   await (await device('bob', 'c')).endAsync();
-  const stomp = connect(Number(broker.stompAddress.split(':')[1]), '127.0.0.1');
+  const stomp = connect(splitAddress(broker.stompAddress));
   t.teardown(() => stomp.destroy());
   stomp.write(`CONNECT\naccept-version:1.2\nlogin:root\npasscode:${secretKey}\nclient-id:jms\n\n\0`);
   t.regex(String(await once(stomp, 'data')), /^CONNECTED/);
+  stomp.write('SUBSCRIBE\nid:1\ndestination:/queue/ready\n\n\0');
+  t.regex(String(await once(stomp, 'data')), /^ERROR.*limits.consumerGroupsPerUser/s);
 
   await within(
     60_000,

@@ -7,7 +7,7 @@ import type { LeaderSession } from '../../store/leader/session.ts';
 import type { Store } from '../../store/store.ts';
 import { ExpiringLetters } from './expiring-letters.ts';
 import type { UsageMonitor } from './usage-monitor.ts';
-import { quotaTables } from '../../model/quotas.ts';
+import { quotaTables } from '../../config/quotas.ts';
 
 interface UsageParts {
   readonly replica: {

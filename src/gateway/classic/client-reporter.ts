@@ -18,7 +18,8 @@ import { detachedLimits } from '../call-limits.ts';
 import { pollNotices, reportClients, respondToCall } from '../operations/classic-clients.ts';
 import { formatOf } from '../view/formats.ts';
 import { Flusher } from './flusher.ts';
-import { Usage, userShare } from '../../model/quotas.ts';
+import { userShare } from '../../config/quotas.ts';
+import { Usage } from '../../model/quotas.ts';
 
 /** A connection on which the server can send requests to a classic client. */
 export interface ClientPeer {

@@ -82,7 +82,9 @@ export function prepareSend(
         uniqueKey(),
       );
     });
-    return Array.isArray(records) ? done(records) : records.then(done, asRefusal);
+    return Array.isArray(records)
+      ? done(records)
+      : records.then((value): Checked<Buffer[]> => ({ kind: 'done', value }), asRefusal);
   } catch (error) {
     return asRefusal(error);
   }

@@ -45,7 +45,7 @@ export function textProperties(encoded: Buffer): Map<string, string> | undefined
   const reader = new PropertyReader(encoded);
   const named: [string, string][] = [];
   let seen = 0;
-  for (let count = 0; reader.hasMore && count < propertiesMax; count += 1) {
+  while (reader.startProperty()) {
     const id = reader.byte();
     if (id === propertyId.user) {
       texts.set(reader.string(), reader.string());
@@ -85,14 +85,16 @@ export function encodeTextProperties(texts: Readonly<Record<string, string>>): B
 class PropertyReader {
   readonly #bytes: Buffer;
   #at = 0;
+  #count = 0;
   #hasValidText = true;
 
   constructor(bytes: Buffer) {
     this.#bytes = bytes;
   }
 
-  get hasMore(): boolean {
-    return this.#at < this.#bytes.length;
+  /** Returns false at the end of the bytes, or after `propertiesMax` properties. */
+  startProperty(): boolean {
+    return this.#at < this.#bytes.length && ++this.#count <= propertiesMax;
   }
 
   /** Whether all bytes were read as complete values, and all strings were well-formed. */

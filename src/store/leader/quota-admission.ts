@@ -1,6 +1,7 @@
 import type { Refusal } from '../../errors/outcome.ts';
 import { dataFormats } from '../../model/data-formats.ts';
-import { groupRows, type QuotaTable } from '../../model/quotas.ts';
+import { type QuotaTable } from '../../config/quotas.ts';
+import { groupRows } from '../../model/quotas.ts';
 import { encodeCommand } from '../commands/commands.ts';
 import type { OwnerRow } from '../commands/owners.ts';
 import type { TopicState } from '../topics/topics.ts';

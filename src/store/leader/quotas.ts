@@ -3,12 +3,11 @@ import {
   defaultQuotas,
   perTable,
   quotaNouns,
-  Usage,
   userShare,
-  type Amount,
   type QuotaLimits,
   type QuotaTable,
-} from '../../model/quotas.ts';
+} from '../../config/quotas.ts';
+import { Usage, type Amount } from '../../model/quotas.ts';
 import { sessionLimits } from '../../model/sessions/session.ts';
 import type { ReplicatedState } from '../state.ts';
 

@@ -171,6 +171,8 @@ test.serial('a WebSocket carries one frame per message, as text unless the frame
   await once(socket, 'open');
   const destination = 'web';
   socket.send(frame('CONNECT') + frame('SEND', { destination }, 'a') + frame('SEND', { destination }, 'b'));
+  // The broker needs several turns of the event loop for these frames.
+  socket.send((frame('BEGIN', { transaction: 't' }) + frame('ABORT', { transaction: 't' })).repeat(3000));
   socket.send(
     Buffer.from(frame('SEND', { destination }, '\xFF') + frame('SUBSCRIBE', { destination }), 'latin1'),
   );

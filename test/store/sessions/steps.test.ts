@@ -8,7 +8,7 @@ import { sessionLimits } from '../../../src/model/sessions/session.ts';
 import { checkReplicas, copyThroughImage, dumpState, imageOf } from '../state-dump.ts';
 import { oneSegment } from '../support.ts';
 import { sendOf, SessionWorld, topic, valueOf, will } from './session-world.ts';
-import { defaultQuotas } from '../../../src/model/quotas.ts';
+import { defaultQuotas } from '../../../src/config/quotas.ts';
 
 const stored = { stale: [], oversizedChanges: [], oversizedRetained: [] };
 

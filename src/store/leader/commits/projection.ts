@@ -5,7 +5,8 @@ import type { SessionState } from '../../sessions/session-state.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { SweepFence } from './sweep-fence.ts';
 import { refused, type Refusal } from '../../../errors/outcome.ts';
-import type { ByUser, QuotaTable } from '../../../model/quotas.ts';
+import type { QuotaTable } from '../../../config/quotas.ts';
+import type { ByUser } from '../../../model/quotas.ts';
 import type { Quotas } from '../quotas.ts';
 import { quotaOfSession } from '../../sessions/session-table.ts';
 

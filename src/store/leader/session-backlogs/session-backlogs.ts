@@ -4,7 +4,7 @@ import type { TopicState } from '../../topics/topics.ts';
 import type { TransactionDeps } from '../commits/transaction.ts';
 import { MatchIndex } from './match-index.ts';
 import { Sweep, type EndedSession } from './sweep.ts';
-import { defaultQuotas } from '../../../model/quotas.ts';
+import { defaultQuotas } from '../../../config/quotas.ts';
 
 const intervalMs = 1000;
 /** A sweep visits every session, so the interval grows with their number. */

@@ -7,7 +7,7 @@ import type { SessionContext } from '../context.ts';
 import { noTopic, notLeader } from '../refusals.ts';
 import { textOf } from '../commits/projection.ts';
 import { ParkedRequests, type ParkedRequest } from '../parked-requests.ts';
-import { defaultQuotas } from '../../../model/quotas.ts';
+import { defaultQuotas } from '../../../config/quotas.ts';
 
 /** The longest time that a watch waits. Only its arrival proves that the holder is alive. */
 const pollMsMax = 3000;
