@@ -64,7 +64,6 @@ export const generalSections = [
           smallBytes: 'Batch of deliveries from which a consumer may wait for memory',
           progressBytes: 'Progress that a consumer must make while others wait',
           stallMs: 'Time in which the consumer must make that progress',
-          inFlightBytes: 'Sends in flight at which large uploads are throttled',
           overrunStallMs: 'The same while deliveries exceed their limit by a quarter',
         },
       ],
@@ -73,6 +72,7 @@ export const generalSections = [
         {
           smallBytes: 'Request that never waits for memory',
           mediumBytes: 'Request that does not wait behind larger ones',
+          inFlightBytes: 'Sends in flight at which large uploads are throttled',
           progressBytes: 'Progress that an upload must make while others wait',
           stallMs: 'Time in which it must make that progress',
         },

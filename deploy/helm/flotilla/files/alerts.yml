@@ -92,6 +92,14 @@ groups:
           summary: '{{ $labels.instance }} will soon delete pending dead letters'
           runbook: docs/runbooks/dead-letters.md
 
+      - alert: FlotillaQuotaNearlyFull
+        expr: flotilla_quota_used_ratio > 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} will soon refuse new {{ $labels.table }}'
+          runbook: docs/runbooks/quota-full.md
+
       - alert: FlotillaLogDamaged
         expr: flotilla_log_faulty + flotilla_log_damaged_ranges + flotilla_log_unreadable_ranges > 0
         for: 10m
