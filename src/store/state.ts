@@ -90,11 +90,12 @@ export class ReplicatedState {
   /** Applies the next log entry. The caller must apply the entries in order and without gaps. */
   apply(batch: BatchInfo): void {
     assert(batch.index === this.appliedIndex + 1, `apply of ${batch.index} after ${this.appliedIndex}`);
+    const { history } = this.topics;
     if (batch.kind === 'data') this.#applyRecords(batch);
-    // A term's first entry precedes the leader's correction, so it must not close the gap that reveals a reversal.
+    // A term's or history's first entry precedes the leader's correction, so it must not close the gap that reveals a reversal.
     const gapMs = batch.storeTimestampMs - this.lastTimestampMs;
-    if (gapMs > 0 && (batch.kind === 'data' || !this.timeline.isReversal(gapMs)))
-      this.lastTimestampMs += gapMs;
+    const isFromSession = batch.kind === 'data' && history === this.topics.history;
+    if (gapMs > 0 && (isFromSession || !this.timeline.isReversal(gapMs))) this.lastTimestampMs += gapMs;
     this.appliedIndex = batch.index;
   }
 

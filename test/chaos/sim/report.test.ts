@@ -21,5 +21,5 @@ test('the report counts runs per mark, and lists the marks of other tests apart 
   t.regex(report, /^ {2}splitVote +2$/m);
   t.regex(report, /^ {2}outdated: test\/raft\/core\/recovery\.test\.ts$/m);
   t.regex(report, /^never reached: .*\blearnerVotes\b/m);
-  t.notRegex(report, /^never reached: .*\b(recovered|splitVote)\b/m);
+  t.notRegex(report, /^never reached: .*\b(outdated|splitVote)\b/m);
 });
