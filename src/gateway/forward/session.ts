@@ -8,7 +8,6 @@ import { operationsByCode } from '../operations/by-code.ts';
 import type { AnyOperation } from '../operations/operation.ts';
 import { giveBackLeases } from '../operations/receive.ts';
 import {
-  FramePacker,
   noHint,
   noticeCode,
   packLeader,
@@ -19,6 +18,7 @@ import {
   type LeaderHint,
 } from './frames.ts';
 import { RecentResponses } from './recent-responses.ts';
+import { ReplyFrames } from './reply-frames.ts';
 import type { ForwardLimits, ForwardServiceDeps } from './service-deps.ts';
 import type { AcceptedStream, StreamEvents } from './streams.ts';
 
@@ -51,9 +51,7 @@ export class ForwardSession implements StreamEvents {
   readonly #held = new Map<number, Held>();
   #heldBytes = 0;
   readonly #recent = new RecentResponses();
-  readonly #packer: FramePacker;
-  #frames: Buffer[] = [];
-  #unsentBytes = 0;
+  readonly #frames: ReplyFrames;
   #flushScheduled = false;
   #blocked = false;
   #ended = false;
@@ -61,7 +59,7 @@ export class ForwardSession implements StreamEvents {
   constructor(stream: AcceptedStream, deps: SessionDeps) {
     this.#stream = stream;
     this.#deps = deps;
-    this.#packer = new FramePacker(
+    this.#frames = new ReplyFrames(
       deps.groupName,
       (stream.format ?? dataFormats.first) >= dataFormats.retention,
     );
@@ -92,8 +90,7 @@ export class ForwardSession implements StreamEvents {
   ended(): void {
     if (this.#ended) return;
     this.#ended = true;
-    this.#frames = [];
-    this.#unsentBytes = 0;
+    this.#frames.clear();
     const held = [...this.#held.values()];
     this.#held.clear();
     for (const { bytes, cancel } of held) {
@@ -122,7 +119,7 @@ export class ForwardSession implements StreamEvents {
   #onNotice(group: string, entry: Entry): void {
     switch (entry.code) {
       case whoLeadsCode:
-        packLeader(this.#packer, entry.id, this.#hint());
+        packLeader(this.#frames.next(), entry.id, this.#hint());
         this.#schedule();
         return;
       case noticeCode.cancelReceive:
@@ -179,13 +176,15 @@ export class ForwardSession implements StreamEvents {
 
   /** Whether the replies that the gateway has not read yet exceed `limits.unsentBytes`. */
   get #isFull(): boolean {
-    return this.#unsentBytes + this.#packer.bytes > this.#deps.limits.unsentBytes;
+    return this.#frames.bytes > this.#deps.limits.unsentBytes;
   }
 
   /** Whether a result would add messages that the gateway can request again. */
   #isDroppable(operation: AnyOperation, result: unknown): boolean {
     const records = operation.records?.of(result) ?? [];
-    return (operation.giveBack !== undefined || !isSmall(records)) && !this.#packer.carries(records);
+    return (
+      (operation.giveBack !== undefined || !isSmall(records)) && this.#frames.carrierOf(records) === undefined
+    );
   }
 
   #givenBack(
@@ -204,11 +203,8 @@ export class ForwardSession implements StreamEvents {
   }
 
   #respond(id: number, operation: AnyOperation, outcome: Outcome<unknown>): void {
-    if (this.#packer.full) {
-      const records = outcome.kind === 'done' ? operation.records?.of(outcome.value) : undefined;
-      if (!this.#packer.carries(records ?? [])) this.#cut();
-    }
-    packOutcome(this.#packer, id, {
+    const records = outcome.kind === 'done' ? operation.records?.of(outcome.value) : undefined;
+    packOutcome(this.#frames.carrierOf(records ?? []) ?? this.#frames.next(), id, {
       operation,
       outcome,
       hint: outcome.kind === 'refused' ? this.#hint() : noHint,
@@ -229,16 +225,8 @@ export class ForwardSession implements StreamEvents {
     this.#flushScheduled = true;
     this.#deps.clock.soon(() => {
       this.#flushScheduled = false;
-      this.#cut();
       this.#write();
     });
-  }
-
-  #cut(): void {
-    const frame = this.#packer.take();
-    if (frame === undefined) return;
-    this.#frames.push(frame);
-    this.#unsentBytes += frame.length;
   }
 
   /**
@@ -247,14 +235,11 @@ export class ForwardSession implements StreamEvents {
    */
   #write(): void {
     if (this.#ended) return;
-    let written = 0;
-    for (const frame of this.#frames) {
-      if (this.#blocked) break;
+    while (!this.#blocked) {
+      const frame = this.#frames.take();
+      if (frame === undefined) return;
       this.#blocked = !this.#stream.write(frame);
-      this.#unsentBytes -= frame.length;
-      written += 1;
     }
-    this.#frames.splice(0, written);
-    if (this.#blocked) this.#stream.pause();
+    this.#stream.pause();
   }
 }

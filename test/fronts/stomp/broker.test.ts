@@ -178,6 +178,10 @@ test.serial('a WebSocket carries one frame per message, as text unless the frame
   );
   await within(60_000, () => messages.length === 4, 'all messages arrive');
   t.deepEqual([socket.protocol, ...messages], ['v12.stomp', 'text ', 'text a', 'text b', 'binary \xFF']);
+  const large = '\u20AC'.repeat(500_000);
+  socket.send(frame('SEND', { destination }, large));
+  await within(60_000, () => messages.length === 5, 'the fragmented message arrives');
+  t.true(messages[4] === `text ${Buffer.from(large).toString('latin1')}`);
 });
 
 test.serial(

@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { sizeOf } from '../../../src/bytes/shared-bytes.ts';
 import { done, refused } from '../../../src/errors/outcome.ts';
-import { FramePacker, readEntries, replyCode } from '../../../src/gateway/forward/frames.ts';
+import { FramePacker, readEntries, replyCode, whoLeadsCode } from '../../../src/gateway/forward/frames.ts';
 import { ForwardSession } from '../../../src/gateway/forward/session.ts';
 import type { AcceptedStream } from '../../../src/gateway/forward/streams.ts';
 import { readMessages } from '../../../src/gateway/operations/read.ts';
@@ -102,9 +102,11 @@ for (const { format, copies, served } of [
         maxBytes: 1,
       });
       packer.end(entry);
+      // Other replies come between those that share the record.
+      packer.end(packer.begin(whoLeadsCode, 50 + id));
     }
     session.frame(packer.take() ?? Buffer.alloc(0));
-    await until(() => gateway.replies().size === 50, 'all reads have a response');
+    await until(() => gateway.replies().size === 100, 'all reads have a response');
     t.is(Math.round(sizeOf(gateway.frames) / record.length), copies);
     let intact = 0;
     for (const frame of gateway.frames)
