@@ -64,7 +64,10 @@ class StreamUpload implements UploadSource {
       };
       stream.respond({ 'content-type': 'application/grpc+proto', ...trailers }, { endStream: true });
     }
-    stream.close(hasStarted ? constants.NGHTTP2_ENHANCE_YOUR_CALM : constants.NGHTTP2_NO_ERROR);
+    // An immediate reset would overtake the status.
+    setImmediate(() =>
+      stream.close(hasStarted ? constants.NGHTTP2_ENHANCE_YOUR_CALM : constants.NGHTTP2_NO_ERROR),
+    );
   }
 
   /** The reader buffers up to the maximum size, even if a call's only request is longer than its prefix says. */
