@@ -121,3 +121,11 @@ test('large uploads finish one at a time while many sends are in flight', (t) =>
   budget.add('sends', -32 * MiB);
   t.is(doneAfter(0), reserved.length);
 });
+
+test('a burst of fast senders is throttled, although their uploads hold little memory', (t) => {
+  const { budget, uploads } = crowd(0);
+  budget.add('sends', 20 * MiB);
+  const sender = new Sender(uploads, 2 * MiB);
+  while (!sender.isDone && !sender.upload.isPaused) sender.send();
+  t.false(sender.isDone);
+});

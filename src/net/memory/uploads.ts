@@ -14,8 +14,8 @@ export const uploadLimits = {
 
 /** Node.js reads one more chunk from a paused socket. */
 export const socketReadAheadBytes: number = 64 << 10;
-/** Uploads need no reservation while they hold less than this part of the budget. */
-const unreservedShare = 1 / 16;
+/** Memory is short when unreserved uploads or sends in flight exceed these parts of the budget. */
+const shortShares = { uploads: 1 / 16, inFlight: 1 / 8 } as const;
 /** One throttled upload per interval may finish anyway, so that other sends cannot starve large ones. */
 const exemptEveryMs = 1000;
 const tickMs = 20;
@@ -146,8 +146,11 @@ export class Uploads {
   }
 
   get #isShort(): boolean {
-    const budget = this.#budget;
-    return budget.used.uploads > budget.limitBytes * unreservedShare || budget.isFull('sends');
+    const { used, limitBytes } = this.#budget;
+    return (
+      used.uploads > limitBytes * shortShares.uploads ||
+      this.#inFlightBytes > limitBytes * shortShares.inFlight
+    );
   }
 
   get #inFlightBytes(): number {
