@@ -2,6 +2,7 @@ import type { Writable } from 'node:stream';
 import { largeBytes } from '../../bytes/shared-bytes.ts';
 import { Account } from './account.ts';
 import { deliveryMemory } from './delivery-memory.ts';
+import { inLaterTurn } from './turns.ts';
 
 interface Queued {
   readonly chunk: Buffer;
@@ -119,7 +120,7 @@ export class Outbox {
     this.#owner.onWritten?.();
     if (this.#queue.length === 0 || this.#isScheduled) return;
     this.#isScheduled = true;
-    setImmediate(() => {
+    inLaterTurn(() => {
       this.#isScheduled = false;
       this.flush();
     });
