@@ -56,7 +56,7 @@ async function checkLoad({ options, cluster, target, body, signal }: Run): Promi
   const ended = new AbortController();
   const [small] = await Promise.all([
     roundTrips(target.clientAddress, 'small', randomBytes(128), ended.signal),
-    Promise.all(fleets.map((fleet) => applyLoad(fleet, options, signal))).finally(() => ended.abort()),
+    applyLoad(fleets, target.clientAddress, options, signal).finally(() => ended.abort()),
   ]);
   for (const fleet of fleets) checkProgress(fleet, options);
   checkSmallMessages(small);

@@ -2,11 +2,15 @@ import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const sliceBytes = 64 * 1024;
+/** Only a message body is larger than this. */
+const headerBytesMax = 1024;
 
 export interface Pace {
   readonly bytesPerSecond: number;
   /** The number of bytes after which the client hangs with its connection open. */
   readonly stallAfterBytes: number;
+  /** The client logs in at once, but writes no message body until this promise resolves. */
+  readonly start?: Promise<unknown>;
 }
 
 /** Reads and writes a socket or an HTTP/2 stream at a limited rate. Reads and writes throw once the stream has ended. */
@@ -27,6 +31,7 @@ export class SlowLink {
 
   async write(...parts: readonly Buffer[]): Promise<void> {
     for (const part of parts) {
+      if (part.length > headerBytesMax) await this.#pace.start;
       for (let at = 0; at < part.length; at += sliceBytes) {
         const slice = part.subarray(at, at + sliceBytes);
         const error = await new Promise((resolve) => this.#stream.write(slice, resolve));

@@ -1,4 +1,5 @@
 import { ClassicConnection } from '../../../../src/classic-client/connection.ts';
+import { orUndefined } from '../../../../src/classic-client/request.ts';
 import { pullMessages } from '../../../../src/classic-client/requests/consume.ts';
 import {
   heartbeat,
@@ -8,6 +9,7 @@ import {
   unregisterClient,
 } from '../../../../src/classic-client/requests/membership.ts';
 import { sendMessage } from '../../../../src/classic-client/requests/produce.ts';
+import { responseCodes } from '../../../../src/proto/remoting/codes.ts';
 import { eventually } from '../../../support/wait.ts';
 import { groupOf, waitMs, type Driver } from './driver.ts';
 
@@ -29,7 +31,9 @@ export const classic: Driver = {
     const queue = { brokerName: 'g0', topic, queueId: 0 };
     const locks = { clientId, consumerGroup: '', queues: [queue] };
     async function ownsQueue(): Promise<boolean> {
-      const [first] = (await connection.call(listConsumers(locks.consumerGroup))).sort();
+      // The broker reports an empty group as an error, after which a client waits for its next rebalance.
+      const members = orUndefined(responseCodes.systemError, listConsumers(locks.consumerGroup));
+      const [first] = (await connection.call(members))?.sort() ?? [];
       return first === clientId && (await connection.call(lockQueues(locks))).length > 0;
     }
     async function pull(): Promise<never> {
@@ -54,7 +58,7 @@ export const classic: Driver = {
           }),
         );
         // A refused pull stops the consumer, but only a closed connection counts as its end.
-        pull().catch(() => undefined);
+        pull().catch((error: unknown) => connection.isClosed || t.log(String(error)));
       },
       async leave() {
         await connection.call(unlockQueues(locks));
