@@ -26,15 +26,22 @@ export function recoveryTopic({ name }: Fleet): string {
  * Connects all clients, sends one message to each topic at full speed, and then starts the slow senders. The clients connect first
  * because a busy broker accepts connections slowly, so most of them would otherwise never use its memory.
  */
-export async function applyLoad(fleets: readonly Fleet[], clientAddress: string, options: Options, signal: AbortSignal): Promise<void> {
+export async function applyLoad(
+  fleets: readonly Fleet[],
+  clientAddress: string,
+  options: Options,
+  signal: AbortSignal,
+): Promise<void> {
   const senders = new EventEmitter();
   const start = once(senders, 'start');
   async function connect(fleet: Fleet): Promise<void> {
     const topics = loadTopics(fleet, options);
     for (let index = 0; index < options.clients / 2; index++) {
       const topic = topics[index % topics.length] ?? '';
-      if (options.only !== 'senders') fleet.add('receive', { topic, pace: paceOf('receive', index, options) });
-      if (options.only !== 'receivers') fleet.add('send', { topic, pace: { start, ...paceOf('send', index, options) } });
+      if (options.only !== 'senders')
+        fleet.add('receive', { topic, pace: paceOf('receive', index, options) });
+      if (options.only !== 'receivers')
+        fleet.add('send', { topic, pace: { start, ...paceOf('send', index, options) } });
       if (index % rampClients === 0) {
         await accepted(clientAddress);
         signal.throwIfAborted();
@@ -44,7 +51,8 @@ export async function applyLoad(fleets: readonly Fleet[], clientAddress: string,
   await Promise.all(fleets.map(connect));
   await sleep(phaseGapMs, undefined, { signal });
   for (const fleet of options.only === 'senders' ? [] : fleets)
-    for (const topic of loadTopics(fleet, options)) fleet.add('send', { topic, pace: fullSpeed, messages: 1 });
+    for (const topic of loadTopics(fleet, options))
+      fleet.add('send', { topic, pace: fullSpeed, messages: 1 });
   await sleep(phaseGapMs, undefined, { signal });
   senders.emit('start');
   await sleep(options.seconds * 1000, undefined, { signal });
