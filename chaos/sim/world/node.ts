@@ -246,9 +246,8 @@ export class SimNode implements SimServer {
 
   /** Consumed messages below the floor are trimmed with any settings, which must not happen while the checks read the replicas. */
   #stopTrims(): void {
-    const session = this.replica?.session;
-    if (this.#keepsEverything && session !== undefined)
-      session.trims.release = (_release, reply) => reply(refused('CLOSED', 'the run is over'));
+    if (this.#keepsEverything && this.session !== undefined)
+      this.session.trims.release = (_release, reply) => reply(refused('CLOSED', 'the run is over'));
   }
 
   /** Ends all faults on the machine, and starts its process if none is running. */
@@ -302,15 +301,7 @@ export class SimNode implements SimServer {
     const { node, transport, log, self } = replica;
     this.admin = new MemberAdmin(
       { group: this.options.group },
-      {
-        node,
-        transport,
-        log,
-        self,
-        clock: withoutSkips(clock, this.hardware),
-        random: this.#random,
-        formatGap: () => undefined,
-      },
+      { node, transport, log, self, clock: withoutSkips(clock, this.hardware), formatGap: () => undefined },
     );
     if (this.options.forwarding) this.#gateway = this.#openGateway({ replica, incarnation, clock });
     replica.start();

@@ -102,7 +102,6 @@ function createContext(
     signal,
     createSubscribers: () =>
       createSubscribers(store, {
-        wallMs: gateway.wallMs,
         shared,
         onRefused: () => void (metrics.refused.subscribe += 1),
         onDelivered: (qos) => void (metrics.sent[qos] += 1),
