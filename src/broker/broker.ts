@@ -148,7 +148,7 @@ export class Broker {
           );
     const platform = machine(config, security, clock);
     const { onPhase } = startup;
-    // The reconcilers are added to this array before the replica starts, so none of them misses a leadership change.
+    // The reconcilers are added to this array before the replica can lead, so none of them misses a leadership change.
     const reconcilers: Pick<Migrator, 'lead'>[] = [];
     const onLeading = (session: LeaderSession | undefined): void => {
       for (const reconciler of reconcilers) reconciler.lead(session);

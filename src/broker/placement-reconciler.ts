@@ -100,7 +100,8 @@ export class PlacementReconciler implements Disposable {
   /**
    * Applies missing placements directly from the cluster view, for topics whose home has no leader and so cannot send them. Other
    * broker groups already route by those placements, so this broker group must not wait for the home to recover. Passing an empty
-   * `consumers` list is safe, because consumer groups start at the first message of a topic's new queues.
+   * `consumers` list is safe, because consumer groups start at the first message of a topic's new queues, and retention keeps
+   * those queues until the move is complete.
    */
   async #fetch(session: LeaderSession): Promise<void> {
     const { groups } = this.#deps.backend.view;

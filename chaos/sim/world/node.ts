@@ -1,7 +1,7 @@
-import { refused } from '../../../src/errors/outcome.ts';
 import { join } from 'node:path';
 import { MemberAdmin } from '../../../src/broker/members/member-admin.ts';
 import { Replica } from '../../../src/broker/replica/replica.ts';
+import { refused } from '../../../src/errors/outcome.ts';
 import { silentSink } from '../../../src/commitlog/log-sink.ts';
 import { inlineWriter } from '../platform/inline-writer.ts';
 import type { RaftSettings, RetentionSettings, Sabotage } from '../../../src/config/types.ts';
@@ -246,8 +246,9 @@ export class SimNode implements SimServer {
 
   /** Consumed messages below the floor are trimmed with any settings, which must not happen while the checks read the replicas. */
   #stopTrims(): void {
-    if (this.#keepsEverything && this.session !== undefined)
-      this.session.trims.release = (_release, reply) => reply(refused('CLOSED', 'the run is over'));
+    const session = this.replica?.session;
+    if (this.#keepsEverything && session !== undefined)
+      session.trims.release = (_release, reply) => reply(refused('CLOSED', 'the run is over'));
   }
 
   /** Ends all faults on the machine, and starts its process if none is running. */

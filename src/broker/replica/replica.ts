@@ -220,7 +220,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     const storage = { log, store, queues, queueFiles, queueRepair, boundaries };
     stack.defer(() => state.close());
     const parts = { ...storage, seeder, node, transport, state, counters, config };
-    const opened: Replica = new Replica(parts, deps, stack.move());
+    const opened: Replica<T> = new Replica(parts, deps, stack.move());
     return opened;
   }
 
