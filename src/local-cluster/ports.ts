@@ -1,5 +1,5 @@
 import { createSocket, type Socket } from 'node:dgram';
-import { createServer, isIPv6, type Server } from 'node:net';
+import { connect, createServer, isIPv6, type Server } from 'node:net';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { HostPort } from '../net/address.ts';
 
@@ -8,6 +8,7 @@ import type { HostPort } from '../net/address.ts';
 const FIRST = 10_240;
 const COUNT = 20_000;
 const ATTEMPTS = 200;
+const UNBIND_TIMEOUT_MS = 5000;
 
 function tryBind(place: HostPort): Promise<Server | undefined> {
   return new Promise((resolve) => {
@@ -20,6 +21,19 @@ function tryBind(place: HostPort): Promise<Server | undefined> {
     server.listen({ ...place, exclusive: true }, () => {
       resolve(server);
     });
+  });
+}
+
+/**
+ * Closes a placeholder server and waits until its port is free. A child process that another thread is spawning holds a copy of
+ * the socket until it calls exec. When the last copy is closed, the kernel resets the connections that nobody has accepted.
+ */
+async function unbind(server: Server, place: HostPort): Promise<void> {
+  await new Promise((resolve) => server.close(resolve));
+  await new Promise((resolve) => {
+    const probe = connect({ ...place, timeout: UNBIND_TIMEOUT_MS });
+    probe.on('timeout', () => probe.destroy());
+    probe.on('error', resolve).on('close', resolve);
   });
 }
 
@@ -82,7 +96,7 @@ export class HeldPorts implements AsyncDisposable {
     for (const port of ports) {
       const server = this.#servers.get(port);
       this.#servers.delete(port);
-      if (server !== undefined) await new Promise((resolve) => server.close(resolve));
+      if (server !== undefined) await unbind(server, { host: this.#host, port });
     }
   }
 

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
-import { connect } from 'node:net';
+import { connect, createServer } from 'node:net';
+import { Worker } from 'node:worker_threads';
 import test from 'ava';
 import { HeldPorts } from '../../../src/local-cluster/ports.ts';
 import { joinAddress } from '../../../src/net/address.ts';
@@ -22,6 +23,20 @@ test('a port is released even if a client had connected to it', async (t) => {
   await once(socket, 'connect');
   socket.end('who is there?');
   await t.notThrowsAsync(held[Symbol.asyncDispose]());
+});
+
+test('a released port is free while another thread spawns processes', async (t) => {
+  const spawner = new Worker("setInterval(() => require('node:child_process').spawnSync('true'))", { eval: true });
+  t.teardown(async () => void (await spawner.terminate()));
+  await once(spawner, 'online');
+  for (let round = 0; round < 2000; round += 1) {
+    await using held = new HeldPorts();
+    const port = await held.hold();
+    await held.release([port]);
+    const server = createServer().listen(port, '127.0.0.1');
+    await t.notThrowsAsync(once(server, 'listening'));
+    server.close();
+  }
 });
 
 for (const host of loopbackHosts)
