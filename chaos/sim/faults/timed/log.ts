@@ -2,6 +2,7 @@ import { batchMagic } from '../../../../src/commitlog/format/layout.ts';
 import { paths } from '../../../../src/commitlog/format/paths.ts';
 import { hardStateSlots, readSlots } from '../../../../src/commitlog/format/slots.ts';
 import { decodeHardState } from '../../../../src/commitlog/format/state-files.ts';
+import type { Message } from '../../../../src/raft/core/types.ts';
 import { durableView } from '../../platform/sim-disk.ts';
 import { pageBytes, type SimFile } from '../../platform/sim-file.ts';
 import type { SimNode } from '../../world/node.ts';
@@ -104,21 +105,24 @@ export function truncationInSync(context: FaultContext): void {
 /** Slows a candidate's disk so that its own vote becomes durable only after the election is over (R4). */
 export function slowCandidate(context: FaultContext): void {
   const { cluster, later } = context;
+  const isGranted = (message: Message): boolean => message.kind === 'preVoteResp' && message.granted;
   withRoles(context, ({ leader }) => {
-    cluster.traps.set('preVoteReq', ({ from }) => {
-      const candidate = cluster.node(from);
+    beforeMessage(cluster, 'preVoteResp', isGranted, ({ to }) => {
+      const candidate = cluster.node(to);
       cluster.effect('slowCandidate');
       candidate.stallMs = electionTimeouts * candidate.options.electionTimeoutMs;
       later(candidate.stallMs, () => {
         candidate.stallMs = 0;
       });
+      // The others must not learn the candidate's term, or they would elect a leader in a later one.
+      later(pollMs, () => depose(context, candidate, () => undefined));
     });
     leader.crash();
     leader.start();
   });
 }
 
-/** Isolates the leader until the others have elected a new one, then calls `act`. */
+/** Isolates a leader or candidate until the others have elected a new leader, then calls `act`. */
 function depose(context: FaultContext, leader: SimNode, act: () => void): void {
   const { cluster } = context;
   const isReplaced = (): boolean => cluster.leader !== undefined && cluster.leader !== leader;
