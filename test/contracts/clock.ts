@@ -127,10 +127,11 @@ export function clockContract(name: string, make: () => ClockUnderTest): void {
     const abort = new AbortController();
     const never = new AbortController().signal;
     const note = (what: string, promise: Promise<void>): void => void promise.then(() => ended.push(what));
+    // This timer starts first, so it is due first even if the process is descheduled between the two calls.
+    clock.after(10, () => abort.abort());
     note('whole', delay(clock, 30, never));
     note('given up', delay(clock, 3_600_000, abort.signal));
     note('given up before', delay(clock, 3_600_000, AbortSignal.abort()));
-    clock.after(10, () => abort.abort());
     await until(() => ended.length === 3, 'all ended');
     t.deepEqual(ended, ['given up before', 'given up', 'whole']);
     t.true(clock.monotonicMs() - start >= 30 - earlyMs);

@@ -26,7 +26,9 @@ test('a port is released even if a client had connected to it', async (t) => {
 });
 
 test('a released port is free while another thread spawns processes', async (t) => {
-  const spawner = new Worker("setInterval(() => require('node:child_process').spawnSync('true'))", { eval: true });
+  const spawner = new Worker("setInterval(() => require('node:child_process').spawnSync('true'))", {
+    eval: true,
+  });
   t.teardown(async () => void (await spawner.terminate()));
   await once(spawner, 'online');
   for (let round = 0; round < 2000; round += 1) {

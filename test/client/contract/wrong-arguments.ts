@@ -17,6 +17,9 @@ interface Parameter {
 
 const isText: Validator = (value) => typeof value === 'string';
 const isName: Validator = (value) => typeof value === 'string' && value !== '';
+/** `||` separates tags. A single `|` is a typo, and so is a list without a tag. */
+const isTags: Validator = (value) =>
+  typeof value === 'string' && !value.replaceAll('||', '').includes('|') && !/^\s*\|[\s|]*$/.test(value);
 const isBytes: Validator = (value) => value instanceof Uint8Array;
 const isFlag: Validator = (value) => typeof value === 'boolean';
 const isFunction: Validator = (value) => typeof value === 'function';
@@ -118,7 +121,7 @@ function ofProducer(flotilla: Flotilla): readonly Parameter[] {
 function ofConsumers(flotilla: Flotilla): readonly Parameter[] {
   const consumer = flotilla.consumer('orders', { group: 'picky' });
   const reader = flotilla.reader('orders');
-  const filter = absentOr(any((value) => typeof value === 'string' && !value.includes('|'), isObject));
+  const filter = absentOr(any(isTags, isObject));
   return [
     ...parameters(flotilla, 'consumer', { takes: topic }),
     ...parameters(flotilla, 'consumer', {
