@@ -98,7 +98,7 @@ function statusOf(config: BrokerConfig, replica: Replica, readiness: Readiness):
     seeding,
     ready: readiness.failure() === undefined,
     membership,
-    problems: [...problemsOf(status), ...replica.queueRepair.problems],
+    problems: [...problemsOf(status), ...replica.queueRepair.problems, ...replica.time.problems],
     clockMs: Date.now(),
     version: readVersion(),
     startedAtMs: Math.round(performance.timeOrigin),

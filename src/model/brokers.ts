@@ -62,3 +62,9 @@ export interface BrokerStatus {
   readonly disk?: DiskUsage | undefined;
   readonly diagnostics?: Diagnostics | undefined;
 }
+
+/** The prefixes of the entries about clocks in `BrokerStatus.problems`. Clients select their advice by these texts. */
+export const clockProblems = {
+  skew: 'its clock is',
+  storeTimes: 'store times are ahead of the clock by',
+} as const;

@@ -34,6 +34,8 @@ export type WatchResponse = Frozen<WatchResponse__Output>;
 export const nameServerService: ServiceDefinition = loadService(
   'flotilla/v1/namesrv.proto',
   'flotilla.v1.NameServer',
+  // A registration lists all topics of a broker group.
+  { Register: Infinity },
 );
 
 function method<Request, Response>(name: string): MethodDefinition<Request, Response> {

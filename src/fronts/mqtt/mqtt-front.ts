@@ -102,6 +102,7 @@ function createContext(
     signal,
     createSubscribers: () =>
       createSubscribers(store, {
+        wallMs: gateway.wallMs,
         shared,
         onRefused: () => void (metrics.refused.subscribe += 1),
         onDelivered: (qos) => void (metrics.sent[qos] += 1),

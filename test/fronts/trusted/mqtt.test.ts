@@ -94,7 +94,9 @@ test.serial('MQTT checks the unacknowledged messages and the backlog of a resume
 });
 
 test.serial("MQTT lets no user resume or replace another user's session", async (t) => {
-  const { connect } = await start(t);
+  const { connect, allow } = await start(t);
+  t.is((await connect('guest')).code, notAuthorized, 'a user without rights gets no session at all');
+  await allow('pub', 'mqtt', '*');
   const owner = await connect('root', persistent);
   for (const clean of [false, true])
     t.is((await connect('guest', { ...persistent, clean })).code, notAuthorized);

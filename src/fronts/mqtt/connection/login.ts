@@ -29,6 +29,9 @@ export function logIn(context: FrontContext, link: Link, connect: Connect): Logi
   if (authenticated.kind !== 'done') return connectProblem(authenticated);
   const caller = authenticated.value;
   if (caller.clients.closedRefusal() !== undefined) return problems.drained;
+  // Even a clean session is written to the log (S43).
+  const refusal = caller.authorizeMessaging();
+  if (refusal !== undefined) return connectProblem(refusal);
   const text = clientIdProblem(connect);
   if (text !== undefined) return { code: reason.clientIdNotValid, text };
   const clientId = connect.clientId === '' ? `auto-${randomBytes(12).toString('hex')}` : connect.clientId;

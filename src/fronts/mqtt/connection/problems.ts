@@ -26,7 +26,7 @@ export const problems = {
   },
   retainedTooLarge: {
     code: reason.quotaExceeded,
-    text: `the message was not stored, because a retained message may have at most ${sessionLimits.retainedBytes} bytes or the table of retained messages is full`,
+    text: `the message was not stored, because a retained message may have at most ${sessionLimits.retainedBytes} bytes or a quota is full (limits.retained, limits.retainedPerUser)`,
   },
 } as const satisfies Record<string, Problem>;
 
@@ -49,6 +49,14 @@ export function connectProblem({ code, message }: Refusal): Problem {
 /** Translates a refusal for a PUBACK, PUBREC or DISCONNECT. */
 export function publishProblem({ code, message }: Refusal): Problem {
   return { code: reasons[code] ?? reason.unspecifiedError, text: message };
+}
+
+/** Translates the reason for which the gateway closes a connection. */
+export function closeProblem({ code, message }: Refusal): Problem {
+  return {
+    code: code === 'UNAUTHORIZED' ? reason.notAuthorized : reason.administrativeAction,
+    text: message,
+  };
 }
 
 /** A CONNACK reports as "server unavailable" what a DISCONNECT reports as "server busy" or "server shutting down". */

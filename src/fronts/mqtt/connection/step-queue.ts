@@ -4,6 +4,7 @@ import { isOverQuota, isTransient } from '../../../errors/retry-policy.ts';
 import { limits } from '../../../gateway/api.ts';
 import type { StepRequest } from '../../../model/sessions/requests.ts';
 import { sessionTimes } from '../../../model/sessions/session.ts';
+import { memoryBudget } from '../../../net/memory/budget.ts';
 import { delay, systemClock } from '../../../runtime/clock.ts';
 import { Batch, withoutProgress, type Step } from './batch.ts';
 import type { FrontContext } from './context.ts';
@@ -43,6 +44,7 @@ export class StepQueue {
   readonly #throttle = new Throttle();
   /** The size of all work, including the work that the throttle holds. */
   #bytes = 0;
+  #chargedBytes = 0;
   #mark: Mark | undefined;
   #running: Promise<void> | undefined;
   #hasFailed = false;
@@ -63,7 +65,7 @@ export class StepQueue {
   }
 
   submit(submitter: Submitter, work: Work): void {
-    this.#bytes += workBytes(work);
+    this.#count(workBytes(work));
     if (this.#throttle.isActive) {
       if (this.#throttle.hold(submitter, work)) return;
       if (isClose(work)) this.#release(submitter);
@@ -79,6 +81,14 @@ export class StepQueue {
   /** Resolves when the queue is empty, or the front has stopped. */
   async flush(): Promise<void> {
     await this.#running;
+  }
+
+  /** Changes the queue's size. A queue that has failed or stopped discards its messages, so it releases its memory budget. */
+  #count(bytes: number): void {
+    this.#bytes += bytes;
+    const charged = this.#hasFailed || this.#context.signal.aborted ? 0 : this.#bytes;
+    memoryBudget.add('sends', charged - this.#chargedBytes);
+    this.#chargedBytes = charged;
   }
 
   #enqueue(submitter: Submitter, work: Work): void {
@@ -108,6 +118,7 @@ export class StepQueue {
       if (failure !== undefined) await this.#fail(failure);
     } while ((this.#works.length > 0 || this.hasMark) && !signal.aborted);
     this.#running = undefined;
+    this.#count(0);
   }
 
   async #storeNext(worksMax: number): Promise<Failure | undefined> {
@@ -122,7 +133,7 @@ export class StepQueue {
     if (failure === undefined) {
       this.#submitters.splice(0, count);
       this.#works.splice(0, count);
-      this.#bytes -= bytes;
+      this.#count(-bytes);
       if (due === this.#mark) this.#mark = undefined;
       else if (this.#mark !== undefined) this.#mark.after -= count;
       batch.complete();
@@ -185,6 +196,7 @@ export class StepQueue {
     this.#mark = undefined;
     if (!this.#hasFailed) {
       this.#hasFailed = true;
+      this.#count(0);
       this.#onFailure(failure);
     } else if (isTransient(failure)) await delay(systemClock, closeRetryMs, this.#context.signal);
     else [this.#submitters, this.#works] = [[], []];

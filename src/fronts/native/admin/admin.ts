@@ -11,11 +11,14 @@ import { messageMethods } from './message-methods.ts';
 import { mqttMethods } from './mqtt-methods.ts';
 import { topicMethods } from './topic-methods.ts';
 import { userMethods } from './user-methods.ts';
+import { fieldLimits } from '../../../bytes/request-reader.ts';
 
 /** Serves `flotilla.v1.Admin`. */
 export function createAdminService(gateway: Gateway): FrontService {
   return {
-    definition: passUndecodable(loadService('flotilla/v1/admin.proto', 'flotilla.v1.Admin')),
+    definition: passUndecodable(
+      loadService('flotilla/v1/admin.proto', 'flotilla.v1.Admin', { ImportMessages: fieldLimits.batch }),
+    ),
     implementation: {
       ...topicMethods(gateway),
       ...groupMethods(gateway),
