@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import type { ServerOptions } from '@grpc/grpc-js';
 import { GrpcEndpoint, type GrpcService } from '../../net/grpc-server.ts';
+import { readLimiter } from '../../net/memory/read-limiter.ts';
 import { ignoreStreamDeadlines } from '../../net/stream-deadlines.ts';
 import type { Front } from '../front.ts';
 import { decompressInTurn } from './request-buffers.ts';
@@ -60,6 +61,7 @@ export class GrpcFront implements Front {
   }
 
   accept(socket: Socket): void {
+    readLimiter.add(socket, 'http2');
     this.#endpoint.accept(socket);
   }
 

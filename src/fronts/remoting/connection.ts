@@ -4,6 +4,7 @@ import { sizeOf } from '../../bytes/shared-bytes.ts';
 import { memoryBudget, smallBytes } from '../../net/memory/budget.ts';
 import { deliveryMemory, deliveryMemoryLimits } from '../../net/memory/delivery-memory.ts';
 import { Outbox } from '../../net/memory/outbox.ts';
+import { readLimiter } from '../../net/memory/read-limiter.ts';
 import { socketReadAheadBytes, Upload, uploads } from '../../net/memory/uploads.ts';
 import { responseCodes, versions } from '../../proto/remoting/codes.ts';
 import {
@@ -76,6 +77,7 @@ export class Connection {
     this.#socket = socket;
     this.#outbox = new Outbox(socket, { evict: () => this.close(), onWritten: this.#account });
     this.#events = events;
+    readLimiter.add(socket);
     socket.setNoDelay(true);
     socket.on('data', (chunk: Buffer) => this.#onData(chunk));
     socket.on('error', () => socket.destroy());

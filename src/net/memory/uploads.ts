@@ -1,5 +1,6 @@
 import { refused, type Refusal } from '../../errors/outcome.ts';
 import { memoryBudget, smallBytes, type MemoryBudget } from './budget.ts';
+import { readLimiter } from './read-limiter.ts';
 
 export const uploadLimits = {
   smallBytes,
@@ -113,6 +114,7 @@ export class Uploads {
     if (upload.state === 'closed') return;
     upload.receivedBytes += receivedBytes;
     const isSmall = Math.min(bufferedBytes, size) <= smallBytes;
+    if (!isSmall && receivedBytes > 0) readLimiter.onRead();
     // A reservation covers one request, so that a client that sends continuously does not keep it.
     const isNextRequest = bufferedBytes < upload.bufferedBytes / 2 || upload.receivedBytes > 2 * upload.size;
     if (isSmall || isNextRequest || size > upload.size) this.#release(upload);
