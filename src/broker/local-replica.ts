@@ -100,6 +100,7 @@ function statusOf(config: BrokerConfig, replica: Replica, readiness: Readiness):
     membership,
     problems: [...problemsOf(status), ...replica.queueRepair.problems, ...replica.time.problems],
     clockMs: Date.now(),
+    storeTimeLeadMs: replica.time.storeTimeLeadMs,
     version: readVersion(),
     startedAtMs: Math.round(performance.timeOrigin),
     disk: replica.usage?.report(),

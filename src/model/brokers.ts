@@ -61,10 +61,9 @@ export interface BrokerStatus {
   readonly clients?: BusyClients | undefined;
   readonly disk?: DiskUsage | undefined;
   readonly diagnostics?: Diagnostics | undefined;
+  /** How far the leader's store times are ahead of the clock, if the data format is too old to correct them. */
+  readonly storeTimeLeadMs?: number | undefined;
 }
 
-/** The prefixes of the entries about clocks in `BrokerStatus.problems`. Clients select their advice by these texts. */
-export const clockProblems = {
-  skew: 'its clock is',
-  storeTimes: 'store times are ahead of the clock by',
-} as const;
+/** The prefix of the entry about a wrong clock in `BrokerStatus.problems`. Clients select their advice by this text. */
+export const clockSkewProblem = 'its clock is';

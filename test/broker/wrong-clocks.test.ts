@@ -185,6 +185,38 @@ test.serial(
     await group.pass(3000);
     t.is(group.delayed, 0);
     t.true(group.leader.store.state.timeline.isEmpty);
-    t.regex(group.leader.time.problems[0] ?? '', /^store times are ahead/);
+    t.deepEqual(group.leader.time.problems, [], 'a rolling upgrade waits for health before it finalizes');
+    t.true(Math.abs(group.leader.time.storeTimeLeadMs - yearMs) < 20_000);
   },
 );
+
+test.serial('S52 brokers that resume from a suspension keep the true time', async (t) => {
+  const group = await Group.start(t, { nodes: 3 });
+  const { nodes, loop } = group.cluster;
+  const suspendedMs = 60_000;
+  for (const node of nodes) node.pause(suspendedMs + 1);
+  await group.pass(suspendedMs);
+  for (const { hardware } of nodes) hardware.suspendedUs += suspendedMs * 1000;
+  for (const { replica } of nodes)
+    t.deepEqual([replica?.time.clock.wallMs(), replica?.time.problems], [wallMsAt(loop.now), []]);
+  await group.pass(5000);
+  t.true(keepsTrueTime(group.cluster));
+  t.true(group.leader.store.state.timeline.isEmpty);
+});
+
+test.serial('S52 a paused follower or leader is not mistaken for a wrong clock', async (t) => {
+  const group = await Group.start(t, { nodes: 3 });
+  const { nodes, leader } = group.cluster;
+  for (const paused of [nodes.find((node) => node !== leader), leader]) {
+    paused?.pause(20_000);
+    await group.pass(19_900);
+    for (let step = 0; step < 20; step++) {
+      await group.pass(100);
+      t.deepEqual(
+        nodes.flatMap(({ replica }) => replica?.time.problems ?? []),
+        [],
+      );
+    }
+  }
+  t.true(group.leader.store.state.timeline.isEmpty);
+});

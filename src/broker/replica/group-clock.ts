@@ -1,5 +1,5 @@
 import type { LogSink } from '../../commitlog/log-sink.ts';
-import { clockProblems } from '../../model/brokers.ts';
+import { clockSkewProblem } from '../../model/brokers.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { span } from '../../model/figures.ts';
 import type { GroupConfig, Message, NodeId } from '../../raft/core/types.ts';
@@ -17,9 +17,9 @@ const toleranceMs = 5000;
 const delayMs = 1000;
 
 interface Reading {
-  /** The peer's wall clock minus the local monotonic clock. */
+  /** The peer's wall clock minus the local elapsed time, which includes suspensions. */
   readonly offsetMs: number;
-  /** The monotonic time since which the peer's readings have been lower. */
+  /** The elapsed time since which the peer's readings have been lower. */
   lowerSinceMs?: number;
 }
 
@@ -70,15 +70,19 @@ export class GroupClock implements Disposable {
     return this.#system.wallMs() - (this.#replica().session?.time.storeMs() ?? this.#wallMs());
   }
 
+  /**
+   * How far the leader's store times are ahead of the broker group's time, or 0 if they need no correction. This is not one of the
+   * `problems`, because only finalizing an upgrade corrects it, and a rolling upgrade waits for a healthy cluster first.
+   */
+  get storeTimeLeadMs(): number {
+    const leadMs = (this.#replica().session?.time.storeMs() ?? 0) - this.#wallMs();
+    return leadMs > correctionMsMin ? Math.round(leadMs) : 0;
+  }
+
   get problems(): readonly string[] {
-    const groupMs = this.#wallMs();
-    const skewMs = this.#system.wallMs() - groupMs;
-    const leadMs = (this.#replica().session?.time.storeMs() ?? groupMs) - groupMs;
+    const skewMs = this.#system.wallMs() - this.#wallMs();
     const skew = `${span(Math.abs(skewMs))} ${skewMs > 0 ? 'ahead of' : 'behind'} the broker group's time`;
-    return [
-      ...(Math.abs(skewMs) > toleranceMs ? [`${clockProblems.skew} ${skew}`] : []),
-      ...(leadMs > correctionMsMin ? [`${clockProblems.storeTimes} ${span(leadMs)}`] : []),
-    ];
+    return Math.abs(skewMs) > toleranceMs ? [`${clockSkewProblem} ${skew}`] : [];
   }
 
   /** Returns a transport that adds clock readings to outgoing Raft messages, and collects those of incoming messages. */
@@ -118,7 +122,9 @@ export class GroupClock implements Disposable {
   }
 
   #record(peer: NodeId, wallMs: number): void {
-    const nowMs = this.#system.monotonicMs();
+    // Detect a suspension first, or it would later be added to a reading that already includes it.
+    this.#own.wallMs();
+    const nowMs = this.#own.elapsedMs();
     const offsetMs = wallMs - nowMs;
     const known = this.#readings.get(peer);
     if (known !== undefined && offsetMs < known.offsetMs - delayMs) {
@@ -138,7 +144,7 @@ export class GroupClock implements Disposable {
 
   #agreedMs(ownMs: number): number {
     const offsets = this.#offsets();
-    const nowMs = this.#system.monotonicMs();
+    const nowMs = this.#own.elapsedMs();
     const ownOffsetMs = ownMs - nowMs;
     if (this.#followed !== undefined) return nowMs + (offsets[0] ?? ownOffsetMs);
     // An even number of clocks has two medians. The earlier one makes nothing expire early, so it wins unless the log refutes it.

@@ -15,6 +15,7 @@ import {
   expiryNotices,
   mergeProblems,
   processProblems,
+  storeTimeNotices,
 } from '../../client/admin/process-findings.ts';
 import type { Diagnostics } from '../../model/diagnostics.ts';
 import { askerOf } from './ask-broker.ts';
@@ -59,6 +60,7 @@ export async function checkHealth(
   notices.push(...facts.flatMap(({ statuses }) => statuses.flatMap(diskNotices)));
   notices.push(
     ...facts.flatMap(({ statuses }) => statuses.flatMap((each) => clockNotices(each, Date.now()))),
+    ...facts.flatMap(({ statuses }) => statuses.flatMap(storeTimeNotices)),
   );
   if (facts.some(isForbidden))
     notices.push('not permitted: only administrators can check replication, disks and certificates');

@@ -1,6 +1,6 @@
 import { validityFault, type CertificateStatus, type Diagnostics } from '../../model/diagnostics.ts';
 import { span } from '../../model/figures.ts';
-import { clockProblems, type BrokerStatus } from '../../model/brokers.ts';
+import { clockSkewProblem, type BrokerStatus } from '../../model/brokers.ts';
 
 /** A health problem, as a pair of its description and advice on how to fix it. */
 export type Problem = [what: string, next: string];
@@ -21,9 +21,7 @@ export function tlsAdvice(cause: string): string | undefined {
 
 /** Returns advice for one of a broker's problems if it concerns a clock, and undefined otherwise. */
 export function clockAdvice(problem: string): string | undefined {
-  if (problem.startsWith(clockProblems.storeTimes))
-    return 'check the clocks; if they are right, upgrade all brokers and run `flotilla cluster finalize-upgrade`';
-  return problem.startsWith(clockProblems.skew)
+  return problem.startsWith(clockSkewProblem)
     ? 'synchronize the clocks of all brokers; a broker accepts a forward jump after ten minutes or a restart'
     : undefined;
 }
@@ -35,6 +33,12 @@ export function clockNotices({ name, clockMs }: BrokerStatus, nowMs: number): re
   return [
     `the clock of "${name}" is ${span(skewMs)} ${clockMs > nowMs ? 'ahead of' : 'behind'} this machine's clock`,
   ];
+}
+
+export function storeTimeNotices({ group, storeTimeLeadMs = 0 }: BrokerStatus): readonly string[] {
+  if (storeTimeLeadMs === 0) return [];
+  const next = 'if the clocks are right, upgrade all brokers and run `flotilla cluster finalize-upgrade`';
+  return [`the store times of "${group}" are ${span(storeTimeLeadMs)} ahead of the clock; ${next}`];
 }
 
 export function expiryText({ file, notAfterMs }: CertificateStatus, nowMs: number): string {

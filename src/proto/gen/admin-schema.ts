@@ -570,6 +570,7 @@ export const adminMessages = {
     { name: 'clients', number: 27, type: 'BusyClients', label: 'single' },
     { name: 'diagnostics', number: 28, type: 'Diagnostics', label: 'single' },
     { name: 'disk', number: 29, type: 'DiskUsage', label: 'single' },
+    { name: 'storeTimeLeadMs', number: 30, type: 'uint64', label: 'single' },
   ],
   DiskUsage: [
     { name: 'roomBytes', number: 1, type: 'uint64', label: 'single' },
