@@ -16,6 +16,7 @@ import { traceLimits } from '../../dist/src/model/message-trace.js';
 import { packLimits } from '../../dist/src/model/message/pack/layout.js';
 import { sliceCount, topicQueuesMax } from '../../dist/src/model/placement.js';
 import { listedRowsMax } from '../../dist/src/model/sessions/listing.js';
+import { registrationLimits } from '../../dist/src/proto/namesrv.js';
 import { defaultMaxBrokers } from '../../dist/src/namesrv/registry.js';
 import { deliveryMemoryLimits } from '../../dist/src/net/memory/delivery-memory.js';
 import { uploadLimits } from '../../dist/src/net/memory/uploads.js';
@@ -123,6 +124,13 @@ export const generalSections = [
           defaultMaxBrokers: 'Brokers that can register with a NameServer',
         },
       ],
+      [
+        registrationLimits,
+        {
+          fields: "Protobuf fields in a broker's registration",
+          messages: 'Topics and placements in a registration',
+        },
+      ],
     ],
   },
   {
@@ -169,7 +177,7 @@ export const generalSections = [
             "Leases are not renewed if granted within this time before the loss of the leader or the client's server",
           lostResponsesAfterConnectionMs:
             "Leases are not renewed if granted within this time before the client's Telemetry stream breaks",
-          clientsWithLeases: 'Clients whose leases a leader renews',
+          clientsWithLeases: 'Clients whose leases a leader renews, of which one user may take 80 %',
           groupAttempts: 'Delivery attempts that a consumer group can configure',
           groupRetryDelays: 'Delays in a retry policy',
           groupRetryDelayMs: 'One delay in a retry policy',

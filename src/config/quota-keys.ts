@@ -11,9 +11,17 @@ import { key, type Key } from './key.ts';
 
 const rows = z.coerce.number().int().min(1).max(10_000_000);
 
+/** A broker lists all its topics in one registration, which must stay within `registrationLimits`. */
+const topicsMax = 250_000;
+
 function total(table: QuotaTable): Key<number> {
   const about = `The maximum number of ${quotaNouns[table]} in the broker group.`;
-  return key(rows, { type: 'integer', about, fallback: String(defaultQuotas[table]), scope: 'group' });
+  return key(table === 'topics' ? rows.max(topicsMax) : rows, {
+    type: 'integer',
+    about,
+    fallback: String(defaultQuotas[table]),
+    scope: 'group',
+  });
 }
 
 function perUser(table: QuotaTable): Key<number | undefined> {

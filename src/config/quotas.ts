@@ -8,12 +8,12 @@ export type QuotaLimits = Readonly<
 >;
 
 export const defaultQuotas: QuotaLimits = {
-  topics: 100_000,
+  topics: 125_000,
   consumerGroups: 50_000,
-  sessions: 100_000,
-  claims: 100_000,
-  retained: 100_000,
-  locks: 100_000,
+  sessions: 125_000,
+  claims: 125_000,
+  retained: 125_000,
+  locks: 125_000,
 };
 /** The part of a table that one user may fill by default. It is large, because a whole fleet often shares one user. */
 export const userShare = 0.8;

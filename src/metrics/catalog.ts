@@ -318,15 +318,15 @@ export const mqttMetrics = {
   },
   flotilla_mqtt_sessions: {
     kind: 'gauge',
-    help: 'MQTT sessions in the broker group, connected or not. The limit is 100,000.',
+    help: 'MQTT sessions in the broker group, connected or not. The limit is `limits.sessions`.',
   },
   flotilla_mqtt_retained_messages: {
     kind: 'gauge',
-    help: 'Retained messages in the broker group. The limit is 100,000.',
+    help: 'Retained messages in the broker group. The limit is `limits.retained`.',
   },
   flotilla_mqtt_table_bytes: {
     kind: 'gauge',
-    help: 'Size of the MQTT tables in the broker group. The limit is 64 MiB each for sessions and retained messages, and 32 MiB for saved messages.',
+    help: 'Size of the MQTT tables in the broker group. The default limit is 80 MiB each for sessions and retained messages, and 32 MiB for saved messages.',
     labels: ['table'],
   },
   flotilla_mqtt_session_lag_messages: {

@@ -10,7 +10,7 @@ import { assert } from '../errors/flotilla-error.ts';
 import { EmbeddedTypes } from './embedded-types.ts';
 import { isWhole, joinParts, type EmbeddedMessages } from '../bytes/embedded-parts.ts';
 import { fieldLimits } from '../bytes/request-reader.ts';
-import { checkFieldCount, type Shape } from './field-count.ts';
+import { checkFieldCount, type PartLimits, type Shape } from './field-count.ts';
 
 /**
  * The package's root directory, which contains package.json. It is two levels above this file in the sources, and three levels
@@ -39,12 +39,12 @@ const loaderOptions = z
 /**
  * Loads a service definition, e.g. `loadService('flotilla/v1/admin.proto', 'flotilla.v1.Admin')`. It blocks, so call it only at
  * startup. 64-bit integers are decoded to numbers, so callers must check that they are safe integers.
- * @param fieldsMax the number of fields that a request may have, for the methods that need more than `fieldLimits.request`
+ * @param limits the limits of the methods whose requests need more than `fieldLimits.request` fields
  */
 export function loadService(
   file: string,
   service: string,
-  fieldsMax: Readonly<Record<string, number>> = {},
+  limits: Readonly<Record<string, PartLimits>> = {},
 ): ServiceDefinition {
   const types = loadProto(file);
   const definition = types[service];
@@ -58,7 +58,7 @@ export function loadService(
         requestDeserialize: counting(
           joining(method.requestDeserialize, embedded.of(method.requestType.type)),
           () => embedded.shapeOf(method.requestType.type),
-          fieldsMax[name] ?? fieldLimits.request,
+          limits[name] ?? { fields: fieldLimits.request, messages: fieldLimits.request },
         ),
         responseDeserialize: joining(method.responseDeserialize, embedded.of(method.responseType.type)),
       },
@@ -82,11 +82,11 @@ function joining<T>(decode: (bytes: Buffer) => T, embedded: EmbeddedMessages): (
 function counting<T>(
   decode: (bytes: Buffer) => T,
   shapeOf: () => Shape,
-  limit: number,
+  limits: PartLimits,
 ): (bytes: Buffer) => T {
   let shape: Shape | undefined;
   return (bytes) => {
-    if (bytes.length > limit) checkFieldCount(bytes, (shape ??= shapeOf()), limit);
+    if (bytes.length > limits.messages) checkFieldCount(bytes, (shape ??= shapeOf()), limits);
     return decode(bytes);
   };
 }

@@ -4,6 +4,8 @@ import { z } from 'zod';
 import { Writer } from '../../src/bytes/bytes.ts';
 import { fieldLimits } from '../../src/bytes/request-reader.ts';
 import { Sections } from '../../src/fronts/amqp/message/sections.ts';
+import { createAdminService } from '../../src/fronts/native/admin/admin.ts';
+import { Gateway } from '../../src/gateway/gateway.ts';
 import { readProperties } from '../../src/fronts/mqtt/wire/properties.ts';
 import { Reader } from '../../src/fronts/mqtt/wire/reader.ts';
 import { jsonList, jsonValuesMax, parseBody } from '../../src/fronts/remoting/call.ts';
@@ -13,7 +15,9 @@ import { prepareSend } from '../../src/gateway/classic/prepare.ts';
 import { prepareRequest } from '../../src/gateway/validate/prepare.ts';
 import { propertiesMax, textProperties } from '../../src/model/mqtt/properties.ts';
 import { decodeCommitCall } from '../../src/proto/consume/commit.ts';
+import { isUndecodable } from '../../src/proto/decoding.ts';
 import { loadService } from '../../src/proto/loader.ts';
+import { registerMethod } from '../../src/proto/namesrv.ts';
 import { readProduceHeader } from '../../src/proto/produce-wire.ts';
 import { decodeReadRequest } from '../../src/proto/read-wire.ts';
 import { encodeBatch } from '../../src/proto/remoting/batch.ts';
@@ -21,6 +25,7 @@ import { decodeCommand, encodeCommand, maxFields, type Command } from '../../src
 import { decodeReplyCall, decodeRequestCall } from '../../src/proto/request-wire.ts';
 import { packetsPerTurn } from '../../src/fronts/mqtt/wire/framer.ts';
 import { MemoryLink } from './mqtt/wire/memory-link.ts';
+import { FakeBackend } from '../support/fake-backend.ts';
 import { within } from '../support/wait.ts';
 
 const repeat = (count: number, ...bytes: number[]): Buffer =>
@@ -138,4 +143,12 @@ test('an MQTT link processes the packets of one large chunk over several turns',
   await memory.send(repeat(count, 0x40, 2, 0, 1));
   t.true(memory.packets.length < count);
   await within(60_000, () => memory.packets.length === count, 'all packets are processed');
+});
+
+test('a registration and an import have a bounded number of parts', (t) => {
+  const { definition } = createAdminService(new Gateway({ backend: new FakeBackend([]) }));
+  const expected = { message: /more than/ };
+  t.true(isUndecodable(definition['ImportMessages']?.requestDeserialize(repeat(200_000, 0x32, 0))));
+  t.throws(() => registerMethod.requestDeserialize(repeat(600_000, 0x2a, 0)), expected);
+  t.throws(() => registerMethod.requestDeserialize(repeat(4_200_000, 0x32, 0)), expected);
 });

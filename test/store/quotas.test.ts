@@ -104,3 +104,18 @@ test('a forwarded request names its user only to a leader that supports data for
   t.deepEqual(forwarded(dataFormats.retention), commits);
   t.deepEqual(forwarded(dataFormats.sessions), [anonymous, anonymous]);
 });
+
+test('by default, one user can store 100,000 rows and 64 MiB, which leaves room for other users', async (t) => {
+  await using world = await open({});
+  const { quotas } = world.session;
+  const [fleet, one] = [
+    { rows: 100_000, bytes: 64 * 1024 * 1024 },
+    { rows: 1, bytes: 100 },
+  ];
+  for (const table of ['sessions', 'claims', 'retained', 'topics', 'locks'] as const) {
+    t.is(quotas.refusal(table, 'ann', fleet), undefined, table);
+    quotas.inFlight[table].add('ann', fleet.rows, fleet.bytes);
+    t.like(quotas.refusal(table, 'ann', one), { code: 'LIMIT_EXCEEDED' }, table);
+    t.is(quotas.refusal(table, 'bob', one), undefined, table);
+  }
+});

@@ -99,6 +99,8 @@ export class RemotingFront implements Front {
         session,
       );
       if (authenticated.kind === 'done') ({ user } = authenticated.value);
+      // This server has not loaded the users yet. The client gets no response to an offset query, so it may reconnect.
+      else if (isTransient(authenticated)) user = accessKeyOf(command.fields);
       response = await this.#handle(command, session, authenticated);
     } catch (error) {
       response = this.#errorResponse(error);

@@ -53,12 +53,15 @@ export class Login implements Rights {
   }
 
   /** Compares versions, because this process may never have seen the user while it was deleted or disabled. */
-  #survives({ revocations: before }: User, user: User): boolean {
-    const { revocations: after } = user;
+  #survives(checked: User, user: User): boolean {
+    const [before, after] = [checked.revocations, user.revocations];
     if (after === undefined) return true;
     const hasCurrentSecret = this.#directory.secretOf(user).equals(this.#secret);
     // The versions also appear when the leader is upgraded, which must not disconnect everyone.
-    if (before === undefined) return hasCurrentSecret;
+    if (before === undefined)
+      return (
+        hasCurrentSecret || (after.replacedSecrets === 0 && user.sealedSecret.equals(checked.sealedSecret))
+      );
     return after.all <= before.all && (hasCurrentSecret || after.replacedSecrets <= before.replacedSecrets);
   }
 }

@@ -47,7 +47,7 @@ const timeoutMs = 2000;
 const pauseMs = 250;
 /** The maximum size of one report, and of the descriptions of all clients of this gateway, in characters. */
 const reportCharsMax = 2 * 1024 * 1024;
-export const charsMax = 64 * 1024 * 1024;
+export const charsMax = 80 * 1024 * 1024;
 
 /**
  * Reports this gateway's classic clients to the leader of one broker group, and relays the leader's notices to them. A new leader
@@ -87,7 +87,7 @@ export class ClientReporter {
     const text = JSON.stringify(client);
     const growth = text.length - (old?.text.length ?? 0);
     if (this.#chars.total.bytes + growth > charsMax)
-      return refused('OVERLOADED', 'the subscriptions of the classic clients of this server exceed 64 MiB');
+      return refused('OVERLOADED', 'the subscriptions of the classic clients of this server exceed 80 MiB');
     if (this.#chars.of(rights.user).bytes + growth > charsMax * userShare)
       return refused(
         'LIMIT_EXCEEDED',

@@ -83,3 +83,21 @@ test('an eviction does not affect a later key rotation', (t) => {
 test('a login survives the upgrade of a leader that reported no versions', (t) => {
   t.false(logIn({ hasVersions: false }).login.isRevoked);
 });
+
+test('a login with a rotated key survives the upgrade of the leader, unless its user was evicted', (t) => {
+  const old: User = {
+    name: user,
+    sealedSecret: Buffer.from('old'),
+    administrator: true,
+    enabled: true,
+    rules: [],
+  };
+  const rotated = { ...old, sealedSecret: Buffer.from('new') };
+  for (const replacedSecrets of [0, 2]) {
+    const users = new Map<string, User>([[user, rotated]]);
+    const login = new Login(old, { users: () => users, secretOf: (one) => one.sealedSecret });
+    t.deepEqual(login.rules, []);
+    users.set(user, { ...rotated, revocations: { all: 1, replacedSecrets } });
+    t.is(login.isRevoked, replacedSecrets > 0);
+  }
+});

@@ -29,8 +29,9 @@ export function logIn(context: FrontContext, link: Link, connect: Connect): Logi
   if (authenticated.kind !== 'done') return connectProblem(authenticated);
   const caller = authenticated.value;
   if (caller.clients.closedRefusal() !== undefined) return problems.drained;
-  // Even a clean session is written to the log (S43).
-  const refusal = caller.authorizeMessaging();
+  // A user without rights gets no session (S43), so it can connect only if it asks to resume and keep nothing.
+  const refusal =
+    connect.isClean && connect.sessionExpirySeconds === 0 ? undefined : caller.authorizeMessaging();
   if (refusal !== undefined) return connectProblem(refusal);
   const text = clientIdProblem(connect);
   if (text !== undefined) return { code: reason.clientIdNotValid, text };

@@ -10,6 +10,10 @@ export const problems = {
     code: reason.unspecifiedError,
     text: 'the session was taken over, deleted or disconnected by the cluster; connect again',
   },
+  rightsGranted: {
+    code: reason.unspecifiedError,
+    text: 'the user had no rights when this client connected; connect again to use its new rights',
+  },
   unavailable: {
     code: reason.serverBusy,
     text: 'this broker cannot reach the leader of its broker group; connect again, or use another broker',

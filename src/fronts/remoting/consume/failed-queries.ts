@@ -12,7 +12,7 @@ const keyCharsMax = 256;
 interface Request {
   readonly session: Session;
   readonly command: Command;
-  /** Undefined if the request was not authenticated. */
+  /** Undefined if the credentials were missing or wrong. */
   readonly user: string | undefined;
 }
 
@@ -46,7 +46,7 @@ export class FailedQueries {
     // Without authentication, all clients are one user. Only a timeout then outlives its connection, because no client can cause one.
     if (!hasFailed || user === undefined || (user === '' && response !== undefined)) return;
     for (const client of ['any', clientOf(session)])
-      remember(this.#byClient, `${user} ${client} ${queue}`, result, entriesMax);
+      remember(this.#byClient, `${bounded(user)} ${client} ${queue}`, result, entriesMax);
   }
 
   has({ session, command, user }: Request): boolean {
