@@ -35,7 +35,7 @@ export function parseOptions(): Options {
         .default('leader'),
     )
     .option('--topics <n>', 'topics per protocol', positive, 4)
-    .option('--seconds <n>', 'duration of the load after all clients have started', positive, 40)
+    .option('--seconds <n>', 'duration of the load after all clients have started', positive, 120)
     .addOption(sizeOption('--size', 'size of a message body', '4MiB'))
     .addOption(sizeOption('--send-rate', 'bytes per second that a sender writes', '512KiB'))
     .addOption(sizeOption('--receive-rate', 'bytes per second that most receivers read', '16KiB'))

@@ -21,9 +21,11 @@ export class SlowLink {
   readonly #closed: Promise<void>;
   #unread: Buffer = Buffer.alloc(0);
   #bytes = 0;
+  #abortWrite: ((error: Error) => void) | undefined;
 
   constructor(stream: Duplex, pace: Pace) {
     this.#stream = stream.on('error', () => undefined);
+    stream.once('aborted', () => this.#abortWrite?.(new Error('reset')));
     this.#chunks = stream[Symbol.asyncIterator]();
     this.#pace = pace;
     this.#closed = new Promise((resolve) => stream.once('close', resolve));
@@ -34,7 +36,11 @@ export class SlowLink {
       if (part.length > headerBytesMax) await this.#pace.start;
       for (let at = 0; at < part.length; at += sliceBytes) {
         const slice = part.subarray(at, at + sliceBytes);
-        const error = await new Promise((resolve) => this.#stream.write(slice, resolve));
+        // A write to an HTTP/2 stream never completes if the server resets the stream without an error.
+        const error = await new Promise((resolve) => {
+          this.#abortWrite = resolve;
+          this.#stream.write(slice, resolve);
+        });
         if (error instanceof Error) throw new Error('closed by the broker');
         await this.#throttle(slice.length);
       }

@@ -1,8 +1,9 @@
 import type { Socket } from 'node:net';
 
 /** How long one event loop turn may read uploads. */
-export const readTurnMs = 40;
-const retryMs = 20;
+export const readTurnMs = 50;
+/** How long clients are not read after such a turn. Replication needs several turns per MiB, and catches up meanwhile. */
+const pauseMs = 100;
 /** Rotating by the golden ratio spreads the first positions evenly over the sockets. */
 const rotationStep = 0.618;
 
@@ -17,7 +18,7 @@ type Carrier = 'stream' | 'http2';
 
 /**
  * Bounds the time for which clients can delay Raft's heartbeats (S46). Node.js reads all readable sockets before it runs a timer,
- * which takes seconds if thousands of clients upload at once. The limiter stops reading from all clients until the next turn.
+ * which takes seconds if thousands of clients upload at once. The limiter ends such a turn by pausing all clients.
  */
 export class ReadLimiter {
   readonly #sockets = new Map<Socket, Carrier>();
@@ -54,7 +55,7 @@ export class ReadLimiter {
     // The sockets are read in the order in which they restart.
     this.#rotation = (this.#rotation + rotationStep) % 1;
     const first = stopped.splice(Math.floor(this.#rotation * stopped.length));
-    setImmediate(() => this.#restart([...first, ...stopped]));
+    setImmediate(() => setTimeout(() => this.#restart([...first, ...stopped]), pauseMs));
   }
 
   #restart(sockets: readonly Socket[]): void {
@@ -66,7 +67,7 @@ export class ReadLimiter {
       if (this.#sockets.get(socket) === 'http2' && handle.writeQueueSize > 0) blocked.push(socket);
       else handle.readStart();
     }
-    if (blocked.length > 0) setTimeout(() => this.#restart(blocked), retryMs).unref();
+    if (blocked.length > 0) setTimeout(() => this.#restart(blocked), pauseMs).unref();
   }
 }
 

@@ -207,11 +207,14 @@ export class Uploads {
     this.#throttledMs += elapsedMs;
     if (isBusy && this.#throttledMs < exemptEveryMs) return;
     this.#throttledMs = 0;
+    // Each resumed upload may finish with its next chunk, so only as many resume as fit.
+    let roomBytes = uploadLimits.inFlightBytes - this.#inFlightBytes;
     for (const upload of this.#throttled) {
       this.#throttled.delete(upload);
       upload.throttle = isBusy ? 'exempt' : 'off';
+      roomBytes -= upload.size;
       upload.source.proceed();
-      if (isBusy) return;
+      if (roomBytes <= 0) return;
     }
   }
 

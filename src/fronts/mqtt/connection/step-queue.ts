@@ -3,13 +3,12 @@ import type { Failure, Refusal } from '../../../errors/outcome.ts';
 import { isOverQuota, isTransient } from '../../../errors/retry-policy.ts';
 import { limits } from '../../../gateway/api.ts';
 import type { StepRequest } from '../../../model/sessions/requests.ts';
-import { sessionTimes } from '../../../model/sessions/session.ts';
 import { memoryBudget } from '../../../net/memory/budget.ts';
 import { delay, systemClock } from '../../../runtime/clock.ts';
 import { Batch, withoutProgress, type Step } from './batch.ts';
 import type { FrontContext } from './context.ts';
 import { publishProblem } from './problems.ts';
-import { retry } from '../../retry.ts';
+import type { Holder } from '../../holder.ts';
 import { Throttle } from './throttle.ts';
 import { isClose, workBytes, type Submitter, type Work } from './work.ts';
 
@@ -36,7 +35,7 @@ interface Mark {
  */
 export class StepQueue {
   readonly #context: FrontContext;
-  readonly #holder: string;
+  readonly #holder: Pick<Holder<unknown>, 'id' | 'retry'>;
   readonly #onFailure: (failure: Failure) => void;
   /** The work in flight, followed by the waiting work. */
   #works: Work[] = [];
@@ -50,7 +49,11 @@ export class StepQueue {
   #hasFailed = false;
 
   /** @param onFailure must close all connections. The queue then stores only their closes. */
-  constructor(context: FrontContext, holder: string, onFailure: (failure: Failure) => void) {
+  constructor(
+    context: FrontContext,
+    holder: Pick<Holder<unknown>, 'id' | 'retry'>,
+    onFailure: (failure: Failure) => void,
+  ) {
     this.#context = context;
     this.#holder = holder;
     this.#onFailure = onFailure;
@@ -146,12 +149,15 @@ export class StepQueue {
   /** Sends steps until the leader has stored all of the batch that it accepts. */
   async #store(batch: Batch, due: Mark | undefined, bytes: number): Promise<Failure | undefined> {
     const { store, signal } = this.#context;
-    const timeoutMs = sessionTimes.isolationMs;
     for (;;) {
       const step = batch.build();
-      const request = { ...step, holder: this.#holder, mark: due === this.#mark ? due?.offset : undefined };
+      const request = {
+        ...step,
+        holder: this.#holder.id,
+        mark: due === this.#mark ? due?.offset : undefined,
+      };
       if (isEmpty(request)) return undefined;
-      const outcome = await retry((call) => store.step(request, call), { timeoutMs, signal, bytes });
+      const outcome = await this.#holder.retry((call) => store.step(request, call), bytes, signal);
       if (outcome.kind === 'done') {
         if (step.sends.length > 0) this.#throttle.endWait();
         if (!batch.exclude(step, outcome.value)) return undefined;
