@@ -274,6 +274,8 @@ export class ConsumeSession {
 
   #settle({ settler, subscription }: Opened, settlements: readonly Settlement[]): void {
     const denied = subscription.authorize();
+    // Ending the stream makes the client renew its credentials and send the settlements again.
+    if (denied?.code === 'UNAUTHORIZED') return this.#fail(denied);
     if (denied !== undefined) {
       const settled = settlements.map(({ sequence }) => ({ sequence, outcome: denied }));
       this.#responses.send({ ...nothing, settled });
