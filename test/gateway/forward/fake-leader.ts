@@ -17,6 +17,7 @@ import {
   type TopicTotal,
   type TopicUpdate,
 } from '../../../src/model/topics.ts';
+import type { QueueFacts, QueueQuery } from '../../../src/model/classic/queues.ts';
 import type { DeadLetterQueue, RedriveRequest, RedriveResult } from '../../../src/model/dead-letters.ts';
 import type { FoundRecords } from '../../../src/model/message-search.ts';
 import type { MessageTrace } from '../../../src/model/message-trace.ts';
@@ -195,6 +196,10 @@ export class FakeLeader implements BrokerGroupLeader {
         reply,
         done({ config, pending: 7, expired: 3, queues: [{ queueId: 0, minOffset: 0, maxOffset: 2 ** 40 }] }),
       );
+  }
+
+  describeQueues({ topic }: QueueQuery, reply: api.Reply<readonly QueueFacts[]>): void {
+    this.#respond(reply, this.topics.has(topic) ? done([]) : refused('TOPIC_NOT_FOUND', topic));
   }
 
   listTopics(_nothing: null, reply: api.Reply<readonly TopicConfig[]>): void {
