@@ -1,4 +1,3 @@
-import { clientIdMutants } from './client-ids.ts';
 import { settingsSyncMutants } from './settings-sync.ts';
 import { consumptionMutants } from './consumption.ts';
 import { durabilityMutants } from './durability.ts';
@@ -26,7 +25,6 @@ export const mutants: readonly Mutant[] = [
   ...membershipMutants,
   ...recoveryMutants,
   ...consumptionMutants,
-  ...clientIdMutants,
   ...transactionMutants,
   ...packMutants,
   ...queueFileMutants,

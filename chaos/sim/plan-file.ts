@@ -53,7 +53,6 @@ const planFile = z.object({
   faults,
   further: z.array(z.object({ nodes: z.int(), faults })).optional(),
   sessions: z.boolean().optional(),
-  recovery: z.boolean().optional(),
 });
 
 /** Reads a plan that was written by `writePlan`. */

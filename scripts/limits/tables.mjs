@@ -29,7 +29,6 @@ const exhaustive = [
       'firstCheckMs',
       'checkIntervalMs',
       'avoid',
-      'quotas',
       'maxOfflineMessages',
       'idleExpiryMs',
     ],

@@ -1,5 +1,4 @@
 import { defaultAvoidTable, type AvoidTable } from '../config/avoid-table.ts';
-import { defaultQuotas, type QuotaLimits } from '../config/quotas.ts';
 
 /** The limits of the store. A request that would exceed a limit is refused, never queued indefinitely. */
 export interface StoreLimits {
@@ -47,7 +46,8 @@ export interface StoreLimits {
   readonly idleExpiryMs: number;
   /** How many messages may wait for an offline MQTT session before the oldest are dropped. @default 0, which means no limit */
   readonly maxOfflineMessages: number;
-  readonly quotas: QuotaLimits;
+  /** @default 100,000 */
+  readonly maxTopics: number;
   /** The maximum number of consumer groups that have their own settings. @default 100,000 */
   readonly maxConfiguredGroups: number;
   /** @default 10,000 */
@@ -86,7 +86,7 @@ export const defaultLimits: StoreLimits = {
   maxTransactionAgeMs: 24 * 3_600_000,
   idleExpiryMs: Infinity,
   maxOfflineMessages: 0,
-  quotas: defaultQuotas,
+  maxTopics: 100_000,
   maxConfiguredGroups: 100_000,
   maxUsers: 10_000,
   maxRulesPerUser: 1000,

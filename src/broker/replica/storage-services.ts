@@ -29,7 +29,6 @@ import { UsageMonitor } from '../usage/usage-monitor.ts';
 const stallCheckMs = 1000;
 
 interface ServedReplica {
-  readonly time: { readonly clock: Clock };
   readonly log: CommitLog;
   readonly store: Store;
   readonly queueFiles: QueueFiles;
@@ -46,7 +45,7 @@ interface StorageDeps {
   readonly queues: ConsumeQueues;
   readonly boundaries: BoundaryStates;
   readonly seeder: Seeder;
-  readonly platform: { readonly disk: Disk };
+  readonly platform: { readonly disk: Disk; readonly clock: Clock };
   readonly logger: LogSink;
   readonly onFatal: (error: Error) => void;
 }
@@ -64,8 +63,8 @@ export function startStorageServices(
   stack: ResourceStack,
 ): StorageServices {
   const { node, log, store } = replica;
-  const { clock } = replica.time;
   const { config, queues, boundaries, platform, logger, onFatal } = deps;
+  const { clock } = platform;
   const bypass = new DamageBypass(replica, { clock, ...deps });
   const checkpointer = stack.use(
     new Checkpointer(config.checkpointMs, {
@@ -145,7 +144,6 @@ export function startStorageServices(
       settings: config.commitLog.retention,
       session: () => replica.session,
       space,
-      hasLeader: () => node.soft.leader !== undefined,
       spaceShort: () => space.level !== 'none',
       neededFrom: () => node.status().seedFloor,
     }),

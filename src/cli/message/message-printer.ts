@@ -1,5 +1,4 @@
 import type { Delivery, Message } from '../../client/index.ts';
-import { escapeLine } from '../shared/escape.ts';
 import { rowPrinter, writeLine, type OutputOptions } from '../shared/format.ts';
 
 /** The form in which `consume` prints a message. `body` is text if it is valid UTF-8, and base64 otherwise. */
@@ -55,8 +54,7 @@ export function messagePrinter(options: OutputOptions): (message: Message | Deli
       { header: 'encoding', cell: ({ encoding }) => encoding },
     ],
     name: ({ messageId }) => messageId,
-    line: ({ queueId, queueOffset, tag, body }) =>
-      `${queueId}:${queueOffset}  ${escapeLine(tag ?? '-')}  ${body}`,
+    line: ({ queueId, queueOffset, tag, body }) => `${queueId}:${queueOffset}  ${tag ?? '-'}  ${body}`,
   });
   return (message) => print(shown(message));
 }

@@ -9,8 +9,7 @@ export async function readNode(
   { isAdministrator }: Visitor,
 ): Promise<NodePicture> {
   const { live, startup, ready } = checks;
-  // Labels contain the names of all users' topics and consumer groups.
-  const readings = readingsIn(await metrics()).filter(({ labels }) => isAdministrator || labels === '');
+  const readings = readingsIn(await metrics());
   return {
     name,
     checks: runChecks([...live, ...startup, ...ready]).checks,

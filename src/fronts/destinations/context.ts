@@ -16,7 +16,8 @@ export interface BrokerContext {
   readonly createTopicsOnUse: boolean;
   readonly logger: GatewayLogger;
   readonly dropped: Dropped;
-  readonly wallMs: () => number;
+  /** The bytes that count against the broker's limits. */
+  readonly usage: { transactions: number; buffers: number };
   /** The objects whose `tick` is called once a second. */
   readonly tickers: Set<{ tick(): void }>;
   /** Aborted when the front has stopped. */

@@ -38,7 +38,7 @@ export function toDestination(address: string): Destination {
 }
 
 /** Converts a SEND frame. */
-export function toMessage({ head, body }: Frame, nowMs: number): Message {
+export function toMessage({ head, body }: Frame): Message {
   if ((integerHeader(head, 'priority') ?? 0) > maxPriority)
     invalid(`the header priority must be 0 to ${maxPriority}`);
   const replyTo = head.headers.get('reply-to');
@@ -50,7 +50,8 @@ export function toMessage({ head, body }: Frame, nowMs: number): Message {
     properties: toProperties(head),
     amqp: undefined,
     messageGroup: head.headers.get('JMSXGroupID'),
-    deliverAtMs: integerHeader(head, 'AMQ_SCHEDULED_TIME') ?? (delayMs === 0 ? undefined : nowMs + delayMs),
+    deliverAtMs:
+      integerHeader(head, 'AMQ_SCHEDULED_TIME') ?? (delayMs === 0 ? undefined : Date.now() + delayMs),
     expiresAtMs: expiresAtMs === 0 ? undefined : expiresAtMs,
   };
 }

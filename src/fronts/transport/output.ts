@@ -1,3 +1,5 @@
+import type { Writable } from 'node:stream';
+
 const noBytes: Buffer = Buffer.alloc(0);
 const firstBufferBytes = 64;
 const largestBufferBytes = 64 << 10;
@@ -49,13 +51,16 @@ export class Output {
     this.bytes += bytes.length;
   }
 
-  /** Removes and returns the collected bytes. */
-  take(): Buffer[] {
+  /** Writes the collected bytes in one operation, or discards them if the stream has ended. */
+  flush(stream: Writable): void {
     const chunks = this.#seal();
     this.#chunks = undefined;
     this.#buffer = noBytes;
     this.bytes = 0;
-    return chunks;
+    if (!stream.writable) return;
+    stream.cork();
+    for (const chunk of chunks) stream.write(chunk);
+    stream.uncork();
   }
 
   #reserve(bytes: number): void {

@@ -1,5 +1,4 @@
 import { done, mapDone, refused, unknown, type Outcome, type Refusal } from '../../errors/outcome.ts';
-import { withClientId } from '../../model/client-key.ts';
 import type {
   DeadLetterPage,
   DeadLetterPageRequest,
@@ -67,17 +66,10 @@ export class GroupAdmin {
    * @param partial if true, broker groups that have no leader are skipped and reported as missing
    */
   async describe(group: string, partial: boolean, limits: CallLimits): Promise<Outcome<Parts<GroupStatus>>> {
-    const parts =
+    return (
       this.#authorizeView(group) ??
-      (await askParts(this.#backend, { operation: describeGroup, request: group, partial }, limits));
-    return mapDone(parts, ({ value, missing }) => ({
-      value: {
-        ...value,
-        subscriptions: value.subscriptions.map(withClientId),
-        ...(value.stalls && { stalls: value.stalls.map(withClientId) }),
-      },
-      missing,
-    }));
+      askParts(this.#backend, { operation: describeGroup, request: group, partial }, limits)
+    );
   }
 
   list(partial: boolean, limits: CallLimits): Promise<Outcome<Parts<readonly GroupSummary[]>>> {

@@ -1,5 +1,4 @@
 import type { BusyClients } from '../../model/brokers.ts';
-import { clientIdOf } from '../../model/client-key.ts';
 
 /**
  * How long after its last request a client still counts as using this process. The time exceeds the 30-second interval at which
@@ -40,7 +39,7 @@ export class BusyClientTable {
 
   get now(): BusyClients {
     this.#forget(this.#now());
-    const ids = [...this.#notedMs.keys()].slice(-reportedIdsMax).map(clientIdOf);
+    const ids = [...this.#notedMs.keys()].slice(-reportedIdsMax);
     return { count: this.#notedMs.size, ids };
   }
 

@@ -9,11 +9,7 @@ export const deleteOffsets: Operation<OffsetDeletion, null> = {
   name: 'deleteOffsets',
   code: 170,
   since: dataFormats.retention,
-  route: {
-    to: 'topic',
-    topic: ({ topic }) => topic,
-    shared: { to: 'parts', join: () => null, mayExceed: () => true },
-  },
+  route: { to: 'topic', topic: ({ topic }) => topic, shared: { to: 'parts', join: () => null } },
   changes: true,
   request: struct({ group: text, topic: text, dryRun: flag }),
   result: nothing,

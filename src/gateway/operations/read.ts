@@ -1,10 +1,10 @@
-import { exceedsParts, partOfQueue, positionsOfPart } from '../../model/placement.ts';
+import { partOfQueue, positionsOfPart } from '../../model/placement.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { ReadMessagesRequest, ReadMessagesResult } from '../../store/api.ts';
 import {
+  buffers,
   filterCodec,
   formatOfFilter,
-  listOf,
   numbers,
   optionalTail,
   queuePositions,
@@ -15,12 +15,10 @@ import {
   wholeNumber,
 } from './codecs.ts';
 import type { Operation } from './operation.ts';
-import { readRecords } from './records.ts';
 
 /** Reads messages without a consumer group. */
 export const readMessages: Operation<ReadMessagesRequest, ReadMessagesResult> = {
   name: 'readMessages',
-  records: readRecords,
   code: 30,
   since: dataFormats.packs,
   formatOf: (request) =>
@@ -28,7 +26,7 @@ export const readMessages: Operation<ReadMessagesRequest, ReadMessagesResult> = 
   route: {
     to: 'topic',
     topic: ({ topic }) => topic,
-    shared: { to: 'parts', part: partOfRead, join: joinedReads, isReady: hasMoved, mayExceed: exceedsParts },
+    shared: { to: 'parts', part: partOfRead, join: joinedReads, isReady: hasMoved },
   },
   changes: false,
   parks: true,
@@ -42,10 +40,7 @@ export const readMessages: Operation<ReadMessagesRequest, ReadMessagesResult> = 
     unacknowledgedBy: optionalTail(text, undefined),
   }),
   result: struct({
-    records: listOf<Buffer>({
-      write: (writer, record) => void writer.sharedBytes(record),
-      read: (reader) => reader.sharedBytes(),
-    }),
+    records: buffers,
     positions: queuePositions,
     queues: varint,
     histories: optionalTail(numbers, []),

@@ -23,10 +23,7 @@ export interface SettlementPolicy {
   readonly onInternalError: (error: unknown) => void;
 }
 
-export type SettledSubscription = Pick<
-  Subscription,
-  'topic' | 'group' | 'ack' | 'giveBack' | 'deadLetterRun'
->;
+type SettledSubscription = Pick<Subscription, 'topic' | 'group' | 'ack' | 'giveBack' | 'deadLetterRun'>;
 
 /** Identifies a leased message by the receipt handle of the first message that was leased with it, and its distance from that one. */
 export interface Lease {

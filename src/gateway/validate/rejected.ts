@@ -52,12 +52,7 @@ export function validated<T>(validate: () => T): Checked<T> {
   try {
     return done(validate());
   } catch (error) {
-    return asRefusal(error);
+    if (error instanceof Rejected) return error;
+    throw error;
   }
-}
-
-/** Returns a `Rejected`, and throws any other error. */
-export function asRefusal(error: unknown): Rejected {
-  if (error instanceof Rejected) return error;
-  throw error;
 }

@@ -24,7 +24,7 @@ export class SqlFilter implements MessageFilter {
     this.correlationId = ids.length === 1 ? ids[0] : undefined;
   }
 
-  mayMatch(tagHash: Buffer | undefined): boolean {
+  mayMatch(tagHash: Buffer): boolean {
     return this.#hashes?.mayHave(tagHash) ?? true;
   }
 

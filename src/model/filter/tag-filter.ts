@@ -14,7 +14,7 @@ export class TagFilter implements MessageFilter {
     this.#hashes = new TagHashes(tags);
   }
 
-  mayMatch(tagHash: Buffer | undefined): boolean {
+  mayMatch(tagHash: Buffer): boolean {
     return this.#hashes.mayHave(tagHash);
   }
 

@@ -73,11 +73,7 @@ const neverDelivered = {
   attemptId: '',
 } as const satisfies Partial<Lease>;
 
-const modes = ['leases', 'offsets', 'fenced', 'restored'] as const;
-const fenceModes: Partial<Record<SetOffsetCommand['reason'], QueueProgress['mode']>> = {
-  fence: 'fenced',
-  restore: 'restored',
-};
+const modes = ['leases', 'offsets', 'fenced'] as const;
 
 const rememberedAttempts = 64;
 
@@ -108,8 +104,7 @@ export class QueueProgress {
   nextExpiryMs = 0;
   /**
    * How the consumer group consumes the queue. gRPC consumers hold `leases`, and classic consumers commit `offsets`. `fenced` is
-   * like `offsets`, but commits are ignored until a consumer continues from the offset of a reset. `restored` is the fence
-   * of a new history, which does not lapse while the consumers are away.
+   * like `offsets`, but commits are ignored until a consumer continues from the offset of a reset.
    */
   mode: (typeof modes)[number] = 'leases';
   /** The idle time that a leader last recorded for the consumer group on this topic. Consuming resets it. */
@@ -132,10 +127,6 @@ export class QueueProgress {
   /** The number of messages that are delivered and unacknowledged. */
   get leased(): number {
     return this.leases.size - this.waiting;
-  }
-
-  get isFenced(): boolean {
-    return this.mode === 'fenced' || this.mode === 'restored';
   }
 
   isFinished(offset: number): boolean {
@@ -215,7 +206,7 @@ export class QueueProgress {
     this.nextExpiryMs = Math.min(this.nextExpiryMs, command.deadlineMs);
   }
 
-  applyDoubt({ entries }: Pick<DoubtLeasesCommand, 'entries'>): void {
+  applyDoubt({ entries }: DoubtLeasesCommand): void {
     for (let i = 0; i + 1 < entries.length; i += 2) {
       const offset = entries[i] ?? 0;
       const lease = this.leases.get(offset);
@@ -225,19 +216,12 @@ export class QueueProgress {
     }
   }
 
-  /** Fences classic consumers. Also stops renewing the leases, because their clients may have settled them in the lost history. */
-  beginHistory(): void {
-    if (this.mode !== 'leases') this.mode = 'restored';
-    const renewed = [...this.leases].filter(([, { autoRenew }]) => autoRenew);
-    this.applyDoubt({ entries: renewed.flatMap(([offset, { generation }]) => [offset, generation]) });
-  }
-
   applyOffset({ reason, offset }: SetOffsetCommand): void {
-    const { isFenced } = this;
+    const isFenced = this.mode === 'fenced';
     if (reason === 'unfence' && isFenced && offset === this.next) this.mode = 'offsets';
     if (reason === 'unfence' || (reason === 'commit' && isFenced)) return;
     if (reason === 'commit') this.recentlyConsumed += Math.max(0, offset - this.next);
-    if (this.mode !== 'restored') this.mode = fenceModes[reason] ?? 'offsets';
+    this.mode = reason === 'fence' ? 'fenced' : 'offsets';
     this.next = offset;
     if (reason === 'commit') this.idleMs = 0;
     this.leases.clear();

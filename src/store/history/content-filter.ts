@@ -24,7 +24,7 @@ export class ContentFilter implements MessageFilter {
       );
   }
 
-  mayMatch(tagHash: Buffer | undefined): boolean {
+  mayMatch(tagHash: Buffer): boolean {
     return this.#sql?.mayMatch(tagHash) ?? true;
   }
 

@@ -59,7 +59,7 @@ export class TopicWalk {
   }
 
   /** The next message's tag hash, from its ConsumeQueue entry. */
-  get tagHash(): Buffer | undefined {
+  get tagHash(): Buffer {
     const [head] = this.#heads;
     return head === undefined ? noTag : head.units.tagHash(head.at);
   }

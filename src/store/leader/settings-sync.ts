@@ -140,8 +140,7 @@ export class SettingsSync {
   }
 
   newVersion(nowMs: number, knownMs: number): RecordVersion {
-    const storeMs = nowMs - this.#context.state.timeline.offsetMs;
-    this.#lastVersionMs = Math.max(storeMs, knownMs + 1, this.#lastVersionMs + 1);
+    this.#lastVersionMs = Math.max(nowMs, knownMs + 1, this.#lastVersionMs + 1);
     return { ms: this.#lastVersionMs, brokerGroup: this.#context.groupName };
   }
 

@@ -60,18 +60,14 @@ export async function* consumerBacklogs(
   for (const topic of store.state.topics.all()) {
     const { name } = topic.config;
     if (topic.deleted || groupOfDeadLetters(name) !== undefined) continue;
-    // Abandoned consumer groups often have equal offsets, so they share one read.
-    const oldestAt = new Map<string, number | undefined>();
-    for (const [group, byQueue] of topic.groups) {
+    for (const group of topic.groups.keys()) {
       let [messages, inFlight] = [0, 0];
       for (const queueId of topic.queueIds) {
         messages += unacknowledged(store.queues, topic, { group, queueId });
-        inFlight += byQueue[queueId - topic.firstQueue]?.leased ?? 0;
+        inFlight += topic.progress(group, queueId)?.leased ?? 0;
       }
-      const offsets = byQueue.map((progress) => progress?.committed).join();
-      if (messages > 0 && !oldestAt.has(offsets))
-        oldestAt.set(offsets, await oldestOf(store, [topic], group));
-      yield { topic: name, group, messages, inFlight, oldestMs: oldestAt.get(offsets) };
+      const oldestMs = messages === 0 ? undefined : await oldestOf(store, [topic], group);
+      yield { topic: name, group, messages, inFlight, oldestMs };
     }
   }
 }

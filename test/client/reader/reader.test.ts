@@ -21,10 +21,6 @@ class Shrinking implements MessageSource {
   minOffset = 0;
   maxOffset = 1_000_000;
 
-  queuesSince(): ReturnType<MessageSource['queuesSince']> {
-    return Promise.resolve([]);
-  }
-
   queues(): ReturnType<MessageSource['queues']> {
     return Promise.resolve([{ queueId: 0, minOffset: this.minOffset, maxOffset: this.maxOffset }]);
   }

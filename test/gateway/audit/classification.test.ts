@@ -40,8 +40,6 @@ const adminChanges = new Map<AdminMethodName, AuditAction>([
   ['DeleteSession', 'session.delete'],
   ['DeleteRetained', 'retained.delete'],
   ['SetUser', 'user.set'],
-  ['EvictUser', 'user.evict'],
-  ['Disconnect', 'cluster.disconnect'],
   ['DeleteUser', 'user.delete'],
   ['SetRule', 'acl.set'],
   ['DeleteRule', 'acl.delete'],

@@ -89,7 +89,6 @@ function plan(
     noConsumerBytes: 1e6,
     nowMs,
     cutoffMs,
-    timeline: store.state.timeline,
     ...limits,
   });
 }

@@ -19,14 +19,11 @@ spec:
     - host: {{ quote .host }}
       http:
         paths:
-          # Only the dashboard is published, because /metrics and the health checks need no login.
-          {{- range list "" "assets" "login" "logout" "cluster" "topics" "groups" "clients" "messages" "mqtt" "users" "audit" "node" }}
-          - path: /{{ . }}
-            pathType: {{ if . }}Prefix{{ else }}Exact{{ end }}
+          - path: /
+            pathType: Prefix
             backend:
               service:
                 name: {{ $.Release.Name }}-dashboard
                 port: { name: admin }
-          {{- end }}
 {{- end }}
 {{- end }}

@@ -18,14 +18,6 @@ export interface Frame {
 export class FrameReader {
   readonly #input = new InputBuffer();
 
-  get bufferedBytes(): number {
-    return this.#input.length;
-  }
-
-  clear(): void {
-    this.#input.clear();
-  }
-
   push(chunk: Buffer): void {
     this.#input.push(chunk);
   }

@@ -40,7 +40,7 @@ export class Channel {
   #nextDeliveryId = 0;
   /** The number of transfer frames that the client will still accept. */
   #clientWindow = 0;
-  #unfinished: (OutgoingTransfer & { readonly held: readonly Buffer[] }) | undefined;
+  #unfinished: OutgoingTransfer | undefined;
 
   constructor(connection: ConnectionState, number: number) {
     this.connection = connection;
@@ -97,19 +97,13 @@ export class Channel {
     this.#continueTransfer();
   }
 
-  /** Starts a delivery, and releases its payload from the connection's account when it has been written. The caller must check `canSend` first. */
-  deliver(sender: Sender, delivery: Delivery, payload: readonly Buffer[]): void {
+  /** Starts a delivery. The caller must check `canSend` first. */
+  deliver(sender: Sender, delivery: Delivery, payload: Buffer): void {
     const id = this.#nextDeliveryId;
     this.#nextDeliveryId = (id + 1) >>> 0;
     if (sender.isPresettled) sender.settle(delivery, 'accepted');
     else this.#unsettled.set(id, { sender, delivery });
-    this.#unfinished = {
-      handle: sender.handle,
-      id,
-      isSettled: sender.isPresettled,
-      payload: [...payload],
-      held: payload,
-    };
+    this.#unfinished = { handle: sender.handle, id, isSettled: sender.isPresettled, payload };
     this.#continueTransfer();
   }
 
@@ -118,13 +112,8 @@ export class Channel {
     while (this.#unfinished !== undefined && this.#clientWindow > 0) {
       this.#clientWindow -= 1;
       this.#nextOutgoingId = (this.#nextOutgoingId + 1) >>> 0;
-      if (this.connection.writer.transfer(this.number, this.#unfinished)) this.#endTransfer();
+      if (this.connection.writer.transfer(this.number, this.#unfinished)) this.#unfinished = undefined;
     }
-  }
-
-  #endTransfer(): void {
-    for (const part of this.#unfinished?.held ?? []) this.connection.writer.account.release(part);
-    this.#unfinished = undefined;
   }
 
   settle({ isFromReceiver, first, last, isSettled, state }: Disposition): void {
@@ -147,7 +136,7 @@ export class Channel {
 
   /** Forgets the deliveries of a link that is ending. */
   forget(sender: Sender): void {
-    if (this.isSending(sender)) this.#endTransfer();
+    if (this.isSending(sender)) this.#unfinished = undefined;
     for (const [id, sent] of this.#unsettled) if (sent.sender === sender) this.#unsettled.delete(id);
   }
 

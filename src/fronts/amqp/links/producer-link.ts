@@ -31,7 +31,7 @@ export class ProducerLink extends IncomingLink {
     };
     client.send(
       this.#destination ?? relayDestination(sections),
-      fromAmqp(sections, client.wallMs()),
+      fromAmqp(sections, Date.now()),
       then,
       transaction?.work,
     );

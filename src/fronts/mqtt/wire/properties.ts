@@ -1,6 +1,5 @@
-import { reason, type Version } from './packets.ts';
-import { malformed, noBytes, PacketError, protocolError, type Reader } from './reader.ts';
-import { propertiesMax } from '../../../model/mqtt/properties.ts';
+import type { Version } from './packets.ts';
+import { malformed, noBytes, protocolError, type Reader } from './reader.ts';
 
 /** The identifiers of the MQTT 5 properties that a client may send. */
 export const property = {
@@ -98,9 +97,7 @@ export function readProperties(reader: Reader, version: Version, place: Place): 
   const values: Partial<Record<Name, number>> = {};
   const runs: Buffer[] = [];
   let runStart = reader.at;
-  for (let count = 1; !reader.isDone; count += 1) {
-    if (count > propertiesMax)
-      throw new PacketError(reason.quotaExceeded, `the packet has more than ${propertiesMax} properties`);
+  while (!reader.isDone) {
     const start = reader.at;
     const { name, read, isForwarded } = ruleOf(reader.byte(), place);
     if (name !== 'user' && name in values) protocolError(`the property ${name} appears twice`);

@@ -31,12 +31,6 @@ export async function sendBack({
     front.addresses.storeHost(caller.view, brokerGroup),
     physicalOffset,
   );
-  const messageId = fields['originMsgId'] ?? '';
-  unwrap(
-    await classic.retries.sendBack(
-      { group, physicalOffset, offsetMessageId, messageId, fateOf },
-      callLimits(),
-    ),
-  );
+  unwrap(await classic.retries.sendBack({ group, physicalOffset, offsetMessageId, fateOf }, callLimits()));
   return success;
 }

@@ -15,5 +15,3 @@ export interface ConfigProposal {
   readonly payload: unknown;
   readonly config: GroupConfig;
 }
-
-export type Proposal = DataProposal | ConfigProposal;

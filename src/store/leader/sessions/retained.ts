@@ -69,11 +69,7 @@ export class RetainedProcessor {
       if (state.topics.get(topic) === undefined) return noTopic(topic);
       const query = { topic, filter, after, rows: Math.min(limit, listedRowsMax), bytes: Infinity };
       const { rows, next } = this.#page(query, { ...responseBudget });
-      const retained = rows.map(({ name, record, expiresMs }) => ({
-        name,
-        record,
-        expiresAtMs: expiresMs === undefined ? undefined : this.#context.time.storeMs(expiresMs),
-      }));
+      const retained = rows.map(({ name, record, expiresMs }) => ({ name, record, expiresAtMs: expiresMs }));
       return done({ retained, next, total: state.retained.of(topic).size });
     });
   }

@@ -194,7 +194,6 @@ export class FakeClient {
       remoteAddress: '',
       transport: 'tcp',
       hasPendingDisconnect: false,
-      admit: () => true,
       get isFull() {
         return isFull();
       },

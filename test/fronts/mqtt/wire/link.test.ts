@@ -152,8 +152,7 @@ for (const version of [4, 5] as const)
         { protocolVersion: version },
       ),
     );
-    // The link writes one slice per turn of the event loop.
-    for (let turn = 0; turn < 100; turn += 1) await memory.send();
+    await memory.send();
     t.true(Buffer.concat(memory.written).equals(Buffer.concat(expected)));
   });
 

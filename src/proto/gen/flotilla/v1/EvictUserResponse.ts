@@ -1,8 +1,0 @@
-// Original file: proto/flotilla/v1/admin.proto
-
-
-export interface EvictUserResponse {
-}
-
-export interface EvictUserResponse__Output {
-}
