@@ -26,7 +26,7 @@ function tryBind(place: HostPort): Promise<Server | undefined> {
 
 /**
  * Closes a placeholder server and waits until its port is free. A child process that another thread is spawning holds a copy of
- * the socket until it calls exec. When the last copy is closed, the kernel resets the connections that nobody has accepted.
+ * the socket until it calls exec. When the last copy is closed, the kernel resets the connections in its accept queue.
  */
 async function unbind(server: Server, place: HostPort): Promise<void> {
   await new Promise((resolve) => server.close(resolve));
