@@ -1,14 +1,14 @@
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { cpus, tmpdir, totalmem } from 'node:os';
 import { join, resolve } from 'node:path';
-import { Command, InvalidArgumentError, Option } from 'commander';
+import { Command, Option } from 'commander';
 import { relaxHeapGrowth } from '../src/cli/service/heap.ts';
-import { parseBytes } from '../src/config/units.ts';
 import { LocalCluster } from '../src/local-cluster/local-cluster.ts';
 import { FlotillaError } from '../src/errors/flotilla-error.ts';
 import { cases } from './cases/all.ts';
 import type { BenchCase, CaseContext } from './support/case.ts';
 import { killStarted } from './support/child.ts';
+import { positive, size } from './support/flags.ts';
 import { formatNumbers, type CaseResult } from './support/result.ts';
 import { Rig } from './support/rig.ts';
 import { warmUp } from './support/warm-up.ts';
@@ -21,18 +21,6 @@ interface Flags {
   readonly dataDir?: string;
   readonly disk: number;
   readonly profileDir?: string;
-}
-
-function positive(text: string): number {
-  const value = Number(text);
-  if (!(value > 0)) throw new InvalidArgumentError('not a positive number');
-  return value;
-}
-
-function size(text: string): number {
-  const bytes = parseBytes(text) ?? 0;
-  if (bytes === 0) throw new InvalidArgumentError('not a positive size with a unit, such as 500MiB or 20GiB');
-  return bytes;
 }
 
 const program = new Command('bench')

@@ -156,6 +156,10 @@ const boards = {
         [`sum by (reason) (${rate('flotilla_messages_discarded_total')})`, '{{reason}}'],
       ]),
       lines('Dead letters about to expire', 'short', [[`flotilla_dead_letters_expiring${at}`]]),
+      lines('Quotas used', 'percentunit', [[`flotilla_quota_used_ratio${at}`, '{{table}} {{user}}']]),
+      lines('Refusals by quotas', 'cps', [
+        [`sum by (table) (${rate('flotilla_quota_refusals_total')})`, '{{table}}'],
+      ]),
       lines('Log size', 'bytes', [[`flotilla_log_bytes${at}`]]),
       lines('Entries deleted by retention', 'short', [[`flotilla_log_floor_index${at}`]]),
       states('Disk space', `flotilla_disk_full${at}`, [
@@ -171,6 +175,7 @@ const boards = {
         ['trusted', 'green'],
         ['untrusted: age-based retention suspended', 'orange'],
       ]),
+      lines('Clock skew', 's', [[`flotilla_clock_skew_seconds${at}`, '{{instance}}']]),
       lines('Damaged ranges', 'short', [
         [`sum(flotilla_log_damaged_ranges${at})`, 'damaged'],
         [`sum(flotilla_log_unreadable_ranges${at})`, 'unreadable'],
@@ -295,6 +300,14 @@ const boards = {
         [`nodejs_heap_used_bytes${at} / nodejs_heap_limit_bytes${at}`],
       ]),
       lines('Buffers', 'bytes', [[`nodejs_external_memory_bytes${at}`]]),
+      lines('Memory budget', 'bytes', [
+        [`flotilla_memory_used_bytes${at}`, '{{instance}} {{use}}'],
+        [`flotilla_memory_budget_bytes${at}`, '{{instance}} budget'],
+      ]),
+      lines('Clients at the memory limit', 'cps', [
+        [`sum by (use) (${rate('flotilla_memory_waits_total')})`, '{{use}} waited'],
+        [`sum by (use) (${rate('flotilla_memory_refusals_total')})`, '{{use}} refused'],
+      ]),
       lines('Open files', 'percentunit', [[`process_open_fds${at} / process_max_fds${at}`]]),
       lines('Rejected connections', 'cps', [
         [`sum by (port) (${rate('flotilla_connections_turned_away_total')})`, '{{port}} port'],

@@ -37,7 +37,7 @@ export interface Queue {
 
 type LinkListener = Omit<WireListener, 'onFrame'>;
 
-function attach({ address }: Queue, role: 'sender' | 'receiver'): Buffer {
+export function attach({ address }: Pick<Queue, 'address'>, role: 'sender' | 'receiver'): Buffer {
   const isReceiver = role === 'receiver';
   const settleModes = [encode.ubyte(0), encode.ubyte(0)];
   const source = encode.composite(descriptors.source, [encode.string(isReceiver ? address : role)]);

@@ -8,13 +8,13 @@ import type { Described } from '../../src/fronts/amqp/codec/values.ts';
 import { splitAddress } from '../../src/net/address.ts';
 
 const headerBytes = 8;
-const saslHeader = Buffer.from('AMQP\u0003\u0001\0\0');
-const amqpHeader = Buffer.from('AMQP\0\u0001\0\0');
+export const saslHeader = Buffer.from('AMQP\u0003\u0001\0\0');
+export const amqpHeader = Buffer.from('AMQP\0\u0001\0\0');
 const protocolName = amqpHeader.readUInt32BE();
-const heartbeat = Buffer.of(0, 0, 0, headerBytes, 2, 0, 0, 0);
+export const heartbeat = Buffer.of(0, 0, 0, headerBytes, 2, 0, 0, 0);
 const heartbeatMs = 10_000;
 const frameBytesMax = 65_536;
-const failures: readonly number[] = [descriptors.detach, descriptors.end, descriptors.close];
+export const failures: readonly number[] = [descriptors.detach, descriptors.end, descriptors.close];
 /** The client's session windows are so large that only link credit limits it. */
 export const sessionWindow = 2 ** 30;
 

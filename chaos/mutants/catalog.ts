@@ -1,3 +1,4 @@
+import { clientIdMutants } from './client-ids.ts';
 import { settingsSyncMutants } from './settings-sync.ts';
 import { consumptionMutants } from './consumption.ts';
 import { durabilityMutants } from './durability.ts';
@@ -25,6 +26,7 @@ export const mutants: readonly Mutant[] = [
   ...membershipMutants,
   ...recoveryMutants,
   ...consumptionMutants,
+  ...clientIdMutants,
   ...transactionMutants,
   ...packMutants,
   ...queueFileMutants,

@@ -9,6 +9,30 @@ const bug = '-';
 export const flowMutants: readonly Mutant[] = [
   {
     bug,
+    name: 'large messages are delivered beyond the memory budget',
+    rule: 'S47',
+    file: 'src/net/memory/admission.ts',
+    old: 'memory.isOverrun : memory.isFull',
+    new: 'memory.isOverrun : false',
+  },
+  {
+    bug,
+    name: 'messages that start and end alike are mixed up',
+    rule: 'S47',
+    file: 'src/net/memory/held-buffers.ts',
+    old: 'isSame(held, bytes)',
+    new: 'isSame(held, held)',
+  },
+  {
+    bug,
+    name: 'a stalled upload keeps its reservation',
+    rule: 'S46',
+    file: 'src/net/memory/uploads.ts',
+    old: 'upload.stalledMs += elapsedMs',
+    new: 'upload.stalledMs = elapsedMs',
+  },
+  {
+    bug,
     name: 'a duplicate of a stored message is refused for its backlog',
     rule: 'S38',
     file: 'src/store/leader/send/sends.ts',
@@ -108,7 +132,7 @@ export const flowMutants: readonly Mutant[] = [
     name: 'messages pile up for a gateway that does not read',
     rule: 'flow-control.md',
     file: 'src/gateway/forward/session.ts',
-    old: 'operation.giveBack !== undefined && this.#isFull',
-    new: 'operation.giveBack !== undefined && this.#isFull && this.#ended',
+    old: 'this.#isFull && this.#isDroppable',
+    new: 'this.#isFull && this.#ended && this.#isDroppable',
   },
 ];

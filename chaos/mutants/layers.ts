@@ -30,6 +30,7 @@ const unitSuites: readonly (readonly [module: string, suites: readonly string[]]
   ['src/store/leader/consumer-groups.ts', ['test/gateway/forward']],
   ['src/store/leader/broker-groups.ts', ['test/gateway/forward']],
   ['src/store/', ['test/store', 'test/broker']],
+  ['src/gateway/classic/', ['test/gateway/access']],
   ['src/gateway/validate/', ['test/gateway/produce']],
   ['src/gateway/forward/', ['test/gateway/forward']],
   ['src/gateway/operations/', ['test/gateway/forward']],

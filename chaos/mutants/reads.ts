@@ -180,6 +180,22 @@ export const readMutants: readonly Mutant[] = [
   },
   {
     bug: 'B47',
+    name: 'messages from a clock that was behind keep their apparent age',
+    rule: 'S51',
+    file: 'src/store/timeline.ts',
+    old: 'storedMs + behindMs',
+    new: 'storedMs',
+  },
+  {
+    bug: 'B47',
+    name: 'a leader ignores the clocks of its voters',
+    rule: 'S52',
+    file: 'src/broker/replica/group-clock.ts',
+    old: 'this.#readings.size === 0',
+    new: 'this.#readings.size >= 0',
+  },
+  {
+    bug: 'B47',
     name: 'leases end by the wall clock',
     rule: 'R46',
     file: 'src/store/leader/leader-time.ts',

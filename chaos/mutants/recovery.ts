@@ -3,6 +3,22 @@ import type { Mutant } from './mutant.ts';
 /** Bugs in startup recovery, log truncation and the handling of damaged data. */
 export const recoveryMutants: readonly Mutant[] = [
   {
+    bug: '-',
+    name: 'new history reuses lease generations',
+    rule: 'S48',
+    file: 'src/store/begin-history.ts',
+    old: 'state.generation += id;',
+    new: 'state.generation += 0;',
+  },
+  {
+    bug: '-',
+    name: 'new history does not fence classic consumers',
+    rule: 'S48',
+    file: 'src/store/consumers/progress.ts',
+    old: "this.mode = 'restored';",
+    new: "this.mode = 'offsets';",
+  },
+  {
     bug: 'B77',
     name: 'log is truncated at its first bad batch',
     rule: 'S14',

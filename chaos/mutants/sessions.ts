@@ -8,6 +8,14 @@ const tables = 'src/store/sessions';
 export const sessionMutants: readonly Mutant[] = [
   {
     bug: '-',
+    name: 'a quota ignores the entries in flight',
+    rule: 'S53',
+    file: 'src/store/leader/quotas.ts',
+    old: 'stored.rows + added.rows',
+    new: 'stored.rows',
+  },
+  {
+    bug: '-',
     name: 'sweep offsets share their checkpoint keys with delayed messages',
     rule: 'S11',
     file: `${tables}/session-state.ts`,

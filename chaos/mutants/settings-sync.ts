@@ -4,6 +4,14 @@ import type { Mutant } from './mutant.ts';
 export const settingsSyncMutants: readonly Mutant[] = [
   {
     bug: '-',
+    name: 'a login survives the re-creation of its user',
+    rule: 'S44',
+    file: 'src/gateway/access/login.ts',
+    old: 'after.all <= before.all',
+    new: 'after.all >= before.all',
+  },
+  {
+    bug: '-',
     name: 'older change counts',
     rule: 'multi-group-topics.md',
     file: 'src/store/settings/version.ts',
@@ -23,8 +31,8 @@ export const settingsSyncMutants: readonly Mutant[] = [
     name: 'leader assigns a version below the one that it knows',
     rule: 'multi-group-topics.md',
     file: 'src/store/leader/settings-sync.ts',
-    old: 'Math.max(nowMs, knownMs + 1, this.#lastVersionMs + 1)',
-    new: 'Math.max(nowMs, Math.min(knownMs, 0), this.#lastVersionMs + 1)',
+    old: 'Math.max(storeMs, knownMs + 1, this.#lastVersionMs + 1)',
+    new: 'Math.max(storeMs, Math.min(knownMs, 0), this.#lastVersionMs + 1)',
   },
   {
     bug: '-',

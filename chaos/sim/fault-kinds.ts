@@ -74,6 +74,8 @@ export const faultKinds = [
   'rollBack',
   /** The victim is drained, or undrained if it is already drained. */
   'drain',
+  /** The victim, or every broker, restarts with a clock that is `amount` ms ahead. */
+  'wrongClocks',
 ] as const;
 export type FaultKind = (typeof faultKinds)[number];
 
@@ -98,6 +100,7 @@ const amounts: Readonly<Partial<Record<FaultKind, Draw>>> = {
   writeError: downMs,
   pause: stoppedMs,
   suspend: stoppedMs,
+  wrongClocks: (random) => random.pick([-1, 1]) * random.pick([30_000, 8 * hourMs, 24 * 365 * hourMs]),
   wallJump: (random) => random.pick([-1, 1]) * random.pick([1000, hourMs, 24 * 365 * hourMs]),
 };
 

@@ -10,6 +10,9 @@ import { Operator } from './world/operator.ts';
 import { readIndexes } from './world/reader.ts';
 import { SimStatusReader } from './world/status-reader.ts';
 import { SimWorld } from './world/world.ts';
+import { correctClock } from './faults/wrong-clocks.ts';
+import { keepsTrueTime } from './oracles/time.ts';
+import type { FaultKind } from './fault-kinds.ts';
 
 /** One broker group in a run, with its operator, fault injector, clients and history. */
 export class GroupRun {
@@ -49,7 +52,7 @@ export class GroupRun {
 
   /** Whether the group is decommissioned in this run. */
   get isToRetire(): boolean {
-    return this.#plan.faults.some(({ kind }) => kind === 'decommission');
+    return this.#has('decommission');
   }
 
   /**
@@ -87,10 +90,24 @@ export class GroupRun {
       return false;
     }
     // A damaged disk does not count until it is repaired, so a majority may need all the other brokers.
-    if (this.#plan.faults.some(({ kind }) => kind === 'rot')) return false;
+    if (this.#has('rot')) return false;
     this.injector.heal((id) => core.some((node) => node.id === id));
     for (const node of nodes) if (!core.includes(node) && random.chance(0.5)) node.crash();
     return true;
+  }
+
+  /** Ends the fault `wrongClocks`. After a `wallJump`, a broker may still be ignoring a forward jump, so it restarts. */
+  correctClocks(): void {
+    if (this.#has('wrongClocks'))
+      for (const node of this.cluster.nodes) correctClock(node, this.#has('wallJump'));
+  }
+
+  get hasRecoveredTime(): boolean {
+    return !this.#has('wrongClocks') || keepsTrueTime(this.cluster);
+  }
+
+  #has(fault: FaultKind): boolean {
+    return this.#plan.faults.some(({ kind }) => kind === fault);
   }
 
   /** Whether no member is left to replace. Each read may start another repair, because a new leader may also have to hand over. */

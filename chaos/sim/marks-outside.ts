@@ -7,16 +7,12 @@ interface CoveringTest {
   readonly reason: string;
 }
 
-const forcedRecovery: CoveringTest = {
-  test: 'test/raft/core/recovery.test.ts',
-  reason:
-    'A forced recovery follows the loss of a majority of the disks and may lose committed entries. The checks of the simulation forbid that.',
-};
-
 /** The marks that simulated runs are not expected to reach. Every other mark must be reached within 2,000 seeds. */
 export const marksOutsideSimulation: Readonly<Partial<Record<MarkName, CoveringTest>>> = {
-  recovered: forcedRecovery,
-  outdated: forcedRecovery,
+  outdated: {
+    test: 'test/raft/core/recovery.test.ts',
+    reason: 'After a forced recovery, the simulation restarts lost brokers only with empty disks.',
+  },
   packRepeatsSingles: {
     test: 'test/store/packs.test.ts',
     reason:

@@ -53,6 +53,7 @@ const planFile = z.object({
   faults,
   further: z.array(z.object({ nodes: z.int(), faults })).optional(),
   sessions: z.boolean().optional(),
+  recovery: z.boolean().optional(),
 });
 
 /** Reads a plan that was written by `writePlan`. */

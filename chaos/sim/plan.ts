@@ -6,7 +6,7 @@ import type { RaftSettings, RetentionSettings } from '../../src/config/types.ts'
 import { rareChoices, type RareChoice } from '../../src/marks/buggify.ts';
 import type { NetworkConditions } from './platform/sim-network.ts';
 
-const plannedSeparately = ['absent', 'seedTrouble', 'rollBack', 'drain'] as const;
+const plannedSeparately = ['absent', 'seedTrouble', 'rollBack', 'drain', 'wrongClocks'] as const;
 const drawnElsewhere = new Set<FaultKind>([
   ...plannedSeparately,
   ...churnKinds,
@@ -74,6 +74,8 @@ export interface SimPlan {
   readonly further?: readonly ExtraGroup[] | undefined;
   /** Whether the first broker group also runs the session workload. @default false */
   readonly sessions?: boolean | undefined;
+  /** Whether the run ends with a forced recovery of the first broker group. @default false */
+  readonly recovery?: boolean | undefined;
 }
 
 /** Returns a broker group's random source. Each group has its own, so removing one group barely affects the others. */
@@ -105,6 +107,7 @@ export function drawPlan(seed: number): SimPlan {
   const sound = faults.every(({ kind }) => kind !== 'rot');
   if (sound) faults.push(...drawRollBacks(choices.stream('plan roll back'), options));
   faults.push(...drawDrains(choices.stream('plan drain'), options));
+  faults.push(...drawWrongClocks(choices.stream('plan wrong clocks'), options));
   const timed = drawTimedFault(choices, { nodes: options.nodes, seeds: absence.length > 0, rots: !sound });
   const further = drawExtraGroups(seed, { ...options, network });
   const losesGroup = further.some((group) => group.faults.some(({ kind }) => kind === 'loseGroup'));
@@ -115,7 +118,13 @@ export function drawPlan(seed: number): SimPlan {
     // A timed fault replaces the absence, because it keeps a broker down itself.
     faults: inTime([...(timed === undefined ? absence : [timed]), ...faults]),
     further,
+    recovery: drawRecovery(choices.stream('plan recovery'), sound),
   };
+}
+
+/** A recovery needs an undamaged log, so runs with bit rot have none. */
+function drawRecovery(random: Stream, isSound: boolean): boolean {
+  return isSound && random.chance(0.3);
 }
 
 /** A third of the runs start in data format 6, and about half of those are upgraded under load. */
@@ -165,6 +174,16 @@ function drawDrains(random: Stream, { nodes, loadMs }: Drawn): PlannedFault[] {
     kind: 'drain',
     target: random.chance(0.5) ? 'leader' : random.below(nodes),
     amount: 0,
+  }));
+}
+
+/** In some runs, brokers start with wrong clocks once or twice. */
+function drawWrongClocks(random: Stream, { nodes, loadMs }: Drawn): PlannedFault[] {
+  return Array.from({ length: random.chance(0.15) ? random.between(1, 2) : 0 }, () => ({
+    atMs: random.between(300, loadMs - 1000),
+    kind: 'wrongClocks',
+    target: random.below(nodes),
+    amount: drawAmount('wrongClocks', random),
   }));
 }
 

@@ -133,7 +133,7 @@ export class SharedRun {
 
 function drawType(choices: Choices, has: (kind: FaultKind) => boolean): SimTopic['type'] {
   // Decommissioning migrates delayed messages. Their delivery times can be checked only if clocks do not jump.
-  const mayWait = has('decommission') && !has('wallJump');
+  const mayWait = has('decommission') && !has('wallJump') && !has('wrongClocks');
   if (mayWait && choices.stream('delays in the shared topic').chance(0.5)) return 'DELAY';
   // Sends to a FIFO topic never fall back to another broker group, so avoid FIFO if a group is lost.
   return !has('loseGroup') && choices.stream('type of the shared topic').chance(0.5) ? 'FIFO' : 'NORMAL';

@@ -5,6 +5,7 @@ import { assert } from '../../src/errors/flotilla-error.ts';
 import { decideRareChoices, type RareChoice } from '../../src/marks/buggify.ts';
 import { listenToMarks, type MarkName } from '../../src/marks/marks.ts';
 import { GroupRun } from './group-run.ts';
+import { RecoveryRun } from './recovery/recovery-run.ts';
 import { SessionRun } from './sessions/session-run.ts';
 import { SharedRun } from './shared-run.ts';
 import type { SimFailure } from './oracles/judge.ts';
@@ -64,7 +65,7 @@ const eventsMax = 4_000_000;
 /** Number of events between two comparisons of all brokers. */
 const compareEvery = 2000;
 
-/** Runs a plan in four phases: load under faults, recovery of a majority, full recovery, and the checks. */
+/** Runs a plan in four phases: load under faults, recovery of a majority, full recovery, and the checks. A forced recovery may follow. */
 export class Simulation {
   readonly #plan: SimPlan;
   readonly #trace: Trace;
@@ -97,6 +98,7 @@ export class Simulation {
     this.#makeRareChoices();
     try {
       await this.#phases();
+      if (this.#plan.recovery === true && this.#failure === undefined) await this.#forceRecovery();
     } catch (error) {
       this.#failed(error);
     }
@@ -148,6 +150,11 @@ export class Simulation {
     for (const group of groups) this.#failure ??= await group.judge(settle, groups);
   }
 
+  #forceRecovery(): Promise<void> {
+    const timeline = { pass: this.#pass.bind(this), until: this.#until.bind(this) };
+    return new RecoveryRun(this.#first.cluster, timeline).run(this.#plan.options);
+  }
+
   async #load(): Promise<void> {
     const { options } = this.#plan;
     const groups = this.#groups;
@@ -174,7 +181,11 @@ export class Simulation {
     const converged = (): boolean => repaired() && this.#all(({ cluster }) => cluster.converged);
     const missing = (): number => sumOf(this.#topics, ({ history }) => history.deliveries.missing);
     for (const { injector } of this.#groups) injector.heal(() => true);
+    for (const group of this.#groups) group.correctClocks();
     await this.#until('members whose disk was lost are replaced', repaired);
+    await this.#until('time follows the corrected clocks', () =>
+      this.#all((group) => group.hasRecoveredTime),
+    );
     for (const { history } of this.#topics) history.phase('heal');
     for (const producer of producers) producer.stop();
     await this.#until('every send has an outcome', () => producers.every(({ busy }) => !busy));
@@ -286,7 +297,7 @@ export function failureOf(error: unknown): SimFailure {
   const text = error instanceof Error ? error.message : String(error);
   const id =
     error instanceof LivenessError
-      ? 'I27'
+      ? (/^C\d+/.exec(text)?.[0] ?? 'I27')
       : (/^[A-Z]\d+|(?<=\()[A-Z]\d+(?=\)$)/.exec(text)?.[0] ?? 'INTERNAL');
   const full = id === 'INTERNAL' && error instanceof Error ? (error.stack ?? text) : text;
   return { id, text: full };

@@ -16,10 +16,14 @@ import { traceLimits } from '../../dist/src/model/message-trace.js';
 import { packLimits } from '../../dist/src/model/message/pack/layout.js';
 import { sliceCount, topicQueuesMax } from '../../dist/src/model/placement.js';
 import { listedRowsMax } from '../../dist/src/model/sessions/listing.js';
+import { registrationLimits } from '../../dist/src/proto/namesrv.js';
 import { defaultMaxBrokers } from '../../dist/src/namesrv/registry.js';
+import { deliveryMemoryLimits } from '../../dist/src/net/memory/delivery-memory.js';
+import { uploadLimits } from '../../dist/src/net/memory/uploads.js';
 import { inFlightMax as searches } from '../../dist/src/store/leader/history.js';
 import { defaultLimits as store } from '../../dist/src/store/limits.js';
 import { growthsMax } from '../../dist/src/store/topics/growth.js';
+import { fieldLimits } from '../../dist/src/bytes/request-reader.js';
 
 export const generalSections = [
   {
@@ -39,8 +43,41 @@ export const generalSections = [
           requestBytes: 'All messages of one request together',
         },
       ],
+      [
+        fieldLimits,
+        {
+          message: 'Protobuf fields per message, at all depths',
+          batch: 'Protobuf fields of all messages or acknowledgements of a request',
+          request: 'Protobuf fields of most other requests',
+        },
+      ],
       [packLimits, { messages: 'Messages per pack (producer batch)', bytes: 'Size of a pack' }],
       [{ pendingRequests }, { pendingRequests: 'Requests that await a reply, per server' }],
+    ],
+  },
+  {
+    title: 'Memory',
+    note: 'These limits apply to all protocols, but only while the [memory budget](../operations/memory.md) is short.',
+    parts: [
+      [
+        deliveryMemoryLimits,
+        {
+          smallBytes: 'Batch of deliveries from which a consumer may wait for memory',
+          progressBytes: 'Progress that a consumer must make while others wait',
+          stallMs: 'Time in which the consumer must make that progress',
+          overrunStallMs: 'The same while deliveries exceed their limit by a quarter',
+        },
+      ],
+      [
+        uploadLimits,
+        {
+          smallBytes: 'Request that never waits for memory',
+          mediumBytes: 'Request that does not wait behind larger ones',
+          inFlightBytes: 'Sends in flight at which large uploads are throttled',
+          progressBytes: 'Progress that an upload must make while others wait',
+          stallMs: 'Time in which it must make that progress',
+        },
+      ],
     ],
   },
   {
@@ -70,7 +107,6 @@ export const generalSections = [
           maxUsers: 'Users',
           maxRulesPerUser: 'Access rules per user',
           maxConfiguredGroups: 'Consumer groups with their own settings',
-          maxTopics: 'Topics per broker group',
           maxPendingDelays: 'Pending delayed messages per broker group',
           dedupWindow: 'Recent message ids that a broker group remembers for deduplication',
           maxPendingBytes: "Requests that wait for a leader's log",
@@ -86,6 +122,30 @@ export const generalSections = [
           sliceCount: 'Slices (hash slots) that the broker groups of a multi-group topic share',
           membersMax: 'Members per broker group, including learners',
           defaultMaxBrokers: 'Brokers that can register with a NameServer',
+        },
+      ],
+      [
+        registrationLimits,
+        {
+          fields: "Protobuf fields in a broker's registration",
+          messages: 'Topics and placements in a registration',
+        },
+      ],
+    ],
+  },
+  {
+    title: 'Quotas',
+    note: 'These are the defaults per broker group, of which one user may take 80 %. [Quotas](../operations/quotas.md) explains how to change them.',
+    parts: [
+      [
+        store.quotas,
+        {
+          topics: 'Topics',
+          consumerGroups: 'Consumer groups, counted once per topic and 16 queues',
+          sessions: 'MQTT sessions',
+          claims: 'AMQP and STOMP client ids, subscriptions and temporary destinations',
+          retained: 'Retained messages',
+          locks: 'Queue locks',
         },
       ],
     ],
@@ -117,7 +177,7 @@ export const generalSections = [
             "Leases are not renewed if granted within this time before the loss of the leader or the client's server",
           lostResponsesAfterConnectionMs:
             "Leases are not renewed if granted within this time before the client's Telemetry stream breaks",
-          clientsWithLeases: 'Clients whose leases a leader renews',
+          clientsWithLeases: 'Clients whose leases a leader renews, of which one user may take 80 %',
           groupAttempts: 'Delivery attempts that a consumer group can configure',
           groupRetryDelays: 'Delays in a retry policy',
           groupRetryDelayMs: 'One delay in a retry policy',

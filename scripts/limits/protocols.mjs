@@ -5,10 +5,10 @@ import { pendingBytesMax, pendingMax } from '../../dist/src/fronts/mqtt/connecti
 import { clientIdBytesMax, willBytesMax } from '../../dist/src/fronts/mqtt/connection/login.js';
 import { deliveryLimits } from '../../dist/src/fronts/mqtt/delivery/limits.js';
 import { limits as mqtt } from '../../dist/src/fronts/mqtt/wire/limits.js';
-import { jsonBytesMax } from '../../dist/src/fronts/remoting/call.js';
+import { jsonBytesMax, jsonValuesMax } from '../../dist/src/fronts/remoting/call.js';
 import { connectionLimits } from '../../dist/src/fronts/remoting/connection.js';
 import { messagesMax, responseBytes } from '../../dist/src/fronts/remoting/consume/pull.js';
-import { batchMessagesMax } from '../../dist/src/fronts/remoting/produce/incoming.js';
+import { batchMessagesMax, batchPropertiesMax } from '../../dist/src/fronts/remoting/produce/incoming.js';
 import { silentIntervals } from '../../dist/src/fronts/stomp/handshake.js';
 import { limits as stomp } from '../../dist/src/fronts/stomp/limits.js';
 import { channelLimits } from '../../dist/src/fronts/transport/channel.js';
@@ -21,10 +21,12 @@ import { nameLimits } from '../../dist/src/model/mqtt/names.js';
 import { sharedLimits } from '../../dist/src/model/mqtt/shared-groups.js';
 import { claimLimits } from '../../dist/src/model/sessions/claims.js';
 import { sessionLimits } from '../../dist/src/model/sessions/session.js';
-import { maxFrameBytes } from '../../dist/src/proto/remoting/command.js';
+import { maxFrameBytes, maxFields } from '../../dist/src/proto/remoting/command.js';
 import { maxHeaderBytes } from '../../dist/src/proto/remoting/frame-reader.js';
 import { maxPropertiesBytes } from '../../dist/src/proto/remoting/properties.js';
 import { defaultLimits as store } from '../../dist/src/store/limits.js';
+import { groupsPerClient } from '../../dist/src/fronts/remoting/consume/membership.js';
+import { propertiesMax } from '../../dist/src/model/mqtt/properties.js';
 
 export const protocolSections = [
   {
@@ -45,6 +47,15 @@ export const protocolSections = [
         },
       ],
       [
+        { batchPropertiesMax, maxFields, jsonValuesMax, groupsPerClient },
+        {
+          batchPropertiesMax: 'Properties and keys of all messages of a batch',
+          maxFields: 'Fields of a header',
+          jsonValuesMax: 'Keys and values in a JSON body',
+          groupsPerClient: 'Consumer groups, and separately producer groups, per client',
+        },
+      ],
+      [
         { maxFrameBytes, maxHeaderBytes, jsonBytesMax, messagesMax, responseBytes, subscriptionBytes },
         {
           maxFrameBytes: 'Frame',
@@ -52,7 +63,8 @@ export const protocolSections = [
           jsonBytesMax: 'JSON body of a request',
           messagesMax: 'Messages per pull response',
           responseBytes: 'Approximate size of a pull response, unless its only message is larger',
-          subscriptionBytes: "Subscriptions of all of a server's classic clients",
+          subscriptionBytes:
+            "Subscriptions of all of a server's classic clients, of which one user may take 80 %",
         },
       ],
       [
@@ -61,16 +73,11 @@ export const protocolSections = [
           requests: 'Requests in flight per connection, at which the server stops reading',
           requestBytes: 'Size of those requests, at which the server stops reading',
           unreadBytes: 'Unread responses per connection, at which the server stops reading and refuses pulls',
-          totalBytes:
-            "Buffers of all of a server's connections, at which it closes those with incomplete frames",
           calls: "Requests from the server that await one client's response",
           idleMs: 'Idle time after which the server closes a connection',
         },
       ],
-      [
-        classicLimits,
-        { parkedPulls: 'Waiting pulls per broker group', locks: 'Queue locks per broker group' },
-      ],
+      [classicLimits, { parkedPulls: 'Waiting pulls per broker group' }],
       [clientLimits, { connections: 'Connections per broker group' }],
     ],
   },
@@ -79,6 +86,7 @@ export const protocolSections = [
     note: 'The [MQTT page](../mqtt.md) lists the reason codes. A persistent session uses less than half of its Receive Maximum for QoS 2 deliveries, but at least 1.',
     parts: [
       [limits, { bodyBytes: 'Payload' }],
+      [{ propertiesMax }, { propertiesMax: 'Properties per packet' }],
       [nameLimits, { bytes: 'Topic name or filter', levels: 'Levels of a topic name or filter' }],
       [
         { clientIdBytesMax, willBytesMax },
@@ -117,10 +125,8 @@ export const protocolSections = [
         sessionLimits,
         {
           sessionBytes: 'Size of a session',
-          sessions: 'Sessions per broker group',
           sessionTableBytes: 'All sessions of a broker group together',
           retainedBytes: 'Size of a retained message',
-          retained: 'Retained messages per broker group',
           retainedTableBytes: 'All retained messages of a broker group together',
           saved: 'Messages saved for sessions, per broker group',
           savedTableBytes: 'All saved messages of a broker group together',
@@ -142,7 +148,7 @@ export const protocolSections = [
           frameBytes: 'Frame',
           frameBytesMin: "Minimum of a client's `max-frame-size`",
           depth: 'Nesting depth of values',
-          values: 'Values per frame, or per message outside its body',
+          values: 'Values per frame or per message outside its body, and sections per message',
           sessions: 'Sessions per connection',
           links: 'Links per connection',
           handles: 'Links per connection, including refused ones that the client has not detached',
@@ -204,19 +210,30 @@ export const protocolSections = [
           transactionMessages: 'Sends, and separately acknowledgements, per transaction',
           transactionBytes: 'All messages of a transaction together',
           transactionMs: 'Duration of a transaction, from its first operation',
-          transactionBytesPerBroker: 'All open transactions of a broker together',
           bufferedMessages:
             'Unacknowledged messages per topic subscriber or temporary queue, at which delivery pauses',
           bufferedBytes: 'Size of those messages, at which delivery pauses',
-          bufferedBytesPerBroker:
-            'Size of all such messages of a broker, at which only subscribers without any continue',
         },
       ],
-      [store, { maxLeasesPerQueue: 'Unacknowledged messages per queue, at which delivery pauses' }],
-      [channelLimits, { unsentBytes: 'Unread output per connection, at which delivery pauses' }],
+      [
+        store,
+        {
+          maxLeasesPerQueue: 'Unacknowledged messages per queue, at which delivery pauses',
+        },
+      ],
+      [
+        channelLimits,
+        {
+          unsentBytes: 'Unread output per connection, at which delivery pauses',
+          unsentBytesAtLimit: 'The same while the memory budget for deliveries is used up',
+        },
+      ],
       [
         sessionLimits,
-        { sessions: 'Client ids, subscriptions, temporary destinations and MQTT sessions per broker group' },
+        {
+          sessionTableBytes:
+            'All client ids, subscriptions and temporary destinations of a broker group together',
+        },
       ],
       [claimLimits, { members: 'Consumers per shared subscription' }],
     ],

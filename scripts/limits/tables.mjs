@@ -29,6 +29,7 @@ const exhaustive = [
       'firstCheckMs',
       'checkIntervalMs',
       'avoid',
+      'quotas',
       'maxOfflineMessages',
       'idleExpiryMs',
     ],

@@ -82,6 +82,7 @@ function observeStorage(metrics: Metrics, { replica }: BrokerParts): void {
   metrics.observe('flotilla_store_persisted_index', () => store.persistedIndex);
   metrics.observe('flotilla_disk_used_percent', () => replica.diskUsedPercent);
   metrics.observe('flotilla_disk_full', () => ['none', 'soft', 'hard'].indexOf(node.status().diskFull));
+  metrics.observe('flotilla_clock_skew_seconds', () => Math.round(replica.time.skewMs / 1000));
   metrics.observe('flotilla_retention_clock_in_doubt', () => (replica.clockDoubt === undefined ? 0 : 1));
   metrics.observe('flotilla_seed_done_bytes', () => replica.seeding?.doneBytes ?? 0);
   metrics.observe('flotilla_seed_total_bytes', () => replica.seeding?.totalBytes ?? 0);

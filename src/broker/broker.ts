@@ -60,6 +60,7 @@ import { ownAddresses, startDiscovery, watchNameServers } from './discovery.ts';
 import { peerAddresses, Replica, type ReplicaPlatform } from './replica/replica.ts';
 import { Startup } from './startup.ts';
 import { fronts as allFronts, type OpenFront } from '../fronts/fronts.ts';
+import { memoryBudget } from '../net/memory/budget.ts';
 
 const drainMs = 2000;
 /**
@@ -130,6 +131,7 @@ export class Broker {
       onFatal = resolve;
     });
     const startup = new Startup();
+    memoryBudget.configure(config.memoryBudgetBytes);
     const metrics = new Metrics();
     stack.use(observeProcess(metrics, openFiles));
     const security = await Security.open(config.security, { stack, logger });
@@ -182,6 +184,7 @@ export class Broker {
         selfName: config.name,
         refusals,
         sendTimes,
+        memory: memoryBudget,
       }),
     );
     const shared = { clock: systemClock, group: config.group, backend: router };
@@ -198,6 +201,7 @@ export class Broker {
       localLeader,
       leaderHint: () => ({ leader: replica.node.soft.leader, term: replica.node.soft.term }),
       refusals,
+      memory: memoryBudget,
     });
     const peerServices = [replica.transport.service(), forward];
     stack.use(
@@ -224,7 +228,7 @@ export class Broker {
       busyClients,
       mode,
       delayMsMax: config.maxDelayMs,
-      wallMs: () => clock.wallMs(),
+      wallMs: () => replica.time.clock.wallMs(),
       local: {
         secrets: security.secrets,
         diagnostics: () => security.diagnostics(authenticator),
@@ -286,7 +290,7 @@ export class Broker {
     const otherQueues = (): QueueDepths => leaderQueues(replica);
     observeGateway(metrics, { refusals, sendTimes, rpcTimes, router, gateway, otherQueues });
     const clients = (): GatewayStats => gateway.stats();
-    observeBroker(metrics, { replica, clients, clock: systemClock, maxSeries: config.maxSeries });
+    observeBroker(metrics, { replica, clients, clock: replica.time.clock, maxSeries: config.maxSeries });
     const { clientAddress } = ownAddresses(config);
     serveDashboard(admin, stack, {
       access: config.dashboard ?? 'off',
@@ -375,5 +379,5 @@ function isFollowing({ node: { soft } }: Replica): boolean {
 }
 
 function memberAdminDeps({ node, transport, log, self }: Replica): Omit<MemberAdminDeps, 'formatGap'> {
-  return { node, transport, log, self, clock: systemClock };
+  return { node, transport, log, self, clock: systemClock, random: systemRandom };
 }

@@ -34,7 +34,7 @@ export class ConsumerLag {
   async refresh(store: Store | undefined): Promise<void> {
     const lags: Lag[] = [];
     for await (const backlog of store === undefined ? [] : consumerBacklogs(store)) {
-      lags.push({ ...backlog, seconds: this.#seconds(backlog) });
+      lags.push({ seconds: this.#seconds(backlog), ...backlog });
       if (lags.length % pairsPerTurn === 0) await new Promise<void>((resolve) => this.#clock.soon(resolve));
     }
     if (lags.length > this.#ownMax)
@@ -67,7 +67,10 @@ export class ConsumerLag {
     for (const { topic, group, seconds } of this.#own)
       if (seconds !== undefined) yield [{ topic, group }, seconds];
     if (this.#rest.length > 0)
-      yield [{ topic: others, group: others }, Math.max(...this.#rest.map(({ seconds }) => seconds ?? 0))];
+      yield [
+        { topic: others, group: others },
+        this.#rest.reduce((most, { seconds = 0 }) => Math.max(most, seconds), 0),
+      ];
   }
 
   *#sum(field: 'messages' | 'inFlight'): Generator<Sample> {

@@ -1,5 +1,5 @@
 import { status, type Client } from '@grpc/grpc-js';
-import { done, refused, type Outcome } from '../errors/outcome.ts';
+import { done, mapDone, refused, unknown, type Outcome } from '../errors/outcome.ts';
 import type { CallLimits } from '../gateway/call-limits.ts';
 import type { ClientListing } from '../gateway/clients/client-registry.ts';
 import type { NameServerClients } from '../gateway/gateway-state.ts';
@@ -10,10 +10,9 @@ import { adminMethod, encodeAdminRequest } from '../proto/admin-codec.ts';
 
 const connectMs = 400;
 const reconnects = { 'grpc.initial_reconnect_backoff_ms': 50, 'grpc.max_reconnect_backoff_ms': 500 };
-const method = adminMethod<ClientListing>('ListClients');
 
 /**
- * Fetches the client lists of this broker's NameServers. The broker does this on behalf of the user, because a user outside the
+ * Lists and disconnects the clients of this broker's NameServers. The broker does this on behalf of the user, because a user outside the
  * cluster's network cannot connect to the NameServers.
  */
 export class NameServerClientLists implements NameServerClients, Disposable {
@@ -27,7 +26,23 @@ export class NameServerClientLists implements NameServerClients, Disposable {
     this.#dialer = dialer;
   }
 
-  async list(address: string, { deadlineMs }: CallLimits): Promise<Outcome<ClientListing>> {
+  async list(address: string, limits: CallLimits): Promise<Outcome<ClientListing>> {
+    const outcome = await this.#call<ClientListing>(address, 'ListClients', {}, limits);
+    return outcome.kind === 'unknown' ? refused('UNREACHABLE', outcome.message) : outcome;
+  }
+
+  async disconnect(nameServer: string, address: string, limits: CallLimits): Promise<Outcome<boolean>> {
+    const outcome = await this.#call<{ existed: boolean }>(nameServer, 'Disconnect', { address }, limits);
+    return mapDone(outcome, ({ existed }) => existed);
+  }
+
+  async #call<Res extends object>(
+    address: string,
+    name: 'ListClients' | 'Disconnect',
+    request: object,
+    { deadlineMs }: CallLimits,
+  ): Promise<Outcome<Res>> {
+    const method = adminMethod<Res>(name);
     if (!this.addresses.includes(address))
       return refused('INVALID_ARGUMENT', 'the address is not one of the NameServers of this broker');
     const deadline = Date.now() + deadlineMs - performance.now();
@@ -40,12 +55,13 @@ export class NameServerClientLists implements NameServerClients, Disposable {
         method.path,
         method.requestSerialize,
         method.responseDeserialize,
-        encodeAdminRequest('ListClients', {}),
+        encodeAdminRequest(name, request),
         this.#dialer.metadata(),
         { deadline },
-        (error, listing) => {
-          const code = error?.code === status.UNIMPLEMENTED ? 'UNSUPPORTED' : 'UNREACHABLE';
-          resolve(listing === undefined ? refused(code, `${address}: ${error?.details}`) : done(listing));
+        (error, response) => {
+          const text = `${address}: ${error?.details}`;
+          if (response !== undefined) resolve(done(response));
+          else resolve(error?.code === status.UNIMPLEMENTED ? refused('UNSUPPORTED', text) : unknown(text));
         },
       );
     });

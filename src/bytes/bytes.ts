@@ -1,3 +1,5 @@
+import { isSame, largeBytes, sampleOf } from './shared-bytes.ts';
+
 /** Thrown when bytes cannot be decoded. This error always means that the input is malformed, never that an invariant is broken. */
 export class DecodeError extends Error {
   override readonly name = 'DecodeError';
@@ -8,6 +10,8 @@ const twoTo32 = 0x1_0000_0000;
 const lengthRoomBytes = 4;
 /** Up to this length, a loop copies an ASCII string faster than the calls into Node.js that measure and encode it. */
 const shortChars = 64;
+/** Starts a back-reference in place of a length prefix. No value has this length. */
+const referenceMark = 0xffff_ffff;
 
 /**
  * Serializes values into a buffer that grows as needed. Fixed-size integers are little-endian, and `varint` is LEB128 as in
@@ -17,6 +21,8 @@ const shortChars = 64;
 export class Writer {
   #buffer: Buffer;
   #length: number;
+  /** The large values that `sharedBytes` has written, by their sample. It is undefined until `allowReferences` is called. */
+  #shared: Map<string, { readonly value: Buffer; readonly at: number }> | undefined;
   readonly headroom: number;
 
   constructor(options: { headroom?: number; capacity?: number } = {}) {
@@ -76,6 +82,31 @@ export class Writer {
   /** Writes the bytes with a varint length prefix. */
   bytes(value: Uint8Array): this {
     return this.varint(value.length).raw(value);
+  }
+
+  /** Lets `sharedBytes` write back-references. The caller must not move or truncate the written bytes afterwards. */
+  allowReferences(): this {
+    this.#shared ??= new Map();
+    return this;
+  }
+
+  /** Like `bytes`, but writes a repeated large value as `referenceMark`, its length and the distance back to its first copy. */
+  sharedBytes(value: Buffer): this {
+    const at = this.positionOf(value);
+    const start = this.length;
+    if (at !== undefined)
+      return this.varint(referenceMark)
+        .varint(value.length)
+        .varint(start - at);
+    this.varint(value.length);
+    if (value.length >= largeBytes) this.#shared?.set(sampleOf(value), { value, at: this.length });
+    return this.raw(value);
+  }
+
+  /** Returns the payload position of an earlier copy to which `sharedBytes` would refer. */
+  positionOf(value: Buffer): number | undefined {
+    const known = value.length < largeBytes ? undefined : this.#shared?.get(sampleOf(value));
+    return known !== undefined && isSame(known.value, value) ? known.at : undefined;
   }
 
   /** Writes the bytes without a length prefix. */
@@ -227,6 +258,16 @@ export class Reader {
     return this.raw(this.varint());
   }
 
+  /** Reads a value that `Writer.sharedBytes` wrote. */
+  sharedBytes(): Buffer {
+    const start = this.#position;
+    const prefix = this.varint();
+    if (prefix !== referenceMark) return this.raw(prefix);
+    const [length, distance] = [this.varint(), this.varint()];
+    if (distance > start || length > distance) throw new DecodeError('back-reference out of range');
+    return this.#buffer.subarray(start - distance, start - distance + length);
+  }
+
   raw(bytes: number): Buffer {
     const at = this.#take(bytes);
     return this.#buffer.subarray(at, at + bytes);
@@ -234,6 +275,14 @@ export class Reader {
 
   skip(bytes: number): void {
     this.#take(bytes);
+  }
+
+  /** Consumes the next bytes if they equal `prefix`, and returns whether they did. */
+  accept(prefix: Buffer): boolean {
+    const end = this.#position + prefix.length;
+    if (end > this.#end || prefix.compare(this.#buffer, this.#position, end) !== 0) return false;
+    this.#position = end;
+    return true;
   }
 
   /** Consumes the next `bytes` bytes, and returns a reader that is limited to them. */

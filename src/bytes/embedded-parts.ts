@@ -52,7 +52,8 @@ export function joinParts(message: Buffer, embedded: EmbeddedMessages): Buffer {
       skipField(reader, tag);
       joined.raw(message.subarray(start, reader.position));
     } else if (field.isRepeated) joined.varint(tag).bytes(joinParts(reader.bytes(), field.embedded));
-    else parts.set(tag, [...(parts.get(tag) ?? []), reader.bytes()]);
+    else if (parts.has(tag)) parts.get(tag)?.push(reader.bytes());
+    else parts.set(tag, [reader.bytes()]);
   }
   for (const [tag, each] of parts)
     joined.varint(tag).bytes(joinParts(Buffer.concat(each), embedded.get(tag)?.embedded ?? new Map()));

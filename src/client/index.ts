@@ -58,7 +58,13 @@ export type { MqttAdmin, MqttPage, MqttTarget, RetainedFilter, SessionFilter } f
 export type { BalancedTopic, BalanceOptions, NewTopic, SpreadTopic } from './admin/types/topics.ts';
 export type { UserChange, Users } from './admin/types/users.ts';
 export type { PartialOptions } from './arguments/options.ts';
-export type { ClientConnection, ClientFilter, ConnectedClient, ConsumedTopic } from '../model/clients.ts';
+export type {
+  ClientConnection,
+  ClientFilter,
+  ConnectedClient,
+  ConnectionName,
+  ConsumedTopic,
+} from '../model/clients.ts';
 export type { BrokerSettings, Setting, SettingDifference } from '../model/settings.ts';
 export type { AccessRule, RuleKey, UserInfo } from '../model/access.ts';
 export type { AuditOutcome, AuditPage, AuditRecord } from '../model/audit.ts';

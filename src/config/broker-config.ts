@@ -11,6 +11,7 @@ import { readSecurity } from './security-config.ts';
 import { securityWarnings } from './security-warnings.ts';
 import { readSabotage } from './sabotage.ts';
 import type { BrokerConfig, ProcessSettings } from './types.ts';
+import { readQuotas } from './quota-keys.ts';
 
 type BrokerValues = Values<typeof brokerKeys>;
 
@@ -151,12 +152,14 @@ export function resolveBrokerConfig(sources: Sources): BrokerConfig & ProcessSet
     },
     security: readSecurity(values),
     classic: readClassic(values),
+    quotas: readQuotas(values),
     mqtt: readMqtt(values),
     ...(values['mqtt.maxOfflineMessages'] > 0 && { maxOfflineMessages: values['mqtt.maxOfflineMessages'] }),
     amqpListen: values['amqp.listen'],
     stompListen: values['stomp.listen'],
     createTopicsOnUse: values.createTopicsOnUse,
     maxDelayMs: values['messages.maxDelay'],
+    memoryBudgetBytes: values['memory.budgetBytes'],
     avoid: values['sends.avoid'],
     ...(values['consumerGroups.idleExpiry'] !== neverMs && {
       idleExpiryMs: values['consumerGroups.idleExpiry'],

@@ -8,8 +8,11 @@ import { flag, key, lowerCase, type Key } from './key.ts';
 import { mqttKeys } from './mqtt-config.ts';
 import type { MemberAddress } from './types.ts';
 import { consumerGroupKeys } from './consumer-group-keys.ts';
+import { memoryKeys } from './memory-keys.ts';
 import { bytes, duration, quantity } from './quantity.ts';
+import { securityKeys } from './security-keys.ts';
 import { formatBytes, formatDuration, parseBytes } from './units.ts';
+import { quotaKeys } from './quota-keys.ts';
 
 const NAME = z
   .string()
@@ -115,61 +118,6 @@ const logLevel = key(LEVEL, {
 function showMembers(members: readonly MemberAddress[]): string {
   return members.map((m) => `${m.name}=${m.peerAddress},${m.clientAddress}`).join(' ');
 }
-
-function file(about: string): Key<string | undefined> {
-  return key(z.string().min(1).optional(), { type: 'path', about, scope: 'broker' });
-}
-
-/** Matches the contents of a key file: a key pair, a hexadecimal key or a PEM block. */
-const keyFileContents = /^[^/\\]{2,}:|^[0-9a-f]{64}(?:\s|$)|-----BEGIN/i;
-
-/** Defines a key that names a file of secrets. Its value is hidden only if an operator has entered a secret instead of the path. */
-function secretFile(about: string): Key<string | undefined> {
-  return { ...file(about), show: (path = '') => (keyFileContents.test(path) ? '(hidden)' : path) };
-}
-
-/** Keys that apply to both brokers and NameServers (docs/security.md). */
-const securityKeys = {
-  'auth.enabled': key(flag, {
-    type: 'true|false',
-    about:
-      'Enables authentication and authorization. Every request on the client port must be signed by a user whose ACL rules allow it.',
-    fallback: 'false',
-  }),
-  'auth.adminFile': secretFile(
-    'File containing the ACCESS_KEY:SECRET_KEY of the initial administrator, who cannot be locked out. Processes also use these credentials to sign their requests to NameServers. Required with auth.enabled. Must be the same on all brokers and NameServers.',
-  ),
-  'auth.secretsKeyFile': secretFile(
-    "File containing the encryption keys that protect users' secret keys, one key of 64 hexadecimal digits per line. The first key is used to encrypt, and any key can decrypt. Required with auth.enabled. Must be the same on all brokers and NameServers.",
-  ),
-  'auth.clockSkew': key(duration('1s', '36500d', '15h'), {
-    type: 'duration',
-    about:
-      "Maximum difference between a request's signed timestamp and the broker's clock. The Java, Go, Python and C# clients sign their local time as if it were UTC, so a value below 15h rejects clients in some time zones.",
-    fallback: '15h',
-    show: formatDuration,
-  }),
-  'tls.certFile': file(
-    'Certificate chain (PEM) for the client port. It is reloaded when the file changes. Default: no TLS.',
-  ),
-  'tls.keyFile': secretFile('Private key (PEM) for tls.certFile.'),
-  'tls.required': key(flag, {
-    type: 'true|false',
-    about:
-      'Whether the client port refuses plaintext connections. If false, it accepts both TLS and plaintext.',
-    fallback: 'false',
-  }),
-  'tls.caFile': file(
-    'CA certificates (PEM) used to verify NameServers and the client ports of brokers. Setting this key enables TLS for connections to them. Default: plaintext.',
-  ),
-  'peerTls.certFile': file(
-    'Certificate chain (PEM) that this process presents on peer connections, as both server and client. Set it on all brokers and NameServers or on none.',
-  ),
-  'peerTls.keyFile': secretFile('Private key (PEM) for peerTls.certFile.'),
-  'peerTls.caFile': file(
-    'CA certificate (PEM) for peer connections. Any holder of a certificate from this CA can replicate and forward messages, so use a dedicated CA.',
-  ),
-} as const;
 
 export const brokerKeys = {
   cluster: clusterName,
@@ -328,7 +276,9 @@ export const brokerKeys = {
   ...securityKeys,
   ...classicBrokerKeys,
   'messages.maxDelay': maxDelay,
+  ...memoryKeys,
   ...consumerGroupKeys,
+  ...quotaKeys,
   'sends.avoid': key(avoidTable, {
     type: 'rocketmq-5|rocketmq-4|off|list of LATENCY=TIME',
     about:
@@ -390,6 +340,7 @@ export const namesrvKeys = {
   ...securityKeys,
   ...classicRouteKeys,
   'messages.maxDelay': maxDelay,
+  ...memoryKeys,
   stopTimeout,
   'log.level': logLevel,
 } as const;

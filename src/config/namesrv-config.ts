@@ -22,6 +22,7 @@ export function resolveNamesrvConfig(sources: Sources): NamesrvConfig & ProcessS
     security: readSecurity(values),
     classic: readClassic(values),
     maxDelayMs: values['messages.maxDelay'],
+    memoryBudgetBytes: values['memory.budgetBytes'],
     logLevel: values['log.level'],
     stopTimeoutMs: values.stopTimeout,
   };

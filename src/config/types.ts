@@ -2,6 +2,7 @@ import type { ClassicSettings } from './classic-config.ts';
 import type { AvoidTable } from './avoid-table.ts';
 import type { SettingScope } from './key.ts';
 import type { MqttSettings } from './mqtt-config.ts';
+import type { QuotaLimits } from './quotas.ts';
 
 export interface MemberAddress {
   readonly name: string;
@@ -216,12 +217,15 @@ export interface BrokerConfig {
   readonly internalAddresses?: readonly string[];
   /** Maximum delay of a delayed message. @default 40 days */
   readonly maxDelayMs: number;
+  /** The memory for the messages of all clients. @default derived from the process's memory limit */
+  readonly memoryBudgetBytes?: number | undefined;
   /** The rules that say how long new messages bypass a broker group that was slow to commit. @default the RocketMQ 5 preset */
   readonly avoid?: AvoidTable;
   /** The idle expiry of the consumer groups that do not have their own. @default never */
   readonly idleExpiryMs?: number;
   /** The offline queue limit of MQTT sessions. The leader applies it even if it does not serve MQTT itself. @default no limit */
   readonly maxOfflineMessages?: number;
+  readonly quotas?: QuotaLimits;
   readonly transactions: TransactionSettings;
   /**
    * Limits the cardinality of metrics. At most this many topics, and at most this many (topic, consumer group) pairs, get their
@@ -264,6 +268,8 @@ export interface NamesrvConfig {
   readonly internalAddresses?: readonly string[];
   /** Maximum delay of a delayed message. @default 40 days */
   readonly maxDelayMs: number;
+  /** The memory for the messages of all clients. @default derived from the process's memory limit */
+  readonly memoryBudgetBytes?: number | undefined;
   readonly logLevel: string;
 }
 

@@ -19,7 +19,7 @@ export interface ClientPortOptions {
    * The gateway behind the fronts. On shutdown, `ClientPort` ends the gateway's long polls and streams before it closes the
    * fronts.
    */
-  readonly gateway?: Pick<Gateway, 'drain' | 'disconnected'> | undefined;
+  readonly gateway?: Pick<Gateway, 'drain' | 'connected' | 'disconnected'> | undefined;
   /** The TLS settings of the port. @default plaintext only */
   readonly tls?: PortTls | undefined;
   /** Whether to listen on the port minus 2 as well, to which old classic Java clients connect. @default false */
@@ -95,7 +95,12 @@ export class ClientPort implements AsyncDisposable {
     // A TLS handshake can complete after the port has closed.
     if (this.#closed !== undefined) return void socket.destroy();
     const address = clientAddress(`${socket.remoteAddress}:${socket.remotePort}`);
-    socket.once('close', () => this.#options.gateway?.disconnected(address));
+    const { gateway } = this.#options;
+    const remove = gateway?.connected(address, () => void socket.destroy());
+    socket.once('close', () => {
+      remove?.();
+      gateway?.disconnected(address);
+    });
     const [only, other] = this.#options.fronts;
     if (only !== undefined && other === undefined) return only.accept(socket);
     const drop = (): void => void socket.destroy();

@@ -4,9 +4,11 @@ import { unknown, type Failure, type Outcome } from '../errors/outcome.ts';
 import type { CallLimits, SessionStore } from '../gateway/api.ts';
 import type { WatchSessionsResult } from '../model/sessions/requests.ts';
 import { sessionTimes } from '../model/sessions/session.ts';
-import { retry } from './retry.ts';
+import { retry, type RetryLimits } from './retry.ts';
 
 const pollMs = 1000;
+/** An unknown outcome closes all of a holder's connections, so a slow leader gets this long, provided that it responds to the polls. */
+const uncertainMs = 30_000;
 
 type Revocation<Owner> = readonly [owner: Owner, cause: 'takeover' | 'deleted' | 'stale'];
 /** Returns the revocations that concern the given epochs. */
@@ -40,8 +42,9 @@ export class Holder<Owner> {
     this.#options = options;
     this.id = `${options.brokerName}/${randomBytes(8).toString('hex')}`;
     setMaxListeners(0, this.signal);
-    this.ready = this.retry((limits) => options.store.ensureTopic(limits));
-    this.supervise(this.#watch());
+    const isolation = { timeoutMs: sessionTimes.isolationMs, signal: this.signal };
+    this.ready = retry((limits) => options.store.ensureTopic(limits), isolation);
+    this.supervise(this.#watch(isolation));
   }
 
   /** Aborted when the holder ends. */
@@ -74,9 +77,15 @@ export class Holder<Owner> {
     return adopt(outcome, (byEpoch) => missed.flatMap((result) => [...revokedAmong(byEpoch, result)]));
   }
 
-  /** Retries an idempotent request through an election, unless the holder ends. `bytes` is the size of its messages. */
-  retry<T>(call: (limits: CallLimits) => Promise<Outcome<T>>, bytes = 0): Promise<Outcome<T>> {
-    return retry(call, { timeoutMs: sessionTimes.isolationMs, signal: this.signal, bytes });
+  /** Retries an idempotent request through an election, by default until the holder ends. `bytes` is the size of its messages. */
+  retry<T>(
+    call: (limits: CallLimits) => Promise<Outcome<T>>,
+    bytes = 0,
+    signal: AbortSignal = this.signal,
+  ): Promise<Outcome<T>> {
+    const timeoutMs = sessionTimes.isolationMs;
+    const graceMs = (): number => (this.hasEnded ? 0 : uncertainMs - timeoutMs);
+    return retry(call, { timeoutMs, graceMs, signal, bytes });
   }
 
   /** Ends the holder if the task throws. */
@@ -97,13 +106,13 @@ export class Holder<Owner> {
     this.#ended.abort();
   }
 
-  async #watch(): Promise<void> {
+  async #watch(isolation: RetryLimits): Promise<void> {
     const { store, onRevoked } = this.#options;
     const ready = await this.ready;
     if (ready.kind !== 'done') return this.fail(ready);
     for (let cursor = ''; !this.hasEnded;) {
       const request = { holder: this.id, cursor, pollMs };
-      const outcome = await this.retry((limits) => store.watch(request, limits));
+      const outcome = await retry((limits) => store.watch(request, limits), isolation);
       if (outcome.kind !== 'done') return this.fail(outcome);
       cursor = outcome.value.cursor;
       for (const missed of this.#acquiring) missed.push(outcome.value);

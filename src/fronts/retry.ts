@@ -5,6 +5,8 @@ import { delay, systemClock } from '../runtime/clock.ts';
 
 export interface RetryLimits {
   readonly timeoutMs: number;
+  /** Returns the additional time for a call whose outcome is unknown. @default none */
+  readonly graceMs?: () => number;
   readonly signal: AbortSignal;
   /** The size of the request's messages, for which each attempt gets extra time. @default 0 */
   readonly bytes?: number;
@@ -21,17 +23,19 @@ const backoffMsMax = 400;
  */
 export async function retry<T>(
   call: (limits: CallLimits) => Promise<Outcome<T>>,
-  { timeoutMs, signal, bytes, retriesOn = isTransient }: RetryLimits,
+  limits: RetryLimits,
 ): Promise<Outcome<T>> {
-  const endMs = performance.now() + timeoutMs;
+  const { signal, bytes, retriesOn = isTransient } = limits;
+  const timeoutAtMs = performance.now() + limits.timeoutMs;
   let isUncertain = false;
+  const endMs = (): number => timeoutAtMs + (isUncertain ? (limits.graceMs?.() ?? 0) : 0);
   for (let backoffMs = firstBackoffMs; ; backoffMs = Math.min(2 * backoffMs, backoffMsMax)) {
     const attempt = operationLimits({ deadlineMs: Infinity, cancellation: signal }, bytes);
-    const outcome = await call({ deadlineMs: Math.min(attempt.deadlineMs, endMs), signal });
+    const outcome = await call({ deadlineMs: Math.min(attempt.deadlineMs, endMs()), signal });
     if (outcome.kind === 'done') return outcome;
     isUncertain ||= outcome.kind === 'unknown';
     const maySucceed = retriesOn(outcome) || (isUncertain && isOverQuota(outcome));
-    const isRetried = maySucceed && performance.now() + backoffMs < endMs;
+    const isRetried = maySucceed && performance.now() + backoffMs < endMs();
     if (isRetried) await delay(systemClock, backoffMs, signal);
     if (!isRetried || signal.aborted) return isUncertain ? unknown(outcome.message) : outcome;
   }

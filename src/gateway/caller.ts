@@ -8,7 +8,15 @@ import type { GroupSettings } from '../model/groups.ts';
 import type { BrokerHistory, HistoryQuery } from '../model/history.ts';
 import type { TopicConfig } from '../model/topics.ts';
 import { MqttRights } from './access/mqtt-rights.ts';
-import { authorize, authorizeAdministrator, withPublicTopic, type Rights } from './access/rights.ts';
+import {
+  authorize,
+  authorizeAdministrator,
+  authorizeMessaging,
+  revocationOf,
+  withPublicTopic,
+  type Rights,
+} from './access/rights.ts';
+import type { Unwatch } from './access/rights-watcher.ts';
 import { Inventory } from './admin/inventory.ts';
 import { readHistory } from './admin/history.ts';
 import { ClusterAdmin, type ClusterQueries } from './admin/cluster-admin.ts';
@@ -19,7 +27,8 @@ import { Changes } from './admin/changes.ts';
 import type { Origin } from './audit/records.ts';
 import type { CallLimits } from './call-limits.ts';
 import type { TrackedClient } from './clients/client-registry.ts';
-import type { ClientTracker } from './clients/clients.ts';
+import { ClientTracker } from './clients/client-tracker.ts';
+import type { CloseConnection } from './clients/open-connections.ts';
 import { findTopic, type GatewayState } from './gateway-state.ts';
 import { groupSettings } from './operations/consumer-groups.ts';
 import { MessageReader } from './read/message-reader.ts';
@@ -48,6 +57,7 @@ export class Caller {
   readonly #rights: Rights;
   readonly #origin: Origin;
   #sender: Sender | undefined;
+  #clients: ClientTracker | undefined;
 
   constructor(state: GatewayState, rights: Rights, origin: Origin) {
     this.#state = state;
@@ -68,8 +78,41 @@ export class Caller {
     return this.#state.backend.view;
   }
 
+  /** Returns the broker group's time (see `Gateway.wallMs`). */
+  wallMs(): number {
+    return this.#state.wallMs();
+  }
+
   get clients(): ClientTracker {
-    return this.#state.clients;
+    return (this.#clients ??= new ClientTracker(this.#state.clients, this.user));
+  }
+
+  /** A refusal if the login is revoked, because its user was deleted, disabled or evicted. */
+  get revocation(): Refusal | undefined {
+    return revocationOf(this.#rights);
+  }
+
+  /**
+   * Binds the client's connection to this login. The gateway calls `close` when the login is revoked or an administrator closes the
+   * connection. The front must call the result when the connection has closed.
+   */
+  bindConnection(close: CloseConnection): Unwatch {
+    const unwatch = this.onRevoked(close);
+    const remove = this.#state.connections.add(this.#origin.address, close);
+    return () => {
+      unwatch();
+      remove();
+    };
+  }
+
+  /** Calls `end` when the login is revoked. It serves streams whose connection may also carry the calls of other users. */
+  onRevoked(end: (reason: Refusal) => void): Unwatch {
+    return this.#state.watcher.onRefused(this.#rights, () => this.revocation, end);
+  }
+
+  /** Calls `listener` shortly after the user's rights may have changed. */
+  onRightsChange(listener: () => void): Unwatch {
+    return this.#state.watcher.onChange(this.#rights, listener);
   }
 
   /** Lists the client in `flotilla cluster clients`. The front must close the record when the stream or connection ends. */
@@ -179,6 +222,11 @@ export class Caller {
    */
   authorize(action: Action, resource: ResourceKind, key: string): Refusal | undefined {
     return authorize(this.#rights, action, resource, key);
+  }
+
+  /** Returns a refusal unless the user may send or receive anything. Fronts check this before they store state that no rule covers. */
+  authorizeMessaging(): Refusal | undefined {
+    return authorizeMessaging(this.#rights);
   }
 
   /** Returns what this broker has recorded about the cluster, a topic or a consumer group, as far as the user may see it. */

@@ -5,6 +5,7 @@ import type { Diagnostics } from '../model/diagnostics.ts';
 import type { FilterCache } from '../model/filter/filter-cache.ts';
 import type { Setting } from '../model/settings.ts';
 import type { TopicConfig } from '../model/topics.ts';
+import type { RightsWatcher } from './access/rights-watcher.ts';
 import type { SecretBox } from './access/secret-box.ts';
 import type { LocalHistory } from './admin/history.ts';
 import type { LocalReplica, StoredSizes } from './admin/local-replica.ts';
@@ -14,6 +15,7 @@ import type { ClusterBackend } from './backend.ts';
 import type { CallLimits } from './call-limits.ts';
 import type { ClientListing, ClientRegistry } from './clients/client-registry.ts';
 import type { Clients } from './clients/clients.ts';
+import type { OpenConnections } from './clients/open-connections.ts';
 import type { EarlyConsumers } from './receive/early-consumers.ts';
 import { Rejected } from './validate/rejected.ts';
 import { topicInView } from './view/topics.ts';
@@ -23,6 +25,8 @@ export interface NameServerClients {
   readonly addresses: readonly string[];
   /** Returns all clients of one NameServer, regardless of the user's rights. */
   list(address: string, limits: CallLimits): Promise<Outcome<ClientListing>>;
+  /** Closes a client's connection to one NameServer. Resolves to false if there is none. */
+  disconnect(nameServer: string, client: string, limits: CallLimits): Promise<Outcome<boolean>>;
 }
 
 /** The parts of this broker or NameServer process that administrator requests can inspect and change. */
@@ -50,6 +54,10 @@ export interface GatewayState {
   readonly audit: AuditLog;
   readonly clients: Clients;
   readonly registry: ClientRegistry;
+  readonly connections: OpenConnections;
+  readonly watcher: RightsWatcher;
+  /** The access key in `auth.adminFile`, or undefined if authentication is disabled. */
+  readonly fileAdministrator: string | undefined;
   readonly classic: ClassicState;
   readonly filters: FilterCache;
   readonly earlyConsumers: EarlyConsumers;

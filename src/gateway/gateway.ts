@@ -4,6 +4,7 @@ import { Refusals } from '../metrics/refusals.ts';
 import { FilterCache } from '../model/filter/filter-cache.ts';
 import type { MemberMode } from '../model/members.ts';
 import { noAuthentication, type Authenticator, type Credentials } from './access/authenticator.ts';
+import { RightsWatcher } from './access/rights-watcher.ts';
 import { AuditLog, type AuditOutput } from './audit/audit-log.ts';
 import type { Origin } from './audit/records.ts';
 import type { ClusterBackend } from './backend.ts';
@@ -11,6 +12,7 @@ import { Caller } from './caller.ts';
 import type { BusyClientTable } from './clients/busy-clients.ts';
 import { ClientRegistry } from './clients/client-registry.ts';
 import { Clients, type ClientLimits } from './clients/clients.ts';
+import { OpenConnections, type CloseConnection } from './clients/open-connections.ts';
 import type { GatewayState, LocalProcess } from './gateway-state.ts';
 import type { GatewayLogger } from './logger.ts';
 import { EarlyConsumers } from './receive/early-consumers.ts';
@@ -69,6 +71,9 @@ export class Gateway {
       audit: new AuditLog({ backend, output, wallMs, onInternalError: this.onInternalError }),
       clients: new Clients(backend, options, this.onInternalError),
       registry: new ClientRegistry(),
+      connections: new OpenConnections(),
+      watcher: new RightsWatcher(this.onInternalError),
+      fileAdministrator: this.fileAdministrator,
       classic: new ClassicState(backend, this.onInternalError),
       filters: new FilterCache(),
       earlyConsumers: new EarlyConsumers(),
@@ -78,6 +83,9 @@ export class Gateway {
       local: options.local ?? {},
     };
   }
+
+  /** Returns the broker group's time. Fronts use it for delays and expiration, because the local clock may be wrong (S52). */
+  readonly wallMs = (): number => this.#state.wallMs();
 
   /** Verifies a client's credentials. A failed login is recorded in the audit log. */
   authenticate(credentials: Credentials | undefined, origin: Origin): Checked<Caller> {
@@ -94,6 +102,11 @@ export class Gateway {
     const user = this.#authenticator.isUser?.(accessKey) === true ? accessKey : '';
     this.#state.audit.loginFailed({ user, origin }, refusal);
     return refusal;
+  }
+
+  /** Lets an administrator close a connection that belongs to no single login. Call the result when the connection has closed. */
+  connected(address: string, close: CloseConnection): () => void {
+    return this.#state.connections.add(address, close);
   }
 
   /** Removes the clients of a closed connection from `flotilla cluster clients`. `address` is their `ClientIdentity.address`. */

@@ -25,7 +25,7 @@ export class TrustedAccess {
     this.destinations = new DestinationStore(state, topic);
   }
 
-  /** Returns a caller that may also send to the front's topic while its user is enabled. Clients must not be able to name the topic. */
+  /** Returns a caller that may also send to the front's topic while `authorizeMessaging` allows it. Clients must not be able to name the topic. */
   allowSends(caller: Caller): Caller {
     return Caller.withPublicTopic(caller, this.#topic);
   }

@@ -93,10 +93,11 @@ function addressList(addresses: readonly string[]): AdminResponse {
 /** Returns the handler for a health probe path, /metrics or /rocketmq/nsaddr, or undefined for any other path. */
 function resourceAt(
   { checks, metrics, nameServers }: AdminHttpOptions,
-  url: URL,
+  target: string,
 ): (() => AdminResponse | Promise<AdminResponse>) | undefined {
-  const { pathname, searchParams } = url;
-  switch (pathname) {
+  const { searchParams } = new URL(target, BASE);
+  // The path is not normalized, because a proxy that publishes only the dashboard would let `/topics/..\metrics` through.
+  switch (target.split('?', 1)[0]) {
     case '/livez':
       return () => probe(checks.live, searchParams);
     case '/readyz': {
@@ -119,7 +120,7 @@ function responseTo(
   { method, url = '/' }: IncomingMessage,
 ): AdminResponse | Promise<AdminResponse> {
   if (!URL.canParse(url, BASE)) return { status: 400, type: TEXT, body: 'malformed path\n' };
-  const read = resourceAt(options, new URL(url, BASE));
+  const read = resourceAt(options, url);
   if (read === undefined) return { status: 404, type: TEXT, body: NOT_FOUND_BODY };
   if (method !== 'GET' && method !== 'HEAD')
     return {
@@ -133,7 +134,7 @@ function responseTo(
 
 /** Returns whether the request's path is neither a health probe nor /metrics, in which case it may be a dashboard page. */
 function isPage(options: AdminHttpOptions, { url = '/' }: IncomingMessage): boolean {
-  return URL.canParse(url, BASE) && resourceAt(options, new URL(url, BASE)) === undefined;
+  return URL.canParse(url, BASE) && resourceAt(options, url) === undefined;
 }
 
 async function respond(

@@ -1,3 +1,4 @@
+import { memoryCatalog } from './memory-catalog.ts';
 import { usageMetrics } from './usage-catalog.ts';
 
 /**
@@ -24,6 +25,7 @@ export const processMetrics = {
     help: 'JavaScript heap limit. The process exits if it is exceeded.',
   },
   nodejs_external_memory_bytes: { kind: 'gauge', help: 'Buffer memory outside the JavaScript heap.' },
+  ...memoryCatalog,
   process_cpu_seconds_total: { kind: 'counter', help: 'User and system CPU time.' },
   process_start_time_seconds: { kind: 'gauge', help: 'Process start time as a Unix timestamp.' },
   process_open_fds: {
@@ -160,6 +162,10 @@ export const storageMetrics = {
     help: 'Disk space level: 0 = enough space, 1 = soft limit (sends are refused), 2 = hard limit (the broker also gives up leadership).',
   },
   ...usageMetrics,
+  flotilla_clock_skew_seconds: {
+    kind: 'gauge',
+    help: "How far this broker's system clock is ahead of its broker group's time. Differences of up to 5 s may be reported as 0.",
+  },
   flotilla_retention_clock_in_doubt: {
     kind: 'gauge',
     help: '1 while age-based retention is delayed because the wall clock may be wrong, otherwise 0.',
@@ -312,15 +318,15 @@ export const mqttMetrics = {
   },
   flotilla_mqtt_sessions: {
     kind: 'gauge',
-    help: 'MQTT sessions in the broker group, connected or not. The limit is 100,000.',
+    help: 'MQTT sessions in the broker group, connected or not. The limit is `limits.sessions`.',
   },
   flotilla_mqtt_retained_messages: {
     kind: 'gauge',
-    help: 'Retained messages in the broker group. The limit is 100,000.',
+    help: 'Retained messages in the broker group. The limit is `limits.retained`.',
   },
   flotilla_mqtt_table_bytes: {
     kind: 'gauge',
-    help: 'Size of the MQTT tables in the broker group. The limit is 64 MiB each for sessions and retained messages, and 32 MiB for saved messages.',
+    help: 'Size of the MQTT tables in the broker group. The default limit is 80 MiB each for sessions and retained messages, and 32 MiB for saved messages.',
     labels: ['table'],
   },
   flotilla_mqtt_session_lag_messages: {

@@ -1,9 +1,10 @@
 import { readdirSync } from 'node:fs';
 import { getHeapStatistics } from 'node:v8';
+import { memoryBudget } from '../net/memory/budget.ts';
 import { systemClock } from '../runtime/clock.ts';
 import { readVersion } from '../runtime/version.ts';
 import { EventLoopDelay } from './event-loop-delay.ts';
-import type { Metrics } from './metrics.ts';
+import type { Metrics, Sample } from './metrics.ts';
 
 const MICROSECONDS = 1e6;
 
@@ -23,6 +24,10 @@ export function observeProcess(metrics: Metrics, files: OpenFileLimit): Disposab
   metrics.observe('nodejs_heap_used_bytes', () => process.memoryUsage().heapUsed);
   metrics.observe('nodejs_heap_limit_bytes', () => getHeapStatistics().heap_size_limit);
   metrics.observe('nodejs_external_memory_bytes', () => process.memoryUsage().external);
+  metrics.observe('flotilla_memory_budget_bytes', () => memoryBudget.limitBytes);
+  metrics.observe('flotilla_memory_used_bytes', () => byUse(memoryBudget.used));
+  metrics.observe('flotilla_memory_waits_total', () => byUse(memoryBudget.waits));
+  metrics.observe('flotilla_memory_refusals_total', () => byUse(memoryBudget.refusals));
   metrics.observe('process_cpu_seconds_total', () => {
     const { user, system } = process.cpuUsage();
     return (user + system) / MICROSECONDS;
@@ -40,6 +45,10 @@ export function observeProcess(metrics: Metrics, files: OpenFileLimit): Disposab
     () => performance.eventLoopUtilization().active / 1000,
   );
   return delay;
+}
+
+function byUse(values: Readonly<Record<string, number>>): Sample[] {
+  return Object.entries(values).map(([use, value]) => [{ use }, value]);
 }
 
 function openFds(): number | readonly [] {

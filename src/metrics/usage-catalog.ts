@@ -1,4 +1,4 @@
-/** The metrics about what keeps messages on disk, and about messages that were deleted unread. */
+/** The metrics about quotas, about what keeps messages on disk, and about messages that were deleted unread. */
 export const usageMetrics = {
   flotilla_disk_held_bytes: {
     kind: 'gauge',
@@ -25,5 +25,15 @@ export const usageMetrics = {
   flotilla_dead_letters_expiring: {
     kind: 'gauge',
     help: 'Pending dead letters in the last tenth of their retention. Only the leader counts them.',
+  },
+  flotilla_quota_used_ratio: {
+    kind: 'gauge',
+    help: "Used fraction of a table's quota, for the broker group (empty user) and for the user that has the most. Only the leader reports it.",
+    labels: ['table', 'user'],
+  },
+  flotilla_quota_refusals_total: {
+    kind: 'counter',
+    help: 'Requests that a `limits.*` setting refused since this broker became the leader.',
+    labels: ['table'],
   },
 } as const;

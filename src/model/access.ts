@@ -29,6 +29,36 @@ export interface UserInfo {
   readonly rules: readonly AccessRule[];
 }
 
+/**
+ * Whether the user may perform the action on the named resource. A deny rule overrides any allow rule, and anything that no rule
+ * allows is denied. An enabled administrator may do everything.
+ */
+export function mayUser(user: UserInfo, action: Action, resource: ResourceKind, name: string): boolean {
+  if (!user.enabled || user.administrator) return user.enabled;
+  return rulesAllow(user.rules, action, resource, name);
+}
+
+/** Whether an allow rule matches the action and the named resource, and no deny rule does. */
+export function rulesAllow(
+  rules: readonly AccessRule[],
+  action: Action,
+  resource: ResourceKind,
+  name: string,
+): boolean {
+  let allowed = false;
+  for (const rule of rules) {
+    if (!rule.actions.includes(action) || !concerns(rule, resource, name)) continue;
+    if (rule.effect === 'deny') return false;
+    allowed = true;
+  }
+  return allowed;
+}
+
+function concerns(rule: AccessRule, resource: ResourceKind, name: string): boolean {
+  if (rule.resource !== resource) return false;
+  return rule.match === 'prefix' ? name.startsWith(rule.name) : name === rule.name;
+}
+
 /** Formats the names that a rule covers. A trailing `*` marks a prefix. */
 export function namePattern({ match, name }: Pick<RuleKey, 'match' | 'name'>): string {
   return match === 'prefix' ? `${name}*` : name;

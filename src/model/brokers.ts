@@ -61,4 +61,9 @@ export interface BrokerStatus {
   readonly clients?: BusyClients | undefined;
   readonly disk?: DiskUsage | undefined;
   readonly diagnostics?: Diagnostics | undefined;
+  /** How far the leader's store times are ahead of the clock, if the data format is too old to correct them. */
+  readonly storeTimeLeadMs?: number | undefined;
 }
+
+/** The prefix of the entry about a wrong clock in `BrokerStatus.problems`. Clients select their advice by this text. */
+export const clockSkewProblem = 'its clock is';

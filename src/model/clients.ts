@@ -31,6 +31,9 @@ export interface ClientConnection {
   readonly sinceMs: number;
 }
 
+/** Identifies a connection in the cluster. */
+export type ConnectionName = Pick<ClientConnection, 'server' | 'address'>;
+
 export interface ConsumedTopic {
   readonly topic: string;
   /** The consumer group, or '' if the client reads the topic without one. */

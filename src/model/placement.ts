@@ -287,6 +287,14 @@ export function positionsOfPart<T extends { readonly queueId: number }>(
   return own.length > 0 || (part === 0 && positions.length === 0) ? own : undefined;
 }
 
+/** Whether a request names a queue outside the first `parts` broker groups of a placement. */
+export function exceedsParts(
+  { positions }: { readonly positions: readonly { readonly queueId: number }[] },
+  parts: number,
+): boolean {
+  return positions.some(({ queueId }) => partOfQueue(queueId) >= parts);
+}
+
 export function groupOfQueue({ groups }: Placement, queueId: number): string {
   return groups[partOfQueue(queueId)] ?? '';
 }

@@ -23,6 +23,7 @@ import { serveAdmin } from './observe.ts';
 import { Registry } from './registry.ts';
 import { Gateway } from '../gateway/gateway.ts';
 import { fronts } from '../fronts/fronts.ts';
+import { memoryBudget } from '../net/memory/budget.ts';
 
 interface LogParts {
   /** Returns the most recent log lines of this process, which the dashboard displays. @default none */
@@ -72,6 +73,7 @@ export class NameServer implements AsyncDisposable {
     const { clusterName, listen, adminListen } = config;
     const security = await Security.open(config.security, { stack: opening, logger });
     const registry = new Registry({ clusterName });
+    memoryBudget.configure(config.memoryBudgetBytes);
     const metrics = new Metrics();
     observeSecurity(metrics, security);
     const refusals = new Refusals();
@@ -85,6 +87,7 @@ export class NameServer implements AsyncDisposable {
         localLeader: () => undefined,
         refusals,
         sendTimes,
+        memory: memoryBudget,
       }),
     );
     const users = security.secrets && opening.use(new UserPoller(backend));

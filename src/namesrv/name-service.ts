@@ -20,7 +20,7 @@ import {
 import { RegisterStream } from './register-stream.ts';
 import type { ClusterView } from '../model/cluster.ts';
 import type { Registry } from './registry.ts';
-import { failStream, type ServerStream } from './streams.ts';
+import { failStream, onGone, type ServerStream } from './streams.ts';
 import { ViewMessages, writtenOnce } from './view-messages.ts';
 import { WatchStream } from './watch-stream.ts';
 import { authenticateNative } from '../fronts/grpc/authenticate.ts';
@@ -116,9 +116,13 @@ export class NameService {
   #admits(call: ServerStream & { readonly metadata: Metadata; getPeer(): string }): boolean {
     if (this.#gateway === undefined) return true;
     const caller = authenticateNative(this.#gateway, call);
-    const admin = caller.kind === 'done' ? caller.value.administer() : caller;
-    if (admin.kind !== 'done') failStream(call, new FlotillaError(admin.code, admin.message));
-    return admin.kind === 'done';
+    const authorize = (): boolean => {
+      const admin = caller.kind === 'done' ? caller.value.administer() : caller;
+      if (admin.kind !== 'done') failStream(call, new FlotillaError(admin.code, admin.message));
+      return admin.kind === 'done';
+    };
+    if (caller.kind === 'done') onGone(call, caller.value.onRightsChange(authorize));
+    return authorize();
   }
 
   #register(call: ServerDuplexStream<RegisterRequest, RegisterResponse>): void {

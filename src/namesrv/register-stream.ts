@@ -8,7 +8,7 @@ import { advertiseFormats } from '../proto/format-headers.ts';
 import { isUndecodable, type Undecodable } from '../proto/decoding.ts';
 import { placementChangesHeader, type RegisterRequest, type RegisterResponse } from '../proto/namesrv.ts';
 import type { ReplicaReport } from './group-route.ts';
-import type { Registration, Registry } from './registry.ts';
+import { defaultMaxBrokers, type Registration, type Registry } from './registry.ts';
 import { failStream, onGone } from './streams.ts';
 
 interface Held {
@@ -36,6 +36,11 @@ function reportAfter(
   const topics = known !== undefined && sameTopics(known, changedTopics) ? known : changedTopics;
   if (state === null) return { ...before, topics };
   const { term, role, leader, format, members, brokerGroups, drained, mode } = state;
+  if (Math.max(members.length, brokerGroups.length) > defaultMaxBrokers)
+    throw new FlotillaError(
+      'INVALID_ARGUMENT',
+      `a registration may list at most ${defaultMaxBrokers} members or broker groups`,
+    );
   return {
     term,
     role,

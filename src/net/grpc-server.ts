@@ -1,4 +1,4 @@
-import type { Http2Server } from 'node:http2';
+import type { Http2Server, ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
 import {
   Server,
@@ -34,6 +34,12 @@ export class GrpcEndpoint {
       widenWindows(http2);
       direct.intercept(http2);
     }
+  }
+
+  /** Calls the listener for each new call, after the call's handler has been attached to its stream. */
+  onStream(listener: (stream: ServerHttp2Stream, path: string) => void): void {
+    for (const http2 of http2ServersOf(this.#server))
+      http2.on('stream', (stream, headers) => listener(stream, headers[':path'] ?? ''));
   }
 
   accept(socket: Socket): void {

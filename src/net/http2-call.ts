@@ -24,7 +24,7 @@ export interface Failure {
 /** The sending side of a server-streaming call. */
 export interface Responses {
   /** Writes messages as fast as the client reads them. Returns false if the call ended before all of them were written. */
-  write(messages: Iterable<Serializable>): Promise<boolean>;
+  write(messages: Iterable<Serializable>, retained?: readonly Buffer[]): Promise<boolean>;
   /** Ends the call, with the status OK unless a failure is given. */
   end(failure?: Failure): void;
 }
@@ -117,12 +117,12 @@ export class Http2Call implements CallHead, Responses {
     this.#stream.end(join([response], prefixBytes + response.length));
   }
 
-  write(messages: Iterable<Serializable>): Promise<boolean> {
+  write(messages: Iterable<Serializable>, retained?: readonly Buffer[]): Promise<boolean> {
     if (performance.now() > this.#deadlineMs)
       this.end({ code: status.DEADLINE_EXCEEDED, details: 'Deadline exceeded' });
     if (this.#isOver) return Promise.resolve(false);
     if (!this.#stream.headersSent) this.#sendHeaders();
-    return writeJoined(this.#stream, messages);
+    return writeJoined(this.#stream, messages, retained);
   }
 
   end(failure?: Failure): void {

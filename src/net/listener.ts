@@ -4,6 +4,8 @@ import { splitAddress } from './address.ts';
 
 /** The error codes that mean that this machine does not have the address to listen on. An example is ::1 when IPv6 is disabled. */
 const notHere = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT']);
+/** The number of connections that may wait to be accepted. The default of 511 overflows when a fleet of clients reconnects. */
+const backlog = 4096;
 
 /** Listens for TCP connections on every IP address to which a host name resolves. */
 export class Listener {
@@ -59,7 +61,7 @@ function listen(server: Server, host: string, port: number): Promise<number> {
     // Keep this error handler even after listening has started, so that an error in accepting a connection cannot crash the
     // process.
     server.on('error', reject);
-    server.listen({ host, port }, () => {
+    server.listen({ host, port, backlog }, () => {
       const address = server.address();
       resolve(typeof address === 'object' && address !== null ? address.port : port);
     });

@@ -1,13 +1,10 @@
 import type { Duplex } from 'node:stream';
 import { Metadata, status, type sendUnaryData, type ServerUnaryCall } from '@grpc/grpc-js';
-import { prefixBytes, streamBelow } from './joined-messages.ts';
+import { sizeOf } from '../bytes/shared-bytes.ts';
+import { outboxOf, prefixOf, streamBelow } from './joined-messages.ts';
 
 /** Below this size, copying the parts of a message into one buffer is cheaper than writing them separately. */
 const copyBytesMax = 4096;
-
-export function sizeOf(parts: readonly Buffer[]): number {
-  return parts.reduce((bytes, part) => bytes + part.length, 0);
-}
 
 /**
  * Writes one gRPC message that consists of several buffers. This function bypasses grpc-js, which would copy the message. The
@@ -40,18 +37,22 @@ export function respondWithParts<Req>(
     return;
   }
   call.sendMetadata(new Metadata());
-  writeMessage(stream, parts, () => undefined);
+  const outbox = outboxOf(stream);
+  outbox.add(withPrefix(parts));
   // Given a status instead of a response, grpc-js sends only the trailers.
-  callback({ code: status.OK, details: 'OK' });
+  outbox.finish(() => callback({ code: status.OK, details: 'OK' }));
+}
+
+/** Returns the chunks of the gRPC message that consists of these parts. */
+export function withPrefix(parts: readonly Buffer[]): Buffer[] {
+  const bytes = sizeOf(parts);
+  const chunks = [prefixOf(bytes), ...parts];
+  return bytes < copyBytesMax ? [Buffer.concat(chunks)] : chunks;
 }
 
 function writeMessage(stream: Duplex, parts: readonly Buffer[], onWritten: () => void): void {
   if (!stream.writable) return;
-  const bytes = sizeOf(parts);
-  const prefix = Buffer.allocUnsafe(prefixBytes);
-  prefix[0] = 0;
-  prefix.writeUInt32BE(bytes, 1);
-  const pieces = bytes < copyBytesMax ? [Buffer.concat([prefix, ...parts])] : [prefix, ...parts];
+  const pieces = withPrefix(parts);
   const last = pieces.pop();
   stream.cork();
   for (const piece of pieces) stream.write(piece);

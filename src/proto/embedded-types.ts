@@ -2,12 +2,13 @@ import type { PackageDefinition } from '@grpc/proto-loader';
 import { z } from 'zod';
 import { assert } from '../errors/flotilla-error.ts';
 import type { EmbeddedMessage, EmbeddedMessages } from '../bytes/embedded-parts.ts';
+import type { FieldShape, Shape } from './field-count.ts';
 
 /** The parts of a protobuf DescriptorProto that `EmbeddedTypes` reads. */
 const descriptor = z.object({
   name: z.string(),
   field: z.array(z.object({ number: z.number(), label: z.string(), type: z.string(), typeName: z.string() })),
-  nestedType: z.array(z.object({ name: z.string() })),
+  nestedType: z.array(z.looseObject({ name: z.string() })),
 });
 const lengthDelimited = 2;
 
@@ -41,6 +42,22 @@ export class EmbeddedTypes {
       embedded.set(number * 8 + lengthDelimited, { isRepeated, embedded: inner });
     }
     return embedded;
+  }
+
+  /** Describes all fields of a type, which must not be recursive. */
+  shapeOf(type: object): Shape {
+    const { field, nestedType } = descriptor.parse(type);
+    return new Map(
+      field.map(({ number, label, type: kind, typeName }): [number, FieldShape] => {
+        if (kind === 'TYPE_MESSAGE')
+          return [
+            number,
+            this.shapeOf(nestedType.find(({ name }) => name === typeName) ?? this.#find(typeName)),
+          ];
+        if (kind === 'TYPE_STRING' || kind === 'TYPE_BYTES') return [number, 'bytes'];
+        return [number, label === 'LABEL_REPEATED' ? 'numbers' : 'number'];
+      }),
+    );
   }
 
   /**

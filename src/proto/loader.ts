@@ -9,6 +9,8 @@ import { z } from 'zod';
 import { assert } from '../errors/flotilla-error.ts';
 import { EmbeddedTypes } from './embedded-types.ts';
 import { isWhole, joinParts, type EmbeddedMessages } from '../bytes/embedded-parts.ts';
+import { fieldLimits } from '../bytes/request-reader.ts';
+import { checkFieldCount, type PartLimits, type Shape } from './field-count.ts';
 
 /**
  * The package's root directory, which contains package.json. It is two levels above this file in the sources, and three levels
@@ -37,8 +39,13 @@ const loaderOptions = z
 /**
  * Loads a service definition, e.g. `loadService('flotilla/v1/admin.proto', 'flotilla.v1.Admin')`. It blocks, so call it only at
  * startup. 64-bit integers are decoded to numbers, so callers must check that they are safe integers.
+ * @param limits the limits of the methods whose requests need more than `fieldLimits.request` fields
  */
-export function loadService(file: string, service: string): ServiceDefinition {
+export function loadService(
+  file: string,
+  service: string,
+  limits: Readonly<Record<string, PartLimits>> = {},
+): ServiceDefinition {
   const types = loadProto(file);
   const definition = types[service];
   assert(definition !== undefined && !('format' in definition), `${file} defines no service ${service}`);
@@ -48,7 +55,11 @@ export function loadService(file: string, service: string): ServiceDefinition {
       name,
       {
         ...method,
-        requestDeserialize: joining(method.requestDeserialize, embedded.of(method.requestType.type)),
+        requestDeserialize: counting(
+          joining(method.requestDeserialize, embedded.of(method.requestType.type)),
+          () => embedded.shapeOf(method.requestType.type),
+          limits[name] ?? { fields: fieldLimits.request, messages: fieldLimits.request },
+        ),
         responseDeserialize: joining(method.responseDeserialize, embedded.of(method.responseType.type)),
       },
     ]),
@@ -65,6 +76,19 @@ function loadProto(file: string): PackageDefinition {
  */
 function joining<T>(decode: (bytes: Buffer) => T, embedded: EmbeddedMessages): (bytes: Buffer) => T {
   return (bytes) => decode(isWhole(bytes, embedded) ? bytes : joinParts(bytes, embedded));
+}
+
+/** Wraps a decoder so that it refuses a request with too many fields. A small request needs no check. */
+function counting<T>(
+  decode: (bytes: Buffer) => T,
+  shapeOf: () => Shape,
+  limits: PartLimits,
+): (bytes: Buffer) => T {
+  let shape: Shape | undefined;
+  return (bytes) => {
+    if (bytes.length > limits.messages) checkFieldCount(bytes, (shape ??= shapeOf()), limits);
+    return decode(bytes);
+  };
 }
 
 function findRoot(start: string): string {

@@ -31,9 +31,13 @@ export type RegisterResponse = Frozen<RegisterResponse__Output>;
 export type WatchRequest = Frozen<WatchRequest__Output>;
 export type WatchResponse = Frozen<WatchResponse__Output>;
 
+/** A registration lists all topics of a broker group, with their placements. */
+export const registrationLimits = { fields: 4_194_304, messages: 524_288 } as const;
+
 export const nameServerService: ServiceDefinition = loadService(
   'flotilla/v1/namesrv.proto',
   'flotilla.v1.NameServer',
+  { Register: registrationLimits },
 );
 
 function method<Request, Response>(name: string): MethodDefinition<Request, Response> {

@@ -3,6 +3,7 @@ import { Reader, Writer } from '../bytes/bytes.ts';
 import { rawMethod } from './frame.ts';
 import { skipField } from '../bytes/protobuf.ts';
 import { outcomeNumber, outcomeOf } from './outcome-wire.ts';
+import { requestReader } from '../bytes/request-reader.ts';
 
 /**
  * The streaming gRPC method defined in proto/flotilla/v1/produce.proto. The method exchanges raw bytes and uses a custom codec,
@@ -74,7 +75,7 @@ export interface ProduceHeader {
 
 /** Decodes all fields of a produce request except its list of individual messages. @throws DecodeError */
 export function readProduceHeader(frame: Buffer): ProduceHeader {
-  const reader = new Reader(frame);
+  const reader = requestReader(frame);
   let sequence = 0;
   let timeoutMs = 0;
   let pack: Buffer | undefined;

@@ -2,6 +2,7 @@ import { Reader, Writer } from '../bytes/bytes.ts';
 import { encodeDeliveries, readRun, type DeliveredRun, type MessageParts } from './consume/responses.ts';
 import { rawMethod } from './frame.ts';
 import { readPacked, skipField, writePacked } from '../bytes/protobuf.ts';
+import { requestReader } from '../bytes/request-reader.ts';
 
 /**
  * The gRPC method defined in proto/flotilla/v1/read.proto. The method exchanges raw bytes and uses a custom codec, so that the
@@ -76,7 +77,7 @@ export function encodeReadRequest(request: ReadRequest): Buffer {
 
 /** Decodes the request of a `Read` call. @throws DecodeError */
 export function decodeReadRequest(bytes: Buffer): ReadRequest {
-  const reader = new Reader(bytes);
+  const reader = requestReader(bytes);
   const texts = { topic: '', tags: '', sql: '' };
   const numbers = { maxMessages: 0, maxBytes: 0, waitMs: 0 };
   const positions: QueuePosition[] = [];

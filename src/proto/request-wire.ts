@@ -2,6 +2,7 @@ import { Reader, Writer } from '../bytes/bytes.ts';
 import { skipField } from '../bytes/protobuf.ts';
 import type { ReturnAddress } from '../model/classic/requests.ts';
 import { rawMethod } from './frame.ts';
+import { requestReader } from '../bytes/request-reader.ts';
 
 /** The gRPC methods defined in proto/flotilla/v1/request.proto. They exchange raw bytes, so that the SDK needs no protobuf library. */
 const unary = { requestStream: false, responseStream: false } as const;
@@ -39,7 +40,7 @@ export function encodeRequestCall({ message, timeoutMs }: RequestCall): Buffer {
 /** @throws DecodeError */
 export function decodeRequestCall(bytes: Buffer): RequestCall {
   const call = { message: nothing, timeoutMs: 0 };
-  for (const reader = new Reader(bytes); reader.remaining > 0;) {
+  for (const reader = requestReader(bytes); reader.remaining > 0;) {
     const tag = reader.varint();
     if (tag === field.message) call.message = reader.bytes();
     else if (tag === field.timeoutMs) call.timeoutMs = reader.varint();
@@ -75,7 +76,7 @@ export function encodeReplyCall({ message, replyTo, correlationId }: ReplyCall):
 /** @throws DecodeError */
 export function decodeReplyCall(bytes: Buffer): ReplyCall {
   const call = { message: nothing, replyTo: '', correlationId: '' };
-  for (const reader = new Reader(bytes); reader.remaining > 0;) {
+  for (const reader = requestReader(bytes); reader.remaining > 0;) {
     const tag = reader.varint();
     if (tag === field.message) call.message = reader.bytes();
     else if (tag === field.replyTo) call.replyTo = reader.string();

@@ -47,6 +47,18 @@ export const systemClock: Clock = {
   },
 };
 
+/** Returns a clock that differs from `clock` only in its wall-clock time. */
+export function withWallTime(clock: Clock, wallMs: () => number): Clock {
+  return {
+    wallMs,
+    monotonicMs: () => clock.monotonicMs(),
+    bootMs: () => clock.bootMs(),
+    soon: (run) => clock.soon(run),
+    after: (ms, run) => clock.after(ms, run),
+    every: (ms, run) => clock.every(ms, run),
+  };
+}
+
 /** Resolves after `ms` milliseconds, or as soon as the signal is aborted. Never rejects. */
 export function delay(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
   if (signal.aborted) return Promise.resolve();

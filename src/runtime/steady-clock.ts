@@ -32,6 +32,8 @@ export class SteadyClock implements Clock {
    */
   #pendingStepMs = 0;
   #pendingSinceMs = 0;
+  /** The total of the wall clock's jumps that a suspension explains. */
+  #suspendedMs = 0;
 
   /** @param onStep called with the size of each clock step in milliseconds */
   constructor(clock: Clock, onStep: (stepMs: number) => void) {
@@ -52,6 +54,11 @@ export class SteadyClock implements Clock {
     return wallMs - Math.max(0, this.#pendingStepMs);
   }
 
+  /** Returns the monotonic time plus the suspensions that `wallMs` has detected. It is cheaper and more precise than `bootMs`. */
+  elapsedMs(): number {
+    return this.#clock.monotonicMs() + this.#suspendedMs;
+  }
+
   /** Reads the clock once a second until disposed, so that a clock step is detected promptly even if no other code reads the time. */
   watch(): Disposable {
     return this.every(watchMs, () => this.wallMs());
@@ -62,7 +69,10 @@ export class SteadyClock implements Clock {
     const sleptMs = asleepMs - this.#asleepMs;
     this.#asleepMs = asleepMs;
     const stepMs = byMs - (sleptMs < noiseMs ? 0 : sleptMs);
-    if (Math.abs(stepMs) <= stepMsMin) return;
+    if (Math.abs(stepMs) <= stepMsMin) {
+      this.#suspendedMs += byMs;
+      return;
+    }
     const pendingStepMs = this.#pendingStepMs + stepMs;
     this.#pendingStepMs = Math.abs(pendingStepMs) < noiseMs ? 0 : pendingStepMs;
     this.#pendingSinceMs = nowMs;

@@ -1,4 +1,5 @@
 import { defaultAvoidTable, type AvoidTable } from '../config/avoid-table.ts';
+import { defaultQuotas, type QuotaLimits } from '../config/quotas.ts';
 
 /** The limits of the store. A request that would exceed a limit is refused, never queued indefinitely. */
 export interface StoreLimits {
@@ -46,8 +47,7 @@ export interface StoreLimits {
   readonly idleExpiryMs: number;
   /** How many messages may wait for an offline MQTT session before the oldest are dropped. @default 0, which means no limit */
   readonly maxOfflineMessages: number;
-  /** @default 100,000 */
-  readonly maxTopics: number;
+  readonly quotas: QuotaLimits;
   /** The maximum number of consumer groups that have their own settings. @default 100,000 */
   readonly maxConfiguredGroups: number;
   /** @default 10,000 */
@@ -86,7 +86,7 @@ export const defaultLimits: StoreLimits = {
   maxTransactionAgeMs: 24 * 3_600_000,
   idleExpiryMs: Infinity,
   maxOfflineMessages: 0,
-  maxTopics: 100_000,
+  quotas: defaultQuotas,
   maxConfiguredGroups: 100_000,
   maxUsers: 10_000,
   maxRulesPerUser: 1000,

@@ -13,8 +13,11 @@ export interface QueueUnits {
   /** Returns the CommitLog position of the record that the i-th entry points to. */
   recordOffset(i: number): number;
   recordBytes(i: number): number;
-  /** Returns the 8-byte hash of the i-th message's tag. The hash is zero for a message without a tag. */
-  tagHash(i: number): Buffer;
+  /**
+   * Returns at least six bytes of the hash of the i-th message's tag, which is zero for a message without a tag. Returns undefined if
+   * the hash may be damaged, in which case only the record shows the tag.
+   */
+  tagHash(i: number): Buffer | undefined;
   /** Returns the stored record or pack. Only entries from queue files have this method, because their records have left the log. */
   record?(i: number): Buffer;
 }

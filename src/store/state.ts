@@ -11,17 +11,13 @@ import { applyOffsetsCommand } from './topics/apply-offsets-command.ts';
 import { applyRetentionCommand } from './topics/apply-retention-command.ts';
 import { applyTopicCommand } from './topics/apply-topic-command.ts';
 import { AuditTable } from './audit/audit-table.ts';
+import { beginHistory } from './begin-history.ts';
 import { BrokerGroupTable } from './settings/broker-groups.ts';
 import { expiredOffset, notInQueue } from './api.ts';
 import { decodeCommand, hasSubject, type Command } from './commands/commands.ts';
 import type { AdvanceFloorCommand, FloorCommand } from './commands/floor.ts';
-import type {
-  AckCommand,
-  ChangeInvisibleCommand,
-  FifoLeaseCommand,
-  LeaseCommand,
-  DoubtLeasesCommand,
-} from './commands/leases.ts';
+import type { FifoLeaseCommand, LeaseCommand, LeasingCommand } from './commands/leases.ts';
+import type { OffsetsCommand } from './commands/offsets.ts';
 import type { CheckedCommand, PendingCommand, RollbackCommand } from './commands/pending.ts';
 import type { SettingsCommand } from './commands/settings.ts';
 import type { GroupChange } from './settings/group-settings.ts';
@@ -40,6 +36,9 @@ import type { TopicCommand } from './commands/topics.ts';
 import { TopicTable } from './topics/topic-table.ts';
 import type { TopicState } from './topics/topics.ts';
 import { messageRecord, messageView } from '../model/message/message-record.ts';
+import { Timeline } from './timeline.ts';
+import { OwnerTable } from './owner-table.ts';
+import type { OwnerCommand } from './commands/owners.ts';
 
 /**
  * The replicated state, which is a pure function of the log. The same log entries must produce the same state on every replica,
@@ -47,6 +46,7 @@ import { messageRecord, messageView } from '../model/message/message-record.ts';
  */
 export class ReplicatedState {
   readonly topics = new TopicTable();
+  readonly owners = new OwnerTable(this.topics);
   readonly access = new AccessTable();
   readonly groups = new GroupTable();
   readonly brokerGroups = new BrokerGroupTable();
@@ -60,8 +60,9 @@ export class ReplicatedState {
   readonly transactions = new OpenTransactions();
   readonly #queues: QueueIndex;
   appliedIndex: Index = toIndex(0);
-  /** The newest store timestamp of any applied log entry, in ms since 1970. The value never decreases. */
+  /** The newest store timestamp of any applied log entry, in ms since 1970. Only a clock correction lowers it. */
   lastTimestampMs = 0;
+  timeline = new Timeline();
   /** The newest lease generation. Every command that grants or changes leases increments this counter. */
   generation = 0;
   /** The most recently committed floor. The local log may still contain segments below this floor. */
@@ -89,8 +90,12 @@ export class ReplicatedState {
   /** Applies the next log entry. The caller must apply the entries in order and without gaps. */
   apply(batch: BatchInfo): void {
     assert(batch.index === this.appliedIndex + 1, `apply of ${batch.index} after ${this.appliedIndex}`);
+    const { history } = this.topics;
     if (batch.kind === 'data') this.#applyRecords(batch);
-    this.lastTimestampMs = Math.max(this.lastTimestampMs, batch.storeTimestampMs);
+    // A term's or history's first entry precedes the leader's correction, so it must not close the gap that reveals a reversal.
+    const gapMs = batch.storeTimestampMs - this.lastTimestampMs;
+    const isFromSession = batch.kind === 'data' && history === this.topics.history;
+    if (gapMs > 0 && (isFromSession || !this.timeline.isReversal(gapMs))) this.lastTimestampMs += gapMs;
     this.appliedIndex = batch.index;
   }
 
@@ -179,7 +184,7 @@ export class ReplicatedState {
     this.transactions.open(data, at + messageRecord.idHash, {
       topic,
       checkMs: messageView.queueOffset(data, at),
-      startedMs: messageView.storeTimestampMs(data, at),
+      startedMs: messageView.storeTimestampMs(data, at) + this.timeline.offsetMs,
       position,
       bytes,
     });
@@ -254,18 +259,23 @@ export class ReplicatedState {
   }
 
   #applyCommand(command: Command, batch: BatchInfo, at: number): void {
-    if (command.kind === 'lease' || command.kind === 'leaseFifo')
-      this.#lease(command, batch.storeTimestampMs);
-    else if (hasSubject(command, 'leases')) this.#changeLeases(command);
+    const nowMs = batch.storeTimestampMs + this.timeline.offsetMs;
+    if (hasSubject(command, 'leases')) this.#applyLeasing(command, nowMs);
+    else if (hasSubject(command, 'clock')) this.#correctClock(command.offsetMs, batch);
     else if (hasSubject(command, 'audit')) this.audit.apply(command.record);
-    else if (hasSubject(command, 'offsets')) applyOffsetsCommand(this, command);
+    else if (hasSubject(command, 'recovery')) beginHistory(this, command.id, nowMs);
     else if (hasSubject(command, 'settings')) this.#applySettings(command);
     else if (hasSubject(command, 'floor')) this.#applyRetention(command);
     else if (hasSubject(command, 'pending')) this.#applyPending(command);
     else if (hasSubject(command, 'classic')) this.#applyClassic(command);
-    else if (hasSubject(command, 'sessions')) applySessionCommand(this, command, batch.storeTimestampMs);
+    else if (hasSubject(command, 'sessions')) applySessionCommand(this, command, nowMs);
     else if (hasSubject(command, 'sweeps')) this.sessions.saved.apply(command);
     else this.#changeTopic(command, batch.offset + at);
+  }
+
+  #correctClock(offsetMs: number, { offset: position, storeTimestampMs: toMs }: BatchInfo): void {
+    this.timeline = this.timeline.with({ position, fromMs: this.lastTimestampMs, toMs, offsetMs });
+    this.lastTimestampMs = toMs;
   }
 
   #applySettings(command: SettingsCommand): void {
@@ -300,7 +310,9 @@ export class ReplicatedState {
     }
   }
 
-  #changeTopic(command: TopicCommand, position: number): void {
+  #changeTopic(command: TopicCommand | OffsetsCommand | OwnerCommand, position: number): void {
+    if (hasSubject(command, 'offsets')) return applyOffsetsCommand(this, command);
+    if (command.kind === 'setOwner') return this.owners.apply(command);
     if (command.kind === 'deleteTopic') return this.#deleteTopic(command.name);
     const topic = applyTopicCommand(this, command, position);
     if (topic !== undefined) this.#touch(topic);
@@ -324,7 +336,8 @@ export class ReplicatedState {
     }
   }
 
-  #changeLeases(command: AckCommand | ChangeInvisibleCommand | DoubtLeasesCommand): void {
+  #applyLeasing(command: LeasingCommand, nowMs: number): void {
+    if (command.kind === 'lease' || command.kind === 'leaseFifo') return this.#lease(command, nowMs);
     const topic = this.topics.get(command.topic);
     const progress = topic?.progress(command.group, command.queueId);
     this.generation += 1;

@@ -4,6 +4,7 @@ import type { Outcome } from '../../src/errors/outcome.ts';
 import type { RecoveryRefusal } from '../../src/raft/core/membership/recovery.ts';
 import { dataFormats } from '../../src/model/data-formats.ts';
 import { toIndex, type Member } from '../../src/raft/core/types.ts';
+import { systemRandom } from '../../src/runtime/random.ts';
 import { FakeClock } from '../support/fake-clock.ts';
 import { FakeNode } from './fake-node.ts';
 import type { GroupMembers } from '../../src/model/members.ts';
@@ -26,6 +27,7 @@ function setUp(
     {
       node,
       clock,
+      random: systemRandom,
       log: {
         fit: (from, last) => ({ count: last - from + 1, bytes: 100 * (last - from + 1) }),
         read: () => Promise.resolve([]),

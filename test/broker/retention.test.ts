@@ -57,7 +57,9 @@ function lead({ idleMs = 0, logger = silentSink, hasQueueFiles = false }: Past =
     store: { persistedIndex: toIndex(60), log: new FakeLog(), queues, state },
     settings: { maxAgeMs: Math.max(maxAgeMs, 2 * idleMs), maxBytes: Number.MAX_SAFE_INTEGER, minSegments: 2 },
     logger,
+    hasLeader: () => true,
     session: () => ({
+      time: { appliedMs: () => clock.wallMs() },
       advanceFloor: ({ position }) => void floors.push(position),
       moveFloor: ({ position }) => void floors.push(position),
       trims: { isEnabled: hasQueueFiles, force: () => undefined, release: () => undefined },

@@ -1,6 +1,8 @@
 import { chmodSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
+import { ClassicClient } from '../../src/classic-client/client.ts';
+import { heartbeat } from '../../src/classic-client/requests/membership.ts';
 import { LocalCluster } from '../../src/local-cluster/local-cluster.ts';
 import { connect } from '../../src/client/index.ts';
 import { tempDir } from '../support/temp-dir.ts';
@@ -47,6 +49,15 @@ test.serial('a terminal gets no control characters from messages, and a pipe get
     t.notRegex(stdout, /(?!\n)\p{Cc}/u, args.join(' '));
   }
   t.is((await run([...get, '-o', 'body'])).stdout, `${hostile}\n`);
+});
+
+test.serial('a line break in a client id does not start a row in a pipe', async (t) => {
+  const client = new ClassicClient({ timeoutMs: 60_000 });
+  t.teardown(() => client.close());
+  const consumers = [{ groupName: 'rows', subscriptions: [{ topic: 'texts' }] }];
+  await client.call(cluster.brokers[0]?.clientAddress ?? '', heartbeat('real\nforged', { consumers }));
+  for (const command of ['cluster clients', 'cluster clients -o name', 'group describe rows'])
+    t.regex((await run(command.split(' '))).stdout, /real( |\\u000a)forged/, command);
 });
 
 test.serial('long cells are truncated on a terminal only', async (t) => {

@@ -9,6 +9,8 @@ import { DirLock } from '../../src/commitlog/open/dir-lock.ts';
 import type { LogExtent, LogPart } from '../../src/model/log-copy.ts';
 import { toIndex } from '../../src/raft/core/types.ts';
 import { draft, LogDriver, logOptions, onDisk, tempDir } from './helpers.ts';
+import { systemRandom } from '../../src/runtime/random.ts';
+import { newHistoryRecord } from '../../src/store/begin-history.ts';
 
 /** A growing log that serves the requests of a backup. */
 class Source {
@@ -131,6 +133,7 @@ test('a restored log has everything, one member with a new disk, and a higher te
   const copied: number[] = [];
   const broker = { cluster: 'new', group: 'g9', name: 'broker-7' };
   const deps = {
+    firstRecord: newHistoryRecord(systemRandom),
     lock: (path: string) => DirLock.take(path),
     onCopied: (bytes: number) => copied.push(bytes),
   };

@@ -41,7 +41,10 @@ async function readAll(queues: ConsumeQueues, topic: string, from = 0): Promise<
     if (units.count === 0) throw new Error(`no units at ${at}`);
     for (let i = 0; i < units.count; i++) {
       offsets.push(units.recordOffset(i));
-      if (units.recordBytes(i) !== 200 + ((at + i) % 7) || !units.tagHash(i).equals(tag))
+      if (
+        units.recordBytes(i) !== 200 + ((at + i) % 7) ||
+        units.tagHash(i)?.equals(tag.subarray(0, 6)) !== true
+      )
         throw new Error('bad unit');
     }
     at += units.count;

@@ -55,7 +55,11 @@ async function unitsOf(queues: ConsumeQueues, topic: string): Promise<Unit[]> {
     const units = await queues.read(topic, queueId, at, 7);
     if (units.count === 0) throw new Error(`no units at ${at}`);
     for (let i = 0; i < units.count; i++)
-      found.push([units.recordOffset(i), units.recordBytes(i), units.tagHash(i).toString('hex')]);
+      found.push([
+        units.recordOffset(i),
+        units.recordBytes(i),
+        units.tagHash(i)?.toString('hex') ?? 'damaged',
+      ]);
     at += units.count;
   }
   return found;

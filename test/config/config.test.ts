@@ -9,6 +9,7 @@ import { resolveNamesrvConfig } from '../../src/config/namesrv-config.ts';
 import { resolve, type Sources } from '../../src/config/resolve.ts';
 import { noSecurity } from '../../src/config/security-config.ts';
 import { FlotillaError } from '../../src/errors/flotilla-error.ts';
+import { defaultQuotas } from '../../src/config/quotas.ts';
 
 const flags = {
   cluster: 'demo',
@@ -115,6 +116,7 @@ test('every key reaches the configuration that the broker gets', (t) => {
     classic: { address: ['g0=h:4'], aliases: false, autoCreateTopics: false, vipPort: true },
     mqtt: { listen: 'h:5', topic: 'fleet', maxSessionExpiryMs: 60_000 },
     maxOfflineMessages: 50,
+    quotas: defaultQuotas,
     amqpListen: 'h:6',
     stompListen: 'h:7',
     idleExpiryMs: 3_600_000,
@@ -150,6 +152,7 @@ test('every key reaches the configuration that the broker gets', (t) => {
     maxSeries: 200,
     sabotage: [],
     maxDelayMs: 3_456_000_000,
+    memoryBudgetBytes: undefined,
     avoid: [
       { latencyMs: 1000, avoidMs: 2000 },
       { latencyMs: 3000, avoidMs: 60_000 },

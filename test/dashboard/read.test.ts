@@ -1,5 +1,6 @@
 import test from 'ava';
 import { listQuery, paged, sorted } from '../../src/dashboard/read/listing.ts';
+import { readNode } from '../../src/dashboard/read/node.ts';
 import { Traffic } from '../../src/dashboard/read/traffic.ts';
 import { FlotillaError } from '../../src/errors/flotilla-error.ts';
 import type { TopicTotal } from '../../src/model/topics.ts';
@@ -109,4 +110,20 @@ test('a topic that is new in a broker group has a rate from the second response 
   const rates = [];
   for (nowMs of [0, 2000, 4000]) rates.push((await traffic.of('g0'))?.get('orders')?.inRate);
   t.deepEqual(rates, [undefined, undefined, 1000]);
+});
+
+test('only administrators see the metrics that have labels', async (t) => {
+  const process = {
+    name: 'a',
+    checks: { live: [], ready: [], startup: [] },
+    settings: [],
+    metrics: () => 'process_open_fds 9\nlag{topic="salaries"} 1\n',
+    logLines: undefined,
+  };
+  const namesFor = async (isAdministrator: boolean): Promise<string[]> =>
+    (await readNode(process, { user: 'bob', isAdministrator, mayChange: false })).readings.map(
+      ({ name }) => name,
+    );
+  t.deepEqual(await namesFor(true), ['process_open_fds', 'lag']);
+  t.deepEqual(await namesFor(false), ['process_open_fds']);
 });

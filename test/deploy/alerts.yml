@@ -82,6 +82,22 @@ tests:
               summary: expired.crt on a has expired, so new TLS connections fail
               runbook: docs/runbooks/certificate-expiry.md
 
+  - name: a clock that is behind
+    interval: 1m
+    input_series:
+      - series: 'flotilla_clock_skew_seconds{instance="a"}'
+        values: '-3600x5'
+      - series: 'flotilla_clock_skew_seconds{instance="b"}'
+        values: '1x5'
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: FlotillaClockSkew
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a }
+            exp_annotations:
+              summary: The clock of a differs from its broker group by 1h 0m 0s
+              runbook: docs/runbooks/wrong-clock.md
+
   - name: a growing backlog, refused topics, and unread messages that are deleted
     interval: 1m
     input_series:
@@ -91,6 +107,10 @@ tests:
         values: '700000x20'
       - series: 'flotilla_disk_refused_topics{instance="a"}'
         values: '2x20'
+      - series: 'flotilla_quota_used_ratio{instance="a",table="sessions",user="fleet"}'
+        values: '0.9x20'
+      - series: 'flotilla_quota_used_ratio{instance="a",table="sessions"}'
+        values: '0.72x20'
       - series: 'flotilla_dead_letters_expiring{instance="a"}'
         values: '1x20'
       - series: 'flotilla_messages_discarded_total{instance="a",reason="no-consumer"}'
@@ -119,6 +139,13 @@ tests:
             exp_annotations:
               summary: a deleted unread messages (no-consumer)
               runbook: docs/runbooks/messages-discarded.md
+      - eval_time: 16m
+        alertname: FlotillaQuotaNearlyFull
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a, table: sessions, user: fleet }
+            exp_annotations:
+              summary: a will soon refuse new sessions
+              runbook: docs/runbooks/quota-full.md
       - eval_time: 16m
         alertname: FlotillaDeadLettersExpiring
         exp_alerts:

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import test from 'ava';
 import { parse, parseAllDocuments } from 'yaml';
 import { z } from 'zod';
+import { sections } from '../../src/dashboard/sections.ts';
 import { hasHelm, renderText, root } from './helm.ts';
 
 const helmTest = hasHelm ? test : test.skip;
@@ -44,6 +45,17 @@ test('the plain manifests keep the fields that Kubernetes cannot change in an in
       volumeClaimTemplates: name === 'broker' ? [{ metadata: { name: 'data' }, spec }] : [],
     });
   t.like(parse(read('kubernetes/broker.yaml')), { cluster: 'kubernetes', group: 'g0' });
+});
+
+helmTest('the Ingress publishes every page of the dashboard, and nothing else', (t) => {
+  const objects = render({ security, ingress: { enabled: true, host: 'mq.example.com' } });
+  const paths = JSON.stringify(objects.get('Ingress/flotilla-dashboard')).matchAll(
+    /"path":"(.*?)","pathType":"(\w+)"/g,
+  );
+  t.deepEqual(
+    Array.from(paths, ([, path, type]) => `${type} ${path}`),
+    ['Exact /', ...['assets', 'login', 'logout', ...sections.keys()].map((name) => `Prefix /${name}`)],
+  );
 });
 
 helmTest('one value adds a broker group, and changes no existing object', (t) => {

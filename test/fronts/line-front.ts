@@ -48,11 +48,17 @@ async function serve(gateway: Gateway, socket: Socket): Promise<void> {
   for await (const line of createInterface({ input: socket })) {
     const words = line.split(' ');
     const [verb, accessKey = '', secret = ''] = words;
-    if (verb === 'AUTH')
+    if (verb === 'AUTH' && caller.kind !== 'done') {
       caller = gateway.authenticate(
         passwordCredentials({ accessKey, secretKey: Buffer.from(secret) }),
         origin,
       );
+      if (caller.kind === 'done')
+        socket.once(
+          'close',
+          caller.value.bindConnection(() => void socket.destroy()),
+        );
+    }
     const outcome = caller.kind === 'done' ? await handle(caller.value, words, call) : caller;
     const code = outcome.kind === 'refused' ? outcome.code : 'OUTCOME_UNKNOWN';
     socket.write(outcome.kind === 'done' ? `OK ${outcome.value}\n` : `ERR ${code} ${outcome.message}\n`);

@@ -1,6 +1,7 @@
 import test from 'ava';
 import type { ReceiveMessageRequest } from '../../src/proto/gen/apache/rocketmq/v2/ReceiveMessageRequest.ts';
 import { refused } from '../../src/errors/outcome.ts';
+import { limitDeliveries } from '../support/delivery-limit.ts';
 import { message } from '../support/messages.ts';
 import {
   call,
@@ -57,17 +58,19 @@ test('the unread data of a client is bounded, and the excess is given back for o
   t.is(others, 3 * large.batchSize, 'another member of the group gets what was given back');
 });
 
-test('the total unread data is bounded and leaves room for one more client', async (t) => {
-  await using gateway = await startGateway({ unreadBytesMax: 5 * mebibyte });
+test.serial('the total unread data is bounded and leaves room for one more client', async (t) => {
+  await using gateway = await startGateway();
   await store(gateway, 4 * large.batchSize, large.messageBytes);
+  limitDeliveries(t, 5 * mebibyte);
   using _lazy = receiveUnread(gateway, receiveOf('workers'), 4);
   await eventually(() => gateway.refusals.of('gateway-unread') === 3);
   t.is(messagesOf(await receive(gateway, receiveOf('audit'))).length, large.batchSize);
 });
 
-test('a response that is read or abandoned frees its space', async (t) => {
-  await using gateway = await startGateway({ unreadBytesMax: 3 * mebibyte });
+test.serial('a response that is read or abandoned frees its space', async (t) => {
+  await using gateway = await startGateway();
   await store(gateway, 2 * large.batchSize, large.messageBytes);
+  limitDeliveries(t, 3 * mebibyte);
   t.is(await takeAll(gateway, 'readers'), 2 * large.batchSize);
   const lazy = receiveUnread(gateway, receiveOf('workers'), 2);
   await eventually(() => gateway.refusals.of('gateway-unread') === 1);

@@ -69,7 +69,7 @@ test('a reader gets the messages as they were sent, and waits for new ones', asy
 });
 
 test('what a client has read does not count as unread', async (t) => {
-  await using gateway = await startGateway({ unreadBytesMax: 2000, unreadBytesPerConnectionMax: 2000 });
+  await using gateway = await startGateway({ unreadBytesPerConnectionMax: 2000 });
   gateway.backend.addTopic('orders');
   await call(gateway, 'SendMessage', { messages: [message('orders', { body: Buffer.alloc(900) })] });
   for (let turn = 0; turn < 10; turn += 1) t.is(expectResponse(await read(gateway)).runs.length, 1);

@@ -42,6 +42,20 @@ test('each probe responds based on its own checks', async (t) => {
   t.deepEqual(await get(http, '/readyz'), [200, 'ok\n']);
 });
 
+test('only the exact path serves the metrics, so that a proxy can withhold them', async (t) => {
+  await using http = await AdminHttp.listen('127.0.0.1:0', { checks: none, metrics: new Metrics() });
+  for (const path of [
+    '/topics/../metrics',
+    '/topics/..\\metrics',
+    '/topics/%2e%2e/metrics',
+    '//topics/metrics',
+  ]) {
+    const socket = connect(splitAddress(http.address));
+    socket.write(`GET ${path} HTTP/1.0\r\n\r\n`);
+    t.regex((await socket.toArray()).join(''), /^HTTP\/1.1 404/, path);
+  }
+});
+
 test('JSON names each check with its reason', async (t) => {
   const checks = { ...none, ready: [check('leader', () => 'none'), check('log', () => undefined)] };
   await using http = await AdminHttp.listen('127.0.0.1:0', { checks, metrics: new Metrics() });

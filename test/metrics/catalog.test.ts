@@ -32,6 +32,7 @@ const firstRelease = [
   'flotilla_raft_term',
   'flotilla_raft_unstable_bytes',
   'flotilla_refused_total',
+  'flotilla_clock_skew_seconds',
   'flotilla_retention_clock_in_doubt',
   'flotilla_seed_done_bytes',
   'flotilla_seed_total_bytes',

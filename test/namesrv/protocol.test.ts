@@ -158,3 +158,14 @@ test('a stale leader on its own stream does not override the new one', async (t)
   server.registry.join(identity('b2'), report(8, 'b1'));
   t.is(group(server)?.leader, 'b1');
 });
+
+test('a registration cannot list more broker groups or members than a cluster can have', async (t) => {
+  await using server = await startNameServer();
+  const names = Array.from({ length: 1025 }, (_, at) => `n${at}`);
+  for (const list of [{ brokerGroups: names }, { members: names }]) {
+    using stream = new RawStream(server.address);
+    stream.full(b0, 1, { state: { ...leading, ...list } });
+    await until('the outcome', () => stream.error !== undefined || stream.responses.length > 0);
+    t.is(stream.error?.code, status.INVALID_ARGUMENT);
+  }
+});

@@ -16,7 +16,7 @@ const needsOwnThread = [
   // It changes globals permanently.
   /Object\.assign\((globalThis|\w+\.prototype)|process\.env\[.*\] = |^process\.on\(|\.register\(\)/m,
   // It inspects the resources or modules of its thread.
-  /\b(memoryUsage|getActiveResourcesInfo|node:inspector)\b/,
+  /\b(memoryUsage|memoryBudget|getActiveResourcesInfo|node:inspector)\b/,
 ];
 
 /** Returns whether a test file, or any test helper that it imports, matches one of the patterns. */

@@ -36,7 +36,8 @@ test('users and their rules survive changes, an election, a checkpoint and a res
   t.is((await change(world, { kind: 'setRule', user: 'alice', rule: deny })).kind, 'done');
   const off = alice({ sealedSecret: undefined, enabled: false, administrator: true });
   t.is((await change(world, off)).kind, 'done');
-  const expected = { name: 'alice', sealedSecret: secret, administrator: true, enabled: false };
+  const revocations = { all: world.store.state.access.records.get('alice')?.stamp.ms, replacedSecrets: 0 };
+  const expected = { name: 'alice', sealedSecret: secret, administrator: true, enabled: false, revocations };
   world.elect();
   t.deepEqual((await read(world)).users, [{ ...expected, rules: [narrower, deny] }]);
   await world.store.checkpoint(world.store.appliedIndex);

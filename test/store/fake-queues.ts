@@ -1,5 +1,5 @@
 import { writeU64 } from '../../src/bytes/u64.ts';
-import { Units } from '../../src/commitlog/queues/consume-queue.ts';
+import { Units } from '../../src/commitlog/queues/units.ts';
 import { consumeQueueUnit } from '../../src/commitlog/format/layout.ts';
 import { assert } from '../../src/errors/flotilla-error.ts';
 import { packRecord, isPack } from '../../src/model/message/pack/layout.ts';

@@ -29,6 +29,7 @@ export function dumpState(state: ReplicatedState): string {
     lines.push(`group ${encodeGroup(group).toString('hex')}`);
   for (const group of state.brokerGroups.records.sorted())
     lines.push(`broker group ${encodeBrokerGroup(group).toString('hex')}`);
+  if (!state.timeline.isEmpty) lines.push(`timeline ${state.timeline.encode().toString('hex')}`);
   for (const lock of state.locks.encoded()) lines.push(`lock ${lock.toString('hex')}`);
   for (const record of state.audit.all.values()) lines.push(`audit ${record.toString('hex')}`);
   lines.push(`sessions ${Buffer.concat(encodeSessionImage(state)).toString('hex')}`);

@@ -16,6 +16,7 @@ function fullQueue(refusals = new Refusals()): WorkQueue {
     maxPendingBytes: large.bytes,
     format: () => 5,
     clock: () => 0,
+    time: { storeMs: (ms) => ms, correction: () => undefined },
     refusals,
   });
   queue.submit(large);

@@ -371,6 +371,9 @@ export class FakeBackend implements ClusterBackend {
   clientAlive(clientId: string): void {
     this.alive.push(clientId);
   }
+  releaseLeases(): Promise<Outcome<null>> {
+    return Promise.resolve(refused('UNSUPPORTED', 'the fake does not know who holds a lease'));
+  }
   clientGone(clientId: string): void {
     this.gone.push(clientId);
   }

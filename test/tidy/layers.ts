@@ -20,7 +20,7 @@ export const layers: ReadonlyMap<string, readonly string[]> = new Map([
   ['src/errors', []],
   ['src/bytes', ['src/errors']],
   ['src/model', ['src/errors', 'src/bytes']],
-  ['src/net', ['src/errors', 'src/model']],
+  ['src/net', ['src/errors', 'src/bytes', 'src/model']],
   ['src/config', ['src/errors', 'src/net']],
   ['src/metrics', ['src/errors', 'src/net', 'src/runtime']],
   ['src/lifecycle', ['src/errors']],
@@ -68,7 +68,7 @@ export function forbiddenArrow(from: string, to: string): string | undefined {
 /** What would let a front reach the cluster without the gateway's checks. */
 const belowGateway = /^src\/(raft|commitlog|store|gateway(?!\/api\.ts$))\//;
 
-const sharedByFronts = new Set(['grpc', 'destinations', 'transport']);
+export const sharedByFronts = new Set(['grpc', 'destinations', 'transport']);
 
 /** A front may import the shared folders and the files directly in `fronts`, but no other front. */
 function isClosedToFronts(from: string, to: string): boolean {

@@ -45,8 +45,8 @@ export class ControlGroup {
   ): Promise<ControlGroup> {
     const group = await ControlGroup.create(controller, name);
     try {
-      for (const [key, value] of Object.entries(limits)) await group.#set(key, String(value));
-      await group.#set('cgroup.procs', String(pid));
+      for (const [key, value] of Object.entries(limits)) await group.set(key, String(value));
+      await group.set('cgroup.procs', String(pid));
     } catch (error) {
       await group.remove();
       throw error;
@@ -70,7 +70,7 @@ export class ControlGroup {
     await removeGroup(this.#folder);
   }
 
-  async #set(key: string, value: string): Promise<void> {
+  async set(key: string, value: string): Promise<void> {
     await writeFile(join(this.#folder, key), value);
   }
 }

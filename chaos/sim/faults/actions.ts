@@ -9,6 +9,7 @@ import { troubleSeed } from './seed-trouble.ts';
 import { decommission, setGroupMode } from './group-mode.ts';
 import { wrongChange } from './wrong-change.ts';
 import { cutsOf, type PartitionShape } from './partitions.ts';
+import { wrongClocks } from './wrong-clocks.ts';
 
 /** Wraps an action so that the fault counts as effective only if the victim's process is running. */
 function onProcess(kind: FaultKind, act: Action): Action {
@@ -244,6 +245,7 @@ export const faultActions: Readonly<Record<FaultKind, Action>> = {
   prefer: ({ operator, victim }) => operator.prefer(victim),
   drain: ({ operator, victim }) => operator.drain(victim),
   rollBack: ({ operator, victim, amount }) => operator.rollBack(victim, amount),
+  wrongClocks,
   wallJump: onProcess('wallJump', ({ victim, amount }) => {
     victim.hardware.wallOffsetMs += amount;
   }),

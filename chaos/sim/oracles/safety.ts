@@ -51,6 +51,11 @@ export class SafetyOracle {
     return header.length === H.bytes && header.subarray(H.chain, H.chain + 8).equals(newest.chain);
   }
 
+  /** Forgets the committed entries that the only surviving disk lacks. All others must outlast the recovery (I19, I20). */
+  continueFrom(survivor: SimNode): void {
+    while (!this.holdsAll(survivor)) this.#committed.pop();
+  }
+
   /** A term has one leader (I17), and it has every committed entry (I19). */
   onLeader(node: SimNode, term: number): void {
     const other = this.#leaders.get(term);

@@ -120,6 +120,7 @@ export class SimStreams {
     near.peer = far;
     far.receive(() => {
       far.events = accept({
+        format: dataFormats.newest,
         write: (frame) => far.write(frame),
         pause: () => far.pause(),
         resume: () => far.resume(),

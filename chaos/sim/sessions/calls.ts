@@ -1,5 +1,9 @@
+import { assert } from '../../../src/errors/flotilla-error.ts';
 import { unknown, type Outcome } from '../../../src/errors/outcome.ts';
 import type { Operation } from '../../../src/gateway/operations/operation.ts';
+import { prepareRequest } from '../../../src/gateway/validate/prepare.ts';
+import type { SendRequest } from '../../../src/store/api.ts';
+import { MessageStamp } from '../../client/messages.ts';
 import type { SimCluster } from '../world/cluster.ts';
 import { call } from '../world/rpc.ts';
 import { LeaderGuess } from '../world/target.ts';
@@ -9,19 +13,25 @@ export const sessionTopic = 'devices';
 /** A session expiry that outlasts every jump of the wall clock. */
 export const foreverMs = 100 * 365 * 24 * 3_600_000;
 
-const attemptMs = 2500;
+interface CallsOptions {
+  /** @default the brokers of the group */
+  readonly servers?: () => readonly string[];
+  readonly attemptMs?: number;
+}
 
 /** Sends one simulated client's requests, and lets the client wait for simulated time. */
 export class Calls {
   readonly #cluster: SimCluster;
   readonly #client: string;
+  readonly #attemptMs: number;
   readonly #guess: LeaderGuess;
 
-  constructor(cluster: SimCluster, client: string) {
+  constructor(cluster: SimCluster, client: string, { servers, attemptMs = 2500 }: CallsOptions = {}) {
+    this.#attemptMs = attemptMs;
     this.#cluster = cluster;
     this.#client = client;
     this.#guess = new LeaderGuess(
-      () => cluster.nodes.map(({ id }) => id),
+      servers ?? (() => cluster.nodes.map(({ id }) => id)),
       cluster.choices.stream(`target of ${client}`),
     );
   }
@@ -46,7 +56,7 @@ export class Calls {
         {
           client: this.#client,
           to: this.#guess.get(),
-          timeoutMs: attemptMs,
+          timeoutMs: this.#attemptMs,
           request: (leader, reply) => leader.run(operation, request, reply),
         },
         (end) => {
@@ -68,4 +78,11 @@ export class Calls {
       });
     });
   }
+}
+
+export function sendOf(topic: string, id: string): SendRequest {
+  const request = new MessageStamp(topic, 32, { bornMs: 0 }).request([id]);
+  const prepared = prepareRequest(request, { namespace: '', nowMs: 0 });
+  assert(prepared.ok, 'the simulated message is valid');
+  return { topic, records: prepared.records, count: 1 };
 }

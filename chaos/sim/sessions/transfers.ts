@@ -3,12 +3,11 @@ import { commit } from '../../../src/gateway/operations/commit.ts';
 import { ack, giveBackLeases, receive } from '../../../src/gateway/operations/receive.ts';
 import { send } from '../../../src/gateway/operations/send.ts';
 import { createTopic, describeTopic } from '../../../src/gateway/operations/topics.ts';
-import { prepareRequest } from '../../../src/gateway/validate/prepare.ts';
-import type { AckRequest, CommitRequest, Delivery, SendRequest } from '../../../src/store/api.ts';
-import { messageIdOf, MessageStamp } from '../../client/messages.ts';
+import type { AckRequest, CommitRequest, Delivery } from '../../../src/store/api.ts';
+import { messageIdOf } from '../../client/messages.ts';
 import { decodeRecord } from '../../live/drain/stored-message.ts';
 import type { SimCluster } from '../world/cluster.ts';
-import { Calls } from './calls.ts';
+import { Calls, sendOf } from './calls.ts';
 
 const source = 'transfers';
 const targets = ['debits', 'credits'];
@@ -160,11 +159,4 @@ function receiveFrom(calls: Calls, topic: string, batchSize: number): Promise<re
 
 function ackOf(topic: string, deliveries: readonly Delivery[]): AckRequest {
   return { group, topic, entries: deliveries.map(({ handle }) => ({ handle, messageId: '' })) };
-}
-
-function sendOf(topic: string, id: string): SendRequest {
-  const request = new MessageStamp(topic, 32, { bornMs: 0 }).request([id]);
-  const prepared = prepareRequest(request, { namespace: '', nowMs: 0 });
-  assert(prepared.ok, 'the simulated message is valid');
-  return { topic, records: prepared.records, count: 1 };
 }

@@ -59,7 +59,7 @@ export class SimCluster {
   readonly #plan: SimPlan;
   readonly #sabotage: readonly Sabotage[];
   readonly #promises = new PromiseOracle();
-  readonly #agreement = new AgreementOracle();
+  #agreement = new AgreementOracle();
   readonly #onFailure: (error: unknown) => void;
 
   constructor(plan: SimPlan, watch: ClusterWatch, { world, number, choices }: GroupPlace = alone(plan)) {
@@ -138,6 +138,12 @@ export class SimCluster {
     const node = this.#makeNode(this.#nameOf(this.nodes.length), true);
     this.nodes.push(node);
     return node;
+  }
+
+  /** Reports to the oracles that all other disks are lost, so that a recovery may reuse log indexes and configuration versions. */
+  continueFrom(survivor: SimNode): void {
+    this.#safety.continueFrom(survivor);
+    this.#agreement = new AgreementOracle();
   }
 
   /** Fails the run. */

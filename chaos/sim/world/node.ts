@@ -302,7 +302,15 @@ export class SimNode implements SimServer {
     const { node, transport, log, self } = replica;
     this.admin = new MemberAdmin(
       { group: this.options.group },
-      { node, transport, log, self, clock: withoutSkips(clock, this.hardware), formatGap: () => undefined },
+      {
+        node,
+        transport,
+        log,
+        self,
+        clock: withoutSkips(clock, this.hardware),
+        random: this.#random,
+        formatGap: () => undefined,
+      },
     );
     if (this.options.forwarding) this.#gateway = this.#openGateway({ replica, incarnation, clock });
     replica.start();

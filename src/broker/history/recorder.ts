@@ -14,7 +14,7 @@ import { BacklogAges } from './backlog-ages.ts';
 import { BrokerSampler, type BrokerSources } from './broker-sampler.ts';
 import { report } from './report.ts';
 import { Samples } from './samples.ts';
-import { TrafficSample } from './traffic-sample.ts';
+import { TrafficSample, backlogKey } from './traffic-sample.ts';
 
 export interface RecorderDeps extends ViewSource, BrokerSources {
   readonly broker: string;
@@ -87,7 +87,7 @@ export class HistoryRecorder implements Disposable {
     const { topics, groups } = this.#deps.store.state;
     if (topic !== undefined) return topics.live.has(topic) || this.#samples.topics.has(topic);
     if (group === undefined || groups.configured.has(group) || this.#samples.groups.has(group)) return true;
-    return [...topics.consumers()].includes(group);
+    return topics.topicsOf(group).length > 0;
   }
 
   #schedule(): void {
@@ -110,7 +110,12 @@ export class HistoryRecorder implements Disposable {
     this.#sampledAtMs += elapsedMs;
     const source = this.#sourceAfter(elapsedMs);
     const broker = this.#broker.take(elapsedMs / 1000);
-    const traffic = new TrafficSample(store.queues, elapsedMs / 1000);
+    const { groups, backlogs } = this.#samples;
+    const traffic = new TrafficSample(
+      store.queues,
+      elapsedMs / 1000,
+      (topic, group) => groups.has(group) || backlogs.has(backlogKey(topic, group)),
+    );
     let taken = 0;
     for (const topic of store.state.topics.all()) {
       traffic.take(topic);

@@ -3,8 +3,16 @@ import { countsAsLag, groupOfDeadLetters, groupOfRetries } from '../../model/res
 import { unacknowledged } from '../../store/queues/backlog.ts';
 import type { QueueIndex } from '../../store/sources.ts';
 import type { TopicState } from '../../store/topics/topics.ts';
+import type { QueueProgress } from '../../store/consumers/progress.ts';
 
 export type TrafficValues = Record<TrafficMeasure, number>;
+type GroupValues = Pick<TrafficValues, 'consumed' | 'redelivered' | 'lag'>;
+
+/**
+ * After this many backlogs of one topic, an idle consumer group with at most their average lag counts only toward the sums. The
+ * history has no room for it, and listing thousands of abandoned consumer groups would block the event loop.
+ */
+export const backlogsPerTopic = 2048;
 
 /** A consumer group's backlog on one topic. */
 export interface Backlog {
@@ -39,9 +47,15 @@ export class TrafficSample {
   readonly backlogs = new Map<string, Backlog>();
   readonly #queues: QueueIndex;
   readonly #seconds: number;
+  readonly #hasHistory: (topic: string, group: string) => boolean;
 
   /** @param seconds the length of the interval */
-  constructor(queues: QueueIndex, seconds: number) {
+  constructor(
+    queues: QueueIndex,
+    seconds: number,
+    hasHistory: (topic: string, group: string) => boolean = () => false,
+  ) {
+    this.#hasHistory = hasHistory;
     this.#queues = queues;
     this.#seconds = seconds;
   }
@@ -54,13 +68,42 @@ export class TrafficSample {
     if (topic.deleted) return;
     const owner = groupOfDeadLetters(name) ?? groupOfRetries(name);
     if (sent > 0) this.#addStored(name, sent, owner);
-    for (const group of topic.groups.keys()) {
-      const values = this.#takeProgress(topic, group);
+    this.#takeGroups(topic, owner === undefined ? sent : 0);
+  }
+
+  #takeGroups(topic: TopicState, sent: number): void {
+    const { name } = topic.config;
+    let [listed, listedLag, omittedLag] = [0, 0, 0];
+    for (const [group, byQueue] of topic.groups) {
+      const values = this.#takeProgress(topic, group, byQueue);
       if (!countsAsLag(name, group)) continue;
-      if (sent > 0 && owner === undefined) valuesIn(this.groups, group).sent += sent;
-      if (values.consumed + values.redelivered + values.lag > 0) this.add({ topic, group }, values);
-      if (values.lag > 0) this.backlogs.set(backlogKey(name, group), { topic, group, lag: values.lag });
+      const { lag } = values;
+      const isIdle = values.consumed + values.redelivered === 0;
+      if (
+        isIdle &&
+        listed >= backlogsPerTopic &&
+        lag <= listedLag / listed &&
+        !this.#hasHistory(name, group)
+      ) {
+        omittedLag += lag;
+        continue;
+      }
+      this.#list({ topic, group, lag }, values, sent);
+      listed += Math.sign(lag);
+      listedLag += lag;
     }
+    if (omittedLag === 0) return;
+    for (const sum of [this.total, valuesIn(this.topics, name)]) {
+      sum.lag += omittedLag;
+      sum.lagSeconds = NaN;
+    }
+  }
+
+  #list(backlog: Backlog, values: GroupValues, sent: number): void {
+    const { topic, group, lag } = backlog;
+    if (sent > 0) valuesIn(this.groups, group).sent += sent;
+    if (values.consumed + values.redelivered + lag > 0) this.add(backlog, values);
+    if (lag > 0) this.backlogs.set(backlogKey(topic.config.name, group), backlog);
   }
 
   /** Adds the values of a consumer group on one topic to the topic, to the consumer group and to the total. */
@@ -79,10 +122,14 @@ export class TrafficSample {
     if (owner !== undefined) valuesIn(this.groups, owner)[copies] += perSecond;
   }
 
-  #takeProgress(topic: TopicState, group: string): Pick<TrafficValues, 'consumed' | 'redelivered' | 'lag'> {
+  #takeProgress(
+    topic: TopicState,
+    group: string,
+    byQueue: readonly (QueueProgress | undefined)[],
+  ): GroupValues {
     let [consumed, redelivered, lag] = [0, 0, 0];
     for (const queueId of topic.queueIds) {
-      const progress = topic.progress(group, queueId);
+      const progress = byQueue[queueId - topic.firstQueue];
       // Skip queues without a backlog, because `unacknowledged` may have to open the ConsumeQueue.
       const next = progress?.next ?? topic.baseOffset(queueId);
       if (next < topic.maxOffset(queueId) || (progress !== undefined && progress.leases.size > 0))

@@ -1,3 +1,4 @@
+import { singleRecordDraft } from '../../commitlog/format/record.ts';
 import { done, refused, unknown, type Outcome } from '../../errors/outcome.ts';
 import type { CallLimits } from '../../gateway/call-limits.ts';
 import type { RecoverOptions, Survivor } from '../../model/members.ts';
@@ -8,6 +9,8 @@ import type { RaftLog } from '../../raft/driver/raft-log.ts';
 import type { RaftNode } from '../../raft/driver/raft-node.ts';
 import type { Transport } from '../../raft/driver/transport/transport.ts';
 import { delay, type Clock } from '../../runtime/clock.ts';
+import type { Random } from '../../runtime/random.ts';
+import { newHistoryRecord } from '../../store/begin-history.ts';
 
 const pollMs = 20;
 const never = new AbortController().signal;
@@ -17,6 +20,7 @@ export interface RecoveryDeps {
   readonly transport: Pick<Transport, 'diskOf' | 'reachable'>;
   readonly log: Pick<RaftLog, 'read'>;
   readonly clock: Clock;
+  readonly random: Random;
   /** Returns an address at which the member accepts TCP connections, or undefined if it has none. Simulations omit this function. */
   readonly openPortOf?: (member: NodeId) => Promise<string | undefined>;
   /** Removes the messages that the queue files have and the local log never received. Simulations omit this function. */
@@ -69,7 +73,7 @@ export async function recoverAlone(
       `cannot use "${self.id}" to recover the broker group: ${obstacle ?? obstacles.notMember}`,
     );
   const steps = stepsToOne(config, { ...seat, diskId: self.diskId }, dataFormats.newest);
-  const refusal = node.recover(steps);
+  const refusal = node.recover(steps, singleRecordDraft(newHistoryRecord(deps.random), clock.wallMs()));
   if (refusal !== undefined)
     return refused(
       'CHANGE_REFUSED',

@@ -9,6 +9,7 @@ import { IndexFiles } from '../../commitlog/message-index/index-files.ts';
 import { freeName } from '../../commitlog/repair/set-aside.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { ResourceStack } from '../../lifecycle/resource-stack.ts';
+import { dataFormats } from '../../model/data-formats.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { Disk } from '../../runtime/disk.ts';
 import type { Random } from '../../runtime/random.ts';
@@ -87,6 +88,7 @@ async function open(options: OpenStoreOptions): Promise<OpenedStore> {
   const floor = { index: log.floor.index, position: log.floor.end };
   await using stack = new ResourceStack();
   const queues = stack.use(await ConsumeQueues.open({ disk, random, dir, floor: floor.position }));
+  queues.writesChecksums = () => log.identity.format >= dataFormats.retention;
   const queueFiles = stack.use(new QueueFiles({ disk, dir, skipFsync: options.skipQueueFileSync ?? false }));
   const boundaries = new BoundaryStates({ disk, dir });
   const store = stack.use(

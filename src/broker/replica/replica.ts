@@ -12,8 +12,7 @@ import type { GroupConfig, NodeId } from '../../raft/core/types.ts';
 import type { LogIdentity } from '../../raft/driver/raft-log.ts';
 import { RaftNode } from '../../raft/driver/raft-node.ts';
 import { fetchBytesMax, type FetchRequest, type Transport } from '../../raft/driver/transport/transport.ts';
-import type { Clock } from '../../runtime/clock.ts';
-import { SteadyClock } from '../../runtime/steady-clock.ts';
+import { withWallTime, type Clock } from '../../runtime/clock.ts';
 import type { Disk } from '../../runtime/disk.ts';
 import type { Random } from '../../runtime/random.ts';
 import type { LeaderSession } from '../../store/leader/session.ts';
@@ -21,6 +20,7 @@ import type { OpenStateDb } from '../../store/checkpoint/state-db.ts';
 import type { Store } from '../../store/store.ts';
 import { openMessageIndex, openStore } from './open-store.ts';
 import type { BoundaryStates } from '../../commitlog/floor/boundary-states.ts';
+import { GroupClock } from './group-clock.ts';
 import { makeRoom } from './disk-space.ts';
 import { bindDisks, keepDisksBound, type DiskBindingDeps } from '../members/disk-binding.ts';
 import { StoreStateMachine } from './store-state-machine.ts';
@@ -74,6 +74,7 @@ type ReplicaConfig = Pick<
   | 'sabotage'
   | 'idleExpiryMs'
   | 'maxOfflineMessages'
+  | 'quotas'
 > & {
   readonly transactions?: TransactionSettings;
   readonly avoid?: AvoidTable;
@@ -100,13 +101,14 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
   readonly queueFiles: QueueFiles;
   readonly node: RaftNode;
   readonly transport: T;
+  readonly time: GroupClock;
   readonly #parts: ReplicaParts;
   readonly #deps: ReplicaDeps<T>;
   readonly #stack: ResourceStack;
   #storage: StorageServices | undefined;
 
   private constructor(
-    parts: Pick<Replica<T>, 'log' | 'store' | 'queueFiles' | 'node' | 'transport'> & ReplicaParts,
+    parts: Pick<Replica<T>, 'log' | 'store' | 'queueFiles' | 'node' | 'transport' | 'time'> & ReplicaParts,
     deps: ReplicaDeps<T>,
     stack: ResourceStack,
   ) {
@@ -115,6 +117,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     this.queueFiles = parts.queueFiles;
     this.node = parts.node;
     this.transport = parts.transport;
+    this.time = parts.time;
     this.#parts = parts;
     this.#deps = deps;
     this.#stack = stack;
@@ -126,13 +129,8 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     const { disk, random, openDb } = platform;
     const sabotage = new ReplicaSabotage(config);
     await using stack = new ResourceStack();
-    const clock = new SteadyClock(platform.clock, (stepMs) =>
-      logger.warn(
-        { stepMs },
-        'the system clock jumped; if it jumped forward, delayed messages follow the old time for ten minutes',
-      ),
-    );
-    stack.use(clock.watch());
+    const time: GroupClock = stack.use(new GroupClock(platform.clock, logger, () => opened));
+    const { clock } = time;
     await makeRoom(disk, config.dataDir, config.commitLog.disk);
     const log = stack.use(await openLog(config, deps));
     deps.onPhase?.('loading the replicated state');
@@ -151,6 +149,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
         avoid: config.avoid ?? defaultAvoidTable,
         idleExpiryMs: config.idleExpiryMs ?? Infinity,
         maxOfflineMessages: config.maxOfflineMessages ?? 0,
+        ...(config.quotas && { quotas: config.quotas }),
         ...config.limits,
         ...sabotage.limits,
       },
@@ -199,9 +198,9 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
       raftNodeOptions(config, { diskId: log.identity.diskId, recordBytesMax: log.recordBytesMax }),
       {
         log,
-        transport,
+        transport: time.exchangeOver(transport),
         state,
-        clock: platform.raftClock?.(clock) ?? clock,
+        clock: withWallTime(platform.raftClock?.(clock) ?? clock, () => state.timestampMs()),
         random,
         logger,
         commitRule: sabotage.commitRule,
@@ -219,7 +218,7 @@ export class Replica<T extends Transport = Transport> implements AsyncDisposable
     stack.use(seeder);
     const storage = { log, store, queues, queueFiles, queueRepair, boundaries };
     stack.defer(() => state.close());
-    const parts = { ...storage, seeder, node, transport, state, counters, config };
+    const parts = { ...storage, seeder, node, transport, time, state, counters, config };
     const opened: Replica<T> = new Replica(parts, deps, stack.move());
     return opened;
   }

@@ -29,6 +29,7 @@ import { UsageMonitor } from '../usage/usage-monitor.ts';
 const stallCheckMs = 1000;
 
 interface ServedReplica {
+  readonly time: { readonly clock: Clock };
   readonly log: CommitLog;
   readonly store: Store;
   readonly queueFiles: QueueFiles;
@@ -45,7 +46,7 @@ interface StorageDeps {
   readonly queues: ConsumeQueues;
   readonly boundaries: BoundaryStates;
   readonly seeder: Seeder;
-  readonly platform: { readonly disk: Disk; readonly clock: Clock };
+  readonly platform: { readonly disk: Disk };
   readonly logger: LogSink;
   readonly onFatal: (error: Error) => void;
 }
@@ -63,8 +64,8 @@ export function startStorageServices(
   stack: ResourceStack,
 ): StorageServices {
   const { node, log, store } = replica;
+  const { clock } = replica.time;
   const { config, queues, boundaries, platform, logger, onFatal } = deps;
-  const { clock } = platform;
   const bypass = new DamageBypass(replica, { clock, ...deps });
   const checkpointer = stack.use(
     new Checkpointer(config.checkpointMs, {
@@ -144,6 +145,7 @@ export function startStorageServices(
       settings: config.commitLog.retention,
       session: () => replica.session,
       space,
+      hasLeader: () => node.soft.leader !== undefined,
       spaceShort: () => space.level !== 'none',
       neededFrom: () => node.status().seedFloor,
     }),

@@ -6,10 +6,11 @@ import type { ErrorCode } from '../../errors/codes.ts';
 import { DurationHistogram } from '../../metrics/duration-histogram.ts';
 import type { Clock, Scheduled } from '../../runtime/clock.ts';
 import type { RecordIndex } from '../../store/history/log-finder.ts';
-import { leaderTime } from '../../store/leader/leader-time.ts';
+import { LeaderClock } from '../../store/leader/leader-time.ts';
 import type { ConfirmLeadership } from '../../store/leader/reads.ts';
 import type { LeaderSession } from '../../store/leader/session.ts';
 import type { Store } from '../../store/store.ts';
+import { dataFormats } from '../../model/data-formats.ts';
 
 const refusalCodes: Readonly<Record<ProposalRefusal, ErrorCode>> = {
   notLeader: 'NOT_LEADER',
@@ -57,7 +58,7 @@ export class StoreStateMachine implements StateMachine {
   /** The monotonic time at which this broker last noticed that a leader had stopped leading, or -Infinity if it never has. */
   #leaderlessSinceMs = Number.NEGATIVE_INFINITY;
   /**
-   * When the last applied log entry was created and applied. `madeMs` is the timestamp stored in the entry, and `appliedMs` is on
+   * When the last applied log entry was created and applied. `madeMs` is on the leader's clock, and `appliedMs` is on
    * this broker's monotonic clock. The `termStart` entries that new leaders write are ignored.
    */
   #newest: { readonly madeMs: number; readonly appliedMs: number };
@@ -70,11 +71,22 @@ export class StoreStateMachine implements StateMachine {
   constructor(store: Store, options: StoreStateMachineOptions) {
     this.#store = store;
     this.#options = options;
-    this.#newest = { madeMs: store.state.lastTimestampMs, appliedMs: options.clock.monotonicMs() };
+    this.#newest = {
+      madeMs: store.state.lastTimestampMs + store.state.timeline.offsetMs,
+      appliedMs: options.clock.monotonicMs(),
+    };
   }
 
   get session(): LeaderSession | undefined {
     return this.#session;
+  }
+
+  /** Returns the timestamp for an entry that Raft writes itself, which must be in order with the store times around it. */
+  timestampMs(): number {
+    return (
+      this.#session?.time.proposedMs() ??
+      Math.max(this.#options.clock.wallMs(), this.#store.state.lastTimestampMs)
+    );
   }
 
   apply(batches: readonly BatchInfo[]): void {
@@ -85,7 +97,7 @@ export class StoreStateMachine implements StateMachine {
       if (this.#session !== undefined && batch.term !== this.#sessionTerm) this.#resign();
       this.#store.apply(batch);
       if (batch.kind === 'termStart') this.#lead(batch);
-      else this.#newest = { madeMs: batch.storeTimestampMs, appliedMs };
+      else this.#newest = { madeMs: batch.storeTimestampMs + this.#store.state.timeline.offsetMs, appliedMs };
       this.#session?.applied(batch.index);
     }
     this.#noteCommits(appliedMs);
@@ -139,10 +151,11 @@ export class StoreStateMachine implements StateMachine {
     const soft = this.#soft;
     if (soft?.role !== 'leader' || soft.term !== termStart.term) return;
     const { clock, confirm, format, electionTimeoutMs, index } = this.#options;
-    const now = leaderTime(clock, this.#store.state.lastTimestampMs, (...jump) =>
-      this.#session?.clockJumped(...jump),
-    );
-    // Estimate when the previous leader stopped, on the same clock as the log's timestamps. That leader's clock may differ from
+    const time = new LeaderClock(clock, this.#store.state, {
+      canCorrect: () => format() >= dataFormats.retention,
+      onJump: (...jump) => this.#session?.clockJumped(...jump),
+    });
+    // Estimate when the previous leader stopped, on the clock of the replicated leases. That leader's clock may differ from
     // ours, so start from the timestamp of its last entry. Add the time that passed here between applying that entry and losing
     // the leader. Subtract two election timeouts, because detecting the loss of a leader can take that long.
     const idleMs = this.#leaderlessSinceMs - 2 * electionTimeoutMs - this.#newest.appliedMs;
@@ -150,7 +163,8 @@ export class StoreStateMachine implements StateMachine {
     const soon = clock.soon.bind(clock);
     const session = this.#store.lead({
       term: soft.term,
-      now,
+      now: time.now,
+      wall: time,
       confirm,
       format,
       ledUntilMs,

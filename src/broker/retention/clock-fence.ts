@@ -55,6 +55,20 @@ export class ClockFence {
     this.#gap = storedMs === 0 || byMs <= jumpMs ? noShift : { byMs, sinceMs: monotonicMs };
   }
 
+  /**
+   * Accounts for a clock correction in the log. A backward jump cancels as much distrusted time, and the `revertedMs` of a forward
+   * jump need no distrust, because the timeline excludes them from every age.
+   */
+  corrected(now: Moment, revertedMs: number): void {
+    this.#observe(now);
+    const { jump, gap } = this.#distrusted(now, Infinity);
+    const byMs = jump + gap - revertedMs;
+    this.#gap = byMs <= jumpMs ? noShift : { byMs, sinceMs: now.monotonicMs };
+    this.#offsetMs += jump;
+    this.#jump = noShift;
+    this.#samples = [];
+  }
+
   /** Observes the clocks. Returns the reason why old segments may be deleted late, or undefined if the wall clock is trusted. */
   doubt(now: Moment): string | undefined {
     this.#observe(now);

@@ -11,6 +11,7 @@ import { oldestUnconsumed } from '../../store/queues/unconsumed.ts';
 import { ClockFence, type Moment } from './clock-fence.ts';
 import { nextFloor, nextMove, noConsumerBudget, type RetentionView } from './retention-policy.ts';
 import { Trimmer, type Trims } from './trimmer.ts';
+import type { Timeline } from '../../store/timeline.ts';
 
 const tickMs = 1000;
 const segmentsPerMinute = 10;
@@ -27,6 +28,7 @@ const cleanupShare = 1 / 16;
 
 interface FloorSession extends Pick<LeaderSession, 'advanceFloor' | 'moveFloor' | 'storePendingAgain'> {
   readonly trims: Trims;
+  readonly time: Pick<LeaderSession['time'], 'appliedMs'>;
   readonly sessions?: { readonly backlogs: { roomBytes: number; sweep(): Promise<void> } };
 }
 
@@ -40,6 +42,8 @@ interface RetentionDeps {
   readonly logger: LogSink;
   /** Returns the leader session, through which retention proposes a new floor. Returns undefined if this broker is not the leader. */
   session(): FloorSession | undefined;
+  /** Whether a leader is known. Until then, `clock` may not have adopted the broker group's time. */
+  hasLeader(): boolean;
   /** Whether the disk has reached its soft limit. */
   spaceShort(): boolean;
   readonly space: {
@@ -64,6 +68,8 @@ export class Retention implements Disposable {
   readonly #timer: Disposable;
   readonly #trimmer: Trimmer;
   #fence: ClockFence | undefined;
+  /** The clock corrections that the fence has accounted for. */
+  #timeline: Timeline;
   #hasLed = false;
   #isClosed = false;
   /** The end of the log when the disk last had enough room or the floor last moved. */
@@ -85,6 +91,7 @@ export class Retention implements Disposable {
   constructor(deps: RetentionDeps) {
     this.#deps = deps;
     this.#storedBeforeMs = deps.store.state.lastTimestampMs;
+    this.#timeline = deps.store.state.timeline;
     this.#allowanceAtMs = deps.clock.monotonicMs();
     this.#trimmer = new Trimmer(deps, () => !this.#isClosed && deps.session() !== undefined);
     this.#timer = deps.clock.every(tickMs, () => this.#tick());
@@ -110,12 +117,14 @@ export class Retention implements Disposable {
 
   #tick(): void {
     const { settings, logger } = this.#deps;
+    if (this.#fence === undefined && !this.#deps.hasLeader()) return;
     const session = this.#deps.session();
     const now = this.#now();
     const fence = (this.#fence ??= new ClockFence(
       { ...now, storedMs: this.#storedBeforeMs },
       settings.maxAgeMs,
     ));
+    if (session !== undefined) this.#followCorrections(fence, now);
     const doubt = fence.doubt(now);
     if (session === undefined) {
       this.#doubt = undefined;
@@ -139,6 +148,17 @@ export class Retention implements Disposable {
       .finally(() => {
         this.#busy = false;
       });
+  }
+
+  #followCorrections(fence: ClockFence, now: Moment): void {
+    const { timeline } = this.#deps.store.state;
+    // A pass in progress still reads the fence. Installing a snapshot replaces even an empty timeline.
+    if (timeline === this.#timeline || timeline.isEmpty || this.#busy) return;
+    const byMs = this.#timeline.offsetMs - timeline.offsetMs;
+    this.#timeline = timeline;
+    fence.corrected(now, Math.max(0, byMs));
+    if (byMs !== 0)
+      this.#deps.logger.warn({ byMs }, 'the clock was corrected; store times follow the new time');
   }
 
   #logDoubt(nowMs: number): void {
@@ -172,7 +192,10 @@ export class Retention implements Disposable {
     const { log, store, settings, space, segmentBytes } = this.#deps;
     const { maxAgeMs, maxBytes } = settings;
     const { endPosition } = log.stats;
-    const floor = await this.#nextMove(now, fence.cutoffMs(now, maxAgeMs));
+    // A forward jump must not count before the timeline has recorded whether it reverts an earlier correction (S51).
+    const appliedMs = session.time.appliedMs();
+    const cutoffMs = (ageMs: number): number => Math.min(fence.cutoffMs(now, ageMs), appliedMs - ageMs);
+    const floor = await this.#nextMove(now, cutoffMs(maxAgeMs));
     await this.#sweepSessions(session, floor);
     if (floor === undefined && !this.#trimmer.isDue) return;
     const isTrimmed = await this.#trimmer.trim(session.trims, {
@@ -180,7 +203,8 @@ export class Retention implements Disposable {
       maxAgeMs,
       noConsumerBytes: noConsumerBudget(space, maxBytes),
       nowMs: fence.trustedMs(now, Infinity),
-      cutoffMs: (ageMs) => fence.cutoffMs(now, ageMs),
+      cutoffMs,
+      timeline: this.#timeline,
     });
     if (floor === undefined || !isTrimmed || !(await this.#trimmer.adoptFloor(session.trims))) return;
     if (!(await storePendingAgain(session, floor.position))) return;
@@ -274,13 +298,13 @@ export class Retention implements Disposable {
 
   /**
    * Returns the CommitLog position up to which all segments are old, which means that they have no entry newer than the time
-   * `beforeMs`. Timestamps in the log never decrease, so a segment is old if the next segment's first entry is old.
+   * `beforeMs`. A segment is old if the next segment's first entry is old.
    */
   async #oldTo(boundaries: readonly Boundary[], beforeMs: number): Promise<number> {
     let oldTo = 0;
     for (const boundary of boundaries) {
       const beganMs = await this.#began(boundary);
-      if (beganMs === undefined || beganMs > beforeMs) break;
+      if (beganMs === undefined || this.#timeline.latestMs(boundary.position, beganMs) > beforeMs) break;
       oldTo = boundary.position;
     }
     return oldTo;

@@ -16,8 +16,8 @@ interface TrimmerDeps {
   readonly logger: LogSink;
 }
 
-/** The pause between two passes grows with the number of topics, so that their cost per second stays small. */
-const pause = { perTopicMs: 3, maxMs: 30_000 } as const;
+/** The pause between two passes grows with the number of topics and consumer groups, so that their cost per second stays small. */
+const pause = { perTopicMs: 3, perGroupMs: 0.5, maxMs: 30_000 } as const;
 const trimsInFlightMax = 256;
 const warningIntervalMs = 60_000;
 
@@ -43,7 +43,11 @@ export class Trimmer {
 
   get isDue(): boolean {
     const { clock, store } = this.#deps;
-    const pauseMs = Math.min(pause.maxMs, pause.perTopicMs * store.state.topics.live.size);
+    const { live, groupRows } = store.state.topics;
+    const pauseMs = Math.min(
+      pause.maxMs,
+      Math.max(pause.perTopicMs * live.size, pause.perGroupMs * groupRows),
+    );
     return clock.monotonicMs() - this.#passedMs >= pauseMs;
   }
 

@@ -27,7 +27,7 @@ export class ExpiringLetters {
       const known = this.#probes.get(`${queueId} ${name}`);
       const probe = known?.topic === topic ? known : new QueueProbe(this.#store, topic, queueId);
       probes.set(`${queueId} ${name}`, probe);
-      const end = await probe.offsetAfter(nowMs - retentionMs * warningShare, 'unread');
+      const end = await probe.offsetAfter(nowMs - retentionMs * warningShare, 'unread', state.timeline);
       count += Math.min(left, Math.max(0, end - from));
     }
     this.#probes = probes;

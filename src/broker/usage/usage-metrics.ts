@@ -7,6 +7,7 @@ import type { LeaderSession } from '../../store/leader/session.ts';
 import type { Store } from '../../store/store.ts';
 import { ExpiringLetters } from './expiring-letters.ts';
 import type { UsageMonitor } from './usage-monitor.ts';
+import { quotaTables } from '../../config/quotas.ts';
 
 interface UsageParts {
   readonly replica: {
@@ -40,6 +41,15 @@ export function observeUsage(metrics: Metrics, { replica, clock, maxSeries }: Us
     discardReasons.map((reason): Sample => [{ reason }, replica.store.discards.countOf(reason)]),
   );
   metrics.observe('flotilla_dead_letters_expiring', () => expiring);
+  metrics.observe('flotilla_quota_used_ratio', () =>
+    quotaTables.flatMap(
+      (table) =>
+        replica.session?.quotas.ratios(table).map(([user, ratio]): Sample => [{ table, user }, ratio]) ?? [],
+    ),
+  );
+  metrics.observe('flotilla_quota_refusals_total', () =>
+    quotaTables.map((table): Sample => [{ table }, replica.session?.quotas.refusals[table] ?? 0]),
+  );
 }
 
 function* heldSamples(topics: readonly TopicHolding[], maxSeries: number): Generator<Sample> {

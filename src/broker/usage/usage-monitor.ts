@@ -12,8 +12,9 @@ import { Forecast } from './forecast.ts';
 import { measureOlder } from './older-sizes.ts';
 
 const tickMs = 1000;
-/** The pause between two surveys grows with the number of topics, so that their cost per second stays small. */
+/** The pause between two surveys grows with the number of topics and consumer groups, so that their cost per second stays small. */
 const pausePerTopicMs = 1;
+const pausePerGroupMs = 0.2;
 const warningIntervalMs = 60_000;
 const listedMax = 20;
 
@@ -88,7 +89,8 @@ export class UsageMonitor implements AsyncDisposable {
   }
 
   get #pauseMs(): number {
-    return this.#deps.replica.store.topics.size * pausePerTopicMs;
+    const { live, groupRows } = this.#deps.replica.store.state.topics;
+    return Math.max(live.size * pausePerTopicMs, groupRows * pausePerGroupMs);
   }
 
   #tick(): void {

@@ -11,7 +11,7 @@ function addUserCommands(program: CliCommand): void {
     .description('create or update a user; a new secret key is shown only once (modifies state)')
     .option('--admin', 'make the user an administrator, with full access')
     .option('--no-admin', 'make the user a regular user, whose access is limited by ACL rules')
-    .option('--disable', 'disable the user, so that all of their requests are refused')
+    .option('--disable', 'disable the user, which closes their connections and refuses their requests')
     .option('--enable', 're-enable the user')
     .option('--secret-file <file>', 'read the secret key from this file')
     .option('--new-secret', 'replace the secret key of an existing user', false)
@@ -20,8 +20,14 @@ function addUserCommands(program: CliCommand): void {
       'flotilla user set alice --disable --credentials admin.key',
     )
     .runs(async () => (await import('./users.ts')).setUser);
+  withCluster(user.command('evict <name>'))
+    .description("close a user's connections that authenticated with a replaced secret key (modifies state)")
+    .examples('flotilla user evict alice', 'flotilla user evict alice --credentials admin.key')
+    .runs(async () => (await import('./users.ts')).evictUser);
   withCluster(user.command('delete <name>'))
-    .description('delete a user and their ACL rules (modifies state)')
+    .description(
+      'delete a user with their ACL rules and MQTT sessions, and close their connections (modifies state)',
+    )
     .option('--yes', 'do not ask for confirmation', false)
     .examples(
       'flotilla user delete alice --credentials admin.key',

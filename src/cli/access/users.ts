@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import type { UserChange } from '../../client/admin/types/users.ts';
 import { decodeText } from '../../config/text-file.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
@@ -82,8 +83,16 @@ export async function setUser(name: string, options: SetUserOptions): Promise<vo
     throw made !== undefined && isUnknown ? secretLost(name, error) : error;
   });
   note(`${administrator ? 'administrator' : 'user'} "${name}" is ${enabled ? 'enabled' : 'disabled'}`);
+  noteOpenConnections(user, known !== newUser);
   if (made === undefined) print(name);
   else showSecret(name, made);
+}
+
+function noteOpenConnections({ name, enabled, secretKey }: UserChange, existed: boolean): void {
+  if (existed && enabled === true && secretKey !== undefined)
+    note(
+      `connections that used the old secret key stay open; to close them, run: flotilla user evict ${name}`,
+    );
 }
 
 function showSecret(name: string, secret: string): void {
@@ -113,9 +122,15 @@ function enablement({ enable = false, disable = false }: SetUserOptions): boolea
   return enable || disable ? enable : undefined;
 }
 
+export async function evictUser(name: string, options: ClusterOptions): Promise<void> {
+  await withAdmin(options, (admin) => admin.evictUser(name));
+  note(`the servers are closing the connections that "${name}" opened with a replaced secret key`);
+  print(name);
+}
+
 export async function deleteUser(name: string, options: ClusterOptions & { yes: boolean }): Promise<void> {
   const { rules } = await requireUser(name, options);
-  note(`deleting user "${name}" with ${several(rules.length, 'rule')}`);
+  note(`deleting user "${name}" with ${several(rules.length, 'rule')} and any MQTT sessions`);
   if (!options.yes) await confirm('delete the user', name);
   await withAdmin(options, (admin) => admin.deleteUser(name));
   print(name);

@@ -3,7 +3,7 @@ import type { AuditFilter } from '../../client/admin/types/audit.ts';
 import { auditPageMax, type AuditRecord } from '../../model/audit.ts';
 import { detailsOf, outdatedNotice, sourceOf } from '../../model/audit-text.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
-import { escapeControls } from '../shared/escape.ts';
+import { escapeLine } from '../shared/escape.ts';
 import { note, printList, type OutputOptions } from '../shared/format.ts';
 import { MissingGroups } from '../shared/missing.ts';
 import type { ClusterOptions } from '../shared/options.ts';
@@ -19,7 +19,7 @@ interface AuditOptions
 
 /** Clients choose some of a record's texts. A line break in one must not look like another record, even in a file. */
 function column(header: string, text: (record: AuditRecord) => string): Column<AuditRecord> {
-  return { header, cell: (record) => escapeControls(text(record).replaceAll(/\s+/g, ' ')) || '-' };
+  return { header, cell: (record) => escapeLine(text(record).replaceAll(/\s+/g, ' ')) || '-' };
 }
 
 const columns: readonly Column<AuditRecord>[] = [

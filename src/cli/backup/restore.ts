@@ -13,6 +13,8 @@ import { formatBytes } from '../../config/units.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { storageError } from '../../runtime/disk-error.ts';
 import { systemDisk } from '../../runtime/disk.ts';
+import { systemRandom } from '../../runtime/random.ts';
+import { newHistoryRecord } from '../../store/begin-history.ts';
 import { confirm } from '../shared/confirm.ts';
 import { note, printObject, type OutputOptions } from '../shared/format.ts';
 import { Progress } from '../shared/progress.ts';
@@ -113,6 +115,7 @@ export async function restoreBackup(path: string, dataDir: string, options: Rest
       home,
       { cluster, group, name },
       {
+        firstRecord: newHistoryRecord(systemRandom),
         lock: (dir) => DirLock.take(dir),
         onCopied: (done) => progress.show(() => `copied ${bytes(done)} of ${bytes(found.bytes)}`),
       },

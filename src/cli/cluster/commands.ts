@@ -92,6 +92,18 @@ function addInventory(cluster: CliCommand): void {
     .option('--consumer-group <name>', 'list only the members of this consumer group')
     .examples('flotilla cluster clients', 'flotilla cluster clients --consumer-group billing --json')
     .runs(async () => (await import('./clients.ts')).clusterClients);
+  withOutput(withCluster(cluster.command('disconnect <client>')))
+    .description('close the connection from an address, or all connections of a client id (modifies state)')
+    .option('--server <name>', 'close only connections to this broker or NameServer')
+    .addHelpText(
+      'after',
+      '\n`flotilla cluster clients` lists the ids and addresses. The client may connect again, unless you disable its user.',
+    )
+    .examples(
+      'flotilla cluster disconnect 10.0.3.7:51234',
+      'flotilla cluster disconnect sensor-7 --server broker-1',
+    )
+    .runs(async () => (await import('./disconnect.ts')).disconnectClient);
   withOutput(withCluster(cluster.command('config [broker]')))
     .description("show a broker's effective configuration, or the differences between brokers (read-only)")
     .examples('flotilla cluster config', 'flotilla cluster config broker-1')

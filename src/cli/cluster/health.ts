@@ -10,7 +10,13 @@ import { diskNotices } from '../../client/admin/disk-findings.ts';
 import { factsOf } from '../../client/admin/facts.ts';
 import { isForbidden } from '../../client/admin/findings.ts';
 import type { Finding } from '../../client/admin/types/cluster.ts';
-import { expiryNotices, mergeProblems, processProblems } from '../../client/admin/process-findings.ts';
+import {
+  clockNotices,
+  expiryNotices,
+  mergeProblems,
+  processProblems,
+  storeTimeNotices,
+} from '../../client/admin/process-findings.ts';
 import type { Diagnostics } from '../../model/diagnostics.ts';
 import { askerOf } from './ask-broker.ts';
 import type { BrokerGroupOptions } from './broker-group.ts';
@@ -52,6 +58,10 @@ export async function checkHealth(
     ...nameServers.map(([, each]) => each),
   ].flatMap((each) => expiryNotices(each, Date.now()));
   notices.push(...facts.flatMap(({ statuses }) => statuses.flatMap(diskNotices)));
+  notices.push(
+    ...facts.flatMap(({ statuses }) => statuses.flatMap((each) => clockNotices(each, Date.now()))),
+    ...facts.flatMap(({ statuses }) => statuses.flatMap(storeTimeNotices)),
+  );
   if (facts.some(isForbidden))
     notices.push('not permitted: only administrators can check replication, disks and certificates');
   return { view: { ...view, groups }, findings, notices: [...new Set(notices)] };

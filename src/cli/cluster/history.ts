@@ -3,7 +3,7 @@ import { absentMembers, type ClusterView } from '../../model/cluster.ts';
 import { figure } from '../../model/figures.ts';
 import { historyRows, totalOf, type History, type HistoryMeasure } from '../../model/history.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
-import { formatOf, note, print, printList, printObject, type OutputOptions } from '../shared/format.ts';
+import { formatOf, note, printLines, printList, printObject, type OutputOptions } from '../shared/format.ts';
 import type { ClusterOptions } from '../shared/options.ts';
 import { tableLines, type Column } from '../shared/table.ts';
 import { askerOf } from './ask-broker.ts';
@@ -84,7 +84,7 @@ function printEvents({ events }: History): void {
     { header: 'broker group', cell: ({ brokerGroup }) => brokerGroup },
     { header: 'event', isProse: true, cell: ({ text }) => text },
   ]);
-  print(['', ...lines].join('\n'));
+  printLines(['', ...lines].join('\n'));
 }
 
 function timeOf(atMs: number): string {

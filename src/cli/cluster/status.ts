@@ -74,6 +74,7 @@ function reportedFields(status: BrokerStatus): Partial<BrokerRow> {
     group: _group,
     leader: _leader,
     clockMs: _clockMs,
+    storeTimeLeadMs: _storeTimeLeadMs,
     seeding,
     faulty,
     damagedRanges,

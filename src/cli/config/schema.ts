@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Key } from '../../config/key.ts';
-import { print } from '../shared/format.ts';
+import { printLines } from '../shared/format.ts';
 import { tableOf } from './run.ts';
 
 /** The schema of one nested mapping in the configuration file. */
@@ -14,7 +14,7 @@ interface Section {
 export function printSchema(kind: string): void {
   const keys = Object.entries(tableOf(kind)).map(([name, key]) => [name.split('.'), key] as const);
   const schema = { $schema: 'http://json-schema.org/draft-07/schema#', ...sectionOf(keys) };
-  print(JSON.stringify(schema, undefined, 2));
+  printLines(JSON.stringify(schema, undefined, 2));
 }
 
 type PlacedKey = readonly [path: readonly string[], key: Key<unknown>];

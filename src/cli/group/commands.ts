@@ -96,4 +96,12 @@ export function addGroupCommands(program: CliCommand): void {
       'flotilla group delete billing --topic orders',
     )
     .runs(async () => (await import('./run.ts')).deleteGroup);
+  withCluster(group.command('prune <prefix>'))
+    .description(
+      'delete all consumer groups whose name starts with a prefix, except those with consumers (modifies state)',
+    )
+    .option('--yes', 'do not ask for confirmation', false)
+    .option('--dry-run', 'only show what would be deleted', false)
+    .examples('flotilla group prune test- --dry-run', 'flotilla group prune test- --yes')
+    .runs(async () => (await import('./run.ts')).pruneGroups);
 }

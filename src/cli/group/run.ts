@@ -18,6 +18,7 @@ import {
   type GroupSummary,
 } from '../../model/groups.ts';
 import { countsAsLag } from '../../model/resource-key.ts';
+import { prune, type PruneOptions } from '../shared/prune.ts';
 
 interface SetGroupOptions extends ClusterOptions, OutputOptions {
   /**
@@ -232,4 +233,20 @@ export async function deleteGroup(
     await confirm(only === undefined ? 'delete the consumer group' : 'delete the progress', group);
   await withAdmin(options, (admin) => admin.deleteGroup(group, only));
   print(group);
+}
+
+export async function pruneGroups(prefix: string, options: ClusterOptions & PruneOptions): Promise<void> {
+  if (prefix === '')
+    throw new FlotillaError('USAGE', 'an empty prefix would select every consumer group; pass a longer one');
+  await withAdmin(options, async (admin) => {
+    const groups = (await admin.listGroups()).filter(({ group }) => group.startsWith(prefix));
+    const lag = groups.reduce((sum, group) => sum + group.lag, 0);
+    if (lag > 0) note(`these consumer groups have a backlog of ${several(lag, 'message')}`);
+    await prune(
+      'consumer group',
+      groups.map(({ group }) => group),
+      options,
+      (group) => admin.deleteGroup(group),
+    );
+  });
 }

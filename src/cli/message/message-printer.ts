@@ -1,4 +1,5 @@
 import type { Delivery, Message } from '../../client/index.ts';
+import { escapeLine } from '../shared/escape.ts';
 import { rowPrinter, writeLine, type OutputOptions } from '../shared/format.ts';
 
 /** The form in which `consume` prints a message. `body` is text if it is valid UTF-8, and base64 otherwise. */
@@ -54,7 +55,8 @@ export function messagePrinter(options: OutputOptions): (message: Message | Deli
       { header: 'encoding', cell: ({ encoding }) => encoding },
     ],
     name: ({ messageId }) => messageId,
-    line: ({ queueId, queueOffset, tag, body }) => `${queueId}:${queueOffset}  ${tag ?? '-'}  ${body}`,
+    line: ({ queueId, queueOffset, tag, body }) =>
+      `${queueId}:${queueOffset}  ${escapeLine(tag ?? '-')}  ${body}`,
   });
   return (message) => print(shown(message));
 }

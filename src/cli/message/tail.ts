@@ -6,6 +6,7 @@ import { sleep } from '../../client/wire/aborts.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { searchLimits } from '../../model/message-search.ts';
 import { clusterConnection } from '../shared/cluster-client.ts';
+import { escapeLine } from '../shared/escape.ts';
 import { note, rowPrinter, type OutputOptions } from '../shared/format.ts';
 import { interruption } from '../shared/interruption.ts';
 import type { ClusterOptions } from '../shared/options.ts';
@@ -26,7 +27,7 @@ export async function tailMessages(topic: string, options: TailOptions): Promise
   const print = rowPrinter(options, {
     columns,
     name: ({ messageId }) => messageId,
-    line: (row) => columns.map(({ cell }) => cell(row) || '-').join('  '),
+    line: (row) => columns.map(({ cell }) => escapeLine(cell(row)) || '-').join('  '),
   });
   const signal = interruption();
   await using flotilla = await connect(clusterConnection(options));

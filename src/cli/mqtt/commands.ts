@@ -24,6 +24,18 @@ export function addMqttCommands(program: CliCommand): void {
     .option('--yes', 'do not ask for confirmation', false)
     .examples('flotilla session delete sensor-7', 'flotilla session delete sensor-7 --yes')
     .runs(async () => (await import('./run.ts')).deleteSession);
+  onTopic(session.command('prune [prefix]'))
+    .description(
+      'delete all disconnected MQTT sessions, or those whose client id starts with a prefix (modifies state)',
+    )
+    .option('--user <name>', 'only the sessions of this user')
+    .option('--yes', 'do not ask for confirmation', false)
+    .option('--dry-run', 'only show what would be deleted', false)
+    .examples(
+      'flotilla session prune test- --user lab --dry-run',
+      'flotilla session prune test- --user lab --yes',
+    )
+    .runs(async () => (await import('./run.ts')).pruneSessions);
 
   const retained = program.command('retained').description('manage retained MQTT messages');
   withOutput(onTopic(retained.command('ls [filter]')))
@@ -36,4 +48,10 @@ export function addMqttCommands(program: CliCommand): void {
     .option('--yes', 'do not ask for confirmation', false)
     .examples('flotilla retained delete site/7/status', 'flotilla retained delete site/7/status --yes')
     .runs(async () => (await import('./run.ts')).deleteRetained);
+  onTopic(retained.command('prune <filter>'))
+    .description('delete all retained messages that match an MQTT topic filter (modifies state)')
+    .option('--yes', 'do not ask for confirmation', false)
+    .option('--dry-run', 'only show what would be deleted', false)
+    .examples('flotilla retained prune "test/#" --dry-run', 'flotilla retained prune "test/#" --yes')
+    .runs(async () => (await import('./run.ts')).pruneRetained);
 }

@@ -6,10 +6,11 @@ import type { MqttSession, RetainedMessage } from '../../model/mqtt/inspection.t
 import { listedRowsMax } from '../../model/sessions/listing.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { confirm } from '../shared/confirm.ts';
-import { escapeControls } from '../shared/escape.ts';
+import { escapeLine } from '../shared/escape.ts';
 import { formatOf, note, print, printList, printObject, type OutputOptions } from '../shared/format.ts';
 import type { ClusterOptions } from '../shared/options.ts';
 import type { Column } from '../shared/table.ts';
+import { prune, type PruneOptions } from '../shared/prune.ts';
 
 interface MqttOptions extends ClusterOptions, OutputOptions {
   readonly topic: string;
@@ -19,7 +20,7 @@ type DeleteOptions = MqttOptions & { readonly yes: boolean };
 
 /** Clients choose their ids and payloads. A line break in one must not look like another row, even in a file. */
 function column<T>(header: string, text: (row: T) => string): Column<T> {
-  return { header, cell: (row) => escapeControls(text(row).replaceAll(/\s+/g, ' ')) || '-' };
+  return { header, cell: (row) => escapeLine(text(row).replaceAll(/\s+/g, ' ')) || '-' };
 }
 
 function time(atMs: number | undefined): string {
@@ -133,4 +134,32 @@ export async function deleteRetained(name: string, options: DeleteOptions): Prom
   if (!options.yes) await confirm('delete the retained message', name);
   if (await withMqtt(options, (mqtt) => mqtt.deleteRetained(name, { topic: options.topic }))) print(name);
   else note(`"${name}" has no retained message, or it was already deleted`);
+}
+
+export async function pruneSessions(
+  prefix: string | undefined,
+  options: MqttOptions & PruneOptions & { readonly user?: string },
+): Promise<void> {
+  const { topic, user } = options;
+  const ids = await readRows({ ...options, limit: Infinity }, async (mqtt, page) => {
+    const { sessions, next } = await mqtt.sessions({ ...page, prefix, state: 'disconnected' });
+    return [
+      sessions.filter((one) => user === undefined || one.user === user).map(({ clientId }) => clientId),
+      next,
+    ];
+  });
+  await withMqtt(options, (mqtt) =>
+    prune('session', ids, options, (id) => mqtt.deleteSession(id, { topic })),
+  );
+}
+
+export async function pruneRetained(filter: string, options: MqttOptions & PruneOptions): Promise<void> {
+  const { topic } = options;
+  const names = await readRows({ ...options, limit: Infinity }, async (mqtt, page) => {
+    const { messages, next } = await mqtt.retained({ ...page, filter });
+    return [messages.map(({ name }) => name), next];
+  });
+  await withMqtt(options, (mqtt) =>
+    prune('retained message', names, options, (name) => mqtt.deleteRetained(name, { topic })),
+  );
 }

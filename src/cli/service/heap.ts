@@ -1,8 +1,9 @@
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { availableBytes } from '../../net/memory/budget.ts';
 
 /** How much the heap should grow after a full garbage collection before V8 starts the next one. */
-const growthBytes = 128 * 1024 * 1024;
+const growthBytes = Math.min(128 * 1024 * 1024, availableBytes() / 16);
 const adjustMs = 1000;
 
 /** Returns V8's growth setting for a heap of this size: a multiple of 50 from 50 to 400 percent. */

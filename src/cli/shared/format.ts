@@ -1,7 +1,7 @@
 import { stringify } from 'yaml';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { csvLine } from '../../model/csv.ts';
-import { safeFor } from './escape.ts';
+import { escapeLine, safeFor } from './escape.ts';
 import { ReaderLeft, write, writeNow } from './stdout.ts';
 import { tableLines, type Column } from './table.ts';
 
@@ -57,7 +57,7 @@ function renderList<T>(format: Format, listing: Listing<T>): string {
     case 'csv':
       return csv(rows, columns);
     case 'name':
-      return rows.map(name).join('\n');
+      return rows.map((row) => escapeLine(name(row))).join('\n');
     default:
       return tableLines(rows, columns).join('\n');
   }
@@ -65,7 +65,7 @@ function renderList<T>(format: Format, listing: Listing<T>): string {
 
 export function printList<T>(options: OutputOptions, listing: Listing<T>): void {
   const text = renderList(formatOf(options), listing);
-  if (text !== '') print(text);
+  if (text !== '') printLines(text);
 }
 
 /** A list whose rows are printed one at a time, as they arrive. */
@@ -86,7 +86,7 @@ export function rowPrinter<T>(
   const format = formatOf(options);
   if (format === 'json') return (row) => writeLine(JSON.stringify(row));
   if (format === 'yaml') return (row) => writeLine(stringify([row]).trimEnd());
-  if (format === 'name') return (row) => writeLine(name(row));
+  if (format === 'name') return (row) => writeLine(escapeLine(name(row)));
   if (format === 'table') return (row) => writeLine(line(row));
   let isFirst = true;
   return (row) => {
@@ -110,15 +110,15 @@ export function printObject(
   name: string,
 ): void {
   const format = formatOf(options);
-  if (format === 'json') return print(JSON.stringify(object, undefined, 2));
-  if (format === 'yaml') return print(stringify(object).trimEnd());
+  if (format === 'json') return printLines(JSON.stringify(object, undefined, 2));
+  if (format === 'yaml') return printLines(stringify(object).trimEnd());
   if (format === 'name') return print(name);
   const rows = Object.entries(object).map(([key, value]) => ({
     key,
     text: typeof value === 'string' ? value : JSON.stringify(value),
   }));
   if (format === 'csv') {
-    return print(
+    return printLines(
       csv(rows, [
         { header: 'key', cell: (row) => row.key },
         { header: 'value', cell: (row) => row.text },
@@ -126,14 +126,19 @@ export function printObject(
     );
   }
   const width = Math.max(...rows.map(({ key }) => key.length));
-  return print(rows.map(({ key, text }) => `${key.padEnd(width)}  ${text}`).join('\n'));
+  return printLines(rows.map(({ key, text }) => escapeLine(`${key.padEnd(width)}  ${text}`)).join('\n'));
+}
+
+/** Writes exactly one line to stdout. */
+export function print(line: string): void {
+  printLines(escapeLine(line));
 }
 
 /**
- * Writes a line of data to stdout. If the write fails, the command keeps running, but its exit code reports the failure (see
+ * Writes formatted lines to stdout. If the write fails, the command keeps running, but its exit code reports the failure (see
  * main.ts).
  */
-export function print(text: string): void {
+export function printLines(text: string): void {
   try {
     writeNow(`${safeFor(process.stdout, text)}\n`);
   } catch (error) {
@@ -143,5 +148,5 @@ export function print(text: string): void {
 
 /** Writes a human-readable line to stderr. */
 export function note(text: string): void {
-  process.stderr.write(`${safeFor(process.stderr, text)}\n`);
+  process.stderr.write(`${escapeLine(text)}\n`);
 }

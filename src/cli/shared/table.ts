@@ -1,4 +1,4 @@
-import { escapeControls } from './escape.ts';
+import { escapeLine } from './escape.ts';
 
 export { bytes, count, several, span } from '../../model/figures.ts';
 
@@ -14,14 +14,14 @@ export interface Column<T> {
 /** The maximum width of a table column in characters. The longest valid topic name fits. */
 const widthMax = 128;
 
-/** Returns the lines of a borderless table with an uppercase header. On a terminal, each cell is truncated to a single line. */
+/** Returns the lines of a borderless table with an uppercase header. Each cell is a single line, which is truncated on a terminal. */
 export function tableLines<T>(
   rows: readonly T[],
   columns: readonly Column<T>[],
   isTerminal = process.stdout.isTTY,
 ): readonly string[] {
   const cellOf = (row: T, { cell, isProse = false }: Column<T>): string =>
-    isTerminal ? terminalCell(cell(row), isProse) : cell(row);
+    cellText(cell(row), isProse || !isTerminal);
   const cells = [
     columns.map((column) => column.header.toUpperCase()),
     ...rows.map((row) => columns.map((column) => cellOf(row, column))),
@@ -42,7 +42,7 @@ export function tableLines<T>(
   );
 }
 
-function terminalCell(text: string, isProse: boolean): string {
-  const line = escapeControls(text.replaceAll(/[\t\r\n]+/g, ' '));
-  return isProse || line.length <= widthMax ? line : `${line.slice(0, widthMax - 1)}…`;
+function cellText(text: string, isWhole: boolean): string {
+  const line = escapeLine(text.replaceAll(/[\t\r\n]+/g, ' '));
+  return isWhole || line.length <= widthMax ? line : `${line.slice(0, widthMax - 1)}…`;
 }

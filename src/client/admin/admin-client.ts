@@ -299,6 +299,10 @@ export class AdminClient implements Disposable {
     await this.call('SetUser', { ...user, secretKey: user.secretKey ?? '' }, change);
   }
 
+  async evictUser(name: string): Promise<void> {
+    await this.call('EvictUser', { name }, change);
+  }
+
   async deleteUser(name: string): Promise<void> {
     await this.call('DeleteUser', { name }, change);
   }

@@ -32,6 +32,7 @@ import type { AdminClient } from './admin-client.ts';
 import { AdminConnections } from './admin-connections.ts';
 import { policyOf } from './retry-list.ts';
 import * as rules from './arguments.ts';
+import { Histories } from '../reader/histories.ts';
 import { ReaderSource } from '../reader/source.ts';
 import { countBefore, startOffsets } from '../reader/start.ts';
 import { sleep } from '../wire/aborts.ts';
@@ -95,6 +96,10 @@ export class ClusterAdmin implements Admin, Disposable {
     return this.#callPartial(options, (client, onMissing) => client.describeTopic(this.key(name), onMissing));
   }
 
+  async queuesSince(name: string, sinceMs: number, options: CallOptions): Promise<TopicStatus['queues']> {
+    return (await this.#call(options, (client) => client.call('DescribeTopic', { name, sinceMs }))).since;
+  }
+
   async countMessagesBefore(topic: string, time: Date, options: CallOptions = {}): Promise<number> {
     expect('topic', topic, named('a topic'));
     using source = new ReaderSource(this.#session, this, this.key(topic));
@@ -141,6 +146,8 @@ export class ClusterAdmin implements Admin, Disposable {
       given === undefined
         ? all
         : all.filter((queue) => given.some((position) => position.queueId === queue.queueId));
+    if (given?.some(({ history }) => history !== undefined) === true)
+      await new Histories(source.topic, given).probe(source, queues, options);
     const offsets = await startOffsets(source, queues, { from: to, options });
     const positions = queues.map(({ queueId }, at) => ({ queueId, queueOffset: offsets[at] ?? 0 }));
     const reset = { group: this.key(group), topic: source.topic, positions, dryRun };
@@ -267,6 +274,7 @@ export class ClusterAdmin implements Admin, Disposable {
 
   readonly #inventory = inventoryOf(this);
   readonly clients: Admin['clients'] = (...args) => this.#inventory.clients(...args);
+  readonly disconnect: Admin['disconnect'] = (...args) => this.#inventory.disconnect(...args);
   readonly topicSizes: Admin['topicSizes'] = (...args) => this.#inventory.topicSizes(...args);
   readonly brokerConfigs: Admin['brokerConfigs'] = (...args) => this.#inventory.brokerConfigs(...args);
 
@@ -377,13 +385,10 @@ export class ClusterAdmin implements Admin, Disposable {
 
   async #onlyGroup(options: CallOptions): Promise<string> {
     const names = (await this.cluster(options)).groups.map(({ name }) => name);
-    const [first, ...others] = names;
-    if (first === undefined) throw new FlotillaError('NO_LEADER', 'no broker group is known');
-    if (others.length === 0) return first;
-    throw new FlotillaError(
-      'INVALID_ARGUMENT',
-      `the cluster has several broker groups; set the option brokerGroup to one of: ${names.join(', ')}`,
-    );
+    if (names[0] === undefined) throw new FlotillaError('NO_LEADER', 'no broker group is known');
+    if (names.length === 1) return names[0];
+    const advice = `set the option brokerGroup to one of: ${names.join(', ')}`;
+    throw new FlotillaError('INVALID_ARGUMENT', `the cluster has several broker groups; ${advice}`);
   }
 }
 

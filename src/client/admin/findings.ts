@@ -5,7 +5,13 @@ import { bytes, count } from '../../model/figures.ts';
 import type { GroupMember, GroupMembers } from '../../model/members.ts';
 import { diskFullProblem } from '../../model/disk-usage.ts';
 import { fullDiskAdvice, refusedTopics } from './disk-findings.ts';
-import { mergeProblems, processProblems, registrationAdvice, tlsAdvice } from './process-findings.ts';
+import {
+  clockAdvice,
+  mergeProblems,
+  processProblems,
+  registrationAdvice,
+  tlsAdvice,
+} from './process-findings.ts';
 import type { Finding } from './types/cluster.ts';
 
 /** The state that a health check has collected from one broker group. `members` is undefined if no leader responded. */
@@ -217,7 +223,7 @@ function replicas(facts: BrokerGroupFacts): Finding[] {
       `"${status.name}": ${problem}`,
       problem === diskFullProblem
         ? fullDiskAdvice(status, facts.statuses)
-        : 'read its log; check its data with `flotilla log verify DIR`',
+        : (clockAdvice(problem) ?? 'read its log; check its data with `flotilla log verify DIR`'),
     ]);
     if (!status.ready && names.has(status.name) && troubles.length === 0)
       troubles.push([

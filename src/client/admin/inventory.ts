@@ -1,4 +1,4 @@
-import type { ClientFilter } from '../../model/clients.ts';
+import type { ClientFilter, ConnectionName } from '../../model/clients.ts';
 import type { BrokerGroupInfo } from '../../model/cluster.ts';
 import { expect, named, optional, shape } from '../arguments/expect.ts';
 import type { CallOptions } from '../arguments/options.ts';
@@ -8,12 +8,14 @@ import { askerOf, type BrokerSource } from './cluster-findings.ts';
 import type { QueryBroker } from './facts.ts';
 import { readBrokerConfigs } from './broker-configs.ts';
 import { listClients } from './connected-clients.ts';
+import { disconnect } from './disconnect.ts';
 import { readTopicSizes } from './topic-sizes.ts';
 
 const clientFilter = shape<ClientFilter>({
   topic: optional(named('a topic')),
   group: optional(named('a consumer group')),
 });
+const connectionName = shape<ConnectionName>({ server: named('a server'), address: named('an address') });
 
 /** Implements the `Inventory` methods of `admin`. */
 export function inventoryOf(admin: BrokerSource & { key(name: string): string }): Inventory {
@@ -36,6 +38,10 @@ export function inventoryOf(admin: BrokerSource & { key(name: string): string })
       expect('filter', filter, clientFilter);
       const keys = { topic: keyOf(filter.topic), group: keyOf(filter.group) };
       return survey(options, (groups, ask) => listClients(groups, ask, keys));
+    },
+    async disconnect(connection, options = {}) {
+      expect('connection', connection, connectionName);
+      return survey(options, (groups, ask) => disconnect(groups, ask, connection));
     },
     async topicSizes(topic, options = {}) {
       expect('topic', topic, optional(named('a topic')));

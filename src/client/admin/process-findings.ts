@@ -1,5 +1,6 @@
 import { validityFault, type CertificateStatus, type Diagnostics } from '../../model/diagnostics.ts';
 import { span } from '../../model/figures.ts';
+import { clockSkewProblem, type BrokerStatus } from '../../model/brokers.ts';
 
 /** A health problem, as a pair of its description and advice on how to fix it. */
 export type Problem = [what: string, next: string];
@@ -16,6 +17,28 @@ export function tlsAdvice(cause: string): string | undefined {
   return cause.includes('TLS')
     ? 'compare the certificates and the TLS settings of both sides (peerTls.*, tls.*, --ca)'
     : undefined;
+}
+
+/** Returns advice for one of a broker's problems if it concerns a clock, and undefined otherwise. */
+export function clockAdvice(problem: string): string | undefined {
+  return problem.startsWith(clockSkewProblem)
+    ? 'synchronize the clocks of all brokers; a broker accepts a forward jump after ten minutes or a restart'
+    : undefined;
+}
+
+/** Reveals a clock error that a whole broker group shares. It is only a notice, because the client's clock may be the wrong one. */
+export function clockNotices({ name, clockMs }: BrokerStatus, nowMs: number): readonly string[] {
+  const skewMs = Math.abs(clockMs - nowMs);
+  if (clockMs === 0 || skewMs < 60_000) return [];
+  return [
+    `the clock of "${name}" is ${span(skewMs)} ${clockMs > nowMs ? 'ahead of' : 'behind'} this machine's clock`,
+  ];
+}
+
+export function storeTimeNotices({ group, storeTimeLeadMs = 0 }: BrokerStatus): readonly string[] {
+  if (storeTimeLeadMs === 0) return [];
+  const next = 'if the clocks are right, upgrade all brokers and run `flotilla cluster finalize-upgrade`';
+  return [`the store times of "${group}" are ${span(storeTimeLeadMs)} ahead of the clock; ${next}`];
 }
 
 export function expiryText({ file, notAfterMs }: CertificateStatus, nowMs: number): string {

@@ -12,6 +12,10 @@ export function usersOf(call: CallAdmin): Users {
       expect('user', user, rules.userChange);
       await call(options, (client) => setUser(client, user));
     },
+    evict: async (name, options) => {
+      expect('name', name, named('a user'));
+      await call(options, (client) => client.evictUser(name));
+    },
     delete: async (name, options) => {
       expect('name', name, named('a user'));
       await call(options, (client) => client.deleteUser(name));

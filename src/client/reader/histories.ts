@@ -1,7 +1,9 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { partOfQueue } from '../../model/placement.ts';
+import type { CallOptions } from '../arguments/options.ts';
 import type { Position } from '../messages/message.ts';
 import type { ReadPage } from '../wire/consume/read-messages.ts';
+import type { MessageSource, QueueRange } from './source.ts';
 
 /**
  * Detects that a reader's offsets have become invalid because a broker group was restored or recovered. Each broker group's log
@@ -25,6 +27,20 @@ export class Histories {
   stamp(queueId: number, offset: number): Position {
     const history = this.#known.get(partOfQueue(queueId));
     return history === undefined ? { queueId, offset } : { queueId, offset, history };
+  }
+
+  /**
+   * Checks that no restore or recovery has invalidated the reader's start positions, by sending one read request to each of the
+   * topic's broker groups. A reader that starts at the end of the topic might otherwise never send a request that reveals the
+   * problem.
+   */
+  async probe(source: MessageSource, ranges: readonly QueueRange[], options: CallOptions): Promise<void> {
+    const parts = new Map(
+      ranges.map(({ queueId, maxOffset }) => [partOfQueue(queueId), { queueId, queueOffset: maxOffset }]),
+    );
+    const nothing = { tags: '', sql: '', maxMessages: 1, maxBytes: 1, waitMs: 0 };
+    for (const end of parts.values())
+      this.verify(await source.read({ ...nothing, positions: [end] }, options));
   }
 
   /**

@@ -26,6 +26,7 @@ export interface TopicAdmin {
   /** A signal that aborts when the SDK client is closed. */
   readonly signal: AbortSignal;
   topic(name: string, options: PartialOptions): Promise<TopicStatus>;
+  queuesSince(name: string, sinceMs: number, options: CallOptions): Promise<TopicStatus['queues']>;
   cluster(options: CallOptions): Promise<ClusterView>;
   open(addresses: readonly string[]): Promise<QueueClient>;
   release(client: QueueClient): void;

@@ -16,7 +16,7 @@ export type Wanted = Omit<ReadRequest, 'topic'>;
 /** The interface through which a reader accesses a topic. */
 export type MessageSource = Pick<
   ReaderSource,
-  'topic' | 'signal' | 'queues' | 'read' | 'hooks' | typeof Symbol.dispose
+  'topic' | 'signal' | 'queues' | 'queuesSince' | 'read' | 'hooks' | typeof Symbol.dispose
 >;
 
 /**
@@ -53,6 +53,11 @@ export class ReaderSource implements Disposable {
   /** Returns the offset range of each queue, as reported by the leader. */
   async queues(options: PartialOptions): Promise<readonly QueueRange[]> {
     return (await this.#admin.topic(this.topic, options)).queues;
+  }
+
+  /** Returns each queue's offsets from the first message stored at or after `ms`. Older brokers omit their queues. */
+  queuesSince(ms: number, options: CallOptions): Promise<readonly QueueRange[]> {
+    return this.#admin.queuesSince(this.topic, Math.max(1, ms), options);
   }
 
   /** Reads one page of messages, with retries. The total time limit is `waitMs` plus `timeoutMs`. */

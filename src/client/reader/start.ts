@@ -7,15 +7,19 @@ import type { Start } from './reader.ts';
 import type { MessageSource, QueueRange } from './source.ts';
 
 /** Resolves a start point such as 'earliest', a date or a list of positions to one offset for each of the given queues. */
-export function startOffsets(
+export async function startOffsets(
   source: MessageSource,
   queues: readonly QueueRange[],
   { from, options }: { readonly from: Start; readonly options: CallOptions },
 ): Promise<readonly number[]> {
+  const since = isDate(from) ? await source.queuesSince(from.getTime(), options) : [];
+  const found = new Map(since.map(({ queueId, minOffset }) => [queueId, minOffset]));
   return Promise.all(
     queues.map(async (queue) => {
       if (from === 'earliest') return queue.minOffset;
       if (from === 'latest') return queue.maxOffset;
+      const offset = found.get(queue.queueId);
+      if (offset !== undefined) return Math.min(offset, queue.maxOffset);
       if (isDate(from)) return firstSince(source, queue, { ms: from.getTime(), options });
       return given(source.topic, queue, from);
     }),
@@ -43,8 +47,8 @@ function given(topic: string, queue: QueueRange, positions: readonly Position[])
 const one = { tags: '', sql: '', maxMessages: 1, maxBytes: 1, waitMs: 0 } as const;
 
 /**
- * Finds the offset of the first message that was stored at or after `ms`. Binary search works, because store times never decrease
- * within a queue.
+ * Finds the offset of the first message that was stored at or after `ms`, for an older broker that cannot do so itself. Such a
+ * broker's store times never decrease within a queue, so binary search works.
  */
 async function firstSince(
   source: MessageSource,

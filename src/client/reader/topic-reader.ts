@@ -178,20 +178,6 @@ export class TopicReader<Out> implements Reader<Out> {
   }
 
   /**
-   * Checks that no restore or recovery has invalidated the reader's start positions, by sending one read request to each of the
-   * topic's broker groups. A reader that starts at the end of the topic might otherwise never send a request that reveals the
-   * problem.
-   */
-  async #verify(ranges: readonly QueueRange[], options: CallOptions): Promise<void> {
-    const parts = new Map(
-      ranges.map(({ queueId, maxOffset }) => [partOfQueue(queueId), { queueId, queueOffset: maxOffset }]),
-    );
-    const nothing = { tags: '', sql: '', maxMessages: 1, maxBytes: 1, waitMs: 0 };
-    for (const end of parts.values())
-      this.#histories.verify(await this.#source.read({ ...nothing, positions: [end] }, options));
-  }
-
-  /**
    * Determines the offsets at which the reader starts and stops in each queue. Saved progress takes precedence over the `from`
    * option.
    */
@@ -204,7 +190,7 @@ export class TopicReader<Out> implements Reader<Out> {
     this.#refreshedMs = Date.now();
     await this.#withRetries(signal, async (options) => {
       const ranges = await this.#source.queues(options);
-      await this.#verify(ranges, options);
+      await this.#histories.probe(this.#source, ranges, options);
       const offsets = await startOffsets(this.#source, ranges, { from, options });
       for (const [at, range] of ranges.entries()) {
         const { queueId, minOffset } = range;

@@ -8,6 +8,7 @@ import { withFile } from '../../runtime/disk.ts';
 import { systemRandom } from '../../runtime/random.ts';
 import { CommitLog } from '../commit-log.ts';
 import { paths, type DataDir } from '../format/paths.ts';
+import { singleRecordDraft } from '../format/record.ts';
 import { readIdentity, saveIdentity } from '../open/identity.ts';
 import type { DirLock } from '../open/dir-lock.ts';
 import { listQueueFiles } from '../offline/queue-files.ts';
@@ -25,6 +26,8 @@ export interface NewBroker {
 }
 
 interface RestoreDeps {
+  /** The command record that begins the restored log's new history. */
+  readonly firstRecord: Buffer;
   readonly lock: (dir: string) => Promise<DirLock>;
   /** Called after each file is copied, with the total number of bytes copied so far. */
   readonly onCopied: (bytes: number) => void;
@@ -39,7 +42,7 @@ export async function restoreBackup(
   backup: DataDir,
   home: DataDir,
   broker: NewBroker,
-  { lock, onCopied }: RestoreDeps,
+  { firstRecord, lock, onCopied }: RestoreDeps,
 ): Promise<void> {
   const { disk, dir } = home;
   const { format, segmentBytes } = readIdentity(backup);
@@ -64,7 +67,11 @@ export async function restoreBackup(
       cacheBytes: 1 << 20,
       durability: 'fsync',
     });
-    await becomeOnlyMember(log, { id: broker.name, role: 'voter', diskId, address: broker.address });
+    await becomeOnlyMember(
+      log,
+      { id: broker.name, role: 'voter', diskId, address: broker.address },
+      firstRecord,
+    );
   }
   saveIdentity(home, { ...readIdentity(home), nodeId: broker.name });
 }
@@ -93,8 +100,8 @@ function copyFiles(backup: DataDir, home: DataDir, onCopied: (bytes: number) => 
   for (const path of [paths.floor, paths.flushMark, paths.hardState]) copy(path);
 }
 
-/** Appends Raft configuration entries that remove the members of the backed-up broker group and leave `self` as the only member. */
-async function becomeOnlyMember(log: CommitLog, self: Member): Promise<void> {
+/** Appends `firstRecord`, and the Raft configurations that remove the backed-up members and leave `self` as the only member. */
+async function becomeOnlyMember(log: CommitLog, self: Member, firstRecord: Buffer): Promise<void> {
   const { floor, configs, last, terms } = log.restored;
   const before: GroupConfig = configs.at(-1)?.config ?? floor.config;
   const lastTerm = terms.at(-1)?.term ?? floor.term;
@@ -102,19 +109,24 @@ async function becomeOnlyMember(log: CommitLog, self: Member): Promise<void> {
   const existing = before.members.find(({ id }) => id === self.id);
   // A broker with a new name must join the broker group before the old members are removed.
   const steps = stepsToOne(before, { ...self, role: existing?.role ?? 'learner' }, dataFormats.newest);
+  const nowMs = systemClock.wallMs();
+  const drafts = [
+    singleRecordDraft(firstRecord, nowMs),
+    ...steps.map((config) => log.configDraft(config, nowMs)),
+  ];
   const written = new Promise<void>((resolve, reject) => {
     log.onWritten = (seq) => {
-      if (seq > steps.length) resolve();
+      if (seq > drafts.length) resolve();
     };
     log.onFailed = reject;
   });
   log.useFormat(dataFormats.newest);
   log.saveHardState(toSeq(1), { term, vote: undefined });
-  for (const [at, config] of steps.entries())
-    log.appendOwn(toSeq(2 + at), log.configDraft(config, systemClock.wallMs()), {
+  for (const [at, draft] of drafts.entries())
+    log.appendOwn(toSeq(2 + at), draft, {
       index: toIndex(last + 1 + at),
       term,
-      kind: 'config',
+      kind: at === 0 ? 'data' : 'config',
       commit: last,
     });
   await written;

@@ -55,12 +55,14 @@ export const recordKind = {
 
 /**
  * The layout of a unit, which is the ConsumeQueue entry for one message: the u64 CommitLog position of the message's record, the
- * u32 size of that record, and an 8-byte hash of the message's tag.
+ * u32 size of that record, and an 8-byte hash of the message's tag. From data format 7 on, a u16 checksum replaces the hash's
+ * last two bytes.
  */
 export const consumeQueueUnit = {
   bytes: 20,
   offset: 0,
   size: 8,
   tagHash: 12,
+  tagChecksum: 18,
   unitsPerFile: 300_000,
 } as const;

@@ -2,47 +2,18 @@ import { join } from 'node:path';
 import { assert } from '../../errors/flotilla-error.ts';
 import type { Disk } from '../../runtime/disk.ts';
 import { isDiskError } from '../../runtime/disk-error.ts';
-import { isSafeU64, readU64, writeU64 } from '../../bytes/u64.ts';
+import { readU64, writeU64 } from '../../bytes/u64.ts';
 import { positionName } from '../format/bytes.ts';
 import { withFile } from '../../runtime/disk.ts';
 import { consumeQueueUnit as U } from '../format/layout.ts';
 import { packColumn, packParts, packRecord } from '../../model/message/pack/layout.ts';
 import { writeUnits, type UnitWrite } from './unit-file.ts';
+import { addTagChecksums, Units } from './units.ts';
 import { messageRecord, messageView } from '../../model/message/message-record.ts';
 
 const firstTailUnits = 16;
 /** How many of a queue's newest index entries (units) stay in memory after a flush, so that caught-up consumers need no disk read. */
 const keptUnits = 1024;
-
-/** Consecutive units of a queue. A unit is the index entry that locates one message in the CommitLog. */
-export class Units {
-  /** The queue offset of the message that the first unit (index entry) points to. */
-  readonly from: number;
-  readonly count: number;
-  readonly #bytes: Buffer;
-
-  constructor(from: number, bytes: Buffer) {
-    this.from = from;
-    this.count = bytes.length / U.bytes;
-    this.#bytes = bytes;
-  }
-
-  /** Returns the CommitLog position of the record that the i-th unit (index entry) points to. */
-  recordOffset(i: number): number {
-    return readU64(this.#bytes, i * U.bytes + U.offset);
-  }
-  /** Unlike `recordOffset`, this check does not throw for a damaged unit. */
-  startsAtOrAbove(position: number): boolean {
-    return this.count > 0 && (!isSafeU64(this.#bytes, U.offset) || this.recordOffset(0) >= position);
-  }
-  recordBytes(i: number): number {
-    return this.#bytes.readUInt32LE(i * U.bytes + U.size);
-  }
-  /** Returns the 8-byte hash of the i-th message's tag, or zeros if it has no tag. The result is a view, not a copy. */
-  tagHash(i: number): Buffer {
-    return this.#bytes.subarray(i * U.bytes + U.tagHash, (i + 1) * U.bytes);
-  }
-}
 
 /**
  * The index of one queue, with one entry (a unit) per message. Units are stored in fixed-size files, and the newest units are
@@ -170,7 +141,7 @@ export class ConsumeQueue {
     if (position <= this.#floor) return true;
     this.#floor = position;
     let refused = false;
-    // Retry, because units have no checksums and a disk may return wrong bytes once.
+    // Retry, because positions have no checksums and a disk may return wrong bytes once.
     for (let attempt = 0; attempt < 3; attempt++) {
       try {
         const first = this.#firstAtOrAbove(position);
@@ -280,7 +251,7 @@ export class ConsumeQueue {
    * during the flush wait for the next flush. If a file is created, its parent folders are added to `folders`, and the caller
    * must sync them.
    */
-  async flush(sync: boolean, folders: Set<string>): Promise<void> {
+  async flush(sync: boolean, folders: Set<string>, withChecksums: boolean): Promise<void> {
     const until = this.#max;
     for (let from = this.#flushed; from < until;) {
       assert(
@@ -293,6 +264,7 @@ export class ConsumeQueue {
       const at = (from - this.#tailFrom) * U.bytes;
       // Write from `#tail` without copying. Only a log replay can change these bytes, and the `#restarts` check detects a replay.
       const bytes = this.#tail.subarray(at, at + count * U.bytes);
+      if (withChecksums) addTagChecksums(bytes, from);
       await this.#write({ path: this.#path(from), position: inFile * U.bytes, bytes, sync, folders });
       if (this.#restarts !== restarts) return;
       from += count;

@@ -4,7 +4,8 @@ import { inParallel } from '../../lifecycle/in-parallel.ts';
 import { isMissingFile, storageError, unlessRefused } from '../../runtime/disk-error.ts';
 import type { Disk } from '../../runtime/disk.ts';
 import type { Random } from '../../runtime/random.ts';
-import { ConsumeQueue, Units } from './consume-queue.ts';
+import { ConsumeQueue } from './consume-queue.ts';
+import { Units } from './units.ts';
 import type { BlockUnits } from '../queue-files/block-units.ts';
 import type { QueueName } from '../queue-files/queue-file.ts';
 import { FilePool } from '../read/file-pool.ts';
@@ -43,6 +44,8 @@ export class ConsumeQueues implements AsyncDisposable {
     _queue,
     indexed,
   ) => indexed;
+  /** Whether flushes add checksums to the tag hashes. Older releases would take a checksum for a part of the hash. */
+  writesChecksums: () => boolean = () => true;
   readonly #disk: Disk;
   readonly #random: Random;
   readonly #root: string;
@@ -230,7 +233,7 @@ export class ConsumeQueues implements AsyncDisposable {
     await this.#inParallel(this.#dirty, async (queue) => {
       // Skip a queue whose topic was dropped meanwhile, because flushing would recreate it.
       if (!this.#dirty.delete(queue)) return;
-      await queue.flush(this.#sync, folders);
+      await queue.flush(this.#sync, folders, this.writesChecksums());
       retained += queue.memoryBytes;
       if (retained > retainedBytesMax) queue.release();
     });
@@ -285,7 +288,11 @@ export class ConsumeQueues implements AsyncDisposable {
       if (from < queue.minOffset) return Buffer.alloc(0);
       throw storageError(error, `the ConsumeQueue ${topic}/${queueId} cannot be read at the moment`);
     });
-    const units = new Units(from, bytes.subarray(0, bytes.length - (bytes.length % consumeQueueUnit.bytes)));
+    const units = new Units(
+      from,
+      bytes.subarray(0, bytes.length - (bytes.length % consumeQueueUnit.bytes)),
+      true,
+    );
     if (units.count > 0 || from < queue.minOffset) return units;
     // Fail instead of returning no units, which the caller would interpret as a message deleted by retention.
     this.distrust(topic, queueId);

@@ -1,5 +1,8 @@
 import type { AsyncDiskFile, Disk } from '../../runtime/disk.ts';
 
+/** The total size of the reads in flight at which further reads wait, because each read allocates its buffer when it starts. */
+const readingBytesMax = 16 << 20;
+
 interface Pooled {
   readonly handle: Promise<AsyncDiskFile>;
   users: number;
@@ -17,6 +20,7 @@ export class FilePool {
   /** The open files by path, ordered from least to most recently used. */
   readonly #files = new Map<string, Pooled>();
   #reads = 0;
+  #readingBytes = 0;
   #opened = 0;
   readonly #waiting: (() => void)[] = [];
 
@@ -29,20 +33,21 @@ export class FilePool {
   /** Reads `length` bytes, or fewer at the end of the file. */
   async read(path: string, position: number, length: number): Promise<Buffer> {
     const file = this.#hasRoom
-      ? this.#acquire(path)
-      : await new Promise<Pooled>((begin) => this.#waiting.push(() => begin(this.#acquire(path))));
+      ? this.#acquire(path, length)
+      : await new Promise<Pooled>((begin) => this.#waiting.push(() => begin(this.#acquire(path, length))));
     try {
       return await (await file.handle).read(position, length);
     } finally {
       file.users -= 1;
       this.#reads -= 1;
+      this.#readingBytes -= length;
       if (file.evicted && file.users === 0) this.#close(file);
       this.#resumeWaiting();
     }
   }
 
   get #hasRoom(): boolean {
-    return this.#reads < this.#max && this.#opened < 2 * this.#max;
+    return this.#reads < this.#max && this.#opened < 2 * this.#max && this.#readingBytes < readingBytesMax;
   }
 
   #resumeWaiting(): void {
@@ -60,13 +65,14 @@ export class FilePool {
     for (const file of files) await (await file.handle).close();
   }
 
-  #acquire(path: string): Pooled {
+  #acquire(path: string, length: number): Pooled {
     const known = this.#files.get(path);
     this.#files.delete(path);
     const file = known ?? this.#open(path);
     this.#files.set(path, file);
     file.users += 1;
     this.#reads += 1;
+    this.#readingBytes += length;
     const [oldest] = this.#files;
     if (this.#files.size > this.#max && oldest !== undefined) this.#evict(...oldest);
     return file;

@@ -6,10 +6,10 @@ import { isLoopback, joinAddress } from '../../net/address.ts';
 import { parseKeyPair, type KeyPair } from '../../net/signature.ts';
 import type { Visitor } from '../visit.ts';
 import { LoginTries } from './login-tries.ts';
-import { isEncrypted, Sessions } from './sessions.ts';
+import { isEncrypted, Sessions, type Revocable } from './sessions.ts';
 
 /** Authenticates an access key and secret key, and reports whether they belong to an administrator. */
-export type Identify = (keys: KeyPair) => Outcome<{ readonly administrator: boolean }>;
+export type Identify = (keys: KeyPair) => Outcome<Revocable & { readonly administrator: boolean }>;
 
 /** Records a failed login in the audit log. `origin.address` is the browser's or proxy's end of the connection, as host:port. */
 export type OnFailedLogin = (
@@ -89,7 +89,7 @@ export class Login {
     const authenticated = keys && this.#identify?.(keys);
     if (keys !== undefined && authenticated?.kind === 'done') {
       this.#tries.succeeded(caller);
-      return this.#sessions.begin(keys, request);
+      return this.#sessions.begin(keys, request, authenticated.value);
     }
     if (authenticated?.kind === 'refused' && authenticated.code !== 'UNAUTHORIZED')
       throw new FlotillaError(authenticated.code, authenticated.message);

@@ -7,8 +7,14 @@ const sessionsMax = 100;
 const idleMs = 60 * 60_000;
 const ageMs = 24 * 60 * 60_000;
 
+export interface Revocable {
+  /** Whether the user has been deleted or disabled since the login, even if only briefly. @default false */
+  readonly isRevoked?: boolean | undefined;
+}
+
 interface Session {
   readonly keys: KeyPair;
+  readonly login: Revocable;
   readonly begunMs: number;
   usedMs: number;
 }
@@ -27,10 +33,10 @@ export class Sessions {
   }
 
   /** Starts a session and returns its cookie. */
-  begin(keys: KeyPair, request: IncomingMessage): string {
+  begin(keys: KeyPair, request: IncomingMessage, login: Revocable): string {
     const id = randomBytes(32).toString('hex');
     const nowMs = this.#now();
-    this.#sessions.set(id, { keys, begunMs: nowMs, usedMs: nowMs });
+    this.#sessions.set(id, { keys, login, begunMs: nowMs, usedMs: nowMs });
     const [oldest] = this.#sessions.keys();
     if (this.#sessions.size > sessionsMax && oldest !== undefined) this.#sessions.delete(oldest);
     // Decide whether the cookie is `Secure` from the login request's `Origin` header. Behind a reverse proxy, only that header
@@ -45,6 +51,7 @@ export class Sessions {
     const session = this.#sessions.get(id);
     if (session === undefined) return undefined;
     this.#sessions.delete(id);
+    if (session.login.isRevoked === true) return undefined;
     const nowMs = this.#now();
     if (nowMs - session.usedMs > idleMs || nowMs - session.begunMs > ageMs) return undefined;
     session.usedMs = nowMs;

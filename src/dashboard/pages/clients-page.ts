@@ -1,5 +1,10 @@
 import type { ClientList } from '../../client/admin/types/inventory.ts';
-import { consumedText, type ClientFilter, type ConnectedClient } from '../../model/clients.ts';
+import {
+  consumedText,
+  type ClientFilter,
+  type ConnectedClient,
+  type ConnectionName,
+} from '../../model/clients.ts';
 import { count } from '../../model/figures.ts';
 import { paged, sorted, type ListQuery, type SortKeys } from '../read/listing.ts';
 import type { Download } from '../download.ts';
@@ -13,6 +18,8 @@ import { moment } from './words.ts';
 
 /** The number of topics or connections in one cell. The CSV export has all of them. */
 const shownMax = 5;
+/** The number of connections in one cell if the visitor may close them. */
+const closableMax = 50;
 
 const libraryOf = ({ library, version }: ConnectedClient): string | undefined =>
   `${library} ${version}`.trim() || undefined;
@@ -28,14 +35,27 @@ const keys: SortKeys<ConnectedClient> = {
   since: sinceOf,
 };
 
-function lines<T>(items: readonly T[], show: (item: T) => Content, hasMore = false): Content {
+function lines<T>(
+  items: readonly T[],
+  show: (item: T) => Content,
+  hasMore = false,
+  most = shownMax,
+): Content {
   if (items.length === 0) return markup`<span class="unknown">${hasMore ? 'unknown' : 'none'}</span>`;
-  const hidden = items.length - shownMax;
+  const hidden = items.length - most;
   const more = hasMore ? 'and more' : hidden > 0 && `and ${count(hidden)} more`;
-  return markup`<ul class="lines">${items.slice(0, shownMax).map((item) => markup`<li>${show(item)}</li>`)}${more !== false && markup`<li><small>${more}</small></li>`}</ul>`;
+  return markup`<ul class="lines">${items.slice(0, most).map((item) => markup`<li>${show(item)}</li>`)}${more !== false && markup`<li><small>${more}</small></li>`}</ul>`;
 }
 
-function columnsOf(clients: readonly ConnectedClient[]): readonly Column<ConnectedClient>[] {
+function closeLink({ server, address }: ConnectionName): Content {
+  const query = new URLSearchParams({ server, address }).toString();
+  return markup` <a href="/clients/disconnect?${query}" aria-label="Close the connection from ${address}">Close</a>`;
+}
+
+function columnsOf(
+  clients: readonly ConnectedClient[],
+  mayClose = false,
+): readonly Column<ConnectedClient>[] {
   const hasUsers = clients.some(({ user }) => user !== '');
   return [
     { header: 'Client', sort: 'name', value: ({ id }) => id, wraps: true },
@@ -62,7 +82,13 @@ function columnsOf(clients: readonly ConnectedClient[]): readonly Column<Connect
       header: 'Connections',
       value: (client) => connectionsOf(client).join(', '),
       cell: ({ connections }) =>
-        lines(connections, ({ address, server }) => markup`${address} <small>to ${server}</small>`),
+        lines(
+          connections,
+          ({ address, server }) =>
+            markup`${address} <small>to ${server}${mayClose && closeLink({ server, address })}</small>`,
+          false,
+          mayClose ? closableMax : shownMax,
+        ),
     },
     {
       header: 'Since',
@@ -80,7 +106,12 @@ function searchText(client: ConnectedClient): string {
   return [id, protocol, libraryOf(client), user, ...connectionsOf(client), ...topics].join('\n');
 }
 
-export function clientsPage({ clients, missing }: ClientList, filter: ClientFilter, query: ListQuery): Page {
+export function clientsPage(
+  { clients, missing }: ClientList,
+  filter: ClientFilter,
+  query: ListQuery,
+  mayClose = false,
+): Page {
   const { topic, group } = filter;
   const flags = [
     topic === undefined ? '' : command` --topic ${topic}`,
@@ -98,13 +129,24 @@ export function clientsPage({ clients, missing }: ClientList, filter: ClientFilt
 ${(topic ?? group) !== undefined && markup`<p>Only clients${scope} are listed. <a href="/clients">Show all clients</a></p>`}
 ${missingServers(missing, 'Clients may be missing')}
 ${listTable(paged(sorted(clients, query, { keys, name: searchText }), query.page), {
-  columns: columnsOf(clients),
+  columns: columnsOf(clients, mayClose),
   id: ({ id, protocol, user }) => encodeURIComponent(`${protocol} ${user} ${id}`),
   query,
   noun: 'client',
   searched: 'Any column',
   isPartial: missing.length > 0,
 })}`,
+  };
+}
+
+export function disconnectPage({ server, address }: ConnectionName): Page {
+  return {
+    title: 'Close a connection',
+    commands: [command`flotilla cluster disconnect ${address} --server ${server}`],
+    isLive: false,
+    main: markup`<p class="path"><a href="/clients">Clients</a></p><h1>Close a connection</h1>
+<p class="effect">This closes the connection from ${address} to ${server}. Most clients reconnect by themselves. To lock a client out, disable its user.</p>
+<form method="post" class="line"><button class="danger">Close the connection</button> <a href="/clients">Cancel</a></form>`,
   };
 }
 

@@ -116,7 +116,8 @@ function accountForm({ name, administrator, enabled }: UserInfo): Markup {
   return markup`<section><h2>Account</h2><form method="post" action="${path}" class="line">
 ${checkbox('enabled', 'Enabled', enabled)}${checkbox('administrator', 'Administrator', administrator)}
 <button name="action" value="update">Save the account</button></form>
-<p class="line"><a href="${path}&amp;action=newSecret">Replace the secret key</a> <a href="${path}&amp;action=delete">Delete this user</a></p></section>`;
+<p class="line"><a href="${path}&amp;action=newSecret">Replace the secret key</a> <a href="${path}&amp;action=delete">Delete this user</a></p>
+<form method="post" action="${path}" class="line"><button name="action" value="evict">Evict old connections</button> <small>Closes the connections that authenticated with a replaced secret key.</small></form></section>`;
 }
 
 /** Asks for confirmation before a change that cannot be undone. */
@@ -130,14 +131,14 @@ export function confirmationPage(
       ? {
           title: `Delete ${name}`,
           line: command`flotilla user delete ${name}`,
-          effect: `This permanently deletes the user and its ${several(rules.length, 'rule')}. Its clients lose access at once.`,
+          effect: `This permanently deletes the user and its ${several(rules.length, 'rule')}, deletes its MQTT sessions, and closes its connections.`,
           controls: markup`<label>Type the user name to confirm <input name="name" required autocomplete="off" spellcheck="false"></label> <button class="danger">Delete permanently</button>`,
         }
       : {
           title: `Replace the secret key of ${name}`,
           line: command`flotilla user set ${name} --new-secret`,
           effect:
-            'The current secret key stops working for new requests and dashboard sessions. Open streams stay connected.',
+            'The current secret key stops working for new requests and dashboard sessions. Open connections stay open until you evict them on the user’s page.',
           controls: markup`<button class="danger">Replace the secret key</button>`,
         };
   return {

@@ -9,7 +9,8 @@ export async function readNode(
   { isAdministrator }: Visitor,
 ): Promise<NodePicture> {
   const { live, startup, ready } = checks;
-  const readings = readingsIn(await metrics());
+  // Labels contain the names of all users' topics and consumer groups.
+  const readings = readingsIn(await metrics()).filter(({ labels }) => isAdministrator || labels === '');
   return {
     name,
     checks: runChecks([...live, ...startup, ...ready]).checks,

@@ -64,14 +64,18 @@ export async function changeUser(
   const [administrator, enabled] = [form.has('administrator'), form.has('enabled')];
   if (action === 'delete' || (action === 'update' && !(administrator && enabled)))
     await refuseLockout({ link, visitor }, name);
-  if (action === 'delete' && textOf(form, 'name') !== name)
-    throw new FlotillaError('USAGE', `type ${name} to confirm the deletion`);
   if (action === 'update') await cluster.setUser({ name, administrator, enabled });
-  else if (action === 'delete') await cluster.deleteUser(name);
+  else if (action === 'delete') await cluster.deleteUser(confirmed(name, form));
+  else if (action === 'evict') await cluster.evictUser(name);
   else if (action === 'deleteRule') await cluster.deleteRule(name, ruleIn(form));
   else if (action === 'setRule') await cluster.setRule(name, withActions(ruleIn(form)));
   else return false;
   return true;
+}
+
+function confirmed(name: string, form: URLSearchParams): string {
+  if (textOf(form, 'name') === name) return name;
+  throw new FlotillaError('USAGE', `type ${name} to confirm the deletion`);
 }
 
 /** @throws FlotillaError CHANGE_REFUSED if the visitor is logged in as the stored user `name` */

@@ -9,7 +9,8 @@ import {
   type Outcome,
 } from '../../errors/outcome.ts';
 import { isRetryable } from '../../errors/retry-policy.ts';
-import { shorten } from '../../gateway/api.ts';
+import { shorten, type Unwatch } from '../../gateway/api.ts';
+import { clientKey } from '../../model/client-key.ts';
 import type { HeldClaim } from './claims.ts';
 import type { BrokerContext } from './context.ts';
 import type {
@@ -35,7 +36,7 @@ import { OpenTransaction } from './transaction.ts';
 
 type Unsettled = 'released' | 'failed';
 
-interface ClientHost extends Pick<ClientScope, 'claims' | 'reads'> {
+interface ClientHost extends Pick<ClientScope, 'claims' | 'reads' | 'tagReads'> {
   readonly context: BrokerContext;
   /** A client is in this set until it has closed. */
   readonly clients: Set<ConnectedClient>;
@@ -50,6 +51,7 @@ const tooManyTransactions = refused(
 
 /** Owns everything that one connection has opened, and ends it in the right order. */
 export class ConnectedClient implements Client {
+  readonly wallMs: () => number;
   readonly #scope: ClientScope;
   readonly #clients: Set<ConnectedClient>;
   readonly #producer: Producer;
@@ -58,19 +60,21 @@ export class ConnectedClient implements Client {
   readonly #transactions = new Set<OpenTransaction>();
   /** `close` waits for these requests, so that it also ends what they open. */
   readonly #requests = new Set<Promise<unknown>>();
+  readonly #unbind: Unwatch;
   #listener: ClientListener | undefined;
   #idClaim: HeldClaim | undefined;
   #failure: Failure | undefined;
   #closing: Promise<Outcome<null>> | undefined;
 
   constructor(
-    { context, claims, reads, clients }: ClientHost,
+    { context, claims, reads, tagReads, clients }: ClientHost,
     { caller, identity, clientId }: ClientOptions,
   ) {
     this.#scope = {
       ...context,
       claims,
       reads,
+      tagReads,
       clientId,
       caller: context.allowSends(caller),
       connectionId: randomBytes(9).toString('base64url'),
@@ -81,14 +85,18 @@ export class ConnectedClient implements Client {
         this.fail(unknown("an internal error occurred; see the broker's log"));
       },
     };
+    this.wallMs = context.wallMs;
     this.#producer = new Producer(this.#scope, () => this.#listener?.ready());
     this.#temporaries = new Temporaries(this.#scope);
     this.#clients = clients.add(this);
     context.tickers.add(this);
+    this.#unbind = caller.bindConnection((reason) => this.fail(reason));
   }
 
   async start(isExclusive: boolean, listener: ClientListener): Promise<Outcome<Client>> {
-    const claimed = isExclusive ? await this.#request(() => this.#claimId()) : done(null);
+    // A claim is written to the log, so a user without rights gets none (S43).
+    const needsClaim = isExclusive && this.#scope.caller.authorizeMessaging() === undefined;
+    const claimed = needsClaim ? await this.#request(() => this.#claimId()) : done(null);
     const outcome = this.#failure ?? claimed;
     if (outcome.kind === 'done') this.#listener = listener;
     else await this.close('released');
@@ -158,6 +166,7 @@ export class ConnectedClient implements Client {
 
   close(unsettled: Unsettled): Promise<Outcome<null>> {
     return (this.#closing ??= this.#close(unsettled).finally(() => {
+      this.#unbind();
       this.#scope.tracked.close();
       this.#scope.tickers.delete(this);
       this.#clients.delete(this);
@@ -185,7 +194,12 @@ export class ConnectedClient implements Client {
   async #claimId(): Promise<Outcome<void>> {
     const { claims, clientId, caller, fail } = this.#scope;
     const lockedText = `client id ${shorten(clientId)} is in use by another connection; close it, or choose another id`;
-    const request = { name: `client/${clientId}`, user: caller.user, subscription: null, lockedText };
+    const request = {
+      name: `client/${clientKey(caller.user, clientId)}`,
+      user: caller.user,
+      subscription: null,
+      lockedText,
+    };
     return mapDone(await claims.hold(request, fail), (claim) => void (this.#idClaim = claim));
   }
 

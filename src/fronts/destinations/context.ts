@@ -16,8 +16,7 @@ export interface BrokerContext {
   readonly createTopicsOnUse: boolean;
   readonly logger: GatewayLogger;
   readonly dropped: Dropped;
-  /** The bytes that count against the broker's limits. */
-  readonly usage: { transactions: number; buffers: number };
+  readonly wallMs: () => number;
   /** The objects whose `tick` is called once a second. */
   readonly tickers: Set<{ tick(): void }>;
   /** Aborted when the front has stopped. */

@@ -106,6 +106,8 @@ export interface ClientListener {
 
 /** One connection's access to destinations. */
 export interface Client {
+  /** Returns the broker group's time, from which a delay or a time to live counts. */
+  readonly wallMs: () => number;
   /** Whether so many sends are waiting that the protocol must stop accepting more. */
   readonly isFull: boolean;
   /** Checks that the user may send to the destination, and creates its topic if that is allowed. `send` does so too. */

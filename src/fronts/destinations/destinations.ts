@@ -12,6 +12,8 @@ import type { BrokerContext } from './context.ts';
 import type { Client, ClientListener, ClientOptions, Destinations } from './contracts.ts';
 import { destinationLimits } from './limits.ts';
 import { SharedReads } from './receive/shared-reads.ts';
+import { claimsTopic } from '../../model/sessions/claims.ts';
+import { TagReads } from './receive/tag-reads.ts';
 
 export interface DestinationsOptions {
   readonly brokerName: string;
@@ -20,8 +22,6 @@ export interface DestinationsOptions {
   readonly logger: GatewayLogger;
 }
 
-/** The topic that holds the claims and the messages of temporary destinations. It is created when the first client connects. */
-const ownTopic = 'amqp';
 const tickMs = 1000;
 const sweepMs = 5000;
 /** How long a stopping broker waits for its clients to close. After that, they are treated as if the broker had died. */
@@ -39,6 +39,7 @@ export function createDestinations(gateway: Gateway, options: DestinationsOption
   setMaxListeners(0, stopped.signal);
   const context = createContext(gateway, options, stopped.signal);
   const reads = new SharedReads(context);
+  const tagReads = new TagReads(context, reads);
   const clients = new Set<ConnectedClient>();
   const timers = [
     watchDrain(() => clients),
@@ -49,7 +50,7 @@ export function createDestinations(gateway: Gateway, options: DestinationsOption
   sweep(context).catch(gateway.onInternalError);
 
   function onHolderFailed({ message }: Failure): void {
-    const fields = { topic: ownTopic, connections: clients.size, reason: message };
+    const fields = { topic: claimsTopic, connections: clients.size, reason: message };
     options.logger.warn(
       fields,
       'cannot serve AMQP and STOMP connections, because their state cannot be stored',
@@ -71,7 +72,7 @@ export function createDestinations(gateway: Gateway, options: DestinationsOption
     const ready = await claims.holder.ready;
     if (ready.kind !== 'done') return ready;
     if (isStopping || claims.holder.hasEnded) return stopping;
-    return new ConnectedClient({ context, claims, reads, clients }, client).start(
+    return new ConnectedClient({ context, claims, reads, tagReads, clients }, client).start(
       client.isExclusive,
       listener,
     );
@@ -97,15 +98,16 @@ function createContext(
   { createTopicsOnUse, logger }: DestinationsOptions,
   signal: AbortSignal,
 ): BrokerContext {
-  const trusted = gateway.trusted(ownTopic);
+  const trusted = gateway.trusted(claimsTopic);
   return {
     store: trusted.destinations,
     allowSends: (caller) => trusted.allowSends(caller),
     createTopicsOnUse,
     logger,
     dropped: { expired: 0, undeliverable: 0 },
-    usage: { transactions: 0, buffers: 0 },
+
     tickers: new Set(),
+    wallMs: gateway.wallMs,
     signal,
     retry: (call, bytes = 0) =>
       retry(call, { timeoutMs: sessionTimes.isolationMs, signal, bytes, retriesOn }),

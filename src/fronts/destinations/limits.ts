@@ -14,13 +14,10 @@ export const destinationLimits = {
   /** The waiting and unsettled messages at which a non-durable subscriber, temporary queue or browser stops reading. */
   bufferedMessages: 20_000,
   bufferedBytes: 32 * MiB,
-  /** The size of all such buffers of a broker at which only the empty ones continue to read. */
-  bufferedBytesPerBroker: 256 * MiB,
   transactionsPerConnection: 1024,
   /** The number of sends, and separately the number of settlements, in one transaction. */
   transactionMessages: commitLimits.messages,
   transactionBytes: commitLimits.bytes,
-  transactionBytesPerBroker: 256 * MiB,
   /** How long a transaction may stay open after its first send or settlement. */
   transactionMs: 5 * 60_000,
 } as const;

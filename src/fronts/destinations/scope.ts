@@ -3,11 +3,13 @@ import type { Claims } from './claims.ts';
 import type { ClientContext } from './context.ts';
 import type { Consumer } from './contracts.ts';
 import type { SharedReads } from './receive/shared-reads.ts';
+import type { TagReads } from './receive/tag-reads.ts';
 
 /** What a connection needs to open consumers, subscriptions and temporary destinations. */
 export interface ClientScope extends ClientContext {
   readonly claims: Claims;
   readonly reads: SharedReads;
+  readonly tagReads: TagReads;
   /** Makes the protocol close the connection. */
   readonly fail: (failure: Failure) => void;
 }

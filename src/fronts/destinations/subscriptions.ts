@@ -37,7 +37,7 @@ export async function joinSubscription(
       subscription,
       lockedText,
       authorize: (stored) =>
-        authorize(scope, stored) ?? (stored.isShared === isShared ? undefined : otherKind),
+        authorizeStored(scope, stored) ?? (stored.isShared === isShared ? undefined : otherKind),
     },
     scope.fail,
   );
@@ -53,7 +53,7 @@ export async function findSubscription(
   const stored = found.kind === 'done' ? (found.value?.subscription ?? null) : null;
   if (stored === null) return mapDone(found, () => undefined);
   return (
-    authorize(scope, stored) ??
+    authorizeStored(scope, stored) ??
     done({
       destination: { kind: 'topic', name: destinationName(stored.topic) },
       selector: stored.selector === '' ? undefined : stored.selector,
@@ -80,7 +80,7 @@ export async function unsubscribe(scope: ClientScope, named: SubscriptionName): 
     user: scope.caller.user,
     subscription: null,
     lockedText: `${title} has a consumer; close it before you unsubscribe`,
-    authorize: (stored) => authorize(scope, stored),
+    authorize: (stored) => authorizeStored(scope, stored),
   });
 }
 
@@ -99,4 +99,14 @@ function claimName(
 
 function authorize({ caller }: ClientScope, { topic, group }: StoredSubscription): Refusal | undefined {
   return caller.authorize('sub', 'topic', topic) ?? caller.authorize('sub', 'group', group);
+}
+
+/** The refusal does not name the topic, because another user may have created the subscription. */
+function authorizeStored(scope: ClientScope, stored: StoredSubscription): Refusal | undefined {
+  return authorize(scope, stored) === undefined
+    ? undefined
+    : refused(
+        'FORBIDDEN',
+        `user ${scope.caller.user} lacks the right "sub" on the topic or consumer group of the existing subscription`,
+      );
 }

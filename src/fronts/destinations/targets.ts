@@ -40,12 +40,12 @@ export function noTemporary(name: string): Refusal {
 
 /** Checks that the user may send to the destination, and returns where its messages are stored. */
 export async function findTarget(context: ClientContext, destination: Destination): Promise<Outcome<Target>> {
-  const { store, retry } = context;
+  const { caller, store, retry } = context;
   if (!isTemporary(destination))
     return mapDone(await openTopic(context, destination, 'pub'), ({ name, type }) => ({ topic: name, type }));
   const { name } = destination;
   if (name.length > destinationLimits.nameChars) return noTemporary(name);
-  const claim = await retry((limits) => store.findClaim(name, limits));
+  const claim = caller.authorizeMessaging() ?? (await retry((limits) => store.findClaim(name, limits)));
   if (claim.kind !== 'done') return claim;
   return claim.value === null ? noTemporary(name) : done({ topic: store.topic, type: 'MIXED', tag: name });
 }

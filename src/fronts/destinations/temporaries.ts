@@ -42,6 +42,8 @@ export class Temporaries {
   async create(kind: Destination['kind']): Promise<Outcome<Destination>> {
     if (this.#byName.size + this.#creating >= temporariesPerConnection) return tooMany;
     const { claims, caller, fail } = this.#scope;
+    const refusal = caller.authorizeMessaging();
+    if (refusal !== undefined) return refusal;
     const name = temporaryPrefix + randomUUID();
     this.#creating += 1;
     const [claim, queue] = await Promise.all([
@@ -108,12 +110,12 @@ export class Temporaries {
   }
 
   async #follow(name: string, selects: Selects): Promise<Outcome<LocalQueue>> {
-    const { store, reads, caller } = this.#scope;
+    const { store, reads, tagReads, caller } = this.#scope;
     const cursor = new TopicCursor(this.#scope, reads, {
       topic: store.topic,
+      tagged: { tag: name, reads: tagReads },
       accepts: (message) => message.fields.tag === name && selects(message),
-      // Every user has this right until the user is disabled.
-      authorize: () => caller.authorize('pub', 'topic', store.topic),
+      authorize: () => caller.authorizeMessaging(),
     });
     return mapDone(await cursor.start(), () => new LocalQueue(this.#scope, cursor));
   }

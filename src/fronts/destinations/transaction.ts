@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { done, refused, type Checked, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import type { AckRequest, PreparedMessages } from '../../gateway/api.ts';
 import { RecordEncoder } from '../../model/message/record-encoder.ts';
+import { memoryBudget } from '../../net/memory/budget.ts';
 import type { ClientContext } from './context.ts';
 import type { Settlement, Transaction } from './contracts.ts';
 import { destinationLimits } from './limits.ts';
@@ -19,14 +20,14 @@ export interface Participant {
 /** `committed` means that a transaction has stored the acknowledgement. */
 export type FinalSettlement = Settlement | 'committed';
 
-const { transactionMessages, transactionBytes, transactionBytesPerBroker, transactionMs } = destinationLimits;
+const { transactionMessages, transactionBytes, transactionMs } = destinationLimits;
 const tooLarge = refused(
   'LIMIT_EXCEEDED',
   `a transaction holds at most ${transactionMessages} sends with ${transactionBytes} bytes, and ${transactionMessages} acknowledgements; commit more often`,
 );
 const brokerFull = refused(
   'OVERLOADED',
-  `the open transactions of this broker have reached their limit of ${transactionBytesPerBroker} bytes; retry later`,
+  "open transactions have used up their part of the broker's memory; retry later, or raise memory.budgetBytes",
 );
 const timedOut = refused(
   'TRANSACTION_INVALID',
@@ -67,16 +68,14 @@ export class OpenTransaction implements Transaction {
   }
 
   add(topic: string, { content, envelope }: Storable, bytes: number): Checked<null> {
-    const { usage } = this.#context;
     if (this.#refusal !== undefined) return this.#refusal;
     if (this.#sends === transactionMessages || this.#bytes + bytes > transactionBytes) return tooLarge;
-    if (usage.transactions + bytes > transactionBytesPerBroker) return brokerFull;
+    if (!memoryBudget.tryAdd('transactions', bytes)) return brokerFull;
     const encoder = this.#encoders.get(topic) ?? new RecordEncoder(topic);
     this.#encoders.set(topic, encoder);
-    encoder.add(content, envelope);
     this.#sends += 1;
     this.#bytes += bytes;
-    usage.transactions += bytes;
+    encoder.add(content, envelope);
     return done(null);
   }
 
@@ -159,7 +158,7 @@ export class OpenTransaction implements Transaction {
   }
 
   #discardSends(): void {
-    this.#context.usage.transactions -= this.#bytes;
+    memoryBudget.add('transactions', -this.#bytes);
     this.#bytes = 0;
     this.#encoders.clear();
   }

@@ -1,8 +1,11 @@
 import type { Socket } from 'node:net';
 import type { ServerOptions } from '@grpc/grpc-js';
 import { GrpcEndpoint, type GrpcService } from '../../net/grpc-server.ts';
+import { readLimiter } from '../../net/memory/read-limiter.ts';
 import { ignoreStreamDeadlines } from '../../net/stream-deadlines.ts';
 import type { Front } from '../front.ts';
+import { decompressInTurn } from './request-buffers.ts';
+import { limitUpload, requestBytesMax } from './stream-upload.ts';
 
 export interface FrontService extends GrpcService {
   /** Ends the service's streams and timers. The front calls this method once, when the server stops. */
@@ -23,11 +26,10 @@ export interface Keepalive {
 }
 
 const serverOptions: ServerOptions = {
-  // This limit exceeds the largest legal request, so that an oversized request gets a status code instead of a transport error.
-  'grpc.max_receive_message_length': 32 * 1024 * 1024,
+  'grpc.max_receive_message_length': requestBytesMax,
   'grpc.max_send_message_length': -1,
   'grpc.max_concurrent_streams': 10_000,
-  interceptors: [ignoreStreamDeadlines],
+  interceptors: [ignoreStreamDeadlines, decompressInTurn],
 };
 
 /**
@@ -49,6 +51,9 @@ export class GrpcFront implements Front {
     };
     this.#endpoint = new GrpcEndpoint(services, options);
     this.#services = services;
+    const methods = services.flatMap(({ definition }) => Object.values(definition));
+    const streaming = new Set(methods.filter(({ requestStream }) => requestStream).map(({ path }) => path));
+    this.#endpoint.onStream((stream, path) => limitUpload(stream, streaming.has(path)));
   }
 
   recognizes(): boolean {
@@ -56,6 +61,7 @@ export class GrpcFront implements Front {
   }
 
   accept(socket: Socket): void {
+    readLimiter.add(socket, 'http2');
     this.#endpoint.accept(socket);
   }
 

@@ -12,6 +12,7 @@ import { ConnectionHolder } from './connection/holder.ts';
 import { logIn } from './connection/login.ts';
 import { problems } from './connection/problems.ts';
 import { SendEncoder } from './connection/sends.ts';
+import { serveWithoutSession } from './connection/sessionless.ts';
 import { createSubscribers } from './delivery/subscribers.ts';
 import { withSabotage } from './sabotage.ts';
 import { Shares } from './shared/shares.ts';
@@ -60,6 +61,7 @@ export async function startMqtt(gateway: Gateway, options: MqttOptions): Promise
       queueMicrotask(() => link.close(login));
       return refusedListener;
     }
+    if (login.caller.authorizeMessaging() !== undefined) return serveWithoutSession(link, connect, login);
     if (holder === undefined || holder.hasEnded) holder = new ConnectionHolder(context);
     return new Connection({ context, holder, link, connect, login });
   }
@@ -102,6 +104,7 @@ function createContext(
     signal,
     createSubscribers: () =>
       createSubscribers(store, {
+        wallMs: gateway.wallMs,
         shared,
         onRefused: () => void (metrics.refused.subscribe += 1),
         onDelivered: (qos) => void (metrics.sent[qos] += 1),

@@ -1,4 +1,4 @@
-import type { z } from 'zod';
+import { z } from 'zod';
 import type { ClassicSettings } from '../../config/classic-config.ts';
 import { detachedLimits, type Caller, type CallLimits, type ClassicBrokerGroup } from '../../gateway/api.ts';
 import type { Command } from '../../proto/remoting/command.ts';
@@ -51,12 +51,43 @@ export function callLimits(): CallLimits {
 
 /** The maximum size of a JSON body. It leaves room for a heartbeat with thousands of subscriptions. */
 export const jsonBytesMax = 1024 * 1024;
+/** The maximum number of keys and values in a JSON body. A subscription has about 16. */
+export const jsonValuesMax = 100_000;
+
+/** Like `z.array`, but stops at the first invalid item, because describing an error costs far more than validating an item. */
+export function jsonList<T>(item: z.ZodType<T>, max: number = jsonValuesMax): z.ZodType<T[]> {
+  return z
+    .array(z.unknown())
+    .max(max, { abort: true })
+    .transform((values, context) => {
+      const items: T[] = [];
+      for (const value of values) {
+        const parsed = item.safeParse(value);
+        if (!parsed.success) {
+          for (const { path, message } of parsed.error.issues)
+            context.addIssue({ code: 'custom', path: [items.length, ...path], message });
+          break;
+        }
+        items.push(parsed.data);
+      }
+      return items;
+    });
+}
+
+/** An object of strings. Unlike `z.record`, it reports only one error. */
+export const jsonTexts = z.custom<Record<string, string>>(
+  (value) =>
+    typeof value === 'object' &&
+    value !== null &&
+    Object.values(value).every((one) => typeof one === 'string'),
+  'expected an object of strings',
+);
 
 /** @throws RemotingFormatError if the request's body is not JSON of the expected shape */
 export function parseBody<T>({ body }: Command, schema: z.ZodType<T>): T {
   if (body.length > jsonBytesMax)
     throw new RemotingFormatError(`the body has ${body.length} bytes, but the limit is ${jsonBytesMax}`);
-  const parsed = schema.safeParse(parseFastjson(body));
+  const parsed = schema.safeParse(parseFastjson(body, jsonValuesMax));
   if (parsed.success) return parsed.data;
   const [issue] = parsed.error.issues;
   throw new RemotingFormatError(

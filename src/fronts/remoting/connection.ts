@@ -1,5 +1,11 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
+import { sizeOf } from '../../bytes/shared-bytes.ts';
+import { memoryBudget, smallBytes } from '../../net/memory/budget.ts';
+import { deliveryMemory, deliveryMemoryLimits } from '../../net/memory/delivery-memory.ts';
+import { Outbox } from '../../net/memory/outbox.ts';
+import { readLimiter } from '../../net/memory/read-limiter.ts';
+import { socketReadAheadBytes, Upload, uploads } from '../../net/memory/uploads.ts';
 import { responseCodes, versions } from '../../proto/remoting/codes.ts';
 import {
   encodeCommand,
@@ -20,16 +26,9 @@ export const connectionLimits = {
   requestBytes: 32 * 1024 * 1024,
   /** The maximum size of the responses that one client has not read. Beyond it, the server stops reading and drops bodies. */
   unreadBytes: 8 * 1024 * 1024,
-  /** The maximum size of all connections' incomplete frames, unanswered requests and unread responses. */
-  totalBytes: 512 * 1024 * 1024,
   /** The maximum number of the server's requests that one client has not answered. */
   calls: 1000,
 } as const;
-
-/** The bytes that all connections of a front hold. */
-export interface Budget {
-  used: number;
-}
 
 export interface ServerRequest {
   readonly code: number;
@@ -54,23 +53,31 @@ const notReading: Response = {
 /** One classic client's connection. It splits the stream into requests, writes responses, and bounds the memory of both. */
 export class Connection {
   readonly #socket: Socket;
-  readonly #budget: Budget;
+  readonly #outbox: Outbox;
   readonly #events: ConnectionEvents;
   readonly #reader = new FrameReader();
+  readonly #upload = new Upload({
+    readAheadBytes: socketReadAheadBytes,
+    isHeldBack: () => this.#isFull,
+    proceed: () => this.#account(),
+    // The protocol has no response for an incomplete frame.
+    refuse: () => this.close(),
+  });
   readonly #calls = new Map<number, (response: Command | undefined) => void>();
   #encoding: HeaderEncoding = 'json';
   #requests = 0;
   #requestBytes = 0;
-  /** This connection's part of `Budget.used`. */
-  #charged = 0;
+  /** The part of `#requestBytes` that counts against the memory budget. */
+  #chargedBytes = 0;
   #opaque = 0;
-  #isCorked = false;
+  #isFlushScheduled = false;
   #lastReadMs = performance.now();
 
-  constructor(socket: Socket, budget: Budget, events: ConnectionEvents) {
+  constructor(socket: Socket, events: ConnectionEvents) {
     this.#socket = socket;
-    this.#budget = budget;
+    this.#outbox = new Outbox(socket, { evict: () => this.close(), onWritten: this.#account });
     this.#events = events;
+    readLimiter.add(socket);
     socket.setNoDelay(true);
     socket.on('data', (chunk: Buffer) => this.#onData(chunk));
     socket.on('error', () => socket.destroy());
@@ -80,7 +87,7 @@ export class Connection {
 
   /** Whether every request has been answered and every response has been written. */
   get isIdle(): boolean {
-    return this.#socket.destroyed || (this.#requests === 0 && this.#socket.writableLength === 0);
+    return this.#socket.destroyed || (this.#requests === 0 && this.#outbox.bytes === 0);
   }
 
   closeIfSilent(nowMs: number): void {
@@ -116,10 +123,7 @@ export class Connection {
   }
 
   get #isCongested(): boolean {
-    const unread = this.#socket.writableLength;
-    return (
-      unread > connectionLimits.unreadBytes || (unread > 0 && this.#budget.used > connectionLimits.totalBytes)
-    );
+    return this.#outbox.bytes > connectionLimits.unreadBytes;
   }
 
   #onData(chunk: Buffer): void {
@@ -131,10 +135,8 @@ export class Connection {
       if (!(error instanceof RemotingFormatError)) this.#events.failed(error);
       return this.close();
     }
+    uploads.update(this.#upload, this.#reader.bufferedBytes, this.#reader.expectedBytes, chunk.length);
     this.#account();
-    // Pausing would not free an incomplete frame, so the front sheds the connections that hold more than a socket read.
-    if (this.#budget.used > connectionLimits.totalBytes && this.#reader.bufferedBytes > 64 * 1024)
-      this.close();
   }
 
   readonly #onCommand = (command: Command): void => {
@@ -145,17 +147,28 @@ export class Connection {
     this.#encoding = encoding;
     this.#requests += 1;
     this.#requestBytes += bytes;
+    // Ordinary pulls are not charged, because they would keep the connection paused for as long as they wait.
+    const chargedBytes = command.body.length > 0 || bytes > smallBytes ? bytes : 0;
+    this.#charge(chargedBytes);
     return this.#events.request(command, (response) => {
       this.#requests -= 1;
       this.#requestBytes -= bytes;
+      this.#charge(-chargedBytes);
       if (response !== undefined && !isOneWay) this.#respond(response, opaque, encoding);
       this.#account();
     });
   };
 
+  /** Only requests that change nothing have a response with a body, so the client can repeat them. */
+  #dropsBody({ body, parts }: Response): boolean {
+    if (body === undefined && parts === undefined) return false;
+    return (
+      this.#isCongested || (this.#outbox.bytes >= deliveryMemoryLimits.smallBytes && deliveryMemory.isFull)
+    );
+  }
+
   #respond(wanted: Response, opaque: number, encoding: HeaderEncoding): void {
-    // Only requests that change nothing have a response with a body, so the client can repeat them.
-    const response = wanted.body !== undefined && this.#isCongested ? notReading : wanted;
+    const response = this.#dropsBody(wanted) ? notReading : wanted;
     const { code = responseCodes.success, remark = '', fields = noFields, body = noBody } = response;
     const header = {
       code,
@@ -166,7 +179,7 @@ export class Connection {
       version: versions.v4_9_8,
     } as const;
     try {
-      this.#write({ ...header, remark, fields, body, encoding });
+      this.#write({ ...header, remark, fields, body, encoding }, response.parts);
     } catch (error) {
       if (!(error instanceof RemotingFormatError)) throw error;
       this.#respond(
@@ -193,42 +206,43 @@ export class Connection {
   }
 
   /** Writes a frame. All frames of one event loop turn share one system call. */
-  #write(command: Command): void {
-    const socket = this.#socket;
-    if (!socket.writable) return;
-    const head = encodeCommand(command);
-    if (!this.#isCorked) {
-      this.#isCorked = true;
-      socket.cork();
-      process.nextTick(this.#uncork);
-    }
-    socket.write(head);
-    if (command.body.length > 0) socket.write(command.body);
+  #write(command: Command, body: readonly Buffer[] = [command.body]): void {
+    const bodyBytes = sizeOf(body);
+    const head = encodeCommand(command, bodyBytes);
+    this.#outbox.add(bodyBytes === 0 ? [head] : [head, ...body]);
+    if (this.#isFlushScheduled) return;
+    this.#isFlushScheduled = true;
+    process.nextTick(this.#flush);
   }
 
-  readonly #uncork = (): void => {
-    this.#isCorked = false;
-    // The callback of the empty write runs when the kernel has accepted all earlier bytes.
-    if (this.#socket.writable) this.#socket.write(noBody, this.#account);
-    this.#socket.uncork();
+  readonly #flush = (): void => {
+    this.#isFlushScheduled = false;
+    this.#outbox.flush();
   };
 
-  /** Updates this connection's part of the budget, and pauses or resumes reading. */
+  /** Whether the connection must wait for the outcomes of its requests before it reads more. */
+  get #isFull(): boolean {
+    return this.#requests >= connectionLimits.requests || this.#requestBytes > connectionLimits.requestBytes;
+  }
+
+  #charge(bytes: number): void {
+    this.#chargedBytes += bytes;
+    memoryBudget.add('sends', bytes);
+  }
+
+  /** Pauses or resumes reading. */
   readonly #account = (): void => {
     const socket = this.#socket;
-    const buffered = socket.destroyed ? 0 : 2 * this.#reader.bufferedBytes + socket.writableLength;
-    this.#budget.used += this.#requestBytes + buffered - this.#charged;
-    this.#charged = this.#requestBytes + buffered;
-    const isFull =
-      this.#requests >= connectionLimits.requests || this.#requestBytes > connectionLimits.requestBytes;
-    const isOverBudget = this.#requests > 0 && this.#budget.used > connectionLimits.totalBytes;
-    if (isFull || isOverBudget || this.#isCongested) socket.pause();
+    const { state, isPaused } = this.#upload;
+    const lacksMemory = isPaused || (state !== 'reserved' && memoryBudget.pausesSender(this.#chargedBytes));
+    if (this.#isFull || lacksMemory || this.#isCongested) socket.pause();
     else if (socket.isPaused()) socket.resume();
   };
 
   #onClose(): void {
     for (const end of this.#calls.values()) end(undefined);
-    this.#account();
+    this.#outbox.close();
+    uploads.close(this.#upload);
     this.#events.closed();
   }
 }

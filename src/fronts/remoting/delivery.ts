@@ -1,4 +1,5 @@
 import { deflateSync } from 'node:zlib';
+import { ConversionCache } from '../../bytes/shared-bytes.ts';
 import { classicTopicName, limits } from '../../gateway/api.ts';
 import { classicContent, systemNames, type ClassicContent } from '../../model/classic/content.ts';
 import type { LocatedRecord } from '../../model/classic/queues.ts';
@@ -25,6 +26,7 @@ const essential: readonly string[] = [
 ];
 /** The longest value that is kept if a message has too many properties. A character has at most three bytes in UTF-8. */
 const keptCharsMax = 2000;
+const deflated = new ConversionCache();
 
 /**
  * Converts the stored messages of one broker group, from any front, to the layout of classic clients. A Java client silently drops
@@ -80,7 +82,7 @@ export class Deliveries {
     this.inflatedBytes += plain.body.length;
     if (plain.body.length <= limits.bodyBytes)
       return { body: plain.body, sysFlag: 0, problem: plain.bodyError };
-    return { body: deflateSync(plain.body), sysFlag: sysFlags.compressed };
+    return { body: deflated.get(body, () => deflateSync(plain.body)), sysFlag: sysFlags.compressed };
   }
 
   #bornHost(text: string): Host {

@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import { defaultClassicSettings } from '../../config/classic-config.ts';
-import { Rejected, type Credentials, type Gateway } from '../../gateway/api.ts';
+import type { Checked, Refusal } from '../../errors/outcome.ts';
+import { Rejected, type Caller, type Credentials, type Gateway } from '../../gateway/api.ts';
 import type { ClusterView } from '../../model/cluster.ts';
 import { joinAddress } from '../../net/address.ts';
 import { requestCodes, responseCodes } from '../../proto/remoting/codes.ts';
@@ -12,7 +13,7 @@ import type { FrontHost } from '../front-host.ts';
 import type { Front } from '../front.ts';
 import { Addresses } from './addresses.ts';
 import type { FrontState } from './call.ts';
-import { Connection, type Budget } from './connection.ts';
+import { Connection } from './connection.ts';
 import { FailedQueries } from './consume/failed-queries.ts';
 import { brokerHandlers, nameServerHandlers } from './handlers.ts';
 import { Decompressor } from './produce/decompressor.ts';
@@ -33,7 +34,6 @@ export class RemotingFront implements Front {
   readonly #host: FrontHost;
   readonly #state: FrontState;
   readonly #sessions = new Set<Session>();
-  readonly #budget: Budget = { used: 0 };
   readonly #times = new Map<number, (code: string, ms: number) => void>();
   #idleTimer: Scheduled | undefined;
 
@@ -59,7 +59,7 @@ export class RemotingFront implements Front {
 
   accept(socket: Socket): void {
     const host = (socket.remoteAddress ?? '').replace(/^::ffff:(?=\d+\.)/i, '');
-    const connection = new Connection(socket, this.#budget, {
+    const connection = new Connection(socket, {
       request: (command, respond) => void this.#serve(command, session, respond),
       closed: () => {
         this.#sessions.delete(session);
@@ -92,29 +92,35 @@ export class RemotingFront implements Front {
   ): Promise<void> {
     const startMs = performance.now();
     let response: Response | undefined;
+    let user: string | undefined;
     try {
-      response = await this.#handle(command, session);
+      const authenticated = this.#gateway.authenticate(
+        this.#gateway.requiresCredentials ? credentialsOf(command) : undefined,
+        session,
+      );
+      if (authenticated.kind === 'done') ({ user } = authenticated.value);
+      // This server has not loaded the users yet. The client gets no response to an offset query, so it may reconnect.
+      else if (isTransient(authenticated)) user = accessKeyOf(command.fields);
+      response = await this.#handle(command, session, authenticated);
     } catch (error) {
       response = this.#errorResponse(error);
     }
     if (command.code === requestCodes.queryConsumerOffset)
-      this.#state.failedQueries.note(session, command, response);
+      this.#state.failedQueries.note({ session, command, user }, response, startMs);
     respond(response);
     const result = response === undefined ? 'noResponse' : (codeNames.get(response.code ?? 0) ?? 'other');
     this.#times.get(command.code)?.(result, performance.now() - startMs);
   }
 
-  #handle(command: Command, session: Session): Promise<Response | undefined> | Response | undefined {
+  #handle(
+    command: Command,
+    session: Session,
+    authenticated: Checked<Caller>,
+  ): Promise<Response | undefined> | Response | undefined {
     const { brokerName, brokerGroup } = this.#host;
-    const authenticated = this.#gateway.authenticate(
-      this.#gateway.requiresCredentials ? credentialsOf(command) : undefined,
-      session,
-    );
-    if (authenticated.kind !== 'done') {
-      const isSilent = command.code === requestCodes.queryConsumerOffset && isTransient(authenticated);
-      return isSilent ? undefined : failureResponse(authenticated);
-    }
+    if (authenticated.kind !== 'done') return refuseLogin(command, session, authenticated);
     const [caller, front] = [authenticated.value, this.#state];
+    session.bind(caller);
     const ofBroker = brokerHandlers.get(command.code);
     if (ofBroker === undefined)
       return (
@@ -150,6 +156,14 @@ export class RemotingFront implements Front {
       remark: 'INTERNAL: the request failed unexpectedly; see the log of the server',
     };
   }
+}
+
+function refuseLogin({ code }: Command, session: Session, refusal: Refusal): Response | undefined {
+  if (isTransient(refusal))
+    return code === requestCodes.queryConsumerOffset ? undefined : failureResponse(refusal);
+  // A consumer whose secret key was replaced can no longer pull, so it must not keep its queues.
+  if (code === requestCodes.heartbeat) session.leaveGroups();
+  return failureResponse(refusal);
 }
 
 function credentialsOf({ fields, body }: Command): Credentials | undefined {

@@ -11,6 +11,8 @@ export interface Response {
   readonly remark?: string;
   readonly fields?: Fields;
   readonly body?: Buffer;
+  /** Replaces `body` if parts of it are shared with other responses. */
+  readonly parts?: readonly Buffer[];
 }
 
 export const success: Response = {};

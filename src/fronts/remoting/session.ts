@@ -6,6 +6,7 @@ import {
   type ClientPeer,
   type Origin,
   type TrackedClient,
+  type Unwatch,
 } from '../../gateway/api.ts';
 import type { ClassicClient, ClassicConsumer } from '../../model/classic/clients.ts';
 import type { Connection } from './connection.ts';
@@ -17,6 +18,7 @@ interface Membership {
   readonly client: ClassicClient;
   readonly peer: ClientPeer;
   readonly members: ClassicMembers;
+  readonly unwatch: Unwatch;
 }
 
 /** What the front knows about the client of one connection. */
@@ -25,11 +27,14 @@ export class Session implements Origin {
   readonly connection: Connection;
   /** The client's end of the connection, as host:port. */
   readonly address: string;
+  readonly openedMs = performance.now();
   /** The client as of its last heartbeat, or undefined if it has sent none on this connection. */
   membership: Membership | undefined;
   /** The end of the connection's chain of lock requests. A late unlock must not overtake a later lock of the same queue. */
   locking: Promise<unknown> = Promise.resolve();
   readonly #pulls = new CancelSignal();
+  /** The binding to the first login of each user that has signed a request. */
+  readonly #bindings = new Map<string, Unwatch>();
   #tracked: TrackedClient | undefined;
 
   constructor(connection: Connection, address: string) {
@@ -57,6 +62,21 @@ export class Session implements Origin {
     return (this.#tracked ??= caller.track(classicIdentity(command, this)));
   }
 
+  /** Makes the connection close when the caller's login is revoked. */
+  bind(caller: Caller): void {
+    if (this.#bindings.has(caller.user) || this.#pulls.aborted) return;
+    this.#bindings.set(
+      caller.user,
+      caller.bindConnection(() => this.connection.close()),
+    );
+  }
+
+  /** Removes the client from its consumer groups and producer groups. */
+  leaveGroups(): void {
+    this.membership?.unwatch();
+    this.membership?.members.remove(this.membership.peer);
+  }
+
   /** Ends the connection's long polls. */
   stop(): void {
     this.#pulls.abort();
@@ -65,6 +85,7 @@ export class Session implements Origin {
   closed(): void {
     this.stop();
     this.#tracked?.close();
-    this.membership?.members.remove(this.membership.peer);
+    this.leaveGroups();
+    for (const unbind of this.#bindings.values()) unbind();
   }
 }

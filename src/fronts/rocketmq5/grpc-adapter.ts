@@ -10,6 +10,7 @@ import type { Respond, StreamHandler, UnaryHandler } from '../../net/direct-serv
 import type { CallHead, Responses } from '../../net/http2-call.ts';
 import { firstPart, wholeHeader } from '../grpc/headers.ts';
 import { CancelSignal, type Cancellation } from '../../gateway/api.ts';
+import { disableReadAhead } from '../grpc/request-buffers.ts';
 import type { CallContext, StreamResponse } from './context.ts';
 
 /** The context of a gRPC call. It listens for the call's cancellation only on demand, because most calls need no listener. */
@@ -112,10 +113,13 @@ export function serverStream<Req>(
   };
 }
 
-async function writeAll(responses: Responses, { frames, undelivered, over }: StreamResponse): Promise<void> {
+async function writeAll(
+  responses: Responses,
+  { frames, retained, undelivered, over }: StreamResponse,
+): Promise<void> {
   let delivered = false;
   try {
-    delivered = await responses.write(frames);
+    delivered = await responses.write(frames, retained);
   } finally {
     over?.();
     if (!delivered) undelivered?.();
@@ -127,7 +131,7 @@ async function writeAll(responses: Responses, { frames, undelivered, over }: Str
 export function onGrpcJs<Req>(handle: StreamHandler<Req>): handleServerStreamingCall<Req, Buffer> {
   return (call) =>
     handle(call, {
-      write: (messages) => writeMessages(call, messages),
+      write: (messages, retained) => writeMessages(call, messages, retained),
       end: (failure) => void (failure === undefined ? call.end() : call.emit('error', failure)),
     });
 }
@@ -187,6 +191,7 @@ export function bidiStream<Req, Res>(
       },
       new GrpcContext(call),
     );
+    disableReadAhead(call);
     call.on('data', (request: Req | Undecodable) => {
       if (over) return;
       if (isUndecodable(request)) fail('INVALID_ARGUMENT', 'the stream message cannot be decoded');

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { sizeOf } from '../../bytes/shared-bytes.ts';
 import { refused, unknown, type Failure, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import type { DestinationFrontOptions } from '../destinations/front-options.ts';
 import { logInWithPassword } from '../transport/login.ts';
@@ -18,6 +19,7 @@ import { limits } from './limits.ts';
 import { Parser } from './parser.ts';
 import { Pipeline, type Complete, type Timing } from './pipeline.ts';
 import { Session } from './session.ts';
+import { nextTurn, weightPerTurn } from '../../runtime/map-in-turns.ts';
 
 /** All other commands are exclusive. */
 const timings: Partial<Record<Command, Timing>> = {
@@ -44,12 +46,21 @@ export class Connection implements WireListener {
   /** The bytes of the receipts queued since the wire became full. */
   #unsentReceiptBytes = 0;
   #isProcessing = false;
+  #isYielding = false;
   #hasInputEnded = false;
 
   constructor(wire: Wire, options: DestinationFrontOptions, warn: Warn) {
     this.#warn = warn;
     this.#wire = wire;
     this.#options = options;
+  }
+
+  get bufferedBytes(): number {
+    return this.#parser.bufferedBytes;
+  }
+
+  get expectedBytes(): number {
+    return this.#parser.expectedBytes;
   }
 
   onData(chunk: Buffer): void {
@@ -75,6 +86,10 @@ export class Connection implements WireListener {
     this.#pipeline.fail(refused('CLOSED', `the client did not send ${expected} in time`));
   }
 
+  onOverload(refusal: Refusal): void {
+    this.#evict(refusal);
+  }
+
   onShutdown(): void {
     this.#evict(refused('CLOSED', 'the broker is shutting down; connect to another broker'));
   }
@@ -84,6 +99,7 @@ export class Connection implements WireListener {
   }
 
   get #isReady(): boolean {
+    if (this.#isYielding) return false;
     if (!this.#pipeline.isReady || this.#session?.isFull === true || this.#session?.isClosed === true)
       return false;
     return this.#unsentReceiptBytes < limits.unsentReceiptBytes || this.#hasInputEnded;
@@ -92,12 +108,25 @@ export class Connection implements WireListener {
   #process(): void {
     if (this.#isProcessing) return;
     this.#isProcessing = true;
-    while (this.#isReady && this.#processFrame());
+    this.#processFrames();
     this.#isProcessing = false;
     const isFinished = this.#session?.isClosed === true || (this.#hasInputEnded && this.#isReady);
     if (isFinished && this.#pipeline.isEmpty) this.#close();
     else if (this.#isReady) this.#wire.resume();
     else if (this.#parser.bufferedBytes >= limits.readAheadBytes) this.#wire.pause();
+  }
+
+  /** One WebSocket message can hold more than 100,000 frames, so they are spread over several turns of the event loop. */
+  #processFrames(): void {
+    for (let count = 1; this.#isReady && this.#processFrame(); count += 1)
+      if (count === weightPerTurn) void this.#yield();
+  }
+
+  async #yield(): Promise<void> {
+    this.#isYielding = true;
+    await nextTurn();
+    this.#isYielding = false;
+    this.#process();
   }
 
   /** Returns false if no complete, well-formed frame is buffered. */
@@ -151,15 +180,15 @@ export class Connection implements WireListener {
     this.#parser.version = version;
     this.#session = new Session(client.value, { handshake, wire, metrics, failed });
     if (this.#hasInputEnded) this.#session.stopDelivery();
-    wire.write(encodeConnected(handshake, sessionId));
+    wire.write(...encodeConnected(handshake, sessionId));
     wire.keepAlive(handshake.keepAlive);
     return client;
   }
 
   #confirm(receipt: string): void {
     const frame = encodeFrame(this.#version, 'RECEIPT', [['receipt-id', receipt]]);
-    this.#wire.write(frame);
-    if (this.#wire.isFull) this.#unsentReceiptBytes += frame.length;
+    this.#wire.write(...frame);
+    if (this.#wire.isFull) this.#unsentReceiptBytes += sizeOf(frame);
   }
 
   #evict(failure: Failure): void {
@@ -183,13 +212,13 @@ export class Connection implements WireListener {
   /** Clients take an ERROR frame for a refusal, so an unknown outcome closes the connection without one. */
   #fail(failure: Failure, receipt: string | undefined): void {
     if (this.#session === undefined) this.#options.metrics.refused.connect += 1;
-    if (failure.kind === 'refused') this.#wire.write(this.#encodeError(failure, receipt));
+    if (failure.kind === 'refused') this.#wire.write(...this.#encodeError(failure, receipt));
     const code = failure.kind === 'refused' ? failure.code : 'OUTCOME_UNKNOWN';
     this.#warn(code, { client: this.#wire.remoteAddress, code, reason: failure.message });
     this.#close();
   }
 
-  #encodeError({ code, message }: Refusal, receipt: string | undefined): Buffer {
+  #encodeError({ code, message }: Refusal, receipt: string | undefined): Buffer[] {
     const version = this.#session === undefined ? versions.join(',') : undefined;
     const headers = {
       message,
@@ -203,6 +232,7 @@ export class Connection implements WireListener {
 
   #close(): void {
     this.#wire.close();
+    this.#parser.clear();
     void this.#session?.close(this.#unacknowledged);
   }
 }

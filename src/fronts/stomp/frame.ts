@@ -1,3 +1,5 @@
+import { largeBytes } from '../../bytes/shared-bytes.ts';
+
 /** The supported versions, in ascending order. */
 export const versions = ['1.0', '1.1', '1.2'] as const;
 export type Version = (typeof versions)[number];
@@ -89,22 +91,25 @@ export function unescapeHeader(text: string, version: '1.1' | '1.2'): string {
   });
 }
 
-/** Encodes a server's frame. Headers without a value are omitted. */
+const terminator = Buffer.alloc(1);
+
+/** Encodes a server's frame. Headers without a value are omitted. A large body is not copied, but becomes a part of its own. */
 export function encodeFrame(
   version: Version,
   command: 'CONNECTED' | 'MESSAGE' | 'RECEIPT' | 'ERROR',
   headers: Iterable<readonly [name: string, value: string | undefined]>,
   body?: Buffer,
-): Buffer {
+): Buffer[] {
   let head = body === undefined ? `${command}\n` : `${command}\ncontent-length:${body.length}\n`;
   for (const [name, value] of headers)
     if (value !== undefined)
       head += `${escapeHeader(name, version).replaceAll(':', '\\c')}:${escapeHeader(value, version)}\n`;
   // NUL has no escape sequence, and many clients would take it for the end of the frame.
   head = `${head.replaceAll('\0', '\uFFFD')}\n`;
+  if (body !== undefined && body.length >= largeBytes) return [Buffer.from(head), body, terminator];
   const frame = Buffer.allocUnsafe(Buffer.byteLength(head) + (body?.length ?? 0) + 1);
   const bodyStart = frame.write(head);
   body?.copy(frame, bodyStart);
   frame[frame.length - 1] = 0;
-  return frame;
+  return [frame];
 }

@@ -45,7 +45,7 @@ function parseHeartbeat(header = '0,0'): KeepAlive {
   return { timeoutMs: silentIntervals * clientMs, intervalMs: serverMs, heartbeat };
 }
 
-export function encodeConnected({ version, keepAlive }: Handshake, session: string): Buffer {
+export function encodeConnected({ version, keepAlive }: Handshake, session: string): Buffer[] {
   return encodeFrame(version, 'CONNECTED', [
     ['version', version],
     ['session', session],

@@ -38,7 +38,7 @@ export function toDestination(address: string): Destination {
 }
 
 /** Converts a SEND frame. */
-export function toMessage({ head, body }: Frame): Message {
+export function toMessage({ head, body }: Frame, nowMs: number): Message {
   if ((integerHeader(head, 'priority') ?? 0) > maxPriority)
     invalid(`the header priority must be 0 to ${maxPriority}`);
   const replyTo = head.headers.get('reply-to');
@@ -50,8 +50,7 @@ export function toMessage({ head, body }: Frame): Message {
     properties: toProperties(head),
     amqp: undefined,
     messageGroup: head.headers.get('JMSXGroupID'),
-    deliverAtMs:
-      integerHeader(head, 'AMQ_SCHEDULED_TIME') ?? (delayMs === 0 ? undefined : Date.now() + delayMs),
+    deliverAtMs: integerHeader(head, 'AMQ_SCHEDULED_TIME') ?? (delayMs === 0 ? undefined : nowMs + delayMs),
     expiresAtMs: expiresAtMs === 0 ? undefined : expiresAtMs,
   };
 }

@@ -14,11 +14,14 @@ import {
 import { limits } from './limits.ts';
 
 const lineFeed = 0x0a;
+const carriageReturn = 0x0d;
 
 /** Splits a byte stream into frames. It takes linear time however the stream is divided into chunks. */
 export class Parser {
   /** The negotiated version. Until it is set, the parser accepts only CONNECT and STOMP. */
   version: Version | undefined;
+  /** The size of the unfinished body with its NUL byte, or the limit if the size is unknown. It is 0 outside a body. */
+  expectedBytes = 0;
   readonly #input = new InputBuffer();
   /** The number of unread bytes that are known not to contain the next delimiter. */
   #scanned = 0;
@@ -37,7 +40,12 @@ export class Parser {
   }
 
   push(chunk: Buffer): void {
-    this.#input.push(chunk);
+    this.#input.push(chunk, this.expectedBytes);
+  }
+
+  /** Discards the unread bytes. */
+  clear(): void {
+    this.#consume(this.bufferedBytes);
   }
 
   /**
@@ -57,14 +65,24 @@ export class Parser {
     return { head, body };
   }
 
+  /** Consumes the empty lines between frames, which are heartbeats, without creating a string for each. */
+  #skipHeartbeats(): void {
+    const { bytes, start, length } = this.#input;
+    let count = 0;
+    for (let at = 0; at < length; at += 1) {
+      if (bytes[start + at] === lineFeed) count = at + 1;
+      else if (bytes[start + at] !== carriageReturn || at > count) break;
+    }
+    if (count > 0) this.#consume(count);
+  }
+
   #readHead(): Head | undefined {
+    if (this.#command === undefined) this.#skipHeartbeats();
     for (let line = this.#readLine(); line !== undefined; line = this.#readLine()) {
       if (this.#command !== undefined) {
         if (line === '') return { command: this.#command, headers: this.#headers, bytes: this.#headBytes };
         this.#addHeader(line);
-      } else if (line === '')
-        this.#headBytes = 0; // An empty line between frames is a heartbeat.
-      else this.#command = this.#parseCommand(line);
+      } else this.#command = this.#parseCommand(line);
     }
     return undefined;
   }
@@ -109,9 +127,11 @@ export class Parser {
   }
 
   #readBody(head: Head): Buffer | undefined {
-    const length = integerHeader(head, 'content-length') ?? this.#scanBody();
+    const declared = integerHeader(head, 'content-length');
+    const length = declared ?? this.#scanBody();
     const limit = head.command === 'SEND' ? limits.bodyBytes : limits.paddingBytes;
     if (length > limit) invalid(`the body of ${head.command} is larger than ${limit} bytes`);
+    this.expectedBytes = (declared ?? limit) + 1;
     if (length >= this.bufferedBytes) return undefined;
     const { bytes, start } = this.#input;
     const end = start + length;
@@ -130,5 +150,6 @@ export class Parser {
   #consume(count: number): void {
     this.#input.consume(count);
     this.#scanned = 0;
+    this.expectedBytes = 0;
   }
 }

@@ -53,7 +53,12 @@ export class Session {
       else if (outcome.kind === 'refused') metrics.refused.send += 1;
       complete(outcome);
     };
-    this.#client.send(destination, toMessage(frame), count, this.#transactionOf(frame.head));
+    this.#client.send(
+      destination,
+      toMessage(frame, this.#client.wallMs()),
+      count,
+      this.#transactionOf(frame.head),
+    );
   }
 
   /** Executes any frame but SEND. */
@@ -110,7 +115,7 @@ export class Session {
       deliver: (deliveries) => {
         const subscription = this.#subscriptions.get(request.id);
         if (subscription === undefined || !this.#isDelivering) return;
-        for (const delivery of deliveries) wire.write(subscription.deliver(delivery, handshake.version));
+        for (const delivery of deliveries) wire.write(...subscription.deliver(delivery, handshake.version));
         metrics.sent += deliveries.length;
         subscription.grantCredit();
       },

@@ -20,7 +20,7 @@ export class Subscription {
   }
 
   /** Records a delivery, and returns its MESSAGE frame. */
-  deliver(delivery: Delivery, version: Version): Buffer {
+  deliver(delivery: Delivery, version: Version): Buffer[] {
     const { id, address, ack } = this.request;
     const headers = toHeaders(delivery).set('destination', address).set('subscription', id);
     if (ack !== 'auto' && version === '1.2') headers.set('ack', delivery.id + this.ackSuffix);

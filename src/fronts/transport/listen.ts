@@ -4,6 +4,7 @@ import { setTimeout } from 'node:timers/promises';
 import { TLSSocket } from 'node:tls';
 import type { Logger } from 'pino';
 import { joinAddress, splitAddress } from '../../net/address.ts';
+import { readLimiter } from '../../net/memory/read-limiter.ts';
 import type { PortTls } from '../../net/sniffing-port.ts';
 import { TcpPort } from '../../net/tcp-port.ts';
 import { openFiles } from '../../runtime/open-files.ts';
@@ -103,6 +104,7 @@ class Arrivals {
   take(socket: Socket): void {
     // A TLS handshake can complete after the port has closed.
     if (this.#isClosed) return void socket.destroy();
+    readLimiter.add(socket);
     const remoteAddress = clientAddress(`${socket.remoteAddress}:${socket.remotePort}`);
     this.#waiting.set(socket, { remoteAddress, waitedMs: 0 });
     socket.on('error', ignore).once('data', (chunk: Buffer) => {

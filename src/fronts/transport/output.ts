@@ -1,5 +1,3 @@
-import type { Writable } from 'node:stream';
-
 const noBytes: Buffer = Buffer.alloc(0);
 const firstBufferBytes = 64;
 const largestBufferBytes = 64 << 10;
@@ -51,16 +49,13 @@ export class Output {
     this.bytes += bytes.length;
   }
 
-  /** Writes the collected bytes in one operation, or discards them if the stream has ended. */
-  flush(stream: Writable): void {
+  /** Removes and returns the collected bytes. */
+  take(): Buffer[] {
     const chunks = this.#seal();
     this.#chunks = undefined;
     this.#buffer = noBytes;
     this.bytes = 0;
-    if (!stream.writable) return;
-    stream.cork();
-    for (const chunk of chunks) stream.write(chunk);
-    stream.uncork();
+    return chunks;
   }
 
   #reserve(bytes: number): void {

@@ -1,11 +1,19 @@
 import type { Duplex } from 'node:stream';
 import type { Logger } from 'pino';
-import { channelLimits, type Channel } from './channel.ts';
+import { largeBytes } from '../../bytes/shared-bytes.ts';
+import type { Refusal } from '../../errors/outcome.ts';
+import { evictionText, type Account } from '../../net/memory/account.ts';
+import { Admission } from '../../net/memory/admission.ts';
+import { smallBytes } from '../../net/memory/budget.ts';
+import { deliveryMemory } from '../../net/memory/delivery-memory.ts';
+import { Outbox } from '../../net/memory/outbox.ts';
+import { socketReadAheadBytes, Upload, uploads } from '../../net/memory/uploads.ts';
+import { channelLimits, type BufferedInput, type Channel } from './channel.ts';
 import { tickMs, type ConnectionSet, type PortConnection } from './connection-set.ts';
 import { Output } from './output.ts';
 
 /** A wire never calls its listener after it has been closed. */
-export interface WireListener {
+export interface WireListener extends BufferedInput {
   onData(chunk: Buffer): void;
   /** `Wire.isFull` has become false. */
   onDrain(): void;
@@ -13,6 +21,8 @@ export interface WireListener {
   onEnd(): void;
   /** The handshake took too long, or the client was silent for too long. The listener must close the wire. */
   onTimeout(): void;
+  /** The server has no memory for the unfinished request. The listener must close the wire. */
+  onOverload(refusal: Refusal): void;
   /** The port is closing. The listener must close the wire. */
   onShutdown(): void;
   /** Called before each write to the socket, so that the listener can add the responses that it has batched. */
@@ -29,6 +39,8 @@ export interface KeepAlive {
   readonly heartbeat: Buffer;
 }
 
+const noInput: BufferedInput = { bufferedBytes: 0, expectedBytes: 0 };
+
 /** One client's connection as a stream of bytes. It enforces timeouts, and writes to the socket once per turn of the event loop. */
 export class Wire implements PortConnection {
   readonly remoteAddress: string;
@@ -39,9 +51,14 @@ export class Wire implements PortConnection {
   timeoutMs = 0;
   readonly #stream: Duplex;
   readonly #onAccept: Channel['onAccept'];
-  readonly #keepsBoundaries: boolean;
+  readonly #announce: Channel['announce'];
+  readonly #outbox: Outbox;
   readonly #set: ConnectionSet;
   readonly #listener: WireListener;
+  readonly #carrierInput: BufferedInput | undefined;
+  /** Created when the client first sends a large request. */
+  #upload: Upload | undefined;
+  #isPausedByListener = false;
   #state: 'new' | 'open' | 'closed' = 'new';
   #heartbeats: KeepAlive | undefined;
   /** The time counted towards the state's timeout. It grows by ticks, so a stalled broker does not disconnect its clients. */
@@ -50,6 +67,8 @@ export class Wire implements PortConnection {
   #hasEnded = false;
   #isFlushScheduled = false;
   #owesDrain = false;
+  #admission: Admission | undefined;
+  #unsentBytesMax: number = channelLimits.unsentBytes;
 
   constructor(channel: Channel, set: ConnectionSet, createListener: (wire: Wire) => WireListener) {
     this.remoteAddress = channel.remoteAddress;
@@ -57,18 +76,26 @@ export class Wire implements PortConnection {
     this.#waitedMs = channel.waitedMs;
     this.#stream = channel.stream;
     this.#onAccept = channel.onAccept;
-    this.#keepsBoundaries = channel.keepsBoundaries === true;
+    this.#announce = channel.announce;
+    this.#outbox = new Outbox(channel.stream, this);
+    this.#carrierInput = channel.input;
     this.#set = set;
     set.members.add(this);
     // Bound methods use less memory than closures, which matters for a large fleet of idle clients.
     const onEnd = this.#end.bind(this);
-    channel.stream.on('data', this.receive.bind(this)).on('drain', this.#drained.bind(this));
+    channel.stream.on('data', this.receive.bind(this));
     channel.stream.on('end', onEnd).on('error', onEnd).on('close', onEnd);
+    if (channel.input !== undefined) channel.stream.on('input', this.#countInput.bind(this));
     this.#listener = createListener(this);
   }
 
   get logger(): Logger {
     return this.#set.logger;
+  }
+
+  /** A protocol charges the deliveries that it cannot write yet to this account. */
+  get account(): Account {
+    return this.#outbox.account;
   }
 
   get isNew(): boolean {
@@ -77,7 +104,7 @@ export class Wire implements PortConnection {
 
   /** Whether the client has too many unread bytes. The listener's `onDrain` follows when it has read them. */
   get isFull(): boolean {
-    return this.output.bytes + this.#stream.writableLength >= channelLimits.unsentBytes;
+    return this.output.bytes + this.#outbox.bytes >= this.#unsentBytesMax;
   }
 
   get isPaused(): boolean {
@@ -108,17 +135,38 @@ export class Wire implements PortConnection {
     if (this.#state === 'open') this.#waitedMs = 0;
   }
 
-  /** The caller must not modify the bytes afterwards. */
-  write(bytes: Buffer): void {
+  get awaitsMemory(): boolean {
+    return this.#admission?.isWaiting === true;
+  }
+
+  /**
+   * Returns whether a payload fits the memory budget, for a protocol that reads once for all its clients. If not, the listener's
+   * `onDrain` follows when memory is reserved.
+   */
+  admit(payload: Buffer): boolean {
+    if (payload.length < largeBytes || this.#state === 'closed') return true;
+    this.#admission ??= new Admission(() => {
+      this.#owesDrain = true;
+      this.flushSoon();
+    });
+    return this.#admission.admitNow([payload]) !== undefined;
+  }
+
+  /** Writes one message. The caller must not modify its parts afterwards. */
+  write(...parts: readonly Buffer[]): void {
     if (this.#state === 'closed') return;
-    if (this.#keepsBoundaries) this.output.appendChunk(bytes);
-    else this.output.append(bytes);
+    this.#announce?.(parts);
+    for (const part of parts)
+      if (this.#announce === undefined) this.output.append(part);
+      else this.output.appendChunk(part);
     this.queued();
   }
 
   /** Schedules the write of the bytes that were added to `output`. */
   queued(): void {
     this.#sinceWriteMs = 0;
+    // Large output is charged to the memory budget at once, because the flush may be several turns away.
+    if (this.output.bytes >= largeBytes) this.#outbox.add(this.output.take());
     this.#owesDrain ||= this.isFull;
     this.flushSoon();
   }
@@ -131,21 +179,30 @@ export class Wire implements PortConnection {
 
   /** Stops reading. This suspends the keep-alive timeout, unless the client has stopped reading too. */
   pause(): void {
+    this.#isPausedByListener = true;
     if (this.#state !== 'closed') this.#stream.pause();
   }
 
+  /** Continues to read, as soon as the memory budget allows. */
   resume(): void {
-    this.#stream.resume();
+    this.#isPausedByListener = false;
+    this.#countInput(0);
   }
 
   /** Sends the remaining output and closes the connection. */
   close(): void {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
+    this.#admission?.close();
+    const hasBacklog = this.#upload?.isPaused === true;
+    if (this.#upload !== undefined) uploads.close(this.#upload);
     this.#waitedMs = 0;
-    this.output.flush(this.#stream);
+    this.#outbox.add(this.output.take());
+    this.#outbox.finish(() => this.#stream.end());
     // Keep reading, because closing a socket with unread bytes resets it, and the client could lose the last output.
-    this.#stream.end().resume();
+    // A paused upload is the exception: discarding megabytes from each of many clients would delay Raft's heartbeats.
+    if (hasBacklog) this.#waitedMs = channelLimits.lingerMs - tickMs;
+    else this.#stream.resume();
   }
 
   shutDown(): void {
@@ -159,10 +216,11 @@ export class Wire implements PortConnection {
   }
 
   receive(chunk: Buffer): void {
-    if (this.#state === 'closed') return;
+    if (this.#state === 'closed' || this.#upload?.state === 'closed') return;
     this.restartTimeout();
     try {
       this.#listener.onData(chunk);
+      if (this.#carrierInput === undefined) this.#countInput(chunk.length);
     } catch (error) {
       this.logger.error({ err: error, client: this.remoteAddress }, "failed to process a client's input");
       this.destroy();
@@ -180,17 +238,64 @@ export class Wire implements PortConnection {
     if (this.#state !== 'closed') this.#listener.onFlush?.();
     this.#isFlushScheduled = false;
     const stream = this.#stream;
-    if (this.#state === 'closed' || stream.writableNeedDrain) return;
-    this.output.flush(stream);
+    if (this.#state === 'closed') return;
+    if (!stream.writableNeedDrain) this.#outbox.add(this.output.take());
+    this.#outbox.flush();
+    this.#unsentBytesMax = deliveryMemory.isFull
+      ? channelLimits.unsentBytesAtLimit
+      : channelLimits.unsentBytes;
+    this.#owesDrain ||= this.isFull;
     if (!this.#owesDrain || this.isFull || !stream.writable) return;
     this.#owesDrain = false;
     this.#listener.onDrain();
   }
 
-  #drained(): void {
+  /** Disconnects a client that has stopped reading, because other clients need its memory. */
+  evict(): void {
+    this.logger.warn({ client: this.remoteAddress }, evictionText);
+    this.destroy();
+  }
+
+  onWritten(): void {
     // A client that reads is alive, even if its heartbeats are stuck behind input that is paused.
     if (this.isPaused) this.restartTimeout();
-    this.flushSoon();
+    if (this.#owesDrain || this.output.bytes > 0) this.flushSoon();
+  }
+
+  /** Counts the buffered input against the memory budget, and pauses or resumes reading. */
+  #countInput(receivedBytes: number): void {
+    const listener = this.#listener;
+    const carrier = this.#carrierInput ?? noInput;
+    const isCarrierBuffering = carrier.bufferedBytes > smallBytes;
+    if (this.#state === 'closed') {
+      // A closed wire reads only to discard the input, which a carrier cannot do in the middle of a message.
+      if (isCarrierBuffering) this.#stream.destroy();
+      return;
+    }
+    if (receivedBytes > 0) this.restartTimeout();
+    const bufferedBytes = listener.bufferedBytes + carrier.bufferedBytes;
+    const { expectedBytes } = isCarrierBuffering ? carrier : listener;
+    if (bufferedBytes > smallBytes) this.#upload ??= this.#createUpload();
+    if (this.#upload !== undefined) uploads.update(this.#upload, bufferedBytes, expectedBytes, receivedBytes);
+    this.#regulate();
+  }
+
+  #regulate(): void {
+    if (this.#isPausedByListener || this.#upload?.isPaused === true) this.#stream.pause();
+    else this.#stream.resume();
+  }
+
+  #createUpload(): Upload {
+    return new Upload({
+      readAheadBytes: socketReadAheadBytes,
+      isHeldBack: () => this.#isPausedByListener && !this.isFull,
+      proceed: () => this.#regulate(),
+      // The listener must not be called from within one of its own calls to the wire.
+      refuse: (refusal) =>
+        queueMicrotask(() => {
+          if (this.#state !== 'closed') this.#listener.onOverload(refusal);
+        }),
+    });
   }
 
   #checkKeepAlive(): void {
@@ -213,7 +318,10 @@ export class Wire implements PortConnection {
   }
 
   #end(): void {
-    if (this.#stream.destroyed) this.#set.members.delete(this);
+    if (this.#stream.destroyed) {
+      this.#set.members.delete(this);
+      this.#outbox.close();
+    }
     if (this.#hasEnded || this.#state === 'closed') return;
     this.#hasEnded = true;
     this.#listener.onEnd();

@@ -1,14 +1,11 @@
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { done, refused, type Checked } from '../../errors/outcome.ts';
-import type { AccessRule, Action, ResourceKind } from '../../model/access.ts';
 import type { KeyPair } from '../../net/signature.ts';
 import type { User } from '../../store/settings/access-codec.ts';
 import type { GatewayLogger } from '../logger.ts';
-import { allRights, mayUser, type Rights } from './rights.ts';
+import { Login, type UserDirectory, type UserSource } from './login.ts';
+import { allRights, type Rights } from './rights.ts';
 import type { SecretBox } from './secret-box.ts';
-
-/** Returns the users of the cluster, or undefined while this process has not loaded them. */
-export type UserSource = () => ReadonlyMap<string, User> | undefined;
 
 /** What a client presents to prove its identity. */
 export interface Credentials {
@@ -63,6 +60,7 @@ export class UserAuthenticator implements Authenticator {
   readonly requiresCredentials = true;
   readonly fileAdministrator: string;
   readonly #deps: UserAuthenticatorDeps;
+  readonly #directory: UserDirectory;
   /**
    * Caches each user's decrypted secret key, or the random `#decoy` if decryption failed. Entries never go stale, because
    * changing a user creates a new `User` object.
@@ -76,6 +74,7 @@ export class UserAuthenticator implements Authenticator {
 
   constructor(deps: UserAuthenticatorDeps) {
     this.#deps = deps;
+    this.#directory = { users: deps.users, secretOf: (user) => this.#secretOf(user) };
     this.fileAdministrator = deps.administrator.accessKey;
   }
 
@@ -93,7 +92,7 @@ export class UserAuthenticator implements Authenticator {
     if (known === undefined) return usersNotLoaded;
     const user = known.get(accessKey);
     const isVerified = credentials.verify(this.#secretOf(user));
-    return isVerified && user?.enabled === true ? done(new UserRights(accessKey, users)) : wrongCredentials;
+    return isVerified && user?.enabled === true ? done(new Login(user, this.#directory)) : wrongCredentials;
   }
 
   isUser(accessKey: string): boolean {
@@ -141,28 +140,3 @@ const wrongSignature = refused(
   'the signature does not match: the access key is unknown or disabled, or the secret key is wrong',
 );
 const wrongPassword = refused('UNAUTHORIZED', 'the user is unknown or disabled, or the password is wrong');
-
-class UserRights implements Rights {
-  readonly user: string;
-  readonly #users: UserSource;
-
-  constructor(user: string, users: UserSource) {
-    this.user = user;
-    this.#users = users;
-  }
-
-  get administrator(): boolean {
-    const user = this.#users()?.get(this.user);
-    return user !== undefined && user.enabled && user.administrator;
-  }
-
-  get rules(): readonly AccessRule[] | undefined {
-    const user = this.#users()?.get(this.user);
-    return user?.enabled === true ? user.rules : undefined;
-  }
-
-  may(action: Action, resource: ResourceKind, name: string): boolean {
-    const user = this.#users()?.get(this.user);
-    return user !== undefined && mayUser(user, action, resource, name);
-  }
-}

@@ -1,7 +1,7 @@
-import type { AccessRule, Action } from '../../model/access.ts';
+import { rulesAllow, type AccessRule, type Action } from '../../model/access.ts';
 import { parseShared } from '../../model/mqtt/names.ts';
 import { expandRule } from '../../model/mqtt/rule-names.ts';
-import { rulesAllow, type Rights } from './rights.ts';
+import type { Rights } from './rights.ts';
 
 const noRules: readonly AccessRule[] = [];
 

@@ -1,6 +1,5 @@
 import { refused, type Refusal } from '../../errors/outcome.ts';
-import type { User } from '../../store/settings/access-codec.ts';
-import { actions, type AccessRule, type Action, type ResourceKind } from '../../model/access.ts';
+import { actions, rulesAllow, type AccessRule, type Action, type ResourceKind } from '../../model/access.ts';
 
 /**
  * The access rights of an authenticated client. They reflect the user's current rules, so a change takes effect even on streams
@@ -11,57 +10,58 @@ export interface Rights {
   readonly user: string;
   /** Whether the caller may manage users, membership and leadership. */
   readonly administrator: boolean;
-  /** The user's current rules, or undefined if the user is disabled, deleted or not a stored user. */
+  /** The user's current rules, or undefined if the login is revoked or its user is not a stored user. Any change of the user replaces the array. */
   readonly rules?: readonly AccessRule[] | undefined;
+  /** Whether the login has lost all rights for good, because its user was deleted, disabled or evicted. @default false */
+  readonly isRevoked?: boolean | undefined;
   may(action: Action, resource: ResourceKind, name: string): boolean;
 }
 
 export const allRights: Rights = { user: '', administrator: true, may: () => true };
 
-/** Adds the right `pub` on one topic, for as long as the user is enabled. */
+/** Adds the right `pub` on one topic, for as long as the user may send or receive anything. */
 export function withPublicTopic(rights: Rights, topic: string): Rights {
   return {
     user: rights.user,
     get administrator() {
       return rights.administrator;
     },
+    get isRevoked() {
+      return rights.isRevoked;
+    },
     get rules() {
       return rights.rules;
     },
     may: (action, resource, name) =>
       rights.may(action, resource, name) ||
-      (action === 'pub' && resource === 'topic' && name === topic && rights.rules !== undefined),
+      (action === 'pub' &&
+        resource === 'topic' &&
+        name === topic &&
+        authorizeMessaging(rights) === undefined),
   };
 }
 
-/**
- * Whether the user may perform the action on the named resource. A deny rule overrides any allow rule, and anything that no rule
- * allows is denied. An enabled administrator may do everything.
- */
-export function mayUser(user: User, action: Action, resource: ResourceKind, name: string): boolean {
-  if (!user.enabled || user.administrator) return user.enabled;
-  return rulesAllow(user.rules, action, resource, name);
+/** Caches `allowsMessaging`. Changing a user replaces its array of rules. */
+const messagingRules = new WeakMap<readonly AccessRule[], boolean>();
+
+/** Returns a refusal unless the caller may send to or receive from at least one topic or MQTT topic name (S43). */
+export function authorizeMessaging(rights: Rights): Refusal | undefined {
+  const { user, administrator, rules = [] } = rights;
+  if (administrator) return undefined;
+  if (!messagingRules.has(rules)) messagingRules.set(rules, allowsMessaging(rules));
+  return messagingRules.get(rules) === true
+    ? undefined
+    : (revocationOf(rights) ??
+        refused('FORBIDDEN', `user ${user} lacks the right "pub" or "sub" on any topic`));
 }
 
-/** Whether an allow rule matches the action and the named resource, and no deny rule does. */
-export function rulesAllow(
-  rules: readonly AccessRule[],
-  action: Action,
-  resource: ResourceKind,
-  name: string,
-): boolean {
-  let allowed = false;
-  for (const rule of rules) {
-    if (!rule.actions.includes(action) || !concerns(rule, resource, name)) continue;
-    if (rule.effect === 'deny') return false;
-    allowed = true;
-  }
-  return allowed;
-}
-
-function concerns(rule: AccessRule, resource: ResourceKind, name: string): boolean {
-  if (rule.resource !== resource) return false;
-  return rule.match === 'prefix' ? name.startsWith(rule.name) : name === rule.name;
+function allowsMessaging(rules: readonly AccessRule[]): boolean {
+  return rules.some(({ effect, resource, match, name }) => {
+    if (effect === 'deny' || resource === 'group') return false;
+    // No name contains NUL, so a deny rule matches this example only if it covers the whole prefix.
+    const example = match === 'prefix' ? `${name}\0` : name;
+    return rulesAllow(rules, 'pub', resource, example) || rulesAllow(rules, 'sub', resource, example);
+  });
 }
 
 /** Returns a refusal unless the caller has at least one of the `needed` rights on the resource. */
@@ -75,7 +75,19 @@ export function authorize(
   if (isOne ? rights.may(needed, resource, name) : needed.some((one) => rights.may(one, resource, name)))
     return undefined;
   const right = isOne ? needed : needed.join('" or "');
-  return refused('FORBIDDEN', `user ${rights.user} lacks the right "${right}" on ${resource} ${name}`);
+  return (
+    revocationOf(rights) ??
+    refused('FORBIDDEN', `user ${rights.user} lacks the right "${right}" on ${resource} ${name}`)
+  );
+}
+
+/** Returns a refusal if the caller's login is revoked. */
+export function revocationOf({ user, isRevoked }: Rights): Refusal | undefined {
+  if (isRevoked !== true) return undefined;
+  return refused(
+    'UNAUTHORIZED',
+    `user ${user} was deleted or disabled, or its secret key was revoked; connect again with valid credentials`,
+  );
 }
 
 /** Returns a refusal unless the caller is an administrator. */

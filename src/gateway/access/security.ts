@@ -13,8 +13,9 @@ import { parseKeyPair, type KeyPair } from '../../net/signature.ts';
 import { TlsFiles } from '../../net/tls-files.ts';
 import type { TlsPaths } from '../../net/tls-material.ts';
 import type { GatewayLogger } from '../logger.ts';
-import { noAuthentication, UserAuthenticator, type Authenticator, type UserSource } from './authenticator.ts';
+import { noAuthentication, UserAuthenticator, type Authenticator } from './authenticator.ts';
 import { SecretBox } from './secret-box.ts';
+import type { UserSource } from './login.ts';
 
 interface Authentication {
   readonly administrator: KeyPair;

@@ -1,4 +1,4 @@
-import { done, mapDone, refused, type Outcome } from '../../errors/outcome.ts';
+import { done, mapDone, refused, unknown, type Outcome } from '../../errors/outcome.ts';
 import type { UserInfo } from '../../model/access.ts';
 import type { AuditPage, AuditQuery } from '../../model/audit.ts';
 import type { BrokerStatus } from '../../model/brokers.ts';
@@ -7,6 +7,8 @@ import type { Diagnostics } from '../../model/diagnostics.ts';
 import type { MessageImport } from '../../model/message-import.ts';
 import type { BrokerGroupRemains } from '../../model/remains.ts';
 import { changesMqttRule, type AccessChange } from '../../store/settings/access-codec.ts';
+import { revocationRule, type Revocations } from '../../store/settings/revocations.ts';
+import { deleteSessionsOf } from './user-sessions.ts';
 import { listAuditRecords } from './list-audit-records.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
@@ -70,7 +72,46 @@ export class ClusterAdmin {
     if (secretKey !== '' && !secretPattern.test(secretKey))
       return refused('INVALID_ARGUMENT', 'a secret key must have 16 to 256 characters and no spaces');
     const sealedSecret = secretKey === '' ? undefined : secrets.seal(user, Buffer.from(secretKey));
-    return this.changeAccess({ kind: 'setUser', user, sealedSecret, administrator, enabled }, limits);
+    const outcome = await this.changeAccess(
+      { kind: 'setUser', user, sealedSecret, administrator, enabled },
+      limits,
+    );
+    if (outcome.kind !== 'done' || enabled) return outcome;
+    // The user may be enabled again before every server has noticed that it was disabled.
+    const revoked = await this.#revoke(user, 'all', limits);
+    return revoked.kind === 'done'
+      ? outcome
+      : unknown(`user ${user} is disabled, but its logins may not be revoked: ${revoked.message}`);
+  }
+
+  /** Revokes the user's logins that used another secret key than the current one. */
+  async evictUser(user: string, limits: CallLimits): Promise<Outcome<unknown>> {
+    const ready = await onceReady(() => everyGroupHas(dataFormats.spread, this.#state.backend.view), limits);
+    return ready.kind === 'done' ? this.#revoke(user, 'replacedSecrets', limits) : ready;
+  }
+
+  #revoke(user: string, kind: keyof Revocations, limits: CallLimits): Promise<Outcome<unknown>> {
+    return this.changeAccess({ kind: 'deleteRule', user, rule: revocationRule(kind) }, limits);
+  }
+
+  /** Deletes a user and its MQTT sessions. */
+  async deleteUser(user: string, limits: CallLimits): Promise<Outcome<unknown>> {
+    const { backend, fileAdministrator } = this.#state;
+    const outcome = await this.changeAccess({ kind: 'deleteUser', user }, limits);
+    // Sessions under the file administrator's name are not the stored user's, because that user could never log in.
+    return outcome.kind !== 'done' || user === fileAdministrator
+      ? outcome
+      : deleteSessionsOf(backend, user, limits);
+  }
+
+  /**
+   * Closes a client's connection. Resolves to false if there is none from this address.
+   * @param nameServer the address of one of this broker's NameServers, or '' for this process
+   */
+  async disconnect(address: string, nameServer: string, limits: CallLimits): Promise<Outcome<boolean>> {
+    const { connections, local } = this.#state;
+    if (nameServer === '') return done(connections.close(address));
+    return local.nameServers?.disconnect(nameServer, address, limits) ?? noReplica;
   }
 
   async changeAccess(change: AccessChange, limits: CallLimits): Promise<Outcome<unknown>> {

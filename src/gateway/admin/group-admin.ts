@@ -1,4 +1,5 @@
 import { done, mapDone, refused, unknown, type Outcome, type Refusal } from '../../errors/outcome.ts';
+import { withClientId } from '../../model/client-key.ts';
 import type {
   DeadLetterPage,
   DeadLetterPageRequest,
@@ -66,10 +67,17 @@ export class GroupAdmin {
    * @param partial if true, broker groups that have no leader are skipped and reported as missing
    */
   async describe(group: string, partial: boolean, limits: CallLimits): Promise<Outcome<Parts<GroupStatus>>> {
-    return (
+    const parts =
       this.#authorizeView(group) ??
-      askParts(this.#backend, { operation: describeGroup, request: group, partial }, limits)
-    );
+      (await askParts(this.#backend, { operation: describeGroup, request: group, partial }, limits));
+    return mapDone(parts, ({ value, missing }) => ({
+      value: {
+        ...value,
+        subscriptions: value.subscriptions.map(withClientId),
+        ...(value.stalls && { stalls: value.stalls.map(withClientId) }),
+      },
+      missing,
+    }));
   }
 
   list(partial: boolean, limits: CallLimits): Promise<Outcome<Parts<readonly GroupSummary[]>>> {

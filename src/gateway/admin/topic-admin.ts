@@ -15,6 +15,8 @@ import { askParts, sentTo, type Parts } from './parts.ts';
 import { changeTopic } from './topic-changes.ts';
 import { onceReady } from '../view/once-ready.ts';
 import { readyForSettings, wantedPlacement, wantedSpread } from './wanted-groups.ts';
+import { describeQueues } from '../operations/classic-queues.ts';
+import { byUser } from '../../model/quotas.ts';
 
 interface Spread {
   readonly name: string;
@@ -23,7 +25,7 @@ interface Spread {
 }
 
 /** The methods that only read. `Caller.change` provides the others, so that every change is audited. */
-export type TopicQueries = Pick<TopicAdmin, 'describe' | 'list' | 'totals' | 'visibleView'>;
+export type TopicQueries = Pick<TopicAdmin, 'describe' | 'since' | 'list' | 'totals' | 'visibleView'>;
 
 /** Manages topics. Changes require the right `admin` on the topic. Results omit the topics on which the caller has no right. */
 export class TopicAdmin {
@@ -58,7 +60,7 @@ export class TopicAdmin {
     if (placement.kind !== 'done') return placement;
     return this.#backend.call(
       createTopic,
-      { ...topic, ...(placement.value && { placement: placement.value }) },
+      byUser(this.#rights, { ...topic, ...(placement.value && { placement: placement.value }) }),
       limits,
     );
   }
@@ -105,6 +107,25 @@ export class TopicAdmin {
   async describe(name: string, partial: boolean, limits: CallLimits): Promise<Outcome<Parts<TopicStatus>>> {
     const refusal = this.#maySee(name) ? undefined : authorize(this.#rights, 'sub', 'topic', name);
     return refusal ?? askParts(this.#backend, { operation: describeTopic, request: name, partial }, limits);
+  }
+
+  /** Returns each queue's offsets from the first message stored at or after `atMs`. Omits the broker groups that are too old to search. */
+  async since(topic: string, atMs: number, limits: CallLimits): Promise<Outcome<TopicStatus['queues']>> {
+    const refusal = authorize(this.#rights, 'sub', 'topic', topic);
+    if (refusal !== undefined) return refusal;
+    const outcomes = await Promise.all(
+      groupsWith(topic, this.#backend.view.groups).map(({ name: brokerGroup }) =>
+        this.#backend.call(describeQueues, { brokerGroup, topic, atMs }, limits),
+      ),
+    );
+    const ranges: TopicStatus['queues'][number][] = [];
+    for (const outcome of outcomes) {
+      if (outcome.kind === 'refused' && ['UNSUPPORTED', 'TOPIC_NOT_FOUND'].includes(outcome.code)) continue;
+      if (outcome.kind !== 'done') return outcome;
+      for (const { queueId, offsetAtTime, maxOffset } of outcome.value)
+        ranges.push({ queueId, minOffset: offsetAtTime, maxOffset });
+    }
+    return done(ranges);
   }
 
   async list(partial: boolean, limits: CallLimits): Promise<Outcome<Parts<readonly TopicConfig[]>>> {

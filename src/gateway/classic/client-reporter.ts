@@ -1,14 +1,25 @@
 import { randomUUID } from 'node:crypto';
 import { refused, type Refusal } from '../../errors/outcome.ts';
-import type { ClassicClient, ClientCall, ClientReport, Notice } from '../../model/classic/clients.ts';
+import {
+  consumerIn,
+  type ClassicClient,
+  type ClientCall,
+  type ClientReport,
+  type Notice,
+} from '../../model/classic/clients.ts';
 import type { LocatedRecord } from '../../model/classic/queues.ts';
+import { clientIdOf, withClientId } from '../../model/client-key.ts';
+import { dataFormats } from '../../model/data-formats.ts';
 import { messageView } from '../../model/message/message-record.ts';
 import { delay, systemClock } from '../../runtime/clock.ts';
 import type { Rights } from '../access/rights.ts';
 import type { ClusterBackend } from '../backend.ts';
 import { detachedLimits } from '../call-limits.ts';
 import { pollNotices, reportClients, respondToCall } from '../operations/classic-clients.ts';
+import { formatOf } from '../view/formats.ts';
 import { Flusher } from './flusher.ts';
+import { userShare } from '../../config/quotas.ts';
+import { Usage } from '../../model/quotas.ts';
 
 /** A connection on which the server can send requests to a classic client. */
 export interface ClientPeer {
@@ -29,12 +40,14 @@ interface Registration {
   readonly rights: Rights;
 }
 
+type Change = ClientReport['changes'][number];
+
 const pollMs = 10_000;
 const timeoutMs = 2000;
 const pauseMs = 250;
 /** The maximum size of one report, and of the descriptions of all clients of this gateway, in characters. */
 const reportCharsMax = 2 * 1024 * 1024;
-export const charsMax = 64 * 1024 * 1024;
+export const charsMax = 80 * 1024 * 1024;
 
 /**
  * Reports this gateway's classic clients to the leader of one broker group, and relays the leader's notices to them. A new leader
@@ -51,9 +64,11 @@ export class ClientReporter {
   readonly #flusher = new Flusher(() => this.#report());
   readonly #closed = new AbortController();
   #needsRestart = true;
+  /** Whether the broker group may still have brokers that do not know client keys. See `legacyChanges`. */
+  #isLegacy = false;
   #sequence = 0;
   #connections = 0;
-  #chars = 0;
+  readonly #chars = new Usage();
   #checks = 0;
   #isPolling = false;
 
@@ -70,10 +85,16 @@ export class ClientReporter {
   async register(peer: ClientPeer, client: ClassicClient, rights: Rights): Promise<Refusal | undefined> {
     const old = this.#registered.get(peer);
     const text = JSON.stringify(client);
-    const chars = this.#chars + text.length - (old?.text.length ?? 0);
-    if (chars > charsMax)
-      return refused('OVERLOADED', 'the subscriptions of the classic clients of this server exceed 64 MiB');
-    this.#chars = chars;
+    const growth = text.length - (old?.text.length ?? 0);
+    if (this.#chars.total.bytes + growth > charsMax)
+      return refused('OVERLOADED', 'the subscriptions of the classic clients of this server exceed 80 MiB');
+    if (this.#chars.of(rights.user).bytes + growth > charsMax * userShare)
+      return refused(
+        'LIMIT_EXCEEDED',
+        `the classic clients of user ${rights.user} have too many subscriptions on this server; stop unused clients`,
+      );
+    if (old !== undefined) this.#chars.add(old.rights.user, -1, -old.text.length);
+    this.#chars.add(rights.user, 1, text.length);
     const registration = {
       peer,
       connection: old?.connection ?? (this.#connections += 1),
@@ -92,7 +113,7 @@ export class ClientReporter {
     const registration = this.#registered.get(peer);
     if (registration === undefined) return;
     this.#registered.delete(peer);
-    this.#chars -= registration.text.length;
+    this.#chars.add(registration.rights.user, -1, -registration.text.length);
     this.#changed.set(registration.connection, undefined);
     void this.#flusher.flush();
   }
@@ -103,8 +124,8 @@ export class ClientReporter {
   }
 
   /** Returns the newest connection of a client, or undefined if the client is not connected to this gateway. */
-  peerOf(clientId: string): ClientPeer | undefined {
-    return this.#where(({ client }) => client.clientId === clientId).at(-1)?.peer;
+  peerOf(key: string): ClientPeer | undefined {
+    return this.#where(({ client }) => client.clientId === key).at(-1)?.peer;
   }
 
   #where(isWanted: (registration: Registration) => boolean): Registration[] {
@@ -114,6 +135,7 @@ export class ClientReporter {
   async #report(): Promise<void> {
     const { signal } = this.#closed;
     const limits = { deadlineMs: performance.now() + timeoutMs, signal };
+    this.#followFormat();
     while (!signal.aborted && (this.#needsRestart || this.#changed.size > 0)) {
       const outcome = await this.#backend.call(
         reportClients,
@@ -126,6 +148,13 @@ export class ClientReporter {
     }
   }
 
+  #followFormat(): void {
+    const group = this.#backend.view.groups.find(({ name }) => name === this.#brokerGroup);
+    const isLegacy = formatOf(group ?? {}) < dataFormats.retention;
+    this.#needsRestart ||= isLegacy !== this.#isLegacy;
+    this.#isLegacy = isLegacy;
+  }
+
   #nextReport(): ClientReport {
     const isRestart = this.#needsRestart;
     this.#needsRestart = false;
@@ -134,7 +163,7 @@ export class ClientReporter {
       for (const registration of this.#registered.values())
         this.#changed.set(registration.connection, registration);
     }
-    const changes: ClientReport['changes'][number][] = [];
+    const changes: Change[] = [];
     let chars = 0;
     for (const [connection, registration] of this.#changed) {
       if (chars > reportCharsMax) break;
@@ -142,7 +171,12 @@ export class ClientReporter {
       changes.push({ connection, client: registration?.client });
       chars += registration?.text.length ?? 0;
     }
-    return { reporter: this.#id, sequence: (this.#sequence += 1), isRestart, changes };
+    return {
+      reporter: this.#id,
+      sequence: (this.#sequence += 1),
+      isRestart,
+      changes: this.#isLegacy ? changes.flatMap(legacyChanges) : changes,
+    };
   }
 
   async #poll(): Promise<void> {
@@ -171,7 +205,7 @@ export class ClientReporter {
 
   #dispatch({ kind, to, id, payload }: Notice): void {
     if (kind === 'rebalance') {
-      for (const { peer } of this.#where(({ client }) => client.consumers.some(({ group }) => group === to)))
+      for (const { peer } of this.#where(({ client }) => consumerIn(client, to) !== undefined))
         peer.rebalance(to);
     } else if (kind === 'check') {
       // Any client can name any producer group, so the message goes only to a producer that may publish to its topic.
@@ -184,11 +218,30 @@ export class ClientReporter {
   }
 
   async #relay(id: number, call: ClientCall): Promise<void> {
-    const payload = (await this.peerOf(call.to)?.call(call)) ?? null;
+    const isLegacyEntry = ({ client }: Registration): boolean =>
+      this.#isLegacy && client.consumers.length > 0 && clientIdOf(client.clientId) === call.to;
+    const peer = this.peerOf(call.to) ?? this.#where(isLegacyEntry).at(-1)?.peer;
+    const payload = (await peer?.call(call)) ?? null;
     await this.#backend.call(
       respondToCall,
       { brokerGroup: this.#brokerGroup, id, payload },
       detachedLimits(timeoutMs),
     );
   }
+}
+
+/**
+ * Reports one connection as two: its consumers under the plain client id, and the rest under the client key. Brokers before data
+ * format 7 would pass keys to consumers, which would not find their own id in the list and would stop consuming.
+ */
+function legacyChanges({ connection, client }: Change): Change[] {
+  const isSplit =
+    client !== undefined && client.consumers.length > 0 && clientIdOf(client.clientId) !== client.clientId;
+  return [
+    { connection: 2 * connection, client: isSplit ? { ...client, consumers: [] } : client },
+    {
+      connection: 2 * connection + 1,
+      client: isSplit ? { ...withClientId(client), producerGroups: [] } : undefined,
+    },
+  ];
 }

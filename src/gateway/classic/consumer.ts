@@ -1,24 +1,30 @@
 import { done, mapDone, refused, type Outcome, type Refusal } from '../../errors/outcome.ts';
-import type {
-  GroupQueue,
-  LockRequest,
-  OffsetCommit,
-  PullRequest,
-  PullResult,
+import {
+  classicLimits,
+  type GroupQueue,
+  type LockRequest,
+  type OffsetCommit,
+  type PullRequest,
+  type PullResult,
 } from '../../model/classic/queues.ts';
+import { clientKey } from '../../model/client-key.ts';
 import { topicQueuesMax } from '../../model/placement.ts';
 import type { Rights } from '../access/rights.ts';
-import type { CallLimits } from '../call-limits.ts';
+import { detachedLimits, type CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
 import { beginOffsets, describeQueues, lockQueues, pull, queryOffset } from '../operations/classic-queues.ts';
+import { pulledRecords } from '../operations/records.ts';
 import { checkFilter } from '../validate/filter.ts';
-import { limits as gatewayLimits } from '../validate/limits.ts';
 import { validated } from '../validate/rejected.ts';
-import { authorizeConsuming } from './access.ts';
+import { readWithinBudget } from '../within-budget.ts';
+import { authorizeConsuming, checkClassicId } from './access.ts';
 import { partsOf } from './routes.ts';
+import { byUser } from '../../model/quotas.ts';
 
 /** The maximum number of queues in one lock request to the leader. Their commands must fit in a log entry of the smallest size. */
 const locksPerRequest = 256;
+/** How long the gateway tries to release the lock of a client that has lost its rights. */
+const unlockMs = 10_000;
 
 /**
  * Serves a classic consumer's requests to one broker group. Each request requires the right `sub` on its topic and its consumer
@@ -46,24 +52,30 @@ export class ClassicConsumer {
     const fromLeader = (): Promise<Outcome<PullResult>> =>
       backend.call(pull, { ...request, brokerGroup: this.#brokerGroup }, limits);
     // If this replica cannot be read, the leader's copy may be intact.
-    return (
+    const run = (): Promise<Outcome<PullResult>> =>
       local
         .pull?.(request, filters.get(filter.value).matcher)
-        ?.then((value) => ({ kind: 'done', value }), fromLeader) ?? fromLeader()
+        ?.then((value) => ({ kind: 'done', value }), fromLeader) ?? fromLeader();
+    // The user may lose its rights while the pull waits (S45).
+    return readWithinBudget({ records: pulledRecords, run }, limits).then(
+      (outcome) => this.#check(request) ?? outcome,
     );
   }
 
   /** Stores an offset shortly after the call, together with other offsets. The consumer repeats the commit if it is lost. */
   commitLater(commit: OffsetCommit): Refusal | undefined {
     const refusal = this.#check(commit);
-    if (refusal === undefined) this.#state.classic.of(this.#brokerGroup).committer.add(commit);
+    if (refusal === undefined)
+      this.#state.classic.of(this.#brokerGroup).committer.add(byUser(this.#rights, commit));
     return refusal;
   }
 
   async commit(commit: OffsetCommit): Promise<Outcome<null>> {
     return (
       this.#check(commit) ??
-      new Promise((resolve) => this.#state.classic.of(this.#brokerGroup).committer.add(commit, resolve))
+      new Promise((resolve) =>
+        this.#state.classic.of(this.#brokerGroup).committer.add(byUser(this.#rights, commit), resolve),
+      )
     );
   }
 
@@ -74,7 +86,7 @@ export class ClassicConsumer {
     if (refusal !== undefined) return refusal;
     // The queue's previous consumer may just have committed its last offset through this gateway.
     await classic.of(this.#brokerGroup).committer.flush();
-    const request = { ...queue, brokerGroup: this.#brokerGroup };
+    const request = byUser(this.#rights, { ...queue, brokerGroup: this.#brokerGroup });
     const stored = await backend.call(queryOffset, request, limits);
     if (stored.kind !== 'done' || stored.value.isNew === 'no') return mapDone(stored, ({ offset }) => offset);
     const others = await this.#otherGroups(queue, limits);
@@ -85,7 +97,9 @@ export class ClassicConsumer {
     const { group, topic } = queue;
     const groups = [this.#brokerGroup, ...others.value.names];
     const [begun] = await Promise.all(
-      groups.map((brokerGroup) => backend.call(beginOffsets, { brokerGroup, group, topic }, limits)),
+      groups.map((brokerGroup) =>
+        backend.call(beginOffsets, byUser(this.#rights, { brokerGroup, group, topic }), limits),
+      ),
     );
     if (begun !== undefined && begun.kind !== 'done') return begun;
     return mapDone(await backend.call(queryOffset, request, limits), ({ offset }) => offset);
@@ -119,11 +133,8 @@ export class ClassicConsumer {
   async lock(request: LockRequest, limits: CallLimits): Promise<Outcome<readonly number[]>> {
     const { backend, classic } = this.#state;
     const { group, clientId, queues } = request;
-    if (clientId === '' || clientId.length > gatewayLimits.clientIdChars)
-      return refused(
-        'INVALID_ARGUMENT',
-        `a client id must have 1 to ${gatewayLimits.clientIdChars} characters`,
-      );
+    const invalid = checkClassicId(clientId);
+    if (invalid !== undefined) return invalid;
     for (const queue of queues) {
       const refusal = this.#check({ ...queue, group });
       if (refusal !== undefined) return refusal;
@@ -134,14 +145,35 @@ export class ClassicConsumer {
     for (let at = 0; at < queues.length; at += locksPerRequest) {
       const part = {
         ...request,
+        clientId: clientKey(this.#rights.user, clientId),
         brokerGroup: this.#brokerGroup,
         queues: queues.slice(at, at + locksPerRequest),
       };
       const outcome = await backend.call(lockQueues, part, limits);
       if (outcome.kind !== 'done') return outcome;
+      for (const queue of outcome.value.flatMap((index) => part.queues[index] ?? []))
+        this.#watchLock({ ...queue, group }, part.clientId);
       held.push(...outcome.value.map((index) => at + index));
     }
     return done(held);
+  }
+
+  /** Releases a lock if its owner loses the right to consume the queue, so that the next owner need not wait for its expiry. */
+  #watchLock(locked: GroupQueue, clientId: string): void {
+    const { backend, watcher } = this.#state;
+    const { group, topic, queue } = locked;
+    const unlock = {
+      brokerGroup: this.#brokerGroup,
+      group,
+      clientId,
+      queues: [{ topic, queue }],
+      isRelease: true,
+    };
+    watcher.hold(`lock ${this.#brokerGroup} ${group} ${topic} ${queue}`, this.#rights, {
+      forMs: classicLimits.lockMs,
+      authorize: () => this.#check(locked),
+      release: () => void backend.call(lockQueues, unlock, detachedLimits(unlockMs)),
+    });
   }
 
   #check(request: GroupQueue & { readonly offset?: number }): Refusal | undefined {

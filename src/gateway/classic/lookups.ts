@@ -12,7 +12,7 @@ import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
 import { describeQueues, groupsOfTopic, readAt } from '../operations/classic-queues.ts';
 import { searchMessages } from '../operations/messages.ts';
-import { authorizeReading, authorizeSeeing } from './access.ts';
+import { authorizeReading, authorizeReadingAt, authorizeSeeing } from './access.ts';
 
 /** Looks up queues and messages in one broker group. */
 export class ClassicLookups {
@@ -57,7 +57,8 @@ export class ClassicLookups {
     const record = found.value;
     return record === null
       ? done(undefined)
-      : (authorizeReading(this.#rights, messageView.topic(record, 0)) ?? done({ record, physicalOffset }));
+      : (authorizeReadingAt(this.#rights, messageView.topic(record, 0), physicalOffset) ??
+          done({ record, physicalOffset }));
   }
 
   /** Lists the consumer groups of a topic that the caller may see. Requires any right on the topic. */

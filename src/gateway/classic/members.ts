@@ -1,4 +1,4 @@
-import { done, mapDone, refused, unknown, type Outcome, type Refusal } from '../../errors/outcome.ts';
+import { done, mapDone, unknown, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import {
   unconfirmedReply,
   type ClassicClient,
@@ -8,13 +8,19 @@ import {
 } from '../../model/classic/clients.ts';
 import type { ClassicContent } from '../../model/classic/content.ts';
 import { classicRecord } from '../../model/classic/record.ts';
-import { authorize, authorizeAdministrator, maySeeGroup, type Rights } from '../access/rights.ts';
+import { clientIdOf, clientKey } from '../../model/client-key.ts';
+import {
+  authorize,
+  authorizeAdministrator,
+  authorizeMessaging,
+  maySeeGroup,
+  type Rights,
+} from '../access/rights.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
 import { callClient, listClients, signOff } from '../operations/classic-clients.ts';
-import { limits as gatewayLimits } from '../validate/limits.ts';
 import { validated } from '../validate/rejected.ts';
-import { authorizeReading } from './access.ts';
+import { authorizeReading, checkClassicId } from './access.ts';
 import type { ClientPeer } from './client-reporter.ts';
 import { checkSend, uniqueKey } from './prepare.ts';
 
@@ -35,14 +41,14 @@ export class ClassicMembers {
    * it cannot read. The client's other consumers and producers are still registered, and the result is the refusal.
    */
   async register(peer: ClientPeer, client: ClassicClient): Promise<Refusal | undefined> {
-    const { clientIdChars } = gatewayLimits;
-    if (client.clientId === '' || client.clientId.length > clientIdChars)
-      return refused('INVALID_ARGUMENT', `a client id must have 1 to ${clientIdChars} characters`);
+    const invalid = checkClassicId(client.clientId);
+    if (invalid !== undefined) return invalid;
+    const clientId = clientKey(this.#rights.user, client.clientId);
     const refusals = client.consumers.map((consumer) => this.#authorize(consumer));
     const consumers = client.consumers.filter((_, at) => refusals[at] === undefined);
     const { reporter } = this.#state.classic.of(this.#brokerGroup);
     return (
-      (await reporter.register(peer, { ...client, consumers }, this.#rights)) ??
+      (await reporter.register(peer, { ...client, clientId, consumers }, this.#rights)) ??
       refusals.find((one) => one !== undefined)
     );
   }
@@ -77,30 +83,36 @@ export class ClassicMembers {
     const refusal = isOfAdministrator
       ? authorizeAdministrator(this.#rights)
       : authorize(this.#rights, ['sub', 'admin'], 'group', query.group);
-    const clients =
-      refusal ??
-      (await this.#state.backend.call(listClients, { ...query, brokerGroup: this.#brokerGroup }, limits));
+    const clients = refusal ?? (await this.#listWithKeys(query, limits));
     return mapDone(clients, (all) =>
       all.map((client) => ({
         ...client,
+        clientId: clientIdOf(client.clientId),
         consumers: client.consumers.filter(({ group }) => maySeeGroup(this.#rights, group)),
       })),
     );
   }
 
+  #listWithKeys(query: ClientQuery, limits: CallLimits): Promise<Outcome<readonly ClassicClient[]>> {
+    return this.#state.backend.call(listClients, { ...query, brokerGroup: this.#brokerGroup }, limits);
+  }
+
   /**
-   * Delivers a reply to the client that sent a request, without storing the reply. It needs no right, because only the consumers of
-   * the request know its correlation id. Resolves to false if the client is not connected.
+   * Delivers a reply to the client that sent a request, without storing the reply. A right on any topic suffices, because only the
+   * consumers of the request know its correlation id. Resolves to false if the client is not connected.
+   * @param to the request's return address
    */
-  async reply(clientId: string, content: ClassicContent, limits: CallLimits): Promise<Outcome<boolean>> {
+  async reply(to: string, content: ClassicContent, limits: CallLimits): Promise<Outcome<boolean>> {
     const { wallMs, delayMsMax } = this.#state;
     const handling = { type: 'NORMAL' } as const;
-    const checked = validated(() => checkSend({ content, handling }, { nowMs: wallMs(), delayMsMax }));
+    const checked =
+      authorizeMessaging(this.#rights) ??
+      validated(() => checkSend({ content, handling }, { nowMs: wallMs(), delayMsMax }));
     if (checked.kind !== 'done') return checked;
     const payload = classicRecord(content, handling, uniqueKey());
-    const outcome = await this.#call({ kind: 'reply', to: clientId, payload }, limits);
+    const outcome = await this.#call({ kind: 'reply', to, payload }, limits);
     if (outcome.kind === 'done' && outcome.value?.equals(unconfirmedReply) === true)
-      return unknown(`client ${clientId} did not confirm the reply`);
+      return unknown(`client ${clientIdOf(to)} did not confirm the reply`);
     return mapDone(outcome, (response) => response !== null);
   }
 
@@ -115,10 +127,10 @@ export class ClassicMembers {
   ): Promise<Outcome<Buffer | null>> {
     const members =
       authorize(this.#rights, 'admin', 'group', group) ??
-      (await this.list({ role: 'consumer', group }, limits));
+      (await this.#listWithKeys({ role: 'consumer', group }, limits));
     if (members.kind !== 'done') return members;
-    if (!members.value.some((member) => member.clientId === clientId)) return done(null);
-    return this.#call({ kind: 'call', to: clientId, payload }, limits);
+    const to = members.value.find((member) => clientIdOf(member.clientId) === clientId)?.clientId;
+    return to === undefined ? done(null) : this.#call({ kind: 'call', to, payload }, limits);
   }
 
   /** Looks for the client at this gateway, then in this broker group, and then in the other broker groups. */

@@ -3,9 +3,10 @@ import { done, refused, unknown, type Outcome, type Refusal } from '../../errors
 import type { ClassicClient } from '../../model/classic/clients.ts';
 import { classicContent } from '../../model/classic/content.ts';
 import { requestNames, type ReturnAddress } from '../../model/classic/requests.ts';
+import { userSeparator } from '../../model/client-key.ts';
 import { messageView } from '../../model/message/message-record.ts';
 import { systemClock } from '../../runtime/clock.ts';
-import type { Rights } from '../access/rights.ts';
+import { allRights } from '../access/rights.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { ClientPeer, ClientReporter } from './client-reporter.ts';
 
@@ -27,7 +28,8 @@ export interface PendingRequest extends ReturnAddress, Disposable {
 export class PendingRequests {
   readonly #reporterOf: (brokerGroup: string) => ClientReporter;
   readonly #client: ClassicClient = {
-    clientId: `flotilla-gateway@${randomUUID()}`,
+    // No client can register this key, because it has the separator but no user.
+    clientId: `flotilla-gateway@${randomUUID()}${userSeparator}`,
     address: '',
     language: 'OTHER',
     version: 0,
@@ -53,20 +55,20 @@ export class PendingRequests {
    * Registers the gateway with exactly these broker groups, of which there must be at least one. Resolves when the first of them
    * has responded, because a reply is passed on until it finds a broker group that knows the gateway.
    */
-  register(brokerGroups: readonly string[], rights: Rights): Promise<Refusal | undefined> {
+  register(brokerGroups: readonly string[]): Promise<Refusal | undefined> {
     for (const name of this.#registrations.keys()) {
       if (brokerGroups.includes(name)) continue;
       this.#registrations.delete(name);
       this.#reporterOf(name).remove(this.#peer);
     }
     return Promise.race(
-      brokerGroups.map((name) => this.#registrations.get(name) ?? this.#registerWith(name, rights)),
+      brokerGroups.map((name) => this.#registrations.get(name) ?? this.#registerWith(name)),
     );
   }
 
-  #registerWith(brokerGroup: string, rights: Rights): Promise<Refusal | undefined> {
+  #registerWith(brokerGroup: string): Promise<Refusal | undefined> {
     const registration = this.#reporterOf(brokerGroup)
-      .register(this.#peer, this.#client, rights)
+      .register(this.#peer, this.#client, allRights)
       .then((refusal) => {
         if (refusal !== undefined) this.#registrations.delete(brokerGroup);
         return refusal;

@@ -2,10 +2,13 @@ import { randomBytes } from 'node:crypto';
 import { md5 } from '../../bytes/md5.ts';
 import { formatDuration } from '../../config/units.ts';
 import { systemNames, type ClassicContent } from '../../model/classic/content.ts';
-import type { Handling } from '../../model/classic/record.ts';
+import { classicRecord, type Handling } from '../../model/classic/record.ts';
 import type { TopicType } from '../../model/topics.ts';
 import { limits } from '../validate/limits.ts';
-import { Rejected } from '../validate/rejected.ts';
+import { Rejected, asRefusal } from '../validate/rejected.ts';
+import { mapInTurns } from '../../runtime/map-in-turns.ts';
+import { done, type Checked } from '../../errors/outcome.ts';
+import { withReturnAddressOf } from '../../model/classic/requests.ts';
 
 /** A message from a classic producer. The front must have checked that its properties fit in a classic message. */
 export interface ClassicSend {
@@ -60,4 +63,29 @@ export function handlingIn(type: TopicType, { content, handling }: ClassicSend):
       `topic ${content.topic} is a FIFO topic, so each message needs the property ${systemNames.messageGroup} with fewer than ${limits.messageGroupBytes} bytes; to order messages with a queue selector, use a MIXED topic`,
     );
   return { type };
+}
+
+const weightOf = ({ content }: ClassicSend): number => 1 + content.properties.size / 8;
+
+/** Validates a send's messages, and builds their records. Only a large batch returns a promise. */
+export function prepareSend(
+  messages: readonly ClassicSend[],
+  { type, user }: { readonly type: TopicType; readonly user: string },
+  times: Parameters<typeof checkSend>[1],
+): Checked<Buffer[]> | Promise<Checked<Buffer[]>> {
+  try {
+    const records = mapInTurns(messages, weightOf, (message) => {
+      checkSend(message, times);
+      return classicRecord(
+        withReturnAddressOf(user, message.content),
+        handlingIn(type, message),
+        uniqueKey(),
+      );
+    });
+    return Array.isArray(records)
+      ? done(records)
+      : records.then((value): Checked<Buffer[]> => ({ kind: 'done', value }), asRefusal);
+  } catch (error) {
+    return asRefusal(error);
+  }
 }

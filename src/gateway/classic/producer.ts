@@ -1,7 +1,6 @@
 import { done, mapDone, refused, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import { classicContent } from '../../model/classic/content.ts';
 import type { QueueSendResult } from '../../model/classic/queues.ts';
-import { classicRecord } from '../../model/classic/record.ts';
 import { messageView } from '../../model/message/message-record.ts';
 import { topicQueuesMax } from '../../model/placement.ts';
 import { isPerBrokerGroup } from '../../model/resource-key.ts';
@@ -16,10 +15,10 @@ import { recall } from '../operations/send.ts';
 import { createTopic } from '../operations/topics.ts';
 import { endTransaction } from '../operations/transactions.ts';
 import { sendApart } from '../send/send-apart.ts';
-import { validated } from '../validate/rejected.ts';
 import { traceTopic } from './names.ts';
-import { checkSend, handlingIn, uniqueKey, type ClassicSend } from './prepare.ts';
+import { prepareSend, type ClassicSend } from './prepare.ts';
 import { holderOf, partsOf } from './routes.ts';
+import { byUser } from '../../model/quotas.ts';
 
 export interface QueueSend {
   readonly topic: string;
@@ -107,7 +106,7 @@ export class ClassicProducer {
           { user: this.#rights.user, origin: this.#origin },
           { action: 'topic.create', resource: `topic:${name}`, details: { ...settings, automatic: true } },
           limits,
-          () => backend.call(createTopic, { name, ...settings }, limits),
+          () => backend.call(createTopic, byUser(this.#rights, { name, ...settings }), limits),
         )
         .finally(() => classic.creations.delete(name));
     classic.creations.set(name, creation);
@@ -123,12 +122,12 @@ export class ClassicProducer {
     limits: CallLimits,
   ): Promise<Outcome<QueueSent>> {
     const { backend, wallMs, delayMsMax } = this.#state;
-    const prepared = validated(() =>
-      messages.map((message) => {
-        checkSend(message, { nowMs: wallMs(), delayMsMax });
-        return classicRecord(message.content, handlingIn(type, message), uniqueKey());
-      }),
+    const preparing = prepareSend(
+      messages,
+      { type, user: this.#rights.user },
+      { nowMs: wallMs(), delayMsMax },
     );
+    const prepared = preparing instanceof Promise ? await preparing : preparing;
     if (prepared.kind !== 'done') return prepared;
     const [first, second] = prepared.value;
     const records = first !== undefined && second === undefined ? first : Buffer.concat(prepared.value);
@@ -172,7 +171,9 @@ export class ClassicProducer {
       );
     const topic = messageView.topic(record, 0);
     const idHash = messageView.idHash(record, 0);
-    return this.#authorize(topic) ?? backend.call(endTransaction, { topic, idHash, resolution }, limits);
+    return this.#rights.may('pub', 'topic', topic)
+      ? backend.call(endTransaction, { topic, idHash, resolution }, limits)
+      : refused('FORBIDDEN', `user ${this.#rights.user} lacks the right "pub" on the transaction's topic`);
   }
 
   /** Cancels a delayed message. `key` is the `key` from the result of its send. */

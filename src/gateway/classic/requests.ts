@@ -1,9 +1,9 @@
-import { done, mapDone, refused, type Outcome } from '../../errors/outcome.ts';
+import { done, mapDone, refused, unknown, type Outcome } from '../../errors/outcome.ts';
 import { classicContent } from '../../model/classic/content.ts';
 import { asRequest, requestNames, type ReturnAddress } from '../../model/classic/requests.ts';
 import { messageType } from '../../model/message/fields.ts';
 import { messageView } from '../../model/message/message-record.ts';
-import { authorize, type Rights } from '../access/rights.ts';
+import { authorize, revocationOf, type Rights } from '../access/rights.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
 import { Sender } from '../send/sender.ts';
@@ -36,7 +36,7 @@ export class Requests {
     const groups =
       authorize(this.#rights, 'pub', 'topic', prepared.value.topic) ?? (await this.#brokerGroups(limits));
     if (groups.kind !== 'done') return groups;
-    const opened = (await requests.register(groups.value, this.#rights)) ?? requests.open(limits);
+    const opened = (await requests.register(groups.value)) ?? requests.open(limits);
     if (opened.kind !== 'done') return opened;
     using pending = opened.value;
     const timeoutMs = Math.max(1, Math.ceil(limits.deadlineMs - performance.now()));
@@ -46,6 +46,8 @@ export class Requests {
     // Wait even if the outcome of the send is unknown, because a reply proves that the request was stored.
     const reply = await pending.reply;
     if (reply.kind !== 'done') return reply;
+    const revocation = revocationOf(this.#rights);
+    if (revocation !== undefined) return unknown(revocation.message);
     return reply.value === undefined
       ? mapDone(sent, () => undefined)
       : done(messageView.message(reply.value, 0));

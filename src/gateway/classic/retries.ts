@@ -12,8 +12,9 @@ import type { GatewayState } from '../gateway-state.ts';
 import { readAt, storeRetry } from '../operations/classic-queues.ts';
 import { validated } from '../validate/rejected.ts';
 import { topicInView } from '../view/topics.ts';
-import { authorizeConsuming } from './access.ts';
+import { authorizeReadingAt } from './access.ts';
 import { checkSend, uniqueKey } from './prepare.ts';
+import { byUser } from '../../model/quotas.ts';
 
 /** What happens to a message that a consumer failed to process: another delivery after a delay, or the dead-letter topic. */
 export type RetryFate = { readonly delayMs: number } | keyof typeof deadLetterReason;
@@ -23,6 +24,8 @@ export interface SendBack {
   readonly physicalOffset: number;
   /** The id under which the consumer knows the stored message. */
   readonly offsetMessageId: string;
+  /** The message id that the consumer has sent, or '' if it has sent none. */
+  readonly messageId: string;
   /** Decides the message's fate, given how often it has been retried so far. */
   readonly fateOf: (reconsumeTimes: number) => RetryFate;
 }
@@ -51,7 +54,7 @@ export class ClassicRetries {
 
   /** Stores a copy of the message at a physical offset for another attempt, or as a dead letter. */
   async sendBack(
-    { group, physicalOffset, offsetMessageId, fateOf }: SendBack,
+    { group, physicalOffset, offsetMessageId, messageId, fateOf }: SendBack,
     limits: CallLimits,
   ): Promise<Outcome<null>> {
     const found =
@@ -62,8 +65,11 @@ export class ClassicRetries {
     if (record === null || !messageView.isMessage(record, 0))
       return refused('INVALID_ARGUMENT', `no message is stored at offset ${physicalOffset}`);
     const failed = classicContent(record);
-    const refusal = authorizeConsuming(this.#rights, { topic: failed.topic, group });
+    const refusal = authorizeReadingAt(this.#rights, failed.topic, physicalOffset);
     if (refusal !== undefined) return refusal;
+    // After a restore, another message may have this offset. The refusal makes the consumer send its own copy.
+    if (!mayIdentify(messageId, record, physicalOffset))
+      return refused('INVALID_ARGUMENT', `the message at offset ${physicalOffset} has another id`);
     const isRetry = failed.topic === retryKey(group);
     const properties = new Map(failed.properties);
     if (!isRetry) properties.set('RETRY_TOPIC', failed.topic).set('ORIGIN_MESSAGE_ID', offsetMessageId);
@@ -121,8 +127,23 @@ export class ClassicRetries {
         : classicRecord(retry, { type: 'DELAY', timeMs: wallMs() + fate.delayMs }, uniqueKey());
     return backend.call(
       storeRetry,
-      { brokerGroup: this.#brokerGroup, group, topic, isDeadLetter: typeof fate === 'string', record },
+      byUser(this.#rights, {
+        brokerGroup: this.#brokerGroup,
+        group,
+        topic,
+        isDeadLetter: typeof fate === 'string',
+        record,
+      }),
       limits,
     );
   }
+}
+
+/** Clients send either no id, the message's own id, or an offset message id, which ends with the physical offset. */
+function mayIdentify(id: string, record: Buffer, physicalOffset: number): boolean {
+  return (
+    id === '' ||
+    id === messageView.messageId(record, 0) ||
+    Number.parseInt(id.slice(-16), 16) === physicalOffset
+  );
 }

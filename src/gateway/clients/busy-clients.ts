@@ -1,4 +1,5 @@
 import type { BusyClients } from '../../model/brokers.ts';
+import { clientIdOf } from '../../model/client-key.ts';
 
 /**
  * How long after its last request a client still counts as using this process. The time exceeds the 30-second interval at which
@@ -39,7 +40,7 @@ export class BusyClientTable {
 
   get now(): BusyClients {
     this.#forget(this.#now());
-    const ids = [...this.#notedMs.keys()].slice(-reportedIdsMax);
+    const ids = [...this.#notedMs.keys()].slice(-reportedIdsMax).map(clientIdOf);
     return { count: this.#notedMs.size, ids };
   }
 

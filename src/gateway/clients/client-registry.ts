@@ -71,7 +71,8 @@ export class ClientRegistry {
    */
   touch<T>(rights: Rights, id: string, source: T, identify: (source: T) => ClientIdentity): TrackedClient {
     let entry = this.#expiring.get(rights.user)?.get(id);
-    if (entry === undefined) {
+    if (entry === undefined || entry.rights.isRevoked === true) {
+      this.forget(rights, id);
       entry = this.#add(rights, identify(source));
       if (this.#table.listed.has(entry)) {
         const ofUser = this.#expiring.get(rights.user) ?? new Map<string, Entry>();
@@ -123,7 +124,8 @@ export class ClientRegistry {
     this.#sweptMs = this.#now();
     for (const ofUser of this.#expiring.values())
       for (const [id, entry] of ofUser)
-        if (this.#sweptMs - entry.touchedMs > registryLimits.idleMs) this.forget(entry.rights, id);
+        if (this.#sweptMs - entry.touchedMs > registryLimits.idleMs || entry.rights.isRevoked === true)
+          this.forget(entry.rights, id);
   }
 }
 

@@ -14,8 +14,6 @@ export interface ClientLimits {
   readonly pollsMax?: number;
   /** The maximum number of waiting long polls per client. @default 1,000 */
   readonly pollsPerClientMax?: number;
-  /** The maximum total size of the messages that this process buffers for clients that are not reading them. @default 256 MiB */
-  readonly unreadBytesMax?: number;
   /** The maximum size of the unread messages that are buffered for one connection. @default 64 MiB */
   readonly unreadBytesPerConnectionMax?: number;
 }
@@ -26,26 +24,12 @@ interface ClientsOptions extends ClientLimits {
   readonly busyClients?: BusyClientTable;
 }
 
-/** The methods through which a front reports client activity and checks whether to refuse a client. */
-export type ClientTracker = Pick<
-  Clients,
-  | 'keepAlive'
-  | 'markBusy'
-  | 'leave'
-  | 'cutOff'
-  | 'attach'
-  | 'detach'
-  | 'closedRefusal'
-  | 'streamRefusal'
-  | 'unread'
->;
-
 /** The minimum interval between two reports to the leaders that a client is alive. */
 const reportEveryMs = 5000;
 
 /**
  * Tracks the clients of this process across all fronts. It records whether each client is alive, its long polls, its buffered
- * responses, and the streams on which it accepts transaction checks.
+ * responses, and the streams on which it accepts transaction checks. Every `clientId` here is a client key.
  */
 export class Clients {
   readonly sessions = new SessionTable();
@@ -62,10 +46,7 @@ export class Clients {
       max: options.pollsMax ?? 20_000,
       maxPerClient: options.pollsPerClientMax ?? 1000,
     });
-    this.unread = new UnreadBytes({
-      max: options.unreadBytesMax ?? 256 * 1024 * 1024,
-      maxPerConnection: options.unreadBytesPerConnectionMax ?? 64 * 1024 * 1024,
-    });
+    this.unread = new UnreadBytes(options.unreadBytesPerConnectionMax ?? 64 * 1024 * 1024);
     this.#busy = options.busyClients ?? new BusyClientTable();
     this.#drainPolicy = new DrainPolicy(options.mode);
     this.#checks = new TransactionCheckDispatcher({

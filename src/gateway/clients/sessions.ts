@@ -1,3 +1,4 @@
+import { userOf } from '../../model/client-key.ts';
 import { Publishers, type CommandStream } from './publishers.ts';
 import { SharedIdDetector, type ClientOrigin } from './shared-ids.ts';
 
@@ -43,6 +44,8 @@ const streamsPerClientMax = 16;
 /** A bounded table of client sessions, keyed by client id (`x-mq-client-id`). Expired sessions are removed lazily. */
 export class SessionTable {
   readonly #sessions = new Map<string, ClientSession>();
+  /** Each user's sessions, oldest first. */
+  readonly #byUser = new Map<string, Set<ClientSession>>();
   readonly publishers = new Publishers();
   readonly #now: () => number;
   #lastSweepMs: number;
@@ -83,6 +86,8 @@ export class SessionTable {
       };
       this.#makeRoom();
       this.#sessions.set(clientId, session);
+      const user = userOf(clientId);
+      this.#byUser.set(user, (this.#byUser.get(user) ?? new Set<ClientSession>()).add(session));
     }
     session.lastSeenMs = now;
     return session;
@@ -147,8 +152,14 @@ export class SessionTable {
    * stream fails after shutdown.
    */
   remove(clientId: string): void {
-    for (const stream of this.#sessions.get(clientId)?.streams.keys() ?? []) this.publishers.remove(stream);
+    const session = this.#sessions.get(clientId);
+    if (session === undefined) return;
+    for (const stream of session.streams.keys()) this.publishers.remove(stream);
     this.#sessions.delete(clientId);
+    const user = userOf(clientId);
+    const ofUser = this.#byUser.get(user);
+    ofUser?.delete(session);
+    if (ofUser?.size === 0) this.#byUser.delete(user);
   }
 
   /** Closes every stream, for example because the process is stopping. */
@@ -162,20 +173,16 @@ export class SessionTable {
     if (now - this.#lastSweepMs < sweepEveryMs) return;
     this.#lastSweepMs = now;
     for (const session of this.#sessions.values())
-      if (now - session.lastSeenMs > leaseMs && session.streams.size === 0)
-        this.#sessions.delete(session.clientId);
+      if (now - session.lastSeenMs > leaseMs && session.streams.size === 0) this.remove(session.clientId);
   }
 
-  /** Evicts the oldest session if the table is full. The evicted client's next request creates a new session. */
+  /** If the table is full, evicts the oldest session of the user who has the most. That client's next request creates a new one. */
   #makeRoom(): void {
     if (this.#sessions.size < sessionsMax) return;
-    const [first] = this.#sessions.values();
+    const [first] = [...this.#byUser.values()].reduce((a, b) => (b.size > a.size ? b : a));
     if (first === undefined) return;
-    this.#sessions.delete(first.clientId);
-    for (const stream of first.streams.keys()) {
-      this.publishers.remove(stream);
-      stream.close('too many clients');
-    }
+    this.remove(first.clientId);
+    for (const stream of first.streams.keys()) stream.close('too many clients');
   }
 }
 

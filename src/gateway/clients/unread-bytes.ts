@@ -1,18 +1,22 @@
-import { maySpend, type Share } from '../../store/share.ts';
+import { memoryBudget } from '../../net/memory/budget.ts';
+import { deliveryMemoryLimits } from '../../net/memory/delivery-memory.ts';
 
 /**
- * Limits the memory used by responses that clients have not read yet, per connection and in total. If a response would exceed a
- * limit, the gateway gives back its messages, so that other consumers can receive them.
+ * Limits the unread responses of each gRPC connection, so that one connection with many calls cannot use up the memory budget. If a
+ * response would exceed the limit, the gateway gives back its messages, so that other consumers can receive them.
  */
 export class UnreadBytes {
-  readonly #byConnection = new Map<string, Share>();
-  readonly #max: number;
+  readonly #byConnection = new Map<string, { held: number }>();
   readonly #maxPerConnection: number;
   #bytes = 0;
 
-  constructor(limits: { max: number; maxPerConnection: number }) {
-    this.#max = limits.max;
-    this.#maxPerConnection = limits.maxPerConnection;
+  constructor(maxPerConnection: number) {
+    this.#maxPerConnection = maxPerConnection;
+  }
+
+  get #limit(): number {
+    if (memoryBudget.isFull('deliveries')) return deliveryMemoryLimits.smallBytes;
+    return Math.min(this.#maxPerConnection, memoryBudget.limitOf('deliveries') / 2);
   }
 
   get bytes(): number {
@@ -25,7 +29,7 @@ export class UnreadBytes {
    */
   isFull(connection: string): boolean {
     const held = this.#byConnection.get(connection)?.held ?? 0;
-    return held >= Math.min(this.#maxPerConnection, this.#max - this.#bytes);
+    return held >= this.#limit;
   }
 
   /**
@@ -33,10 +37,8 @@ export class UnreadBytes {
    * response has been written or dropped. If the bytes would exceed a limit, counts nothing and returns undefined.
    */
   hold(connection: string, bytes: number): (() => void) | undefined {
-    const share = this.#byConnection.get(connection) ?? { held: 0 };
-    const mine = share.held === 0 || share.held + bytes <= this.#maxPerConnection;
-    if (!mine || !maySpend(share, bytes, this.#max - this.#bytes)) return undefined;
-    return this.add(connection, bytes);
+    const held = this.#byConnection.get(connection)?.held ?? 0;
+    return held === 0 || held + bytes <= this.#limit ? this.add(connection, bytes) : undefined;
   }
 
   /** Counts a response's bytes as unread on the connection without checking the limits. Returns a function that releases the bytes. */

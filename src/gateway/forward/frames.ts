@@ -23,6 +23,8 @@ const crcEnd = crcAt + 4;
  * slow link to transfer a frame every second, so the gateway keeps receiving responses.
  */
 const frameBytesTarget = 128 * 1024;
+/** The size up to which a full frame still accepts replies that refer to its records. */
+const sharedFrameBytesMax = 20 * 1024 * 1024;
 
 /** A broker's report of its broker group's current leader and Raft term. `leader` is undefined if the broker knows of no leader. */
 export interface LeaderHint {
@@ -43,6 +45,7 @@ export interface Entry {
  */
 export class FramePacker {
   readonly #group: string;
+  readonly #allowsReferences: boolean;
   #writer: Writer | undefined;
   /**
    * The initial size in bytes of the next frame's buffer. It is derived from the size of the previous frame, because growing a
@@ -50,7 +53,9 @@ export class FramePacker {
    */
   #capacity = 4096;
 
-  constructor(group: string) {
+  /** @param allowsReferences whether a frame may carry a large record once for several replies */
+  constructor(group: string, allowsReferences = false) {
+    this.#allowsReferences = allowsReferences;
     this.#group = group;
   }
 
@@ -62,12 +67,20 @@ export class FramePacker {
     return this.#writer?.length ?? 0;
   }
 
+  /** Whether the current frame already carries these records, so that another reply with them adds only a few bytes. */
+  carries(records: readonly Buffer[]): boolean {
+    const writer = this.#writer;
+    if (writer === undefined || records.length === 0 || writer.length > sharedFrameBytesMax) return false;
+    return records.every((record) => writer.positionOf(record) !== undefined);
+  }
+
   /**
    * Starts an entry in the current frame. The caller must write the entry's body to the returned `writer`, and then pass the
    * returned object to `end`.
    */
   begin(code: number, id: number): { writer: Writer; at: number } {
     const writer = (this.#writer ??= frameWriter(this.#capacity).u8(version).u32(0).string(this.#group));
+    if (this.#allowsReferences) writer.allowReferences();
     const at = writer.length;
     writer.u32(0).u8(code).u32(id);
     return { writer, at };

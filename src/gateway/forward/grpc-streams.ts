@@ -5,6 +5,7 @@ import { toError } from '../../errors/flotilla-error.ts';
 import type { ConnectionObserver } from '../../net/connection-log.ts';
 import { failureCause, openClient } from '../../net/channel.ts';
 import type { Dialer } from '../../net/dialer.ts';
+import { writeParts } from '../../net/message-parts.ts';
 import { advertiseFormats, advertisedFormats } from '../../proto/format-headers.ts';
 import { rawMethod } from '../../proto/frame.ts';
 import { offerPieces, PieceJoiner, piecesOf, takesPieces } from '../../proto/pieces.ts';
@@ -22,8 +23,12 @@ export const forwardMethod = rawMethod('/flotilla.v1.Forward/Stream', {
  * piece except the last, so that the gateway does not time out.
  */
 const moved = Buffer.alloc(0);
+/** The number of buffered gRPC messages at which a stream is full. */
+const unwrittenMax = 16;
 
 const linkOptions = {
+  // A transparent retry would replace the HTTP/2 stream to which `writeParts` writes.
+  'grpc.enable_retries': 0,
   'grpc.initial_reconnect_backoff_ms': 50,
   'grpc.min_reconnect_backoff_ms': 50,
   'grpc.max_reconnect_backoff_ms': 500,
@@ -78,16 +83,16 @@ class GrpcOpened implements OpenedStream {
   constructor(call: ClientDuplexStream<Buffer, Buffer>, events: OpenedEvents) {
     this.#call = call;
     this.#events = events;
-    this.#write = writerOf(call, new Metadata());
+    const onDrain = (): void => {
+      if (!this.#ended) events.drained();
+    };
+    this.#write = writerOf(call, new Metadata(), onDrain);
     call.on('metadata', (responseHeaders: Metadata) => {
-      this.#write = writerOf(call, responseHeaders);
+      this.#write = writerOf(call, responseHeaders, onDrain);
       if (!this.#ended) events.opened(advertisedFormats(responseHeaders).known);
     });
     call.on('data', (message: Buffer) => {
       if (!this.#ended) this.#receive(message);
-    });
-    call.on('drain', () => {
-      if (!this.#ended) events.drained();
     });
     call.on('error', (error: Error) => this.#end(error.message));
     call.on('end', () => this.#end('the leader ended the stream'));
@@ -130,12 +135,24 @@ type Write = (frame: Buffer) => boolean;
  * reassemble them.
  * @param headers the headers received from the other end, which say whether it can reassemble pieces
  */
-function writerOf(call: { write(message: Buffer): boolean }, headers: Metadata): Write {
-  if (!takesPieces(headers)) return (frame) => call.write(frame);
+function writerOf(call: Parameters<typeof writeParts>[0], headers: Metadata, onDrain: () => void): Write {
+  const splits = takesPieces(headers);
+  let unwritten = 0;
+  let isFull = false;
+  const onWritten = (): void => {
+    unwritten -= 1;
+    if (unwritten > 0 || !isFull) return;
+    isFull = false;
+    onDrain();
+  };
   return (frame) => {
-    let flows = true;
-    for (const piece of piecesOf(frame)) flows = call.write(piece);
-    return flows;
+    for (const message of splits ? piecesOf(frame) : [frame]) {
+      unwritten += 1;
+      // grpc-js would write only one piece per turn of the event loop, which is too slow on a busy server.
+      writeParts(call, [message], onWritten);
+    }
+    isFull ||= unwritten >= unwrittenMax;
+    return !isFull;
   };
 }
 
@@ -163,8 +180,12 @@ export function acceptGrpc(
     ended = true;
     call.emit('error', { code: status.INVALID_ARGUMENT, details });
   };
+  const write = writerOf(call, call.metadata, (): void => {
+    if (!ended) events.drained();
+  });
   const events = accept({
-    write: writerOf(call, call.metadata),
+    format: advertisedFormats(call.metadata).known,
+    write,
     pause: () => void call.pause(),
     resume: () => void call.resume(),
     refuse,
@@ -179,7 +200,7 @@ export function acceptGrpc(
       refuse(reasonOf(error));
       return;
     }
-    if (frame === undefined) call.write(moved);
+    if (frame === undefined) write(moved);
     else events.frame(frame);
   };
   const end = (reason: string): void => {
@@ -189,9 +210,6 @@ export function acceptGrpc(
   };
   call.on('data', (message: Buffer) => {
     if (!ended) receive(message);
-  });
-  call.on('drain', () => {
-    if (!ended) events.drained();
   });
   call.on('end', () => {
     end('the gateway ended the stream');

@@ -19,6 +19,7 @@ import { noticeCode, type LeaderHint } from './frames.ts';
 import { Leaders } from './leaders.ts';
 import type { Refusals } from '../../metrics/refusals.ts';
 import type { SendTimes } from '../../metrics/send-times.ts';
+import type { MemoryBudget } from '../../net/memory/budget.ts';
 import { maySpend, type Share } from '../../store/share.ts';
 import { defaultForwardLimits, type ForwardLimits, type RouterPlatform } from './service-deps.ts';
 import type { ClusterView } from '../../model/cluster.ts';
@@ -43,6 +44,8 @@ export interface RouterDeps {
   /** Counts the calls that are refused because a limit is reached. */
   readonly refusals?: Refusals;
   readonly sendTimes?: SendTimes;
+  /** The budget against which large requests count while they are in flight. @default none */
+  readonly memory?: MemoryBudget;
 }
 
 /**
@@ -124,6 +127,7 @@ export class LeaderCalls implements Disposable {
       const call = new Call(what, limits, this.#host, settle);
       this.#calls.add(call);
       this.#bytes += call.bytes;
+      this.#deps.memory?.addRequest(call.bytes);
       share.calls.held += 1;
       share.bytes.held += call.bytes;
       // Do not send a request after its deadline, because the caller may already have sent it to another broker group.
@@ -190,6 +194,7 @@ export class LeaderCalls implements Disposable {
     if ((call.operation.name === send.name || call.operation.name === sendToQueue.name) && !continues)
       this.#deps.sendTimes?.add(outcome.kind, this.#host.nowMs() - call.startedMs);
     this.#bytes -= call.bytes;
+    this.#deps.memory?.addRequest(-call.bytes);
     const share = this.#shares.get(call.owner);
     if (share === undefined) return;
     share.calls.held -= 1;

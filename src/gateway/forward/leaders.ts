@@ -155,7 +155,11 @@ export class Leaders {
 
   #leaderName(group: BrokerGroupInfo): string | undefined {
     const hint = this.#hints.get(group.name);
-    return hint !== undefined && isNewer(hint, group) ? hint.leader : group.leader;
+    if (hint === undefined) return group.leader;
+    if (isNewer(hint, group)) return hint.leader;
+    // Restoring an older backup lowers the term, so a hint that was kept would override the view forever.
+    this.#hints.delete(group.name);
+    return group.leader;
   }
 
   #localTarget(group: string, leader: BrokerGroupLeader): LocalTarget {

@@ -184,11 +184,15 @@ export class Router implements ClusterBackend, AsyncDisposable {
   async #onParts<Req, Res>(
     what: TopicRequest<Req, Res>,
     {
-      place,
+      place: known,
       shared,
     }: { readonly place: TopicPlace | undefined; readonly shared: SharedPartsRoute<Req, Res> },
     limits: CallLimits,
   ): Promise<Outcome<Res>> {
+    const place =
+      known !== undefined && mayLackParts(known, shared, what.request)
+        ? await this.#places.agreed(known)
+        : known;
     const outcome = await this.#onPlace(what, place, limits, shared);
     const config = outcome.kind === 'done' ? shared.config?.(outcome.value) : undefined;
     if (place === undefined || config?.placement === undefined) return outcome;
@@ -355,6 +359,11 @@ export class Router implements ClusterBackend, AsyncDisposable {
     const groups = await this.#places.groups(limits);
     return groups.length === 0 ? groupsUnknown : this.#everyGroup.change(change, limits);
   }
+}
+
+/** Whether the topic may have been spread to broker groups that the request needs and the cluster view does not show yet. */
+function mayLackParts<Req, Res>(place: TopicPlace, route: SharedPartsRoute<Req, Res>, request: Req): boolean {
+  return route.mayExceed?.(request, place.config.placement?.groups.length ?? 1) === true;
 }
 
 /** Combines outcomes into one. Returns the list of their values if all succeeded, and otherwise the first failure. */

@@ -1,4 +1,5 @@
 import type { Refusals } from '../../metrics/refusals.ts';
+import type { MemoryBudget } from '../../net/memory/budget.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { BrokerGroupLeader } from '../../store/leader/session.ts';
 import type { LeaderHint } from './frames.ts';
@@ -46,4 +47,6 @@ export interface ForwardServiceDeps {
   readonly limits?: ForwardLimits;
   /** Counts requests that are refused because a limit is reached. */
   readonly refusals?: Refusals;
+  /** The budget against which large requests count while they are in flight. @default none */
+  readonly memory?: MemoryBudget;
 }

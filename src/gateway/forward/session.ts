@@ -1,12 +1,13 @@
 import { refused, type Outcome } from '../../errors/outcome.ts';
 import { DecodeError } from '../../bytes/bytes.ts';
+import { dataFormats } from '../../model/data-formats.ts';
+import { isSmall } from '../../net/memory/admission.ts';
 import type { BrokerGroupLeader } from '../../store/leader/session.ts';
 import { leaseLimits } from '../../store/consumers/lease-limits.ts';
 import { operationsByCode } from '../operations/by-code.ts';
 import type { AnyOperation } from '../operations/operation.ts';
 import { giveBackLeases } from '../operations/receive.ts';
 import {
-  FramePacker,
   noHint,
   noticeCode,
   packLeader,
@@ -17,6 +18,7 @@ import {
   type LeaderHint,
 } from './frames.ts';
 import { RecentResponses } from './recent-responses.ts';
+import { ReplyFrames } from './reply-frames.ts';
 import type { ForwardLimits, ForwardServiceDeps } from './service-deps.ts';
 import type { AcceptedStream, StreamEvents } from './streams.ts';
 
@@ -49,9 +51,7 @@ export class ForwardSession implements StreamEvents {
   readonly #held = new Map<number, Held>();
   #heldBytes = 0;
   readonly #recent = new RecentResponses();
-  readonly #packer: FramePacker;
-  #frames: Buffer[] = [];
-  #unsentBytes = 0;
+  readonly #frames: ReplyFrames;
   #flushScheduled = false;
   #blocked = false;
   #ended = false;
@@ -59,7 +59,10 @@ export class ForwardSession implements StreamEvents {
   constructor(stream: AcceptedStream, deps: SessionDeps) {
     this.#stream = stream;
     this.#deps = deps;
-    this.#packer = new FramePacker(deps.groupName);
+    this.#frames = new ReplyFrames(
+      deps.groupName,
+      (stream.format ?? dataFormats.first) >= dataFormats.retention,
+    );
     deps.stats.streams += 1;
   }
 
@@ -87,11 +90,13 @@ export class ForwardSession implements StreamEvents {
   ended(): void {
     if (this.#ended) return;
     this.#ended = true;
-    this.#frames = [];
-    this.#unsentBytes = 0;
+    this.#frames.clear();
     const held = [...this.#held.values()];
     this.#held.clear();
-    for (const { cancel } of held) cancel?.();
+    for (const { bytes, cancel } of held) {
+      this.#deps.memory?.addRequest(-bytes);
+      cancel?.();
+    }
     const clientIds = this.#recent.clients(this.#deps.clock.monotonicMs());
     this.#leader(this.#deps.groupName)?.responsesLost(clientIds, leaseLimits.lostResponsesMs);
   }
@@ -114,7 +119,7 @@ export class ForwardSession implements StreamEvents {
   #onNotice(group: string, entry: Entry): void {
     switch (entry.code) {
       case whoLeadsCode:
-        packLeader(this.#packer, entry.id, this.#hint());
+        packLeader(this.#frames.next(), entry.id, this.#hint());
         this.#schedule();
         return;
       case noticeCode.cancelReceive:
@@ -155,10 +160,13 @@ export class ForwardSession implements StreamEvents {
     const held: Held = { bytes, cancel: undefined };
     this.#held.set(id, held);
     this.#heldBytes += bytes;
+    this.#deps.memory?.addRequest(bytes);
     held.cancel = leader.run(operation, what.request, (outcome) => {
       if (!this.#held.delete(id)) return;
       this.#heldBytes -= bytes;
-      const isUnwanted = outcome.kind === 'done' && operation.giveBack !== undefined && this.#isFull;
+      this.#deps.memory?.addRequest(-bytes);
+      const isUnwanted =
+        outcome.kind === 'done' && this.#isFull && this.#isDroppable(operation, outcome.value);
       const clientId =
         outcome.kind === 'done' ? operation.leasesTo?.(what.request, outcome.value) : undefined;
       if (clientId !== undefined) this.#recent.add(clientId, this.#deps.clock.monotonicMs());
@@ -168,7 +176,15 @@ export class ForwardSession implements StreamEvents {
 
   /** Whether the replies that the gateway has not read yet exceed `limits.unsentBytes`. */
   get #isFull(): boolean {
-    return this.#unsentBytes + this.#packer.bytes > this.#deps.limits.unsentBytes;
+    return this.#frames.bytes > this.#deps.limits.unsentBytes;
+  }
+
+  /** Whether a result would add messages that the gateway can request again. */
+  #isDroppable(operation: AnyOperation, result: unknown): boolean {
+    const records = operation.records?.of(result) ?? [];
+    return (
+      (operation.giveBack !== undefined || !isSmall(records)) && this.#frames.carrierOf(records) === undefined
+    );
   }
 
   #givenBack(
@@ -187,12 +203,12 @@ export class ForwardSession implements StreamEvents {
   }
 
   #respond(id: number, operation: AnyOperation, outcome: Outcome<unknown>): void {
-    packOutcome(this.#packer, id, {
+    const records = outcome.kind === 'done' ? operation.records?.of(outcome.value) : undefined;
+    packOutcome(this.#frames.carrierOf(records ?? []) ?? this.#frames.next(), id, {
       operation,
       outcome,
       hint: outcome.kind === 'refused' ? this.#hint() : noHint,
     });
-    if (this.#packer.full) this.#cut();
     this.#schedule();
   }
 
@@ -209,16 +225,8 @@ export class ForwardSession implements StreamEvents {
     this.#flushScheduled = true;
     this.#deps.clock.soon(() => {
       this.#flushScheduled = false;
-      this.#cut();
       this.#write();
     });
-  }
-
-  #cut(): void {
-    const frame = this.#packer.take();
-    if (frame === undefined) return;
-    this.#frames.push(frame);
-    this.#unsentBytes += frame.length;
   }
 
   /**
@@ -227,14 +235,11 @@ export class ForwardSession implements StreamEvents {
    */
   #write(): void {
     if (this.#ended) return;
-    let written = 0;
-    for (const frame of this.#frames) {
-      if (this.#blocked) break;
+    while (!this.#blocked) {
+      const frame = this.#frames.take();
+      if (frame === undefined) return;
       this.#blocked = !this.#stream.write(frame);
-      this.#unsentBytes -= frame.length;
-      written += 1;
     }
-    this.#frames.splice(0, written);
-    if (this.#blocked) this.#stream.pause();
+    this.#stream.pause();
   }
 }

@@ -33,6 +33,8 @@ export interface OpenedStream {
 
 /** The leader's end of a stream that a gateway opened. */
 export interface AcceptedStream {
+  /** The newest data format that the gateway supports. @default the first format */
+  readonly format?: number;
   /** Writes a frame. Returns false if the stream's buffer is full, in which case a `drained` event signals when to continue. */
   write(frame: Buffer): boolean;
   /** Stops reading frames until `resume` is called. The other side experiences backpressure once the buffers are full. */

@@ -6,9 +6,10 @@ import {
   type AccessChange,
   type User,
 } from '../../store/settings/access-codec.ts';
+import { dataFormats } from '../../model/data-formats.ts';
 import type { AccessSnapshot } from '../../store/api.ts';
-import { asLogged, listOf, optional, optionalTail, struct, text } from './codecs.ts';
-import type { Operation } from './operation.ts';
+import { asLogged, leaderGroup, listOf, optional, optionalTail, struct, text, varint } from './codecs.ts';
+import type { Operation, Placed } from './operation.ts';
 
 const accessChange = asLogged(writeAccessChange, readAccessChange);
 
@@ -40,4 +41,16 @@ export const readAccess: Operation<string, AccessSnapshot> = {
   request: text,
   result: struct({ digest: text, users: optional(userList) }),
   run: ({ access }, knownDigest, reply) => access.read(knownDigest, reply),
+};
+
+/** Deletes some of a user's MQTT sessions, and returns their number. The caller repeats the request until it returns 0. */
+export const deleteUserSessions: Operation<Placed<{ readonly user: string }>, number> = {
+  name: 'deleteUserSessions',
+  code: 187,
+  since: dataFormats.retention,
+  route: { to: 'broker group', brokerGroup: ({ brokerGroup }) => brokerGroup },
+  changes: true,
+  request: struct({ brokerGroup: leaderGroup, user: text }),
+  result: varint,
+  run: ({ sessions }, { user }, reply) => sessions.deleteOfUser(user, reply),
 };

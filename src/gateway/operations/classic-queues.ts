@@ -33,9 +33,12 @@ import {
   varint,
   whole,
   withDefault,
+  withUser,
 } from './codecs.ts';
 import type { Operation, Placed } from './operation.ts';
-import { checkRecords, unassigned } from './records.ts';
+import { checkRecords, unassigned, pulledRecords } from './records.ts';
+import type { ByUser } from '../../model/quotas.ts';
+import type { GroupTopic } from '../../model/groups.ts';
 
 const brokerGroupOf = ({ brokerGroup }: Placed<unknown>): string => brokerGroup;
 const ofGroup = {
@@ -72,13 +75,14 @@ export const sendToQueue: Operation<Placed<QueueSendRequest>, QueueSendResult> =
 
 /** This codec is written by hand, because it runs for every pulled message. */
 const locatedRecords = listOf<LocatedRecord>({
-  write: (writer, { record, physicalOffset }) => void writer.bytes(record).varint(physicalOffset),
-  read: (reader) => ({ record: reader.bytes(), physicalOffset: reader.varint() }),
+  write: (writer, { record, physicalOffset }) => void writer.sharedBytes(record).varint(physicalOffset),
+  read: (reader) => ({ record: reader.sharedBytes(), physicalOffset: reader.varint() }),
 });
 
 export const pull: Operation<Placed<PullRequest>, PullResult> = {
   ...ofTopic,
   name: 'pull',
+  records: pulledRecords,
   code: 49,
   changes: false,
   parks: true,
@@ -105,7 +109,7 @@ export const pull: Operation<Placed<PullRequest>, PullResult> = {
 
 /** Stores offsets. The result has the reason for which each one was ignored, or '' if it was stored. */
 export const commitOffsets: Operation<
-  Placed<{ readonly commits: readonly OffsetCommit[] }>,
+  Placed<{ readonly commits: readonly ByUser<OffsetCommit>[] }>,
   readonly string[]
 > = {
   ...ofGroup,
@@ -114,30 +118,30 @@ export const commitOffsets: Operation<
   changes: true,
   request: struct({
     brokerGroup: leaderGroup,
-    commits: listOf(struct({ ...groupQueueFields, offset: varint })),
+    commits: listOf(withUser(struct<OffsetCommit>({ ...groupQueueFields, offset: varint }))),
   }),
   result: texts,
   extraBytes: ({ commits }) => commits.length * 128,
   run: ({ classic }, { commits }, reply) => classic.offsets.commit(commits, reply),
 };
 
-export const queryOffset: Operation<Placed<GroupQueue>, StoredOffset> = {
+export const queryOffset: Operation<ByUser<Placed<GroupQueue>>, StoredOffset> = {
   ...ofTopic,
   name: 'queryOffset',
   code: 51,
   changes: false,
-  request: struct({ brokerGroup: leaderGroup, ...groupQueueFields }),
+  request: withUser(struct<Placed<GroupQueue>>({ brokerGroup: leaderGroup, ...groupQueueFields })),
   result: struct({ minOffset: varint, isNew: enumOf(['no', 'fromLast', 'unknown']), offset: maybeNumber }),
-  run: ({ classic }, { group, topic, queue }, reply) => classic.offsets.query({ group, topic, queue }, reply),
+  run: ({ classic }, request, reply) => classic.offsets.query(request, reply),
 };
 
 /** Starts a new consumer group at the newest messages of a topic. */
-export const beginOffsets: Operation<Placed<Pick<GroupQueue, 'group' | 'topic'>>, null> = {
+export const beginOffsets: Operation<ByUser<Placed<GroupTopic>>, null> = {
   ...ofTopic,
   name: 'beginOffsets',
   code: 52,
   changes: true,
-  request: struct({ brokerGroup: leaderGroup, group: text, topic: text }),
+  request: withUser(struct<Placed<GroupTopic>>({ brokerGroup: leaderGroup, group: text, topic: text })),
   result: nothing,
   run: ({ classic }, request, reply) => classic.offsets.begin(request, reply),
 };
@@ -160,18 +164,20 @@ export const lockQueues: Operation<Placed<LockRequest>, readonly number[]> = {
   run: ({ classic }, request, reply) => classic.locks.lock(request, reply),
 };
 
-export const storeRetry: Operation<Placed<RetryRequest>, null> = {
+export const storeRetry: Operation<ByUser<Placed<RetryRequest>>, null> = {
   ...ofTopic,
   name: 'storeRetry',
   code: 54,
   changes: true,
-  request: struct({
-    brokerGroup: leaderGroup,
-    group: text,
-    topic: text,
-    isDeadLetter: flag,
-    record: validated(trailingBytes, (record) => checkRecords(record, 1)),
-  }),
+  request: withUser(
+    struct<Placed<RetryRequest>>({
+      brokerGroup: leaderGroup,
+      group: text,
+      topic: text,
+      isDeadLetter: flag,
+      record: validated(trailingBytes, (record) => checkRecords(record, 1)),
+    }),
+  ),
   result: nothing,
   extraBytes: ({ record }) => record.length,
   again: (request) => ({ ...request, record: unassigned(request.record) }),

@@ -5,6 +5,7 @@ import { dataFormats } from '../../model/data-formats.ts';
 import type { FilterExpression } from '../../model/filter/message-filter.ts';
 import type { QueuePosition } from '../../proto/read-wire.ts';
 import type { Codec } from './operation.ts';
+import { byUser, type ByUser } from '../../model/quotas.ts';
 
 export const nothing: Codec<null> = constant(null);
 
@@ -105,8 +106,8 @@ export function struct<T>(fields: NoInfer<Fields<T>>): Codec<T>;
 export function struct(fields: Readonly<Record<string, Codec<unknown>>>): Codec<Record<string, unknown>> {
   const layout = Object.entries(fields).map(([name, codec]) => ({ name, codec }));
   return {
-    write(writer, value) {
-      for (const { name, codec } of layout) codec.write(writer, value[name]);
+    write(writer, value, format) {
+      for (const { name, codec } of layout) codec.write(writer, value[name], format);
     },
     read(reader, brokerGroup) {
       const value: Record<string, unknown> = {};
@@ -119,9 +120,9 @@ export function struct(fields: Readonly<Record<string, Codec<unknown>>>): Codec<
 /** Returns a codec for a list, encoded as a count followed by the items. Each item must take at least one byte. */
 export function listOf<T>(item: Codec<T>): Codec<readonly T[]> {
   return {
-    write(writer, items) {
+    write(writer, items, format) {
       writer.varint(items.length);
-      for (const value of items) item.write(writer, value);
+      for (const value of items) item.write(writer, value, format);
     },
     read(reader, brokerGroup) {
       const items: T[] = [];
@@ -165,6 +166,22 @@ export function optionalTail<T, Absent extends T | null | undefined>(
       if (value !== null && value !== undefined) codec.write(writer, value);
     },
     read: (reader, brokerGroup) => (reader.remaining === 0 ? absent : codec.read(reader, brokerGroup)),
+  };
+}
+
+/** The text "\0", which is not a valid name. */
+const userMarker = Buffer.of(1, 0);
+
+/** Prefixes a request with its user, if it has one and the leader supports data format 7. The request must start with a name. */
+export function withUser<T extends object>(codec: Codec<T>): Codec<ByUser<T>> {
+  return {
+    write(writer, value, format = dataFormats.retention) {
+      if (value.user !== undefined && format >= dataFormats.retention)
+        writer.raw(userMarker).string(value.user);
+      codec.write(writer, value);
+    },
+    read: (reader, brokerGroup) =>
+      byUser({ user: reader.accept(userMarker) ? reader.string() : '' }, codec.read(reader, brokerGroup)),
   };
 }
 

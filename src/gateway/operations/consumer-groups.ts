@@ -23,7 +23,7 @@ import {
   whole,
 } from './codecs.ts';
 import type { Operation } from './operation.ts';
-import { positionsOfPart } from '../../model/placement.ts';
+import { exceedsParts, positionsOfPart } from '../../model/placement.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import {
   type GroupReset,
@@ -190,6 +190,7 @@ export const resetGroup: Operation<GroupReset, readonly ResetQueue[]> = {
         const positions = positionsOfPart(reset.positions, part, parts);
         return positions && { ...reset, positions };
       },
+      mayExceed: exceedsParts,
       join: (results) => results.flat(),
     },
   },

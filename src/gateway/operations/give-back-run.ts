@@ -1,14 +1,30 @@
 import { done, type Outcome } from '../../errors/outcome.ts';
 import { laterHandle } from '../../proto/consume/method.ts';
 import { hasCause } from '../../proto/consume/requests.ts';
-import type { GiveBackRequest } from '../../store/api.ts';
+import type { Delivery, GiveBackRequest, ReceiveRequest } from '../../store/api.ts';
 import { addNumber } from '../../model/number-ranges.ts';
 import type { ClusterBackend } from '../backend.ts';
-import type { CallLimits } from '../call-limits.ts';
-import { changeInvisible, giveBackLeases } from './receive.ts';
+import { detachedLimits, type CallLimits } from '../call-limits.ts';
+import { changeInvisible, giveBackLeases, receive } from './receive.ts';
 
 /** The maximum number of single-message lease changes that `changeEach` has in flight at once. */
 const changesMax = 256;
+/** How long `giveBackAll` waits for the leader. */
+const giveBackMs = 5000;
+
+/**
+ * Gives back a receive's messages, and resolves after the commit. It cannot be cancelled, or the messages would stay leased. It is
+ * not an async function, which would keep the records in memory until then.
+ */
+export function giveBackAll(
+  backend: Pick<ClusterBackend, 'call'>,
+  request: ReceiveRequest,
+  deliveries: readonly Delivery[],
+): Promise<unknown> {
+  const limits = detachedLimits(giveBackMs);
+  const runs = receive.giveBack?.(request, deliveries) ?? [];
+  return Promise.all(runs.map((run) => giveBackRun(backend, run, limits)));
+}
 
 /**
  * Gives back consecutive messages that were leased together, in one request if the leader supports that. Returns the ranges of

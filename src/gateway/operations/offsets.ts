@@ -9,7 +9,11 @@ export const deleteOffsets: Operation<OffsetDeletion, null> = {
   name: 'deleteOffsets',
   code: 170,
   since: dataFormats.retention,
-  route: { to: 'topic', topic: ({ topic }) => topic, shared: { to: 'parts', join: () => null } },
+  route: {
+    to: 'topic',
+    topic: ({ topic }) => topic,
+    shared: { to: 'parts', join: () => null, mayExceed: () => true },
+  },
   changes: true,
   request: struct({ group: text, topic: text, dryRun: flag }),
   result: nothing,

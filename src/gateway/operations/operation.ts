@@ -22,6 +22,13 @@ export interface Codec<T> {
   read(reader: Reader, brokerGroup: string): T;
 }
 
+/** Accesses the stored messages in an operation's result. */
+export interface ResultRecords<Res> {
+  of(result: Res): readonly Buffer[];
+  /** Returns the result with other buffers that hold the same bytes. */
+  replace(result: Res, records: readonly Buffer[]): Res;
+}
+
 /** Receives messages from whichever of the topic's broker groups has messages available. */
 type ReceiveFromAny = (request: ReceiveRequest) => Promise<Outcome<readonly Delivery[]>>;
 
@@ -89,6 +96,8 @@ export interface SharedPartsRoute<Req, Res> {
   isReady?(result: Res, request: Req): boolean;
   /** Returns the topic's settings from the result. If their placement has more broker groups than the gateway knew, it asks again. */
   config?(result: Res): TopicConfig;
+  /** Whether the request may concern more broker groups than the gateway knows. If so, it first asks the leaders for the placement. */
+  mayExceed?(request: Req, parts: number): boolean;
 }
 export type SharedRoute<Req, Res> =
   SharedWriteRoute<Req, Res> | SharedHolderRoute<Req> | SharedPartsRoute<Req, Res> | SharedHomeRoute;
@@ -174,6 +183,8 @@ export interface Operation<Req, Res> extends LeaderRequest<Req, Res> {
   readonly route: Route<Req, Res>;
   readonly request: Codec<Req>;
   readonly result: Codec<Res>;
+  /** Set if many clients can wait for the same messages. `result` must encode them with `Writer.sharedBytes`. */
+  readonly records?: ResultRecords<Res>;
   /**
    * Whether the operation changes state. If it does and a response is lost, the gateway reports an unknown outcome instead of a
    * refusal.

@@ -1,10 +1,10 @@
-import { partOfQueue, positionsOfPart } from '../../model/placement.ts';
+import { exceedsParts, partOfQueue, positionsOfPart } from '../../model/placement.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { ReadMessagesRequest, ReadMessagesResult } from '../../store/api.ts';
 import {
-  buffers,
   filterCodec,
   formatOfFilter,
+  listOf,
   numbers,
   optionalTail,
   queuePositions,
@@ -15,10 +15,12 @@ import {
   wholeNumber,
 } from './codecs.ts';
 import type { Operation } from './operation.ts';
+import { readRecords } from './records.ts';
 
 /** Reads messages without a consumer group. */
 export const readMessages: Operation<ReadMessagesRequest, ReadMessagesResult> = {
   name: 'readMessages',
+  records: readRecords,
   code: 30,
   since: dataFormats.packs,
   formatOf: (request) =>
@@ -26,7 +28,7 @@ export const readMessages: Operation<ReadMessagesRequest, ReadMessagesResult> = 
   route: {
     to: 'topic',
     topic: ({ topic }) => topic,
-    shared: { to: 'parts', part: partOfRead, join: joinedReads, isReady: hasMoved },
+    shared: { to: 'parts', part: partOfRead, join: joinedReads, isReady: hasMoved, mayExceed: exceedsParts },
   },
   changes: false,
   parks: true,
@@ -40,7 +42,10 @@ export const readMessages: Operation<ReadMessagesRequest, ReadMessagesResult> = 
     unacknowledgedBy: optionalTail(text, undefined),
   }),
   result: struct({
-    records: buffers,
+    records: listOf<Buffer>({
+      write: (writer, record) => void writer.sharedBytes(record),
+      read: (reader) => reader.sharedBytes(),
+    }),
     positions: queuePositions,
     queues: varint,
     histories: optionalTail(numbers, []),

@@ -34,6 +34,7 @@ import {
   wholeNumber,
 } from './codecs.ts';
 import { smallRequestBytes, type Operation } from './operation.ts';
+import { receivedRecords } from './records.ts';
 
 /**
  * The value of the receive request's queue field that means "any queue". Gateways always send this value and ignore the queue
@@ -66,6 +67,7 @@ function encodeReceiveFlags(
 
 export const receive: Operation<ReceiveRequest, readonly Delivery[]> = {
   name: 'receive',
+  records: receivedRecords,
   code: 2,
   formatOf: formatOfFilter,
   route: {
@@ -104,10 +106,10 @@ export const receive: Operation<ReceiveRequest, readonly Delivery[]> = {
   },
   result: listOf({
     write(writer, { record, attempt, handle, invisibleMs }) {
-      writer.bytes(record).varint(attempt).string(handle).varint(whole(invisibleMs));
+      writer.sharedBytes(record).varint(attempt).string(handle).varint(whole(invisibleMs));
     },
     read: (reader) => ({
-      record: reader.bytes(),
+      record: reader.sharedBytes(),
       attempt: reader.varint(),
       handle: reader.string(),
       invisibleMs: reader.varint(),
@@ -285,6 +287,18 @@ export const giveBackLeases: Operation<GiveBackRequest, readonly number[]> = {
   },
   result: numbers,
   run: ({ giveBacks }, request, reply) => giveBacks.giveBack(request, reply),
+};
+
+/** Ends the leases of a client that has lost its rights. */
+export const releaseLeases: Operation<Pick<ReceiveRequest, 'topic' | 'group' | 'clientId'>, null> = {
+  name: 'releaseLeases',
+  code: 188,
+  since: dataFormats.retention,
+  route: { to: 'topic', topic: ({ topic }) => topic, shared: { to: 'parts', join: () => null } },
+  changes: true,
+  request: struct({ group: text, topic: text, clientId: text }),
+  result: nothing,
+  run: ({ giveBacks }, request, reply) => giveBacks.releaseAll(request, reply),
 };
 
 export const deadLetter: Operation<DeadLetterRequest, null> = {

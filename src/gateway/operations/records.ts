@@ -1,8 +1,11 @@
 import { recordKind } from '../../commitlog/format/layout.ts';
 import { DecodeError } from '../../bytes/bytes.ts';
+import type { PullResult } from '../../model/classic/queues.ts';
+import type { Delivery, ReadMessagesResult } from '../../store/api.ts';
 import { isWholePack } from '../../store/messages/packed-message.ts';
 import { isPack } from '../../model/message/pack/layout.ts';
 import { messageRecord } from '../../model/message/message-record.ts';
+import type { ResultRecords } from './operation.ts';
 
 /**
  * Throws `DecodeError` unless the bytes are exactly `count` message records or one pack. The leader checks forwarded sends in
@@ -38,4 +41,30 @@ export function unassigned(records: Buffer): Buffer {
     copy.fill(0, at + messageRecord.queueOffset, at + messageRecord.tagHash);
   }
   return copy;
+}
+
+export const receivedRecords: ResultRecords<readonly Delivery[]> = {
+  of: (deliveries) => deliveries.map(({ record }) => record),
+  replace: withRecords,
+};
+
+export const pulledRecords: ResultRecords<PullResult> = {
+  of: ({ records }) => records.map(({ record }) => record),
+  replace: (result, records) => ({ ...result, records: withRecords(result.records, records) }),
+};
+
+export const readRecords: ResultRecords<ReadMessagesResult> = {
+  of: ({ records }) => records,
+  replace: (result, records) => ({ ...result, records }),
+};
+
+/** Replaces each item's record with the one at the same index. */
+function withRecords<T extends { readonly record: Buffer }>(
+  items: readonly T[],
+  records: readonly Buffer[],
+): T[] {
+  return items.map((item, index) => {
+    const record = records[index] ?? item.record;
+    return record === item.record ? item : { ...item, record };
+  });
 }

@@ -1,30 +1,32 @@
 import { dataFormats } from '../../model/data-formats.ts';
 import type { ShareChange } from '../../model/mqtt/shared-groups.ts';
-import { enumOf, nothing, struct, text } from './codecs.ts';
+import { enumOf, nothing, struct, text, withUser } from './codecs.ts';
 import type { Operation } from './operation.ts';
+import type { ByUser } from '../../model/quotas.ts';
+import type { GroupTopic } from '../../model/groups.ts';
 
 /** Commits a new consumer group's start offsets. It has no effect if the consumer group already consumes the topic. */
-export const beginGroup: Operation<{ readonly topic: string; readonly group: string }, null> = {
+export const beginGroup: Operation<ByUser<GroupTopic>, null> = {
   name: 'beginGroup',
   code: 162,
   since: dataFormats.sessions,
   route: { to: 'topic', topic: ({ topic }) => topic, shared: { to: 'parts', join: () => null } },
   changes: true,
-  request: struct({ topic: text, group: text }),
+  request: withUser(struct<GroupTopic>({ topic: text, group: text })),
   result: nothing,
   run: ({ sharedGroups }, request, reply) => sharedGroups.begin(request, reply),
 };
 
 /** Starts the consumer group of a JMS queue, even if other consumer groups read the topic. */
-export const declareQueue: Operation<{ readonly topic: string }, null> = {
+export const declareQueue: Operation<ByUser<{ readonly topic: string }>, null> = {
   name: 'declareQueue',
   code: 183,
   since: dataFormats.retention,
   route: { to: 'topic', topic: ({ topic }) => topic, shared: { to: 'parts', join: () => null } },
   changes: true,
-  request: struct({ topic: text }),
+  request: withUser(struct<{ readonly topic: string }>({ topic: text })),
   result: nothing,
-  run: ({ sharedGroups }, { topic }, reply) => sharedGroups.declareQueue(topic, reply),
+  run: ({ sharedGroups }, { topic, user }, reply) => sharedGroups.declareQueue(topic, reply, user),
 };
 
 /** Joins or leaves a shared subscription. Both actions are idempotent. */

@@ -15,7 +15,7 @@ import {
 } from '../../store/codecs/topics.ts';
 import { readPlacement, versionOf, writePlacement, type Placement } from '../../model/placement.ts';
 import { dataFormats } from '../../model/data-formats.ts';
-import { asLogged, listOf, nothing, struct, text, u32, u64, varint } from './codecs.ts';
+import { asLogged, listOf, nothing, struct, text, u32, u64, varint, withUser } from './codecs.ts';
 import type { Codec, Operation } from './operation.ts';
 import {
   changedTopic,
@@ -25,11 +25,12 @@ import {
   topicTypes,
   type TopicUpdate,
 } from '../../model/topics.ts';
+import type { ByUser } from '../../model/quotas.ts';
 
 const topicConfig: Codec<TopicConfig> = { write: writeLastTopic, read: readLastTopic };
 const topicChange = asLogged(writeTopicChange, readTopicChange);
 
-export const createTopic: Operation<TopicConfig, TopicConfig> = {
+export const createTopic: Operation<ByUser<TopicConfig>, TopicConfig> = {
   name: 'createTopic',
   code: 6,
   route: {
@@ -40,7 +41,7 @@ export const createTopic: Operation<TopicConfig, TopicConfig> = {
     placement: ({ placement }) => placement,
   },
   changes: true,
-  request: topicConfig,
+  request: withUser(topicConfig),
   result: topicConfig,
   run: ({ topics }, config, reply) => topics.create(config, reply),
 };

@@ -1,15 +1,19 @@
 import { done, mapDone, refused, type Outcome, type Refusal } from '../../errors/outcome.ts';
+import { withClientId } from '../../model/client-key.ts';
 import { searchLimits, type MessageScan, type MessageSearch } from '../../model/message-search.ts';
 import type { MessageTrace, TracedPlace } from '../../model/message-trace.ts';
 import { messageView } from '../../model/message/message-record.ts';
 import { topicQueuesMax } from '../../model/topics.ts';
+import { deliveryMemory } from '../../net/memory/delivery-memory.ts';
 import type { ReadMessagesRequest, ReadMessagesResult } from '../../store/api.ts';
-import { authorize, type Rights } from '../access/rights.ts';
+import { authorize, maySeeGroup, type Rights } from '../access/rights.ts';
 import { noReplica } from '../admin/local-replica.ts';
 import type { CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
 import { readMessages } from '../operations/read.ts';
+import { readRecords } from '../operations/records.ts';
 import { limits } from '../validate/limits.ts';
+import { readWithinBudget } from '../within-budget.ts';
 import { listDelayedInGroups, type DelayedPage, type DelayedRequest } from './delayed-messages.ts';
 import { parsePlaces, type Places } from './found-messages.ts';
 import {
@@ -52,10 +56,15 @@ export class MessageReader {
     const capped = {
       ...request,
       maxMessages: Math.min(request.maxMessages, messagesMax),
-      maxBytes: Math.min(request.maxBytes, bytesMax),
+      maxBytes: Math.min(request.maxBytes, deliveryMemory.batchBytes(bytesMax)),
       pollMs: Math.min(request.pollMs, limits.pollMs),
     };
-    return this.#state.backend.call(readMessages, capped, callLimits);
+    const outcome = await readWithinBudget(
+      { records: readRecords, run: () => this.#state.backend.call(readMessages, capped, callLimits) },
+      callLimits,
+    );
+    // The user may have lost the right while the read waited (S45).
+    return this.#authorize(request.topic) ?? outcome;
   }
 
   /** Reads one queue's messages from this broker's own replica, which may lag behind the leader. */
@@ -106,8 +115,8 @@ export class MessageReader {
   }
 
   /**
-   * Returns the recorded history of a message. If `topic` is '', all topics are traced, and the result omits the topics that the
-   * caller may not read.
+   * Returns the recorded history of a message. If `topic` is '', all topics are traced. The result omits the topics that the
+   * caller may not read. Unless the caller administers the topic, it also omits the consumer groups that the caller may not see.
    */
   async trace(messageId: string, topic: string, callLimits: CallLimits): Promise<Outcome<MessageTrace>> {
     const { backend } = this.#state;
@@ -115,10 +124,12 @@ export class MessageReader {
     const groups = refusal ?? (await groupsOf(backend, { topic }, new Map(), callLimits));
     if (groups.kind !== 'done') return groups;
     const trace = await traceInGroups(backend, { messageId, topic }, [...groups.value.keys()], callLimits);
-    const mayRead = (place: TracedPlace): boolean => this.#mayRead(place.topic);
+    const maySee = ({ topic: name, group }: TracedPlace & { readonly group: string }): boolean =>
+      this.#mayRead(name) &&
+      (group === '' || maySeeGroup(this.#rights, group) || this.#rights.may('admin', 'topic', name));
     return mapDone(trace, ({ steps, consumption, gaps }) => ({
-      steps: steps.filter(mayRead),
-      consumption: consumption.filter(mayRead),
+      steps: steps.filter(maySee).map(withClientId),
+      consumption: consumption.filter(maySee),
       gaps,
     }));
   }

@@ -1,14 +1,17 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Outcome, Refusal } from '../../errors/outcome.ts';
 import { isPermanent, isUnavailable } from '../../errors/retry-policy.ts';
+import { Admission, isSmall } from '../../net/memory/admission.ts';
+import { deliveryMemory } from '../../net/memory/delivery-memory.ts';
 import type { Credit, Resume } from '../../proto/consume/requests.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { Delivery, ReceiveRequest } from '../../store/api.ts';
 import { messagesIn } from '../../store/messages/runs.ts';
 import type { ClusterBackend } from '../backend.ts';
+import { receivedRecords } from '../operations/records.ts';
 import { BatchNumbers } from './batch-numbers.ts';
 import { WaitingCalls } from './waiting-calls.ts';
-import { giveBackRun } from '../operations/give-back-run.ts';
+import { giveBackAll } from '../operations/give-back-run.ts';
 import { limits } from '../validate/limits.ts';
 import { receive } from '../operations/receive.ts';
 import { formatOf } from '../view/formats.ts';
@@ -75,8 +78,6 @@ const receivesMax = 4;
 /** How long a receive call waits for the leader's response, in addition to the duration of the long poll. */
 const responseMs = 2500;
 const pauseMs = 100;
-/** How long the feed tries to give back a batch that exceeds a lowered credit. */
-const releaseMs = 5000;
 /**
  * How long a consume stream's receive calls may fail to reach a leader before the stream fails. Elections are shorter than this,
  * so a longer outage probably means a network partition between this process and the leader.
@@ -102,6 +103,7 @@ export class Feed {
   readonly #subscription: FeedRequest;
   readonly #host: AuthorizingHost;
   readonly #closed = new AbortController();
+  readonly #admission = new Admission(() => this.pump());
   /**
    * The client's remaining flow control credit, in messages and bytes. Credit that is reserved for receive calls in flight has
    * already been deducted.
@@ -182,13 +184,14 @@ export class Feed {
     const { messages, bytes } = this.#credit;
     if (this.#isFinishing || this.#receiving >= this.#concurrency) return;
     if (messages <= 0) return this.#endDrain();
+    if (this.#admission.isWaiting) return;
     if (bytes <= 0 || this.#host.isFull()) return;
     const isBulk = messages >= bulkMessages && this.#flows && !this.#mayHaveLostBatches;
     // Use only part of the credit, and leave the rest for concurrent receive calls.
     const parts = this.#isSerial ? 1 : receivesMax;
     const share = {
       messages: Math.min(messagesMax, isBulk ? messages : Math.ceil(messages / parts)),
-      bytes: Math.min(bytesMax, Math.ceil(bytes / parts)),
+      bytes: Math.min(deliveryMemory.batchBytes(bytesMax), Math.ceil(bytes / parts)),
     };
     this.#reserve(share);
     this.#receiving += 1;
@@ -222,6 +225,7 @@ export class Feed {
    */
   close(then: () => void = () => undefined): void {
     this.#isFinishing = true;
+    this.#admission.close();
     this.#closed.abort();
     this.#whenIdle(then);
   }
@@ -235,6 +239,7 @@ export class Feed {
     if (this.#backend.view.groups.every((group) => formatOf(group) >= dataFormats.releases))
       return this.close(then);
     this.#isFinishing = true;
+    this.#admission.close();
     setTimeout(() => this.#closed.abort(), finishMaxMs).unref();
     this.#whenIdle(then);
   }
@@ -251,29 +256,41 @@ export class Feed {
   }
 
   async #receive(share: Credit): Promise<void> {
-    const { signal } = this.#closed;
     const number = this.#batches.next();
     const drain = this.#drain;
     const request = this.#request(share, number);
     const outcome = this.#host.authorize() ?? (await this.#call(request));
+    const records = outcome.kind === 'done' ? receivedRecords.of(outcome.value) : [];
+    const admitted = isSmall(records) ? records : await this.#admission.admit(records);
     this.#reserve({ messages: -share.messages, bytes: -share.bytes });
-    if (outcome.kind !== 'done') {
-      this.#flows = false;
-      this.#batches.unused(number);
-      if (signal.aborted) return;
-      if (isFinal(outcome) || this.#isCutOff(outcome)) this.#host.failed(outcome);
-      else await delay(pauseMs, undefined, { signal }).catch(() => undefined);
-      return;
-    }
+    if (outcome.kind !== 'done') return this.#fail(outcome, number);
     this.#leaderlessSinceMs = undefined;
-    const deliveries = outcome.value;
+    const deliveries = receivedRecords.replace(outcome.value, admitted ?? records);
     this.#flows = deliveries.length > 0;
-    if (deliveries.length === 0) {
-      this.#batches.unused(number);
-      if (drain === this.#drain) this.#endDrain();
-    } else if (signal.aborted) this.#backend.giveBack(receive, request, deliveries);
-    else if (!this.#deliver(request, { number, deliveries }))
-      await this.#release(request, { number, deliveries });
+    if (deliveries.length > 0) return this.#offer(request, { number, deliveries }, admitted !== undefined);
+    this.#batches.unused(number);
+    if (drain === this.#drain) this.#endDrain();
+  }
+
+  async #fail(failure: Failure, number: number): Promise<void> {
+    const { signal } = this.#closed;
+    this.#flows = false;
+    this.#batches.unused(number);
+    if (signal.aborted) return;
+    if (isFinal(failure) || this.#isCutOff(failure)) this.#host.failed(failure);
+    else await delay(pauseMs, undefined, { signal }).catch(() => undefined);
+  }
+
+  /** Delivers a batch or gives it back. Nothing awaits here, so the records of a refused batch are freed at once. */
+  #offer(request: ReceiveRequest, batch: Batch, isAdmitted: boolean): Promise<void> | void {
+    const { number, deliveries } = batch;
+    if (this.#closed.signal.aborted || this.#host.authorize() !== undefined)
+      return this.#backend.giveBack(receive, request, deliveries);
+    if (isAdmitted && this.#deliver(request, batch)) return undefined;
+    this.#flows &&= isAdmitted;
+    // Wait for the commit, so that the next receive call starts with the same messages. If the give-back failed, that call recovers
+    // them by their batch number.
+    return giveBackAll(this.#backend, request, deliveries).then(() => this.#batches.unused(number));
   }
 
   async #call(request: ReceiveRequest): Promise<Outcome<readonly Delivery[]>> {
@@ -299,16 +316,6 @@ export class Feed {
     const bytes = this.#host.deliver(batch, (lost) => this.#backend.giveBack(receive, request, lost));
     this.#credit.bytes -= bytes;
     return true;
-  }
-
-  /** Gives a batch back and waits for the commit, so that the next receive call starts with the same messages. */
-  async #release(request: ReceiveRequest, { number, deliveries }: Batch): Promise<void> {
-    // Closing the feed must not cancel the give-back, or the messages would stay leased.
-    const callLimits = { deadlineMs: performance.now() + releaseMs, signal: new AbortController().signal };
-    const runs = receive.giveBack?.(request, deliveries) ?? [];
-    await Promise.all(runs.map((run) => giveBackRun(this.#backend, run, callLimits)));
-    // If the give-back failed, the next receive call recovers the messages by their batch number.
-    this.#batches.unused(number);
   }
 
   #isCutOff(failure: Failure): failure is Refusal {

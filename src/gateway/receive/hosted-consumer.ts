@@ -2,12 +2,14 @@ import { done, type Checked, type Outcome, type Refusal } from '../../errors/out
 import type { Credit } from '../../proto/consume/requests.ts';
 import type { Delivery } from '../../store/api.ts';
 import type { Feed, FeedOptions } from './feed.ts';
-import { Settlements, type SettlementPolicy } from './settlements.ts';
+import { Settlements, type SettledSubscription, type SettlementPolicy } from './settlements.ts';
 import type { Subscription } from './subscription.ts';
 
 /** What a hosted consumer receives, and how it proves to the leader that it is alive. */
 export interface ConsumerRegistration {
   readonly subscription: Subscription;
+  /** Stores the settlements. @default `subscription` */
+  readonly settler?: SettledSubscription;
   readonly feed: Omit<FeedOptions, 'leaseMs' | 'resume'>;
   readonly keepAlive: (stopped: AbortSignal) => Promise<Outcome<null>>;
   readonly leave: () => Promise<unknown>;
@@ -39,7 +41,9 @@ export class HostedConsumer {
   constructor(registration: ConsumerRegistration, host: ConsumerHost) {
     this.#registration = registration;
     this.#host = host;
-    this.settlements = new Settlements(registration.subscription, host, () => this.resume());
+    this.settlements = new Settlements(registration.settler ?? registration.subscription, host, () =>
+      this.resume(),
+    );
   }
 
   /** Controls the credit. It is undefined before `start`, after `stop`, and after a receive call has thrown. */

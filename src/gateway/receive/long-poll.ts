@@ -1,12 +1,16 @@
 import { randomUUID } from 'node:crypto';
-import { done, type Outcome } from '../../errors/outcome.ts';
+import { done, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import { isUnavailable } from '../../errors/retry-policy.ts';
 import type { RefusalReason } from '../../metrics/refusals.ts';
 import type { Delivery, ReceiveRequest } from '../../store/api.ts';
+import type { Unwatch } from '../access/rights-watcher.ts';
 import type { Cancellation, ClientDeadline } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
+import { giveBackAll } from '../operations/give-back-run.ts';
 import { receive } from '../operations/receive.ts';
+import { receivedRecords } from '../operations/records.ts';
 import { Rejected } from '../validate/rejected.ts';
+import { readWithinBudget } from '../within-budget.ts';
 
 /** The deadline, cancellation signal and connection of the client request that started a long poll. */
 export interface PollCall extends ClientDeadline {
@@ -34,6 +38,12 @@ export interface Polled {
   readonly giveBack: () => void;
 }
 
+/** The right to receive, which a client can lose while its poll waits. */
+interface PollRight {
+  authorize(): Refusal | undefined;
+  onRefused(end: () => void): Unwatch;
+}
+
 /**
  * How long a long poll waits before it reports that no leader is available, unless its poll time is shorter. Clients poll again
  * immediately after an error, so they would otherwise spin.
@@ -51,6 +61,7 @@ export async function longPoll(
   state: GatewayState,
   request: ReceiveRequest,
   call: PollCall,
+  right: PollRight,
 ): Promise<Outcome<Polled>> {
   const { backend, clients } = state;
   const { connection, authority } = call;
@@ -59,11 +70,18 @@ export async function longPoll(
   if (clients.unread.isFull(connection)) return overloaded(state, 'gateway-unread', unreadText);
   const poll = clients.polls.admit({ clientId, connection }, call.cancellation);
   if (typeof poll === 'string') return overloaded(state, 'gateway-polls', poll);
+  const unwatch = right.onRefused(() => poll.end());
   let outcome: Outcome<readonly Delivery[]>;
   try {
     outcome = await pollCluster(state, request, call.deadlineMs, poll.signal);
   } finally {
+    unwatch();
     poll.release();
+  }
+  const refusal = right.authorize();
+  if (refusal !== undefined) {
+    if (outcome.kind === 'done') backend.giveBack(receive, request, outcome.value);
+    return refusal;
   }
   if (outcome.kind !== 'done') return poll.ended ? nothing : outcome;
   const deliveries = outcome.value;
@@ -99,7 +117,20 @@ async function pollCluster(
   const start = performance.now();
   const end = start + request.pollMs;
   const spare = Math.min(2500, Math.max(0, (deadlineMs - end) / 2));
-  const outcome = await backend.call(receive, request, { deadlineMs: end + spare, signal });
+  const limits = { deadlineMs: end + spare, signal };
+  let next = request;
+  const outcome = await readWithinBudget(
+    {
+      records: receivedRecords,
+      run: () => backend.call(receive, next, limits),
+      giveBack(deliveries) {
+        // The wait for memory replaces the rest of the long poll.
+        next = { ...request, pollMs: 0 };
+        return giveBackAll(backend, request, deliveries);
+      },
+    },
+    { deadlineMs: end + spare / 2, signal },
+  );
   const pause = Math.min(end, start + leaderlessPauseMs) - performance.now();
   if (outcome.kind === 'refused' && isUnavailable(outcome.code) && pause > 0) await delay(pause, signal);
   return outcome;

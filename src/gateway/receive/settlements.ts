@@ -23,7 +23,10 @@ export interface SettlementPolicy {
   readonly onInternalError: (error: unknown) => void;
 }
 
-type SettledSubscription = Pick<Subscription, 'topic' | 'group' | 'ack' | 'giveBack' | 'deadLetterRun'>;
+export type SettledSubscription = Pick<
+  Subscription,
+  'topic' | 'group' | 'ack' | 'giveBack' | 'deadLetterRun'
+>;
 
 /** Identifies a leased message by the receipt handle of the first message that was leased with it, and its distance from that one. */
 export interface Lease {

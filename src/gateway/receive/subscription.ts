@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { mapDone, refused, done, type Outcome, type Refusal, type Checked } from '../../errors/outcome.ts';
+import { clientKey } from '../../model/client-key.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { FilterExpression } from '../../model/filter/message-filter.ts';
 import type { TopicConfig } from '../../model/topics.ts';
@@ -12,11 +13,12 @@ import type {
 } from '../../store/api.ts';
 import { parseHandle } from '../../store/consumers/handle.ts';
 import { authorize, type Rights } from '../access/rights.ts';
-import { operationLimits, type CallLimits } from '../call-limits.ts';
+import type { Unwatch } from '../access/rights-watcher.ts';
+import { detachedLimits, operationLimits, type CallLimits } from '../call-limits.ts';
 import { findTopic, type GatewayState } from '../gateway-state.ts';
 import { changeEach, giveBackRun } from '../operations/give-back-run.ts';
 import type { Operation } from '../operations/operation.ts';
-import { ack, changeInvisible, checkLeases, deadLetter } from '../operations/receive.ts';
+import { ack, changeInvisible, checkLeases, deadLetter, releaseLeases } from '../operations/receive.ts';
 import { MessageReader } from '../read/message-reader.ts';
 import { checkFilter } from '../validate/filter.ts';
 import { limits } from '../validate/limits.ts';
@@ -50,6 +52,9 @@ interface Keys {
 type Run = Pick<GiveBackRequest, 'handle' | 'count'>;
 type ChangedRun = ReturnType<typeof changeEach>;
 
+/** How long the gateway watches a client's leases beyond their duration, because they may be renewed or extended. */
+const leaseWatchMs = 5 * 60_000;
+const releaseMs = 10_000;
 const noHandle = refused('RECEIPT_INVALID', 'the receipt handle is empty');
 
 function notReadable(): Rejected {
@@ -81,6 +86,24 @@ export class Subscription {
     );
   }
 
+  /** Calls `end` once, shortly after the user has lost a right that `authorize` requires. */
+  onRefused(end: (refusal: Refusal) => void): Unwatch {
+    return this.#state.watcher.onRefused(this.#rights, () => this.authorize(), end);
+  }
+
+  /**
+   * Ends the client's leases if its user loses the right to settle them, even after the client has disconnected. `poll` calls this
+   * method. A front that uses `feed` calls it every few seconds.
+   */
+  watchLeases(clientId: string, leaseMs: number): void {
+    const owner = this.#keyOf(clientId);
+    this.#state.watcher.hold(`leases ${this.group} ${this.topic} ${owner}`, this.#rights, {
+      forMs: leaseMs + leaseWatchMs,
+      authorize: () => this.authorize(),
+      release: () => void this.#releaseLeases(owner),
+    });
+  }
+
   /**
    * Returns the topic's settings. If the topic does not exist yet, records that the consumer group must start at the topic's
    * first message once the topic is created.
@@ -98,10 +121,12 @@ export class Subscription {
     const topic = await this.lookUpTopic(operationLimits(call));
     if (topic.kind !== 'done') return topic;
     if (!isReadable(topic.value)) return notReadable();
+    this.watchLeases(options.clientId, request.value.invisibleMs);
     return longPoll(
       this.#state,
       topic.value.type === 'FIFO' ? withAttemptId(request.value) : request.value,
       call,
+      this,
     );
   }
 
@@ -117,7 +142,13 @@ export class Subscription {
       return checkFilter(options.filter, filters);
     });
     if (filter.kind !== 'done') return filter;
-    const request = earlyConsumers.marked({ ...options, ...this.#keys(), filter: filter.value });
+    const request = earlyConsumers.marked({
+      ...options,
+      ...this.#keys(),
+      filter: filter.value,
+      clientId: this.#keyOf(options.clientId),
+      resume: options.resume && { ...options.resume, id: this.#keyOf(options.resume.id) },
+    });
     const failed = (failure: Refusal): void => {
       this.#noteIfEarly(failure);
       host.failed(failure);
@@ -231,6 +262,21 @@ export class Subscription {
       : Promise.resolve(refusal);
   }
 
+  async #releaseLeases(clientId: string): Promise<void> {
+    const { backend } = this.#state;
+    const outcome = await backend.call(
+      releaseLeases,
+      { clientId, ...this.#keys() },
+      detachedLimits(releaseMs),
+    );
+    // A leader without data format 7 can still end the leases that it renews.
+    if (outcome.kind !== 'done') backend.clientGone(clientId);
+  }
+
+  #keyOf(id: string): string {
+    return clientKey(this.#rights.user, id);
+  }
+
   #keys(): Keys {
     return { group: this.group, topic: this.topic };
   }
@@ -258,8 +304,8 @@ export class Subscription {
           ? limits.clientAliveMs
           : checkInvisibleTime(invisibleMs, limits.invisibleMinMs),
       autoRenew: invisibleMs === undefined,
-      clientId: checkClientId(clientId),
-      attemptId: checkAttemptId(attemptId),
+      clientId: this.#keyOf(checkClientId(clientId)),
+      attemptId: attemptId === '' ? '' : this.#keyOf(checkAttemptId(attemptId)),
       pollMs: Math.min(pollMs, limits.pollMs),
     });
   }

@@ -1,4 +1,5 @@
 import { done, mapDone, refused, type Checked, type Outcome, type Refusal } from '../../errors/outcome.ts';
+import { clientKey } from '../../model/client-key.ts';
 import type { EncodedMessages } from '../../model/message/record-encoder.ts';
 import type { Resolution, SendResult } from '../../store/api.ts';
 import { authorize, type Rights } from '../access/rights.ts';
@@ -129,7 +130,7 @@ export class Sender {
       const refusal = this.#authorize(topic);
       if (refusal !== undefined) return refusal;
     }
-    this.#state.clients.routeChecks(clientId, stream, topics);
+    this.#state.clients.routeChecks(clientKey(this.#rights.user, clientId), stream, topics);
     return done(null);
   }
 

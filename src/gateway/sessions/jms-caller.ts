@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { done, type Outcome } from '../../errors/outcome.ts';
+import { clientKey } from '../../model/client-key.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { queueGroup } from '../../model/jms.ts';
 import type { TopicConfig } from '../../model/topics.ts';
@@ -10,13 +11,16 @@ import { sentTo } from '../admin/parts.ts';
 import type { ClusterBackend } from '../backend.ts';
 import type { CallLimits } from '../call-limits.ts';
 import { findTopic } from '../gateway-state.ts';
+import { giveBackRun } from '../operations/give-back-run.ts';
 import { beginGroup, declareQueue } from '../operations/shared-groups.ts';
 import { createTopic } from '../operations/topics.ts';
 import type { FeedOptions } from '../receive/feed.ts';
 import { HostedConsumer, type ConsumerHost } from '../receive/hosted-consumer.ts';
+import type { SettledSubscription } from '../receive/settlements.ts';
 import type { Subscription } from '../receive/subscription.ts';
 import { formatOf } from '../view/formats.ts';
 import { groupsWith } from '../view/topics.ts';
+import { byUser } from '../../model/quotas.ts';
 
 interface ConsumerOptions extends Pick<FeedOptions, 'filter' | 'isSelective'> {
   /** Identifies the client in `flotilla group describe`. */
@@ -38,14 +42,43 @@ export class JmsCaller {
   hostConsumer({ name, subscription, ...selection }: ConsumerOptions, host: ConsumerHost): HostedConsumer {
     const clientId = `${hostedPrefix}${name.slice(0, 64)}/${randomUUID().slice(-12)}`;
     const notify = (notice: 'clientAlive' | 'clientGone') => () => {
-      this.#backend[notice](clientId);
+      this.#backend[notice](clientKey(this.#rights.user, clientId));
       return Promise.resolve(done(null));
     };
     const feed = { clientId, isOrdered: true, ...selection };
     return new HostedConsumer(
-      { subscription, feed, keepAlive: notify('clientAlive'), leave: notify('clientGone') },
+      {
+        subscription,
+        settler: this.#settlerOf(subscription),
+        feed,
+        keepAlive: notify('clientAlive'),
+        leave: notify('clientGone'),
+      },
       host,
     );
+  }
+
+  /**
+   * Lets a consumer that has lost its rights still release its messages, without counting an attempt. This is safe, because the
+   * receipt handles come from the broker and not from the client.
+   */
+  #settlerOf(subscription: Subscription): SettledSubscription {
+    const { topic, group } = subscription;
+    return {
+      topic,
+      group,
+      ack: (...args) => subscription.ack(...args),
+      deadLetterRun: (...args) => subscription.deadLetterRun(...args),
+      giveBack: (run, limits) => {
+        if (subscription.authorize() === undefined) return subscription.giveBack(run, limits);
+        const { handle, count } = run;
+        return giveBackRun(
+          this.#backend,
+          { topic, group, handle, count, invisibleMs: 0, isUntouched: true },
+          limits,
+        );
+      },
+    };
   }
 
   /**
@@ -62,7 +95,11 @@ export class JmsCaller {
       (await findTopic(this.#backend, origin, limits));
     if (found.kind !== 'done') return found;
     const [host] = groupsWith(origin, this.#backend.view.groups);
-    return this.#backend.call(sentTo(createTopic, host?.name), deadLetterTopicConfig(name), limits);
+    return this.#backend.call(
+      sentTo(createTopic, host?.name),
+      byUser(this.#rights, deadLetterTopicConfig(name)),
+      limits,
+    );
   }
 
   /** Makes a declared queue, or one that has no consumer group, keep its messages. Requires the right `pub` on the topic. */
@@ -72,8 +109,12 @@ export class JmsCaller {
     const groups = hosts.length > 0 ? hosts : this.#backend.view.groups;
     if (groups.some((group) => formatOf(group) < dataFormats.retention)) return done(null);
     const refusal = authorize(this.#rights, 'pub', 'topic', topic);
-    if (isDeclared) return refusal ?? this.#backend.call(declareQueue, { topic }, limits);
-    return refusal ?? this.#backend.call(beginGroup, { topic, group: queueGroup(topic) }, limits);
+    if (isDeclared)
+      return refusal ?? this.#backend.call(declareQueue, byUser(this.#rights, { topic }), limits);
+    return (
+      refusal ??
+      this.#backend.call(beginGroup, byUser(this.#rights, { topic, group: queueGroup(topic) }), limits)
+    );
   }
 
   /**
@@ -84,6 +125,6 @@ export class JmsCaller {
     const refusal = this.#rights.may('admin', 'topic', topic)
       ? undefined
       : (authorize(this.#rights, 'sub', 'topic', topic) ?? authorize(this.#rights, 'sub', 'group', group));
-    return refusal ?? this.#backend.call(beginGroup, { topic, group }, limits);
+    return refusal ?? this.#backend.call(beginGroup, byUser(this.#rights, { topic, group }), limits);
   }
 }

@@ -9,6 +9,7 @@ import { Rejected } from './rejected.ts';
 import { malformed, WireReader } from './wire-reader.ts';
 import { wireType } from '../../bytes/protobuf.ts';
 import { messageRecord } from '../../model/message/message-record.ts';
+import { fieldLimits } from '../../bytes/request-reader.ts';
 
 /**
  * The validated messages of one send request, converted to the store's record format (see layout.ts) and ready to be sent to the
@@ -155,6 +156,7 @@ class RecordBuilder {
   #topicBytes = 0;
   #records = none;
   #length = 0;
+  #fields = 0;
   #first: { source: Buffer; start: number; end: number } | undefined;
 
   constructor(options: PrepareOptions) {
@@ -168,6 +170,12 @@ class RecordBuilder {
     const start = spans.starts[index] ?? 0;
     const end = spans.ends[index] ?? 0;
     scan.scan(source, start, end, this.#options.nowMs);
+    this.#fields += scan.fields;
+    if (this.#fields > fieldLimits.batch)
+      throw new Rejected(
+        'requestTooLarge',
+        `the messages of one request have more than ${fieldLimits.batch} fields; send fewer at once`,
+      );
     if (scan.normal) return this.#store(source, start, end, spans);
     // Protobuf allows an embedded message field to occur several times, and decoders must merge the occurrences. Merge them
     // before storing, because some clients fail to do so.

@@ -52,7 +52,12 @@ export function validated<T>(validate: () => T): Checked<T> {
   try {
     return done(validate());
   } catch (error) {
-    if (error instanceof Rejected) return error;
-    throw error;
+    return asRefusal(error);
   }
+}
+
+/** Returns a `Rejected`, and throws any other error. */
+export function asRefusal(error: unknown): Rejected {
+  if (error instanceof Rejected) return error;
+  throw error;
 }

@@ -103,6 +103,11 @@ export class MessageScan {
     if (this.normal) this.#conclude(nowMs);
   }
 
+  /** The number of protobuf fields in the message, at all depths. */
+  get fields(): number {
+    return this.#reader.fields;
+  }
+
   #clear(): void {
     this.namespaceStart = this.namespaceEnd = this.nameStart = this.nameEnd = 0;
     this.bodyStart = this.bodyEnd = this.systemStart = this.systemEnd = 0;

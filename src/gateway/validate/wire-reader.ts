@@ -1,5 +1,6 @@
 import { Rejected } from './rejected.ts';
 import { wireType } from '../../bytes/protobuf.ts';
+import { fieldLimits } from '../../bytes/request-reader.ts';
 
 export function malformed(what: string): Rejected {
   return new Rejected('malformed', `malformed message: ${what}`);
@@ -14,10 +15,18 @@ export class WireReader {
   at = 0;
   /** The upper 32 bits of the most recently read varint. */
   high = 0;
+  /** The number of fields that were read since `reset`. */
+  fields = 0;
+  readonly #fieldsMax: number;
+
+  constructor(fieldsMax: number = fieldLimits.message) {
+    this.#fieldsMax = fieldsMax;
+  }
 
   reset(buffer: Buffer, at: number): void {
     this.buffer = buffer;
     this.at = at;
+    this.fields = 0;
   }
 
   /** Reads a varint and returns its lower 32 bits, unsigned. The upper 32 bits are stored in the field `high`. */
@@ -80,6 +89,7 @@ export class WireReader {
 
   /** Reads a protobuf field tag, which is `fieldNumber * 8 + wireType`. */
   tag(end: number): number {
+    if (++this.fields > this.#fieldsMax) throw malformed(`it has more than ${this.#fieldsMax} fields`);
     const tag = this.#short(end);
     if (this.high !== 0 || tag < 8) throw malformed('bad field number');
     return tag;

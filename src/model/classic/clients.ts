@@ -23,6 +23,7 @@ export interface ClassicConsumer {
 
 /** A connected classic client, as its last heartbeat describes it. */
 export interface ClassicClient {
+  /** `ClassicMembers` converts between the id that fronts use and the client key that reporters and leaders use. */
   readonly clientId: string;
   /** The client's end of the connection, as host:port. */
   readonly address: string;
@@ -31,6 +32,15 @@ export interface ClassicClient {
   readonly version: number;
   readonly producerGroups: readonly string[];
   readonly consumers: readonly ClassicConsumer[];
+}
+
+const consumersByGroup = new WeakMap<ClassicClient, ReadonlyMap<string, ClassicConsumer>>();
+
+/** Returns a client's membership in a consumer group. It keeps an index, because a heartbeat causes a lookup for each of its groups. */
+export function consumerIn(client: ClassicClient, group: string): ClassicConsumer | undefined {
+  const index = consumersByGroup.get(client) ?? new Map(client.consumers.map((one) => [one.group, one]));
+  consumersByGroup.set(client, index);
+  return index.get(group);
 }
 
 /** Selects the clients of one consumer group or producer group. The name '' selects the clients of all such groups. */

@@ -1,11 +1,12 @@
 import { Writer } from '../../bytes/bytes.ts';
+import { clientKey, userSeparator } from '../client-key.ts';
 import { messageTag } from '../message/fields.ts';
 import { messageRecord } from '../message/message-record.ts';
-import { decodeClassicFields, encodeClassicFields } from './content.ts';
+import { decodeClassicFields, encodeClassicFields, type ClassicContent } from './content.ts';
 
 /** Where the reply to a request must go. */
 export interface ReturnAddress {
-  /** The id of the classic client, or of the gateway, that waits for the reply. */
+  /** The key of the classic client, or of the gateway, that waits for the reply. */
   readonly replyTo: string;
   readonly correlationId: string;
 }
@@ -25,6 +26,14 @@ export function returnAddressIn(classic: Buffer | undefined): ReturnAddress | un
   const replyTo = properties.get(requestNames.replyTo);
   const correlationId = properties.get(requestNames.correlationId);
   return replyTo === undefined || correlationId === undefined ? undefined : { replyTo, correlationId };
+}
+
+/** Replaces the client id in a classic request with the client's key. A request that a consumer forwards already has a key. */
+export function withReturnAddressOf(user: string, content: ClassicContent): ClassicContent {
+  const replyTo = content.properties.get(requestNames.replyTo);
+  if (replyTo === undefined || replyTo.includes(userSeparator)) return content;
+  const properties = new Map(content.properties).set(requestNames.replyTo, clientKey(user, replyTo));
+  return { ...content, properties };
 }
 
 /** Returns a copy of a message record that is marked as a request. The record must not have a `classic` field. */

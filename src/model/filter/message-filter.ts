@@ -9,10 +9,10 @@ export interface MessageFilter {
   /** The `JMSCorrelationID` that every matching message has, if the filter requires one. */
   readonly correlationId?: string | undefined;
   /**
-   * Returns whether a message may match, judging only by the 8-byte tag hash in its ConsumeQueue entry. This quick test can give
+   * Returns whether a message may match, judging only by the tag hash in its ConsumeQueue entry. This quick test can give
    * false positives, but no false negatives.
    */
-  mayMatch(tagHash: Buffer): boolean;
+  mayMatch(tagHash: Buffer | undefined): boolean;
   /** Returns whether the message matches the filter. This test is exact, so it needs the message's whole stored record. */
   matches(record: Buffer): boolean;
 }

@@ -24,7 +24,7 @@ export class SqlFilter implements MessageFilter {
     this.correlationId = ids.length === 1 ? ids[0] : undefined;
   }
 
-  mayMatch(tagHash: Buffer): boolean {
+  mayMatch(tagHash: Buffer | undefined): boolean {
     return this.#hashes?.mayHave(tagHash) ?? true;
   }
 

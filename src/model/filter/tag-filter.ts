@@ -14,7 +14,7 @@ export class TagFilter implements MessageFilter {
     this.#hashes = new TagHashes(tags);
   }
 
-  mayMatch(tagHash: Buffer): boolean {
+  mayMatch(tagHash: Buffer | undefined): boolean {
     return this.#hashes.mayHave(tagHash);
   }
 

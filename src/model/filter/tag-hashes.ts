@@ -13,9 +13,9 @@ export class TagHashes {
 
   /**
    * Returns whether the set may contain the tag with this hash. A hash collision can cause a false positive, but there are no
-   * false negatives.
+   * false negatives. An unknown hash may belong to any tag.
    */
-  mayHave(hash: Buffer): boolean {
-    return this.#hashes.has(hash.readUIntLE(0, hashBytes));
+  mayHave(hash: Buffer | undefined): boolean {
+    return hash === undefined || this.#hashes.has(hash.readUIntLE(0, hashBytes));
   }
 }

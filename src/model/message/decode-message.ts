@@ -1,4 +1,5 @@
 import { gunzipSync } from 'node:zlib';
+import { ConversionCache } from '../../bytes/shared-bytes.ts';
 import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import { Reader } from '../../bytes/bytes.ts';
 import { skipField } from '../../bytes/protobuf.ts';
@@ -9,6 +10,7 @@ import { readTime } from './time.ts';
 /** The maximum size of a message body after decompression. The limit guards against gzip bombs. */
 const bodyBytesMax = 64 * 1024 * 1024;
 const nothing: Buffer = Buffer.alloc(0);
+const decompressed = new ConversionCache();
 
 /**
  * The decoded fields of an `apache.rocketmq.v2.Message`. The class has its own single-pass parser, because the protobuf library
@@ -79,11 +81,11 @@ export class MessageFields {
 
   /**
    * Returns the decompressed body, and never throws. If decompression fails, `body` is the stored bytes and `bodyError` is the
-   * reason.
+   * reason. Callers share a large body, so they must not modify it.
    */
   readableBody(): { readonly body: Buffer; readonly bodyError?: string } {
     try {
-      return { body: this.body() };
+      return { body: this.#isCompressed ? decompressed.get(this.rawBody, () => this.body()) : this.rawBody };
     } catch (error) {
       return { body: this.rawBody, bodyError: toError(error).message };
     }

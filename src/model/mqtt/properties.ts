@@ -33,6 +33,8 @@ const namedProperties: readonly NamedProperty[] = [
   },
 ];
 const stringBytesMax = 0xffff;
+/** The number of properties in one packet. */
+export const propertiesMax = 1024;
 
 /**
  * Converts encoded MQTT properties to Flotilla properties. If a name is repeated, its last value counts, and User Properties
@@ -43,7 +45,7 @@ export function textProperties(encoded: Buffer): Map<string, string> | undefined
   const reader = new PropertyReader(encoded);
   const named: [string, string][] = [];
   let seen = 0;
-  while (reader.hasMore) {
+  while (reader.startProperty()) {
     const id = reader.byte();
     if (id === propertyId.user) {
       texts.set(reader.string(), reader.string());
@@ -83,19 +85,21 @@ export function encodeTextProperties(texts: Readonly<Record<string, string>>): B
 class PropertyReader {
   readonly #bytes: Buffer;
   #at = 0;
+  #count = 0;
   #hasValidText = true;
 
   constructor(bytes: Buffer) {
     this.#bytes = bytes;
   }
 
-  get hasMore(): boolean {
-    return this.#at < this.#bytes.length;
+  /** Returns false at the end of the bytes, or after `propertiesMax` properties. */
+  startProperty(): boolean {
+    return this.#at < this.#bytes.length && ++this.#count <= propertiesMax;
   }
 
-  /** Whether all values so far were complete, and all strings were well-formed. */
+  /** Whether all bytes were read as complete values, and all strings were well-formed. */
   get isValid(): boolean {
-    return this.#hasValidText && this.#at <= this.#bytes.length;
+    return this.#hasValidText && this.#at === this.#bytes.length;
   }
 
   byte(): number {

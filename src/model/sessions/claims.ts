@@ -9,6 +9,9 @@ export const claimLimits = {
   members: 1024,
 } as const;
 
+/** The topic that holds the claims and the messages of temporary destinations. It is created when the first client connects. */
+export const claimsTopic = 'amqp';
+
 /** Starts the name of a row that lists the consumer group of an ended subscription, until a front has deleted that group. */
 export const endedPrefix = 'ended/';
 

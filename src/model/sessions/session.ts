@@ -1,11 +1,9 @@
-/** The bounds of one broker group's sessions and retained messages. The leader refuses what exceeds them, and evicts nothing. */
+/** The sizes of one broker group's sessions and retained messages. `QuotaLimits` bounds their number. The leader evicts nothing. */
 export const sessionLimits = {
-  sessions: 100_000,
   sessionBytes: 64 * 1024,
-  sessionTableBytes: 64 * 1024 * 1024,
-  retained: 100_000,
+  sessionTableBytes: 80 * 1024 * 1024,
   retainedBytes: 256 * 1024,
-  retainedTableBytes: 64 * 1024 * 1024,
+  retainedTableBytes: 80 * 1024 * 1024,
   /** The copies of messages that wait for sessions. Beyond these bounds, a session holds the topic instead. */
   saved: 100_000,
   savedTableBytes: 32 * 1024 * 1024,

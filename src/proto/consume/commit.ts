@@ -1,7 +1,8 @@
-import { DecodeError, Reader, Writer } from '../../bytes/bytes.ts';
+import { DecodeError, Writer, type Reader } from '../../bytes/bytes.ts';
 import { skipField } from '../../bytes/protobuf.ts';
 import { commitLimits } from '../../model/commit-limits.ts';
 import { rawMethod } from '../frame.ts';
+import { requestReader } from '../../bytes/request-reader.ts';
 
 export const commitMethod = rawMethod('/flotilla.v1.Consume/Commit', {
   requestStream: false,
@@ -49,20 +50,20 @@ export function decodeCommitCall(bytes: Buffer): CommitCall {
   let key: Buffer = Buffer.alloc(0);
   const sends: Buffer[] = [];
   const acks: CommitAck[] = [];
-  for (const reader = new Reader(bytes); reader.remaining > 0;) {
+  for (const reader = requestReader(bytes); reader.remaining > 0;) {
     const tag = reader.varint();
     if (tag === field.key) key = reader.bytes();
     else if (tag === field.sends) append(sends, reader.bytes());
-    else if (tag === field.acks) append(acks, decodeAck(reader.bytes()));
+    else if (tag === field.acks) append(acks, decodeAck(reader.sub(reader.varint())));
     else skipField(reader, tag);
   }
   return { key, sends, acks };
 }
 
-function decodeAck(bytes: Buffer): CommitAck {
+function decodeAck(reader: Reader): CommitAck {
   const handles: string[] = [];
   const ack = { group: '', topic: '', handles };
-  for (const reader = new Reader(bytes); reader.remaining > 0;) {
+  while (reader.remaining > 0) {
     const tag = reader.varint();
     if (tag === ackField.group) ack.group = reader.string();
     else if (tag === ackField.topic) ack.topic = reader.string();

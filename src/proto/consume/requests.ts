@@ -1,5 +1,6 @@
-import { DecodeError, Reader, Writer } from '../../bytes/bytes.ts';
+import { DecodeError, Writer, type Reader } from '../../bytes/bytes.ts';
 import { readPacked, skipField, writePacked } from '../../bytes/protobuf.ts';
+import { requestReader } from '../../bytes/request-reader.ts';
 
 /** The subscription that a client sends in the first request of a consume stream. */
 export interface ConsumeOpen {
@@ -181,7 +182,7 @@ function writeSettlement(writer: Writer, settlement: Settlement): void {
 
 /** Decodes a request frame of a consume stream. @throws DecodeError */
 export function decodeConsumeRequest(frame: Buffer): ConsumeRequest {
-  const reader = new Reader(frame);
+  const reader = requestReader(frame, 8 * settlementsMax);
   const credit = { messages: 0, bytes: 0 };
   const settlements: Settlement[] = [];
   let open: ConsumeOpen | undefined;

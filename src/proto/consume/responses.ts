@@ -1,3 +1,4 @@
+import { sizeOf } from '../../bytes/shared-bytes.ts';
 import type { Outcome } from '../../errors/outcome.ts';
 import { DecodeError, Reader, Writer } from '../../bytes/bytes.ts';
 import { readPacked, skipField, writePacked } from '../../bytes/protobuf.ts';
@@ -74,8 +75,6 @@ export interface ConsumeResponse {
 export interface MessageParts {
   readonly parts: readonly Buffer[];
   readonly bytes: number;
-  /** The size of the memory that the parts keep from being freed. It is at least `bytes`, because parts may be views. */
-  readonly retainedBytes: number;
 }
 
 const responseTag = { delivery: 0x0a, settled: 0x12, stopped: 0x18, batch: 0x20, leader: 0x2a } as const;
@@ -101,12 +100,10 @@ const settledTag = {
   handle: 0x32,
 } as const;
 const md5Bytes = 16;
-/** A smaller pack is cheaper to copy than to write separately. */
-const sharedPackBytesMin = 16 * 1024;
-/** A pack is a view of a larger buffer. A response may retain at most this many times the size of the packs that it shares. */
+/** A smaller pack or message is cheaper to copy than to write separately. */
+const sharedBytesMin = 16 * 1024;
+/** A pack or message is a view of a larger buffer. A response may retain at most this many times the size of what it shares. */
 const retainedRatioMax = 8;
-/** Retained memory counts as unread, so without this limit, a few large responses would exhaust the limits on unread bytes. */
-const retainedBytesMax = 8 * 1024 * 1024;
 
 export function encodeConsumeResponse(response: ConsumeResponse): MessageParts {
   const { deliveries, settled, stopped = false, batch = 0, leader = '' } = response;
@@ -119,7 +116,7 @@ export function encodeConsumeResponse(response: ConsumeResponse): MessageParts {
 }
 
 /**
- * Encodes a response whose first field is a list of deliveries. Large packs are not copied, but become parts of their own.
+ * Encodes a response whose first field is a list of deliveries. Large packs and messages are not copied, but become parts of their own.
  * @param restBytes the estimated size of the other fields
  * @param writeRest writes the other fields
  */
@@ -128,43 +125,36 @@ export function encodeDeliveries(
   restBytes: number,
   writeRest: (writer: Writer) => void,
 ): MessageParts {
-  const shared = sharedPacks(runs);
-  const capacity = runs.reduce((sum, run) => sum + runBytes(run), restBytes - shared.bytes);
+  const sharedBytes = sharedBytesOf(runs);
+  const capacity = runs.reduce((sum, run) => sum + runBytes(run), restBytes - sharedBytes);
   const writer = new Writer({ capacity });
-  const gaps: { readonly at: number; readonly pack: Buffer }[] = [];
+  const gaps: { readonly at: number; readonly shared: Buffer }[] = [];
   for (const run of runs) {
-    const pack = shared.bytes > 0 && isLarge(run.pack) ? run.pack : undefined;
-    writeRun(writer.varint(responseTag.delivery), run, pack !== undefined);
-    if (pack !== undefined) gaps.push({ at: writer.length, pack });
+    const shared = sharedBytes > 0 ? largeContent(run) : undefined;
+    writeRun(writer.varint(responseTag.delivery), run, shared);
+    if (shared !== undefined) gaps.push({ at: writer.length, shared });
   }
   writeRest(writer);
   const own = writer.finish();
-  const parts = gaps.flatMap(({ at, pack }, i) => [own.subarray(gaps[i - 1]?.at ?? 0, at), pack]);
+  const parts = gaps.flatMap(({ at, shared }, i) => [own.subarray(gaps[i - 1]?.at ?? 0, at), shared]);
   const rest = own.subarray(gaps.at(-1)?.at ?? 0);
   if (rest.length > 0) parts.push(rest);
-  return { parts, bytes: own.length + shared.bytes, retainedBytes: own.length + shared.retainedBytes };
+  return { parts, bytes: own.length + sharedBytes };
 }
 
-function isLarge(pack: Buffer | undefined): pack is Buffer {
-  return pack !== undefined && pack.length >= sharedPackBytesMin;
+/** Returns the run's pack or only message, if it is large enough to share. */
+function largeContent({ pack, singles }: DeliveredRun): Buffer | undefined {
+  const content = pack ?? (singles.length === 1 ? singles[0]?.message : undefined);
+  return content !== undefined && content.length >= sharedBytesMin ? content : undefined;
 }
 
-/** Sums up the packs that a response shares instead of copying. If they would retain too much memory, it shares none. */
-function sharedPacks(runs: readonly DeliveredRun[]): {
-  readonly bytes: number;
-  readonly retainedBytes: number;
-} {
-  const memory = new Set<ArrayBufferLike>();
-  let bytes = 0;
+/** Returns the number of bytes that a response shares instead of copying. If they would retain too much memory, it shares none. */
+function sharedBytesOf(runs: readonly DeliveredRun[]): number {
+  const contents = runs.map(largeContent).filter((content) => content !== undefined);
   let retainedBytes = 0;
-  for (const { pack } of runs) {
-    if (!isLarge(pack)) continue;
-    bytes += pack.length;
-    if (!memory.has(pack.buffer)) retainedBytes += pack.buffer.byteLength;
-    memory.add(pack.buffer);
-  }
-  const limit = Math.min(bytes * retainedRatioMax, retainedBytesMax);
-  return retainedBytes > limit ? { bytes: 0, retainedBytes: 0 } : { bytes, retainedBytes };
+  for (const memory of new Set(contents.map(({ buffer }) => buffer))) retainedBytes += memory.byteLength;
+  const bytes = sizeOf(contents);
+  return retainedBytes > bytes * retainedRatioMax ? 0 : bytes;
 }
 
 /** Returns the number of bytes that a delivery deducts from the client's flow control credit. Metadata does not count. */
@@ -182,8 +172,8 @@ function runBytes({ handle, singles, pack }: DeliveredRun): number {
   );
 }
 
-/** @param isShared whether to omit the bytes of the pack, which the caller then sends directly after the written bytes */
-function writeRun(writer: Writer, run: DeliveredRun, isShared: boolean): void {
+/** @param shared the run's pack or only message, if the caller sends it directly after the written bytes */
+function writeRun(writer: Writer, run: DeliveredRun, shared: Buffer | undefined): void {
   const { singles, pack } = run;
   const start = writer.lengthRoom();
   writer.varint(deliveryTag.handle).string(run.handle).varint(deliveryTag.attempt).varint(run.attempt);
@@ -194,15 +184,17 @@ function writeRun(writer: Writer, run: DeliveredRun, isShared: boolean): void {
   writer.varint(deliveryTag.queueOffset).varint(run.queueOffset);
   if (pack !== undefined) {
     writer.varint(deliveryTag.pack).varint(pack.length);
-    if (!isShared) writer.raw(pack);
+    if (shared === undefined) writer.raw(pack);
   } else {
-    for (const { message } of singles) writer.varint(deliveryTag.message).bytes(message);
+    if (shared === undefined)
+      for (const { message } of singles) writer.varint(deliveryTag.message).bytes(message);
     const times = singles.map(({ storedMs }) => storedMs);
     writePacked(writer.varint(deliveryTag.storedMs), times);
     writer.varint(deliveryTag.bodyMd5s).varint(singles.length * md5Bytes);
     for (const { bodyMd5 } of singles) writer.raw(bodyMd5);
+    if (shared !== undefined) writer.varint(deliveryTag.message).varint(shared.length);
   }
-  writer.patchLength(start, isShared ? pack?.length : 0);
+  writer.patchLength(start, shared?.length);
 }
 
 function writeSettled(writer: Writer, { sequence, outcome }: Settled): void {

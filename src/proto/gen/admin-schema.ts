@@ -31,6 +31,7 @@ export const adminMethods = {
   BrokerStatus: ['BrokerStatusRequest', 'BrokerStatusResponse'],
   BrokerConfig: ['BrokerConfigRequest', 'BrokerConfigResponse'],
   ListClients: ['ListClientsRequest', 'ListClientsResponse'],
+  Disconnect: ['DisconnectRequest', 'DisconnectResponse'],
   History: ['HistoryRequest', 'HistoryResponse'],
   NameServerStatus: ['NameServerStatusRequest', 'NameServerStatusResponse'],
   ReadQueue: ['ReadQueueRequest', 'ReadQueueResponse'],
@@ -47,6 +48,7 @@ export const adminMethods = {
   ListUsers: ['ListUsersRequest', 'ListUsersResponse'],
   SetUser: ['SetUserRequest', 'SetUserResponse'],
   DeleteUser: ['DeleteUserRequest', 'DeleteUserResponse'],
+  EvictUser: ['EvictUserRequest', 'EvictUserResponse'],
   SetRule: ['SetRuleRequest', 'SetRuleResponse'],
   DeleteRule: ['DeleteRuleRequest', 'DeleteRuleResponse'],
   ListAuditRecords: ['ListAuditRecordsRequest', 'ListAuditRecordsResponse'],
@@ -88,6 +90,10 @@ export const adminMessages = {
     { name: 'name', number: 1, type: 'string', label: 'single' },
   ],
   DeleteUserResponse: [],
+  EvictUserRequest: [
+    { name: 'name', number: 1, type: 'string', label: 'single' },
+  ],
+  EvictUserResponse: [],
   SetRuleRequest: [
     { name: 'user', number: 1, type: 'string', label: 'single' },
     { name: 'rule', number: 2, type: 'AccessRule', label: 'single' },
@@ -191,6 +197,7 @@ export const adminMessages = {
   DescribeTopicRequest: [
     { name: 'name', number: 1, type: 'string', label: 'single' },
     { name: 'partial', number: 2, type: 'bool', label: 'single' },
+    { name: 'sinceMs', number: 3, type: 'uint64', label: 'single' },
   ],
   DescribeTopicResponse: [
     { name: 'topic', number: 1, type: 'TopicSettings', label: 'single' },
@@ -198,6 +205,7 @@ export const adminMessages = {
     { name: 'pending', number: 3, type: 'uint64', label: 'single' },
     { name: 'expired', number: 4, type: 'uint64', label: 'single' },
     { name: 'missing', number: 5, type: 'string', label: 'repeated' },
+    { name: 'since', number: 6, type: 'QueueRange', label: 'repeated' },
   ],
   QueueRange: [
     { name: 'queueId', number: 1, type: 'uint32', label: 'single' },
@@ -469,6 +477,13 @@ export const adminMessages = {
     { name: 'origin', number: 3, type: 'string', label: 'single' },
     { name: 'scope', number: 4, type: 'string', label: 'single' },
   ],
+  DisconnectRequest: [
+    { name: 'address', number: 1, type: 'string', label: 'single' },
+    { name: 'nameServer', number: 2, type: 'string', label: 'single' },
+  ],
+  DisconnectResponse: [
+    { name: 'existed', number: 1, type: 'bool', label: 'single' },
+  ],
   ListClientsRequest: [
     { name: 'topic', number: 1, type: 'string', label: 'single' },
     { name: 'group', number: 2, type: 'string', label: 'single' },
@@ -555,6 +570,7 @@ export const adminMessages = {
     { name: 'clients', number: 27, type: 'BusyClients', label: 'single' },
     { name: 'diagnostics', number: 28, type: 'Diagnostics', label: 'single' },
     { name: 'disk', number: 29, type: 'DiskUsage', label: 'single' },
+    { name: 'storeTimeLeadMs', number: 30, type: 'uint64', label: 'single' },
   ],
   DiskUsage: [
     { name: 'roomBytes', number: 1, type: 'uint64', label: 'single' },

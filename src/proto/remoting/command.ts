@@ -32,6 +32,8 @@ export interface Command {
 export const prefixBytes = 8;
 /** The largest frame that Java clients accept, including its prefix. */
 export const maxFrameBytes = 16 * 1024 * 1024;
+/** The number of ext fields in a header. Real requests have fewer than 30. */
+export const maxFields = 256;
 export const noBody: Buffer = Buffer.alloc(0);
 
 const responseBit = 1;
@@ -73,10 +75,10 @@ export function decodeCommand(frame: Buffer): Command {
 }
 
 /** Returns the prefix and the header. The caller writes `command.body` after them. Throws if the frame is too large. */
-export function encodeCommand(command: Command): Buffer {
+export function encodeCommand(command: Command, bodyBytes: number = command.body.length): Buffer {
   const isJson = command.encoding === 'json';
   const head = isJson ? encodeJson(command) : encodeBinary(command);
-  const size = head.length + command.body.length;
+  const size = head.length + bodyBytes;
   if (size > maxFrameBytes)
     throw new RemotingFormatError(`the frame has ${size} bytes, but the limit is ${maxFrameBytes}`);
   head.writeUInt32BE(size - 4, 0);
@@ -93,6 +95,10 @@ function emptyFields(): Record<string, string> {
   const fields: Record<string, string> = {};
   Object.setPrototypeOf(fields, null);
   return fields;
+}
+
+function checkFieldCount(count: number): void {
+  if (count > maxFields) throw new RemotingFormatError(`the header has more than ${maxFields} ext fields`);
 }
 
 function isObject(value: unknown): value is Record<string, unknown> {
@@ -139,7 +145,9 @@ function integer(value: unknown, name: string): number {
 function jsonFields(parsed: unknown): Fields {
   if (!isObject(parsed)) throw new RemotingFormatError('extFields in the JSON header is not an object');
   const fields = emptyFields();
+  let count = 0;
   for (const name in parsed) {
+    checkFieldCount(++count);
     const value = parsed[name];
     if (typeof value === 'string') fields[name] = value;
     else if (typeof value === 'number' || typeof value === 'boolean') fields[name] = String(value);
@@ -168,7 +176,8 @@ function decodeBinary(header: Cursor, body: Buffer): Command {
   const remark = header.text(header.i32());
   if (header.i32() !== header.remaining) throw header.invalid('the ext fields do not end with the header');
   const fields = emptyFields();
-  while (header.remaining > 0) {
+  for (let count = 1; header.remaining > 0; count += 1) {
+    checkFieldCount(count);
     const name = header.text(header.u16());
     fields[name] = header.text(header.i32());
   }

@@ -35,9 +35,10 @@ export function stringifyFastjson(value: unknown): string {
 /**
  * Parses JSON in which keys can also be numbers or objects. Such a key becomes its source text, so a queue key can be
  * passed to this function again. Values can be nested 32 levels deep.
+ * @param maxValues the limit on the number of keys and values
  */
-export function parseFastjson(source: Buffer | string): unknown {
-  return new Parser(source.toString()).document();
+export function parseFastjson(source: Buffer | string, maxValues = Infinity): unknown {
+  return new Parser(source.toString(), maxValues).document();
 }
 
 const maxDepth = 32;
@@ -46,9 +47,12 @@ const whitespace = /[ \t\r\n]*/y;
 
 class Parser {
   readonly #text: string;
+  readonly #maxValues: number;
+  #values = 0;
   #at = 0;
 
-  constructor(text: string) {
+  constructor(text: string, maxValues: number) {
+    this.#maxValues = maxValues;
     this.#text = text;
   }
 
@@ -59,6 +63,8 @@ class Parser {
   }
 
   #value(depth: number): unknown {
+    if (++this.#values > this.#maxValues)
+      throw new RemotingFormatError(`the body has more than ${this.#maxValues} keys and values`);
     if (depth > maxDepth) throw this.#invalid(`values are nested more than ${maxDepth} levels deep`);
     if (this.#accept('{')) return Object.fromEntries(this.#list('}', () => this.#member(depth + 1)));
     if (this.#accept('[')) return this.#list(']', () => this.#value(depth + 1));

@@ -22,6 +22,11 @@ export class FrameReader {
     return this.#partial.length;
   }
 
+  /** The size of the incomplete frame, or 0 if it is not known yet. */
+  get expectedBytes(): number {
+    return this.#size;
+  }
+
   /**
    * Calls `onCommand` for each frame that `chunk` completes. Bodies can be views of `chunk`.
    * Throws `RemotingFormatError` at the first invalid frame, after which the caller must close the connection.

@@ -1,5 +1,6 @@
 /** The layout of a message in pull responses, lookups and transaction checks. */
 import { crc32 } from 'node:zlib';
+import { largeBytes } from '../../bytes/shared-bytes.ts';
 import { sysFlags } from './codes.ts';
 import { Cursor } from './cursor.ts';
 import { RemotingFormatError } from './format-error.ts';
@@ -54,6 +55,15 @@ export function messageSize(message: ClassicMessage): number {
  * An IPv6 host is written as 0.0.0.0, because the C++ client always reads four bytes.
  */
 export function writeMessage(target: Buffer, start: number, message: ClassicMessage): number {
+  const bodyStart = writeHead(target, start, message);
+  target.set(message.body, bodyStart);
+  const end = writeTail(target, bodyStart + message.body.length, message);
+  target.writeInt32BE(end - start, start);
+  return end;
+}
+
+/** Writes the fields between the message's size and its body. */
+function writeHead(target: Buffer, start: number, message: ClassicMessage): number {
   const { body } = message;
   let at = target.writeInt32BE(magic, start + 4);
   at = target.writeInt32BE(bodyCrc(body), at);
@@ -68,15 +78,32 @@ export function writeMessage(target: Buffer, start: number, message: ClassicMess
   at = writeHost(target, at, message.storeHost);
   at = target.writeInt32BE(message.reconsumeTimes, at);
   at = writeLong(target, at, 0); // The offset of the half message, which clients do not use.
-  at = target.writeInt32BE(body.length, at);
-  target.set(body, at);
-  at += body.length;
-  const topicBytes = target.write(message.topic, at + 1);
-  at = target.writeUInt8(topicBytes, at) + topicBytes;
-  const propertiesBytes = target.write(message.properties, at + 2);
-  at = target.writeInt16BE(propertiesBytes, at) + propertiesBytes;
-  target.writeInt32BE(at - start, start);
-  return at;
+  return target.writeInt32BE(body.length, at);
+}
+
+function writeTail(target: Buffer, start: number, { topic, properties }: ClassicMessage): number {
+  const topicBytes = target.write(topic, start + 1);
+  const at = target.writeUInt8(topicBytes, start) + topicBytes;
+  const propertiesBytes = target.write(properties, at + 2);
+  return target.writeInt16BE(propertiesBytes, at) + propertiesBytes;
+}
+
+/** Like `encodeMessages`, but a large body is not copied and becomes a part of its own. */
+export function encodeMessageParts(messages: readonly ClassicMessage[]): Buffer[] {
+  if (messages.every(({ body }) => body.length < largeBytes)) return [encodeMessages(messages)];
+  return messages.flatMap((message) => {
+    const { buffer, byteOffset, length } = message.body;
+    if (length < largeBytes) return [encodeMessages([message])];
+    const fields = Buffer.allocUnsafe(messageSize(message) - length);
+    fields.writeInt32BE(fields.length + length);
+    const bodyStart = writeHead(fields, 0, message);
+    writeTail(fields, bodyStart, message);
+    return [
+      fields.subarray(0, bodyStart),
+      Buffer.from(buffer, byteOffset, length),
+      fields.subarray(bodyStart),
+    ];
+  });
 }
 
 export function encodeMessages(messages: readonly ClassicMessage[]): Buffer {

@@ -9,7 +9,7 @@ import { isForUs, isWellFormed } from './intake.ts';
 import { checkDisk, checkQuorum } from './leader/health.ts';
 import { followPreference, transferIfDrained, preferCooldown } from './leader/preference.ts';
 import { proposeConfig, proposeData } from './leader/proposal.ts';
-import type { ConfigProposal, DataProposal } from './log/proposals.ts';
+import type { ConfigProposal, DataProposal, Proposal } from './log/proposals.ts';
 import { readIndex, restartReads } from './leader/read-index.ts';
 import { isOfOurEpoch, recover, type RecoveryRefusal } from './membership/recovery.ts';
 import { checkMembership, onRemoved } from './membership/removal.ts';
@@ -108,7 +108,7 @@ export class RaftCore {
    * Makes this node the only member of its broker group, after a majority of the members is lost (R61). Returns the reason if the
    * node refuses, in which case nothing has changed.
    */
-  recover(steps: readonly ConfigProposal[], now: Millis): RecoveryRefusal | undefined {
+  recover(steps: readonly Proposal[], now: Millis): RecoveryRefusal | undefined {
     this.#advanceClock(now);
     return recover(this.#s, steps);
   }

@@ -91,6 +91,8 @@ interface Envelope {
   readonly to: NodeId;
   readonly fromDiskId: string;
   readonly term: Term;
+  /** The sender's wall clock, on votes, heartbeats and heartbeat responses. The core neither sets nor reads it (S52). */
+  readonly wallMs?: number;
 }
 export interface VoteRequest extends Envelope {
   readonly kind: 'preVoteReq' | 'voteReq';

@@ -17,7 +17,7 @@ export interface RaftNodeOptions extends CoreOptions {
 
 export interface RaftNodeDeps {
   readonly log: RaftLog;
-  readonly transport: Transport;
+  readonly transport: Pick<Transport, 'start' | 'send' | 'setMembers' | 'resetLinks' | 'deliveredPieces'>;
   readonly state: StateMachine;
   readonly clock: Clock;
   readonly logger: StallLogger;

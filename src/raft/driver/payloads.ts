@@ -1,4 +1,4 @@
-import type { ConfigProposal } from '../core/log/proposals.ts';
+import type { ConfigProposal, DataProposal } from '../core/log/proposals.ts';
 import type { GroupConfig } from '../core/types.ts';
 import type { BatchDraft, BatchInfo } from './raft-log.ts';
 
@@ -20,4 +20,13 @@ export class OwnDraft {
 
 export function configProposal(config: GroupConfig, draft: BatchDraft): ConfigProposal {
   return { entryKind: 'config', bytes: draft.bytes, payload: new OwnDraft(draft), config };
+}
+
+export function dataProposal(draft: BatchDraft): DataProposal {
+  return {
+    entryKind: 'data',
+    bytes: draft.bytes,
+    essential: draft.essential ?? false,
+    payload: new OwnDraft(draft),
+  };
 }

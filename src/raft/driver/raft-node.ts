@@ -19,10 +19,11 @@ import { FlotillaError, toError } from '../../errors/flotilla-error.ts';
 import { Applier } from './applier.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { RaftNodeDeps, RaftNodeOptions } from './node-setup.ts';
-import { configProposal, OwnDraft } from './payloads.ts';
+import { configProposal, dataProposal } from './payloads.ts';
 import { PeerSender } from './peer-sender.ts';
 import { PendingChanges, type ChangeOutcome } from './pending-changes.ts';
 import { PendingReads, type ReadReply } from './pending-reads.ts';
+import type { BatchDraft } from './raft-log.ts';
 import { ServedFetches } from './served-fetches.ts';
 import { StallWatchdog } from './stall-watchdog.ts';
 import { performStorage, type StorageDeps } from './storage-effects.ts';
@@ -201,14 +202,14 @@ export class RaftNode implements AsyncDisposable {
   }
 
   /**
-   * Makes this node the only member after a majority of the members is lost. The node appends the configurations in `steps`
+   * Makes this node the only member after a majority of the members is lost. The node appends `first` and then `steps`
    * without a quorum, and then elects itself (R61). Returns the reason if the node refuses.
    */
-  recover(steps: readonly GroupConfig[]): RecoveryRefusal | undefined {
+  recover(steps: readonly GroupConfig[], first: BatchDraft): RecoveryRefusal | undefined {
     const { log, clock } = this.#deps;
     const proposals = steps.map((config) => configProposal(config, log.configDraft(config, clock.wallMs())));
     this.#schedule();
-    return this.#core.recover(proposals, this.#now());
+    return this.#core.recover([dataProposal(first), ...proposals], this.#now());
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -315,15 +316,7 @@ export class RaftNode implements AsyncDisposable {
     if (mayWait && state.waitingBytes < secondBatchBytesMin) return false;
     const draft = state.gather(this.#options.batchBytesMax);
     if (draft === undefined) return false;
-    const result = this.#core.propose(
-      {
-        entryKind: 'data',
-        bytes: draft.bytes,
-        essential: draft.essential ?? false,
-        payload: new OwnDraft(draft),
-      },
-      now,
-    );
+    const result = this.#core.propose(dataProposal(draft), now);
     if (result.ok) state.proposed(draft, result.index);
     else state.refused(draft, result.reason);
     return true;

@@ -13,9 +13,11 @@ import { markAllRowsDirty, rowTables } from '../sessions/session-state.ts';
 import type { OpenStateDb, StateDb, StateWrite } from './state-db.ts';
 import type { ReplicatedState } from '../state.ts';
 import { TopicState } from '../topics/topics.ts';
+import { Timeline } from '../timeline.ts';
 
 const formatVersion = 5;
 const metaKey = 'meta';
+const timelineKey = 'clock';
 /** The key of the newest session epoch. It is absent until a session has been opened. */
 const epochKey = 'epoch';
 const blockIds = 4096;
@@ -93,10 +95,16 @@ export class StateFile implements AsyncDisposable {
     for await (const value of this.#values('b/')) state.brokerGroups.restore(decodeBrokerGroup(value));
     for await (const value of this.#values('l/')) state.locks.restore(value);
     for await (const value of this.#values('a/')) state.audit.restore(value);
+    await this.#loadTimeline(state);
     await this.#loadSessions(state);
     await this.#loadPending(state);
     await this.#loadIds(state, idsEnd);
     assert(state.ids.end === idsEnd, `stored ids end at ${state.ids.end}, not at ${idsEnd}`);
+  }
+
+  async #loadTimeline(state: ReplicatedState): Promise<void> {
+    const encoded = await this.#db.get(timelineKey);
+    if (encoded !== undefined) state.timeline = Timeline.decode(encoded);
   }
 
   async #loadSessions(state: ReplicatedState): Promise<void> {
@@ -163,6 +171,8 @@ export class StateFile implements AsyncDisposable {
     for (const part of ['delays', 'transactions'] as const)
       encodeSlots(slotPrefixes[part], state[part], writes);
     this.#encodeIds(state, writes);
+    if (!state.timeline.isEmpty)
+      writes.push({ type: 'put', key: timelineKey, value: state.timeline.encode() });
     writes.push({ type: 'put', key: metaKey, value: encodeMeta(state) });
     const rows = rowTables(state).map(([prefix, table]) => rowWrites(prefix, table));
     return { index: state.appliedIndex, whole: false, writes: concat(writes, ...rows), deletedTopics };

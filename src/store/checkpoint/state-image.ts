@@ -9,6 +9,7 @@ import { decodeSessionImage, encodeSessionImage, hasSweeps } from '../sessions/s
 import type { ReplicatedState } from '../state.ts';
 import { TopicTable } from '../topics/topic-table.ts';
 import { TopicState } from '../topics/topics.ts';
+import { Timeline } from '../timeline.ts';
 
 const firstVersion = 4;
 /** The encoding version of a state image that includes the table of broker groups. Data format 3 introduced that table. */
@@ -23,6 +24,8 @@ const sessionsVersion = 8;
 const sweepsVersion = 9;
 /** A flag in the version byte. If it is set, the topic table's own fields follow that byte (data format 7). */
 const retentionFlag = 0x80;
+/** A flag in the version byte. If it is set, the clock corrections follow the topic table's fields (data format 7). */
+const timelineFlag = 0x20;
 
 /**
  * Serializes the whole replicated state into an image. Replicas that applied the same log produce equal bytes (S11). The image
@@ -76,18 +79,21 @@ function sweepsVersionOf(state: ReplicatedState): number {
   return hasSweeps(state) ? sweepsVersion : firstVersion;
 }
 
-function writeHeader(writer: Writer, version: number, { topics }: ReplicatedState): void {
+function writeHeader(writer: Writer, version: number, { topics, timeline }: ReplicatedState): void {
   const retention = topics.encodeRetention();
-  writer.u8(version + (retention.length > 0 ? retentionFlag : 0)).raw(retention);
+  const flags = (retention.length > 0 ? retentionFlag : 0) | (timeline.isEmpty ? 0 : timelineFlag);
+  writer.u8(version | flags).raw(retention);
+  if (!timeline.isEmpty) writer.bytes(timeline.encode());
 }
 
 /** Returns the image's version. */
-function readHeader(reader: Reader, { topics }: Pick<ReplicatedState, 'topics'>): number {
+function readHeader(reader: Reader, state: Pick<ReplicatedState, 'topics' | 'timeline'>): number {
   const byte = reader.u8();
-  const version = byte % retentionFlag;
+  const version = byte & ~(retentionFlag | timelineFlag);
   const isKnown = version >= firstVersion && version <= sweepsVersion;
   assert(isKnown, `state image has the unknown version ${byte}`);
-  if (byte >= retentionFlag) topics.readRetention(reader);
+  if (byte >= retentionFlag) state.topics.readRetention(reader);
+  if ((byte & timelineFlag) !== 0) state.timeline = Timeline.decode(reader.bytes());
   return version;
 }
 
@@ -127,7 +133,7 @@ function readCounters(reader: Reader): Counters & { first: number; end: number }
 /** Decodes only the topics of an image, without their consumer groups' progress. */
 export function* topicsOfImage(image: Buffer): Generator<TopicState> {
   const reader = new Reader(image);
-  readHeader(reader, { topics: new TopicTable() });
+  readHeader(reader, { topics: new TopicTable(), timeline: new Timeline() });
   readCounters(reader);
   for (let topics = reader.varint(); topics > 0; topics--) {
     yield TopicState.decode(reader.bytes());

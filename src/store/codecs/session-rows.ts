@@ -36,6 +36,8 @@ export interface RetainedRow extends RowKey {
   readonly expiresMs: number | undefined;
   /** A copy of the stored message record, so that retention may delete the original. */
   readonly record: Buffer;
+  /** The user against whose quota the message counts (data format 7). @default none */
+  readonly user?: string;
 }
 
 /** A copy of a message that a session needs. Its name is its queue offset in decimal. */
@@ -118,6 +120,7 @@ export const retainedFormat: RowFormat<RetainedRow> = {
   write(writer, row) {
     writeOptional(writer.string(row.topic).string(row.name).varint(row.offset), row.expiresMs);
     writer.bytes(row.record);
+    if (row.user !== undefined) writer.string(row.user);
   },
   read: (reader) => ({
     topic: reader.string(),
@@ -125,6 +128,7 @@ export const retainedFormat: RowFormat<RetainedRow> = {
     offset: reader.varint(),
     expiresMs: readOptional(reader),
     record: reader.bytes(),
+    ...(reader.remaining > 0 && { user: reader.string() }),
   }),
   sizeOf: ({ name, record }) => fixedBytes + Buffer.byteLength(name) + record.length,
 };

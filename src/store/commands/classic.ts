@@ -9,8 +9,9 @@ import type { QueueRef } from './leases.ts';
  * - `reset`: an operator has moved the offset while no classic consumer was running.
  * - `fence`: like `reset`, but consumers are running. Their commits must not undo the reset, so the queue is fenced.
  * - `unfence`: a consumer has continued from the offset of the reset.
+ * - `restore`: like `fence`, but because the consumers' offsets may predate a restore or recovery.
  */
-const offsetReasons = ['commit', 'begin', 'reset', 'fence', 'unfence'] as const;
+const offsetReasons = ['commit', 'begin', 'reset', 'fence', 'unfence', 'restore'] as const;
 
 /** Sets the offset of a classic consumer group on one queue, and ends the consumer group's leases on that queue. */
 export interface SetOffsetCommand extends QueueRef {

@@ -3,14 +3,17 @@ import { recordKind, recordPrefix } from '../../commitlog/format/layout.ts';
 import { assert } from '../../errors/flotilla-error.ts';
 import { readAuditCommand, writeAuditCommand, type AuditCommand } from './audit.ts';
 import { readClassicCommand, writeClassicCommand, type ClassicCommand } from './classic.ts';
+import { readClockCommand, writeClockCommand, type ClockCommand } from './clock.ts';
 import { readFloorCommand, writeFloorCommand, type FloorCommand } from './floor.ts';
 import { readLeasingCommand, writeLeasingCommand, type LeasingCommand } from './leases.ts';
 import { readOffsetsCommand, writeOffsetsCommand, type OffsetsCommand } from './offsets.ts';
 import { readPendingCommand, writePendingCommand, type PendingCommand } from './pending.ts';
+import { readBeginHistory, writeBeginHistory, type BeginHistoryCommand } from './recovery.ts';
 import { readSessionCommand, writeSessionCommand, type SessionCommand } from './sessions.ts';
 import { readSettingsCommand, writeSettingsCommand, type SettingsCommand } from './settings.ts';
 import { readSweepCommand, writeSweepCommand, type SweepCommand } from './sweeps.ts';
 import { readTopicCommand, writeTopicCommand, type TopicCommand } from './topics.ts';
+import { readOwnerCommand, writeOwner, type OwnerCommand } from './owners.ts';
 
 /** The commands of each subject. The file with the subject's name defines and encodes them. */
 interface Commands {
@@ -19,11 +22,14 @@ interface Commands {
   readonly floor: FloorCommand;
   readonly settings: SettingsCommand;
   readonly offsets: OffsetsCommand;
+  readonly owners: OwnerCommand;
   readonly pending: PendingCommand;
   readonly classic: ClassicCommand;
+  readonly clock: ClockCommand;
   readonly audit: AuditCommand;
   readonly sessions: SessionCommand;
   readonly sweeps: SweepCommand;
+  readonly recovery: BeginHistoryCommand;
 }
 type Subject = keyof Commands;
 export type Command = Commands[Subject];
@@ -82,6 +88,9 @@ export const commandKinds: KindTable = {
   rewindSweep: { code: 45, subject: 'sweeps' },
   saveMessage: { code: 46, subject: 'sweeps' },
   dropSaved: { code: 47, subject: 'sweeps' },
+  beginHistory: { code: 52, subject: 'recovery' },
+  correctClock: { code: 54, subject: 'clock' },
+  setOwner: { code: 56, subject: 'owners' },
 };
 const kindsByCode = new Map(
   Object.keys(commandKinds)
@@ -100,11 +109,14 @@ const codecs: { readonly [S in Subject]: Codec<Commands[S]> } = {
   floor: { write: writeFloorCommand, read: readFloorCommand },
   settings: { write: writeSettingsCommand, read: readSettingsCommand },
   offsets: { write: writeOffsetsCommand, read: readOffsetsCommand },
+  owners: { write: writeOwner, read: readOwnerCommand },
   pending: { write: writePendingCommand, read: readPendingCommand },
   classic: { write: writeClassicCommand, read: readClassicCommand },
+  clock: { write: writeClockCommand, read: readClockCommand },
   audit: { write: writeAuditCommand, read: readAuditCommand },
   sessions: { write: writeSessionCommand, read: readSessionCommand },
   sweeps: { write: writeSweepCommand, read: readSweepCommand },
+  recovery: { write: writeBeginHistory, read: readBeginHistory },
 };
 
 function codecOf<S extends Subject>(subject: S): Codec<Commands[S]> {

@@ -30,7 +30,7 @@ export const leaseLimits = {
   /** The maximum invisible time that a client may request. */
   invisibleMaxMs: 12 * 3_600_000,
   /** The maximum number of clients for which a broker group's leader renews leases. */
-  clients: 200_000,
+  clients: 250_000,
 } as const;
 
 /** The start of the client id of a hosted consumer that serves an AMQP or STOMP client. Those for MQTT do not use it. */

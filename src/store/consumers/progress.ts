@@ -73,7 +73,11 @@ const neverDelivered = {
   attemptId: '',
 } as const satisfies Partial<Lease>;
 
-const modes = ['leases', 'offsets', 'fenced'] as const;
+const modes = ['leases', 'offsets', 'fenced', 'restored'] as const;
+const fenceModes: Partial<Record<SetOffsetCommand['reason'], QueueProgress['mode']>> = {
+  fence: 'fenced',
+  restore: 'restored',
+};
 
 const rememberedAttempts = 64;
 
@@ -104,7 +108,8 @@ export class QueueProgress {
   nextExpiryMs = 0;
   /**
    * How the consumer group consumes the queue. gRPC consumers hold `leases`, and classic consumers commit `offsets`. `fenced` is
-   * like `offsets`, but commits are ignored until a consumer continues from the offset of a reset.
+   * like `offsets`, but commits are ignored until a consumer continues from the offset of a reset. `restored` is the fence
+   * of a new history, which does not lapse while the consumers are away.
    */
   mode: (typeof modes)[number] = 'leases';
   /** The idle time that a leader last recorded for the consumer group on this topic. Consuming resets it. */
@@ -127,6 +132,10 @@ export class QueueProgress {
   /** The number of messages that are delivered and unacknowledged. */
   get leased(): number {
     return this.leases.size - this.waiting;
+  }
+
+  get isFenced(): boolean {
+    return this.mode === 'fenced' || this.mode === 'restored';
   }
 
   isFinished(offset: number): boolean {
@@ -206,7 +215,7 @@ export class QueueProgress {
     this.nextExpiryMs = Math.min(this.nextExpiryMs, command.deadlineMs);
   }
 
-  applyDoubt({ entries }: DoubtLeasesCommand): void {
+  applyDoubt({ entries }: Pick<DoubtLeasesCommand, 'entries'>): void {
     for (let i = 0; i + 1 < entries.length; i += 2) {
       const offset = entries[i] ?? 0;
       const lease = this.leases.get(offset);
@@ -216,12 +225,19 @@ export class QueueProgress {
     }
   }
 
+  /** Fences classic consumers. Also stops renewing the leases, because their clients may have settled them in the lost history. */
+  beginHistory(): void {
+    if (this.mode !== 'leases') this.mode = 'restored';
+    const renewed = [...this.leases].filter(([, { autoRenew }]) => autoRenew);
+    this.applyDoubt({ entries: renewed.flatMap(([offset, { generation }]) => [offset, generation]) });
+  }
+
   applyOffset({ reason, offset }: SetOffsetCommand): void {
-    const isFenced = this.mode === 'fenced';
+    const { isFenced } = this;
     if (reason === 'unfence' && isFenced && offset === this.next) this.mode = 'offsets';
     if (reason === 'unfence' || (reason === 'commit' && isFenced)) return;
     if (reason === 'commit') this.recentlyConsumed += Math.max(0, offset - this.next);
-    this.mode = reason === 'fence' ? 'fenced' : 'offsets';
+    if (this.mode !== 'restored') this.mode = fenceModes[reason] ?? 'offsets';
     this.next = offset;
     if (reason === 'commit') this.idleMs = 0;
     this.leases.clear();

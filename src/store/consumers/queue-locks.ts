@@ -1,6 +1,8 @@
 import { Reader, Writer } from '../../bytes/bytes.ts';
 import type { GroupQueue } from '../../model/classic/queues.ts';
 import type { LockCommand } from '../commands/classic.ts';
+import { Usage } from '../../model/quotas.ts';
+import { userOf } from '../../model/client-key.ts';
 
 export interface QueueLock extends GroupQueue {
   readonly clientId: string;
@@ -17,6 +19,7 @@ export function lockKey({ topic, group, queue }: GroupQueue): string {
 export class QueueLocks {
   /** The keys of the locks that have changed since the last checkpoint. */
   readonly dirty = new Set<string>();
+  readonly usage = new Usage();
   readonly #locks = new Map<string, QueueLock>();
 
   /** The locks by `lockKey`. */
@@ -33,6 +36,8 @@ export class QueueLocks {
     const { group, topic, queue, from, to } = command;
     if (this.ownerOf(command) !== from) return;
     const key = lockKey(command);
+    if (from !== '') this.usage.add(userOf(from), -1);
+    if (to !== '') this.usage.add(userOf(to), 1);
     if (to === '') this.#locks.delete(key);
     else this.#locks.set(key, { group, topic, queue, clientId: to });
     this.dirty.add(key);
@@ -48,6 +53,7 @@ export class QueueLocks {
       clientId: reader.string(),
     };
     this.#locks.set(lockKey(lock), lock);
+    this.usage.add(userOf(lock.clientId), 1);
   }
 
   /** Encodes all locks, in an order that is the same on all replicas. */

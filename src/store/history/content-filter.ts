@@ -24,7 +24,7 @@ export class ContentFilter implements MessageFilter {
       );
   }
 
-  mayMatch(tagHash: Buffer): boolean {
+  mayMatch(tagHash: Buffer | undefined): boolean {
     return this.#sql?.mayMatch(tagHash) ?? true;
   }
 

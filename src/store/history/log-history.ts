@@ -4,6 +4,7 @@ import type { EntryPlace } from '../../commitlog/read/sparse-index.ts';
 import { toIndex, type Index, type Term } from '../../raft/core/types.ts';
 import type { BatchInfo } from '../../raft/driver/raft-log.ts';
 import type { EntryReader } from '../sources.ts';
+import { Timeline } from '../timeline.ts';
 
 const stepBytes = 1024 * 1024;
 /** The minimum size of a disk read. Most log entries are smaller. */
@@ -67,12 +68,10 @@ export class LogHistory {
     return indexed.position < next.position && next.position <= position ? next : indexed;
   }
 
-  /**
-   * Returns the position of the first entry stored at or after `ms`. The binary search works because store timestamps never
-   * decrease.
-   */
-  async since(ms: number): Promise<number> {
-    return (await this.#first(({ storeTimestampMs }) => storeTimestampMs >= ms)).position;
+  /** Returns the position of the first entry stored at or after `ms`. */
+  async since(ms: number, timeline: Timeline = new Timeline()): Promise<number> {
+    return (await this.#first((entry) => timeline.isSince(ms, entry.offset, entry.storeTimestampMs)))
+      .position;
   }
 
   /** Returns the broker that was the leader in a Raft term, or undefined if the term's first log entry has been deleted. */

@@ -1,7 +1,8 @@
 import { recordKind, recordPrefix } from '../../commitlog/format/layout.ts';
 import { Writer } from '../../bytes/bytes.ts';
 import type { MessageSearch } from '../../model/message-search.ts';
-import { messageRecord, messageView, tagHash } from '../../model/message/message-record.ts';
+import { TagHashes } from '../../model/filter/tag-hashes.ts';
+import { messageRecord, messageView } from '../../model/message/message-record.ts';
 import { packColumn, packParts, packRecord, producerBytes } from '../../model/message/pack/layout.ts';
 import { hasTopic, hasKey } from '../../model/message/record-fields.ts';
 import { PackedRecords } from '../messages/packed-records.ts';
@@ -34,22 +35,22 @@ export class Matcher {
   readonly #id: Buffer | undefined;
   readonly #packedId: Buffer | undefined;
   readonly #key: Buffer | undefined;
-  readonly #tagHash: Buffer | undefined;
+  readonly #tagHash: TagHashes | undefined;
 
   constructor({ topic, messageId, key, tag }: Pick<MessageSearch, 'topic' | 'messageId' | 'key' | 'tag'>) {
     this.#topic = topic === '' ? undefined : Buffer.from(topic);
     this.#id = messageId === '' ? undefined : Buffer.from(messageId);
     this.#packedId = packedIdPattern.test(messageId) ? Buffer.from(messageId, 'hex') : undefined;
     this.#key = key === '' ? undefined : Buffer.from(key);
-    this.#tagHash = tag === '' ? undefined : tagHash(tag);
+    this.#tagHash = tag === '' ? undefined : new TagHashes([tag]);
   }
 
   /**
    * Whether a message with this tag hash may match the search. The ConsumeQueue stores tag hashes, so a search can rule out a
    * message without reading its record.
    */
-  mayHave(hash: Buffer): boolean {
-    return this.#tagHash?.equals(hash) ?? true;
+  mayHave(hash: Buffer | undefined): boolean {
+    return this.#tagHash?.mayHave(hash) ?? true;
   }
 
   /** Whether a record that holds a single message matches the search. */

@@ -94,12 +94,15 @@ export class Search {
   /** Returns the position that separates the messages stored before `ms` from the others. */
   async #since(ms: number): Promise<number> {
     const { history, state } = this.#store;
-    let position = await history.since(ms);
+    let position = await history.since(ms, state.timeline);
     const topic = state.topics.get(this.#wanted.topic);
     if (topic?.keepsBelowFloor !== true || position > Math.max(history.oldest, state.floor.position))
       return position;
     for (const queueId of topic.queueIds)
-      position = Math.min(position, await new QueueSearch(this.#store, topic, queueId).positionSince(ms));
+      position = Math.min(
+        position,
+        await new QueueSearch(this.#store, topic, queueId).positionSince(ms, state.timeline),
+      );
     return position;
   }
 

@@ -59,7 +59,7 @@ export class TopicWalk {
   }
 
   /** The next message's tag hash, from its ConsumeQueue entry. */
-  get tagHash(): Buffer {
+  get tagHash(): Buffer | undefined {
     const [head] = this.#heads;
     return head === undefined ? noTag : head.units.tagHash(head.at);
   }

@@ -203,7 +203,9 @@ export class Trace {
     // A reset consists of several commands but is shown as one step.
     if (last?.step === 'reset' && step.step === 'reset' && last.atMs === atMs && last.group === step.group)
       return;
-    this.#steps.push({ ...this.#about(copy), ...step, atMs, term, position });
+    const offsetMs = this.#store.state.timeline.offsetAt(position);
+    const until = step.untilMs === undefined ? {} : { untilMs: Math.max(0, step.untilMs - offsetMs) };
+    this.#steps.push({ ...this.#about(copy), ...step, ...until, atMs, term, position });
   }
 
   #about(copy: Copy): typeof noDetails & Pick<TraceStep, 'topic' | 'brokerGroup'> {

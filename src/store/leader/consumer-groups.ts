@@ -1,3 +1,4 @@
+import { clientIdOf } from '../../model/client-key.ts';
 import { countsAsLag, retryKey } from '../../model/resource-key.ts';
 import { done, refused, type Outcome } from '../../errors/outcome.ts';
 import type { Reply } from '../api.ts';
@@ -182,7 +183,7 @@ export class ConsumerGroupProcessor {
   #inUse(group: string): Outcome<never> | undefined {
     const [client] = subscriptionsOf(this.#context, this.#receives, group);
     if (client === undefined) return undefined;
-    const text = `client ${client.clientId} is still active in consumer group ${group}; stop the group's clients first`;
+    const text = `client ${clientIdOf(client.clientId)} is still active in consumer group ${group}; stop the group's clients first`;
     return refused('CHANGE_REFUSED', text);
   }
 
@@ -205,11 +206,11 @@ export class ConsumerGroupProcessor {
   }
 
   async #addLagTimes(parts: readonly GroupPart[], reply: Reply<readonly GroupPart[]>): Promise<void> {
-    const { state, clock } = this.#context;
+    const { state, time } = this.#context;
     const timed: GroupPart[] = [];
     for (const part of parts) {
       const consumed = { group: part.group, topics: state.topics.topicsOf(part.group) };
-      timed.push({ ...part, lagMs: await lagMs(this.#context, consumed, clock()) });
+      timed.push({ ...part, lagMs: await lagMs(this.#context, consumed, time.storeMs()) });
       if (timed.length % groupsPerTurn === 0) await new Promise<void>(this.#soon);
     }
     reply(done(timed));

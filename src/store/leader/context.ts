@@ -19,6 +19,9 @@ import type { RecordIndex } from '../history/log-finder.ts';
 import type { ConfirmLeadership, ReadProcessor } from './reads.ts';
 import type { PassedBarriers } from './waiting-receives/passed-barriers.ts';
 import type { SubscriptionConflict } from './waiting-receives/subscriptions.ts';
+import type { WallTime } from './leader-time.ts';
+import type { StoreTime } from './store-time.ts';
+import type { Quotas } from './quotas.ts';
 
 /** A transaction that was rolled back because no producer reported its outcome. */
 export interface ExpiredTransaction {
@@ -34,9 +37,11 @@ export interface SessionOptions {
   readonly term: Term;
   /** Returns the data format that the broker group uses. Every broker in the broker group can read this format. */
   readonly format: () => number;
-  /** Returns the wall clock time in ms. */
+  /** Returns the time on the leader's clock, in ms. */
   readonly now: () => number;
-  /** When the previous leader was last known to be active, in ms on the same clock as the log's timestamps. */
+  /** @default the leader's clock */
+  readonly wall?: WallTime;
+  /** When the previous leader was last known to be active, in ms on the leader's clock. */
   readonly ledUntilMs: number;
   /** The message index, which searches and traces use. */
   readonly index: RecordIndex;
@@ -65,13 +70,18 @@ export interface SessionContext extends StoreParts {
   readonly classicActivity: ClassicActivity;
   readonly reads: ReadProcessor;
   readonly settingsSync: SettingsSync;
+  readonly quotas: Quotas;
   readonly firstEnds: FirstEnds;
   readonly avoidance: Avoidance;
   readonly barriers: PassedBarriers;
   /** Returns the data format that the broker group uses. Every broker in the broker group can read this format. */
   readonly format: () => number;
-  /** Returns the wall clock time in ms. It is never earlier than the newest timestamp in the log (R46). */
+  /**
+   * Returns the time on the leader's clock, which never goes back, even across terms (R46). After a clock correction, it stays
+   * ahead of the wall clock, so convert its values with `time` before you show them or compare them with a store time.
+   */
   readonly clock: () => number;
+  readonly time: StoreTime;
   /**
    * Returns `clock` without its forward jumps during this term. Use it to measure inactivity and latency. Never write its values
    * to the log or compare them with replicated times.

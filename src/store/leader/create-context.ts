@@ -10,6 +10,8 @@ import { FirstEnds } from './waiting-receives/first-ends.ts';
 import { PassedBarriers } from './waiting-receives/passed-barriers.ts';
 import { Avoidance } from './send/avoidance.ts';
 import type { SessionClocks } from './leader-time.ts';
+import { StoreTime } from './store-time.ts';
+import { Quotas } from './quotas.ts';
 
 /** Creates the state that the processors of a new leader session share. */
 export function createContext(
@@ -18,9 +20,10 @@ export function createContext(
   { clock, steadyClock }: SessionClocks,
 ): SessionContext {
   const { state, limits, log, queues, groupName, refusals, traffic } = store;
-  const { term, confirm, format } = options;
+  const { term, confirm, format, wall = { wallMs: clock, offsetMs: 0 } } = options;
   const { maxPendingBytes } = limits;
-  const workQueue = new WorkQueue({ groupName, maxPendingBytes, format, clock, refusals });
+  const time = new StoreTime({ state, clock, wall, submit: (work) => void workQueue.submit(work) });
+  const workQueue: WorkQueue = new WorkQueue({ groupName, maxPendingBytes, format, clock, time, refusals });
   const clients = new ClientLiveness(clock());
   const reads = new ReadProcessor({ confirm, clock, refusals, readsMax: limits.maxWaitingReads });
   const settingsSync = new SettingsSync({ state, groupName, format, clock, reads });
@@ -40,12 +43,14 @@ export function createContext(
     classicActivity: new ClassicActivity(steadyClock),
     reads,
     settingsSync,
+    quotas: new Quotas(state, limits.quotas),
     firstEnds: new FirstEnds(state.topics.all(), clock()),
     avoidance: new Avoidance(limits.avoid, steadyClock),
     barriers: new PassedBarriers(state, clock),
     format,
     clock,
     steadyClock,
+    time,
     closed: false,
     deleting: new Deletions(),
     resetting: new Set(),

@@ -15,6 +15,7 @@ import type { DeadLetterProcessor } from './dead-letters/dead-letters.ts';
 import { notLeader, overloaded } from './refusals.ts';
 import { checkInvisible, deadHandle, isLive, wakeReceives } from './leases/acks.ts';
 import { maxAttemptsOf } from './leases/attempt-limit.ts';
+import { releaseAll, type LeaseOwner } from './leases/release-all.ts';
 import { isAsSeen } from './leases/seen-progress.ts';
 import type { Stalls } from './leases/stalls.ts';
 
@@ -63,6 +64,11 @@ export class GiveBackProcessor {
     else if (!isOurs || topic === undefined || progress === undefined) reply(deadHandle);
     else if (this.#context.resetting.has(progress)) reply(overloaded);
     else this.#take({ topic, progress, handle, count: request.count }, request, reply);
+  }
+
+  releaseAll(owner: LeaseOwner, reply: Reply<null>): void {
+    if (this.#context.closed) reply(notLeader);
+    else releaseAll(this.#context, owner, reply);
   }
 
   #take(run: Run, request: GiveBackRequest, reply: Reply<readonly number[]>): void {

@@ -1,4 +1,6 @@
 import type { Clock } from '../../runtime/clock.ts';
+import type { ReplicatedState } from '../state.ts';
+import { correctionMsMin } from '../timeline.ts';
 
 /**
  * The largest lead over the wall clock that the leader's clock corrects. While its lead is below this limit, the leader's clock
@@ -37,6 +39,68 @@ export function leaderTime(
     timeMs = Math.max(timeMs, wallMs);
     return Math.floor(timeMs);
   };
+}
+
+/** The wall clock, and how far the leader's clock was ahead of it at the latest reading, apart from small differences. */
+export interface WallTime {
+  wallMs(): number;
+  readonly offsetMs: number;
+}
+
+interface LeaderClockHooks {
+  /** Whether the data format can record a clock correction. */
+  canCorrect(): boolean;
+  readonly onJump: (nowMs: number, byMs: number) => void;
+}
+
+/**
+ * Runs `leaderTime` on the wall clock plus an offset, which absorbs the wall clock's corrections (S50). The offset grows when the
+ * wall clock is set back, and shrinks when it is set forward again, so neither changes the time that a lease or session has left.
+ */
+export class LeaderClock implements WallTime {
+  offsetMs: number;
+  readonly #clock: Pick<Clock, 'wallMs' | 'monotonicMs'>;
+  readonly #hooks: LeaderClockHooks;
+  readonly #time: () => number;
+  /** The latest readings of the wall clock, the monotonic clock and this clock. */
+  #wallMs: number;
+  #readAtMs: number;
+  #timeMs: number;
+
+  constructor(
+    clock: Pick<Clock, 'wallMs' | 'monotonicMs'>,
+    { lastTimestampMs, timeline }: Pick<ReplicatedState, 'lastTimestampMs' | 'timeline'>,
+    hooks: LeaderClockHooks,
+  ) {
+    this.#clock = clock;
+    this.#hooks = hooks;
+    this.#wallMs = clock.wallMs();
+    this.#readAtMs = clock.monotonicMs();
+    this.offsetMs = timeline.offsetMs;
+    const gapMs = this.#wallMs - lastTimestampMs;
+    if (timeline.isReversal(gapMs)) this.#absorb(gapMs);
+    const shifted = { wallMs: () => this.#wallMs + this.offsetMs, monotonicMs: () => this.#readAtMs };
+    this.#time = leaderTime(shifted, lastTimestampMs + timeline.offsetMs, hooks.onJump);
+    this.#timeMs = this.#time();
+  }
+
+  readonly now = (): number => {
+    const previousMs = this.#readAtMs;
+    this.#readAtMs = this.#clock.monotonicMs();
+    this.#wallMs = this.#clock.wallMs();
+    const jumpMs = this.#wallMs + this.offsetMs - (this.#timeMs + this.#readAtMs - previousMs);
+    if (Math.abs(jumpMs) > correctionMsMin && this.#hooks.canCorrect()) this.#absorb(jumpMs);
+    this.#timeMs = this.#time();
+    return this.#timeMs;
+  };
+
+  wallMs(): number {
+    return this.#clock.wallMs();
+  }
+
+  #absorb(jumpMs: number): void {
+    this.offsetMs = Math.max(0, this.offsetMs - Math.round(jumpMs));
+  }
 }
 
 /** Derives the two clocks of a `SessionContext` from the leader's time. */

@@ -141,9 +141,9 @@ export class MessageReads {
     const indexed = read.request.unacknowledgedBy === undefined ? IndexedRead.of(read) : undefined;
     if (indexed !== undefined && (await indexed.run(this.#searched)))
       return { records: indexed.records, isSpent: true };
-    const { log, queues, state, clock } = this.#context;
+    const { log, queues, state, time } = this.#context;
     let cache: ScanCache | undefined;
-    if (isSequential(read) && clock() - state.lastTimestampMs < writingMs) {
+    if (isSequential(read) && time.storeMs() - state.lastTimestampMs < writingMs) {
       cache = this.#spareCache ?? new ScanCache(log);
       this.#spareCache = undefined;
     }
@@ -156,7 +156,8 @@ export class MessageReads {
 
   #resultOf({ next, topic }: Read, records: readonly Buffer[]): ReadMessagesResult {
     const positions = [...next].map(([queueId, queueOffset]) => ({ queueId, queueOffset }));
-    const history = epochOf(this.#context.term) + 1;
+    // Older releases recovered a log without `beginHistory`, so only the epoch identifies such a history.
+    const history = this.#context.state.topics.history?.id ?? epochOf(this.#context.term) + 1;
     return { records, positions, queues: topic.config.queues, histories: positions.map(() => history) };
   }
 }

@@ -14,6 +14,7 @@ import type { ReceiveProcessor, Reservation } from './waiting-receives/receive-p
 import { notLeader, noTopic, overloaded } from './refusals.ts';
 import type { DraftBuilder, Work } from './work-queue.ts';
 import { isAsSeen } from './leases/seen-progress.ts';
+import { newGroupRefusal } from './quota-admission.ts';
 
 interface Target {
   readonly queueId: number;
@@ -70,6 +71,8 @@ export class ResetProcessor {
       progress: topic.progress(group, queueId),
     }));
     if (dryRun) return this.#context.reads.read(reply, () => done(changesOf(topic, targets)));
+    const full = newGroupRefusal(this.#context, topic, group, '');
+    if (full !== undefined) return reply(full);
     const queueIds = targets.map(({ queueId }) => queueId);
     const reservation = this.#receives.reserveAll(topic, group, queueIds);
     if (reservation === undefined) return reply(reserved);

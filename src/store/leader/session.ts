@@ -84,6 +84,7 @@ export interface BrokerGroupLeader {
  * leadership ends.
  */
 export class LeaderSession implements BrokerGroupLeader {
+  readonly time: SessionContext['time'];
   readonly sends: SendProcessor;
   readonly redirects: RedirectProcessor;
   readonly receives: ReceiveProcessor;
@@ -98,6 +99,7 @@ export class LeaderSession implements BrokerGroupLeader {
   readonly access: AccessProcessor;
   readonly audit: AuditProcessor;
   readonly settingsSync: SettingsSync;
+  readonly quotas: SessionContext['quotas'];
   readonly brokerGroups: BrokerGroupProcessor;
   readonly deadLetters: DeadLetterProcessor;
   readonly consumerGroups: ConsumerGroupProcessor;
@@ -130,7 +132,9 @@ export class LeaderSession implements BrokerGroupLeader {
     store.state.touched.clear();
     this.#clocks = new SessionClocks(options.now, store.state.lastTimestampMs);
     this.#context = createContext(store, options, this.#clocks);
+    this.time = this.#context.time;
     this.settingsSync = this.#context.settingsSync;
+    this.quotas = this.#context.quotas;
     const deletedLeases = new LeasesBelowFloor(this.#context);
     this.trims = new TrimProcessor(this.#context, (topic) => deletedLeases.scan(topic));
     this.sends = new SendProcessor(this.#context);
@@ -220,6 +224,7 @@ export class LeaderSession implements BrokerGroupLeader {
       this.history,
       this.#context.reads,
       this.settingsSync,
+      this.time,
     ];
     this.#wakeable = this.processors.filter((processor) => processor.wake !== undefined);
   }

@@ -140,7 +140,8 @@ export class SettingsSync {
   }
 
   newVersion(nowMs: number, knownMs: number): RecordVersion {
-    this.#lastVersionMs = Math.max(nowMs, knownMs + 1, this.#lastVersionMs + 1);
+    const storeMs = nowMs - this.#context.state.timeline.offsetMs;
+    this.#lastVersionMs = Math.max(storeMs, knownMs + 1, this.#lastVersionMs + 1);
     return { ms: this.#lastVersionMs, brokerGroup: this.#context.groupName };
   }
 

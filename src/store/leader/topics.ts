@@ -32,6 +32,8 @@ import {
   type TopicStatus,
   type TopicTotal,
 } from '../../model/topics.ts';
+import { QuotaAdmission } from './quota-admission.ts';
+import { groupOwning, type ByUser } from '../../model/quotas.ts';
 
 const topicPattern = /^[%|a-zA-Z0-9_-]+$/;
 /** The defaults of the optional topic settings. */
@@ -57,7 +59,7 @@ export class TopicProcessor {
   }
 
   /** Creates a topic. Also succeeds if an identical topic already exists. */
-  create(config: TopicConfig, reply: Reply<TopicConfig>): void {
+  create({ user = '', ...config }: ByUser<TopicConfig>, reply: Reply<TopicConfig>): void {
     const { state } = this.#context;
     const problem = this.#context.closed ? notLeader : this.#checkTopic(config);
     if (problem !== undefined) {
@@ -69,8 +71,15 @@ export class TopicProcessor {
       this.#context.reads.read(reply, () => created(known, config, this.#context.groupName));
       return;
     }
+    const admission = new QuotaAdmission(this.#context);
     const work = commandWork({
       bytes: 512,
+      mayProceed: () => {
+        if (!this.#isExempt(config.name, user))
+          admission.admits('topics', { topic: config.name, name: '', user, rows: 1 });
+        if (admission.refusal !== undefined) reply(admission.refusal);
+        return admission.refusal === undefined;
+      },
       encode: () => encodeCommand(this.#creation(config)),
       applied: () => {
         const topic = state.topics.get(config.name);
@@ -79,7 +88,7 @@ export class TopicProcessor {
       },
       failed: reply,
     });
-    this.#context.workQueue.submit(work);
+    this.#context.workQueue.submit(admission.around(work));
   }
 
   #creation(config: TopicConfig): TopicCommand {
@@ -88,18 +97,17 @@ export class TopicProcessor {
   }
 
   #checkTopic(config: TopicConfig): Outcome<never> | undefined {
-    const { state, limits } = this.#context;
-    const { name } = config;
-    const problem =
-      topicProblem(config) ?? formatProblem(this.#context, config) ?? this.#placementProblem(config);
-    if (problem !== undefined) return problem;
-    if (state.topics.live.size >= limits.maxTopics && !state.topics.live.has(name)) {
-      return refused(
-        'LIMIT_EXCEEDED',
-        `the broker group has reached its maximum of ${limits.maxTopics} topics`,
-      );
-    }
-    return undefined;
+    return topicProblem(config) ?? formatProblem(this.#context, config) ?? this.#placementProblem(config);
+  }
+
+  /** A full quota must not stop the retries and dead letters of an existing consumer group, or the expiry of transactions. */
+  #isExempt(name: string, user: string): boolean {
+    const { topics } = this.#context.state;
+    return (
+      topics.live.has(name) ||
+      (isExpiredTopic(name) && user === '') ||
+      topics.topicsOf(groupOwning(name) ?? '').length > 0
+    );
   }
 
   #placementProblem({ name, type, placement }: TopicConfig): Outcome<never> | undefined {

@@ -17,8 +17,10 @@ export interface DraftBuilder {
    * set to false when a producer's messages are added to the entry.
    */
   essential: boolean;
-  /** The wall clock time in ms, which also becomes the log entry's store timestamp. */
+  /** The time on the leader's clock, from which deadlines are calculated. */
   readonly nowMs: number;
+  /** The store time of the log entry and its messages. */
+  readonly storeMs: number;
 }
 
 /**
@@ -52,6 +54,7 @@ interface WorkQueueOptions {
   readonly maxPendingBytes: number;
   readonly format: () => number;
   readonly clock: () => number;
+  readonly time: { storeMs(leaderMs: number): number; correction(): Work | undefined };
   readonly refusals: Refusals;
 }
 
@@ -151,15 +154,8 @@ export class WorkQueue {
    * `refused` yet.
    */
   gather(bytesMax: number): BatchDraft | undefined {
-    if (this.#gathered !== undefined) return undefined;
-    const builder: DraftBuilder = {
-      parts: [],
-      recordCount: 0,
-      bytes: 0,
-      essential: true,
-      nowMs: this.#options.clock(),
-    };
-    const works: Work[] = [];
+    if (this.#gathered !== undefined || !this.hasWork) return undefined;
+    const { builder, works } = this.#begin();
     for (let work = this.#peek(); work !== undefined; work = this.#peek()) {
       if (builder.bytes > 0 && builder.bytes + work.bytes > bytesMax) break;
       this.#head += 1;
@@ -172,11 +168,20 @@ export class WorkQueue {
       this.#attach(works);
       return undefined;
     }
-    if (!this.hasWork) this.#close(builder, { works, roomBytes: bytesMax - builder.bytes });
-    const { parts, recordCount, bytes, essential, nowMs } = builder;
-    const draft = { parts, recordCount, bytes, essential, storeTimestampMs: nowMs };
+    if (this.#peek() === undefined) this.#close(builder, { works, roomBytes: bytesMax - builder.bytes });
+    const { parts, recordCount, bytes, essential, storeMs } = builder;
+    const draft = { parts, recordCount, bytes, essential, storeTimestampMs: storeMs };
     this.#gathered = { draft, works };
     return draft;
+  }
+
+  #begin(): { readonly builder: DraftBuilder; readonly works: Work[] } {
+    const { clock, time } = this.#options;
+    const nowMs = clock();
+    const storeMs = time.storeMs(nowMs);
+    const builder: DraftBuilder = { parts: [], recordCount: 0, bytes: 0, essential: true, nowMs, storeMs };
+    const correction = time.correction();
+    return { builder, works: correction?.emit(builder) === true ? [correction] : [] };
   }
 
   #close(

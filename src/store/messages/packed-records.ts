@@ -1,3 +1,4 @@
+import { ConversionCache, largeBytes } from '../../bytes/shared-bytes.ts';
 import { recordKind } from '../../commitlog/format/layout.ts';
 import { varintBytes, Writer, writeVarint } from '../../bytes/bytes.ts';
 import { md5 } from '../../bytes/md5.ts';
@@ -14,6 +15,7 @@ const noTag = 0xffff;
 const hexDigits = Buffer.from('0123456789ABCDEF');
 const idBytes = 34;
 const numberDigits = 8;
+const unpacked = new ConversionCache();
 
 /** The positions of a message's fields within its pack. */
 interface Fields {
@@ -71,7 +73,10 @@ export class PackedRecords {
   /** Returns the message with this queue offset, or undefined if it is not in this pack. */
   at(queueOffset: number): Buffer | undefined {
     const index = queueOffset - this.firstOffset;
-    return index >= 0 && index < this.count ? this.record(index) : undefined;
+    if (index < 0 || index >= this.count) return undefined;
+    const [start, end] = [this.#startOf(index), this.#startOf(index + 1)];
+    if (end - start < largeBytes) return this.record(index);
+    return unpacked.get(this.#pack.subarray(start, end), () => this.record(index));
   }
 
   record(index: number): Buffer {
@@ -101,12 +106,15 @@ export class PackedRecords {
     return record;
   }
 
+  #startOf(index: number): number {
+    const { messages, ends } = this.#parts;
+    return messages + (index === 0 ? 0 : this.#pack.readUInt32LE(ends + (index - 1) * packColumn.end));
+  }
+
   #fieldsOf(index: number): Fields {
     const pack = this.#pack;
-    const { messages, ends } = this.#parts;
-    const endAt = ends + index * packColumn.end;
-    const start = messages + (index === 0 ? 0 : pack.readUInt32LE(endAt - packColumn.end));
-    const end = messages + pack.readUInt32LE(endAt);
+    const start = this.#startOf(index);
+    const end = this.#startOf(index + 1);
     const fields: Fields = { systemStart: 0, systemEnd: 0, bodyStart: 0, bodyEnd: 0, rest: [], restBytes: 0 };
     for (let from = start; from < end;) {
       const field = fieldAt(pack, from);

@@ -60,14 +60,18 @@ export async function* consumerBacklogs(
   for (const topic of store.state.topics.all()) {
     const { name } = topic.config;
     if (topic.deleted || groupOfDeadLetters(name) !== undefined) continue;
-    for (const group of topic.groups.keys()) {
+    // Abandoned consumer groups often have equal offsets, so they share one read.
+    const oldestAt = new Map<string, number | undefined>();
+    for (const [group, byQueue] of topic.groups) {
       let [messages, inFlight] = [0, 0];
       for (const queueId of topic.queueIds) {
         messages += unacknowledged(store.queues, topic, { group, queueId });
-        inFlight += topic.progress(group, queueId)?.leased ?? 0;
+        inFlight += byQueue[queueId - topic.firstQueue]?.leased ?? 0;
       }
-      const oldestMs = messages === 0 ? undefined : await oldestOf(store, [topic], group);
-      yield { topic: name, group, messages, inFlight, oldestMs };
+      const offsets = byQueue.map((progress) => progress?.committed).join();
+      if (messages > 0 && !oldestAt.has(offsets))
+        oldestAt.set(offsets, await oldestOf(store, [topic], group));
+      yield { topic: name, group, messages, inFlight, oldestMs: oldestAt.get(offsets) };
     }
   }
 }

@@ -2,6 +2,7 @@ import { messageView } from '../../model/message/message-record.ts';
 import { minOffset, type QueueIndex, type QueueUnits, type RecordReader } from '../sources.ts';
 import type { TopicState } from '../topics/topics.ts';
 import { QueueReader } from './queue-reader.ts';
+import type { Timeline } from '../timeline.ts';
 
 interface Sources {
   readonly queues: QueueIndex;
@@ -23,10 +24,13 @@ export class QueueSearch {
   }
 
   /** Returns the CommitLog position of the first message stored at or after `ms`, or Infinity. */
-  async positionSince(ms: number): Promise<number> {
+  async positionSince(ms: number, timeline: Timeline): Promise<number> {
     const units = await this.#first(async (candidate) => {
       const record = await this.#record(candidate);
-      return record !== undefined && messageView.storeTimestampMs(record, 0) >= ms;
+      return (
+        record !== undefined &&
+        timeline.isSince(ms, candidate.recordOffset(0), messageView.storeTimestampMs(record, 0))
+      );
     });
     return units?.recordOffset(0) ?? Infinity;
   }

@@ -6,6 +6,7 @@ import { QueueReader } from '../queues/queue-reader.ts';
 import { minOffset, type QueueIndex, type QueueUnits, type RecordReader } from '../sources.ts';
 import type { TopicState } from '../topics/topics.ts';
 import { Frontier } from './frontier.ts';
+import type { Timeline } from '../timeline.ts';
 
 export interface ProbeSource {
   readonly queues: QueueIndex;
@@ -24,6 +25,8 @@ export class QueueProbe {
   readonly #frontiers = { position: new Frontier(), topic: new Frontier(), unread: new Frontier() };
   /** The messages at the offsets [from, to) have expired, and the next one does not expire before `nextMs`. */
   #expired = { from: 0, to: 0, nextMs: 0 };
+  /** The timeline for which the frontiers have cached times. */
+  #timeline: Timeline | undefined;
   #size = { first: 0, end: 0, bytes: 0 };
 
   constructor(store: ProbeSource, topic: TopicState, queueId: number) {
@@ -51,10 +54,16 @@ export class QueueProbe {
   }
 
   /** Returns the offset of the first message that was stored after `timeMs`. Each kind of retention has its own cache. */
-  offsetAfter(timeMs: number, retention: 'topic' | 'unread'): Promise<number> {
-    return this.#frontiers[retention].find(timeMs + 1, [this.first, this.#end], (offset) =>
-      this.storedMs(offset),
-    );
+  offsetAfter(timeMs: number, retention: 'topic' | 'unread', timeline: Timeline): Promise<number> {
+    if (timeline !== this.#timeline)
+      Object.assign(this.#frontiers, { topic: new Frontier(), unread: new Frontier() });
+    this.#timeline = timeline;
+    return this.#frontiers[retention].find(timeMs + 1, [this.first, this.#end], async (offset) => {
+      const storedMs = await this.storedMs(offset);
+      if (storedMs === undefined || timeline.isEmpty) return storedMs;
+      const units = await this.#units(offset, 1);
+      return units && timeline.latestMs(units.recordOffset(0), storedMs);
+    });
   }
 
   /** Returns when a message was stored, or undefined if the message or its index entry is damaged. */

@@ -3,6 +3,7 @@ import type { TopicState } from '../topics/topics.ts';
 import { deadLetterRetentionOf, readersOf, type Holder, type HolderSource } from './holders.ts';
 import { QueueProbe, type ProbeSource } from './queue-probe.ts';
 import { releasedTo, skipsExpired, type QueueRelease, type TopicRelease } from './release.ts';
+import type { Timeline } from '../timeline.ts';
 
 /** The limits of time and space for one pass over all topics. */
 export interface ReleaseLimits {
@@ -15,6 +16,8 @@ export interface ReleaseLimits {
   readonly nowMs: number;
   /** Returns the newest store time of the messages that have certainly reached an age. */
   cutoffMs(ageMs: number): number;
+  /** The clock corrections as of `cutoffMs`. A correction during the pass must not change the messages' ages. */
+  readonly timeline: Timeline;
 }
 
 interface PlannerHooks {
@@ -92,7 +95,10 @@ export class ReleasePlanner {
       if (dueTo <= probe.first) continue;
       const behind = [...readersOf(this.#store, topic, queueId)].filter(({ offset }) => offset < dueTo);
       const timed = behind.find(({ kind }) => kind === 'dead-letters' || kind === 'no-consumer');
-      const unreadTo = timed === undefined ? 0 : await probe.offsetAfter(limits.cutoffMs(unreadMs), 'unread');
+      const unreadTo =
+        timed === undefined
+          ? 0
+          : await probe.offsetAfter(limits.cutoffMs(unreadMs), 'unread', limits.timeline);
       needsBudget ||= timed?.kind === 'no-consumer' && unreadTo < dueTo;
       const expired = await this.#expired(probe, behind, dueTo, limits);
       queues.push({ queueId, dueTo, unreadTo, expired });
@@ -103,7 +109,8 @@ export class ReleasePlanner {
 
   async #dueTo(probe: QueueProbe, unreadMs: number, limits: ReleaseLimits): Promise<number> {
     const { name, retentionMs, unconsumed } = probe.topic.config;
-    if (retentionMs !== undefined) return probe.offsetAfter(limits.cutoffMs(retentionMs), 'topic');
+    if (retentionMs !== undefined)
+      return probe.offsetAfter(limits.cutoffMs(retentionMs), 'topic', limits.timeline);
     const owner = groupOfDeadLetters(name);
     const dueTo = await probe.offsetAt(limits.position);
     if (owner === undefined) {
@@ -113,7 +120,7 @@ export class ReleasePlanner {
     }
     // The default only extends the life of dead letters, but an explicit setting can also shorten it.
     if (this.#store.state.groups.settings(owner).deadLetterRetentionMs === undefined) return dueTo;
-    return Math.max(dueTo, await probe.offsetAfter(limits.cutoffMs(unreadMs), 'unread'));
+    return Math.max(dueTo, await probe.offsetAfter(limits.cutoffMs(unreadMs), 'unread', limits.timeline));
   }
 
   async #expired(

@@ -9,10 +9,17 @@ import type {
 import { RowTable } from './row-table.ts';
 import { SavedMessages } from './saved-messages.ts';
 import { markFormat, sessionFormat, topicFormat, type SessionRow } from '../codecs/session-rows.ts';
+import { Usage } from '../../model/quotas.ts';
+import { claimsTopic } from '../../model/sessions/claims.ts';
 
 const empty = Buffer.alloc(0);
 const noNames: ReadonlySet<string> = new Set();
 const noHolders: ReadonlyMap<string, ReadonlySet<string>> = new Map();
+
+/** Claims have their own quota, so that MQTT clients and JMS clients cannot lock each other out. */
+export function quotaOfSession({ topic }: SessionRow): 'claims' | 'sessions' {
+  return topic === claimsTopic ? 'claims' : 'sessions';
+}
 
 /** The sessions of all topics. */
 export class SessionTable extends RowTable<SessionRow> {
@@ -20,6 +27,7 @@ export class SessionTable extends RowTable<SessionRow> {
   readonly marks = new RowTable(markFormat);
   /** The topics that have ever had a session or a retained message. */
   readonly pinned = new RowTable(topicFormat);
+  readonly usage = { sessions: new Usage(), claims: new Usage() };
   readonly saved = new SavedMessages();
   /** Grows with every change of a session or a mark. It is not replicated. */
   version = 0;
@@ -137,12 +145,19 @@ export class SessionTable extends RowTable<SessionRow> {
 
   protected override replaced(old: SessionRow | undefined, row: SessionRow | undefined): void {
     this.version += 1;
+    this.#count(old, -1);
+    this.#count(row, 1);
     if (old?.holder === row?.holder) return;
     if (old !== undefined && old.holder !== '') this.#release(old);
     if (row === undefined || row.holder === '') return;
     const holders = this.#held.get(row.topic) ?? new Map<string, Set<string>>();
     holders.set(row.holder, (holders.get(row.holder) ?? new Set<string>()).add(row.name));
     this.#held.set(row.topic, holders);
+  }
+
+  #count(row: SessionRow | undefined, sign: 1 | -1): void {
+    if (row !== undefined)
+      this.usage[quotaOfSession(row)].add(row.user, sign, sign * this.format.sizeOf(row));
   }
 
   #release({ topic, holder, name }: SessionRow): void {

@@ -9,6 +9,7 @@ import {
   type RuleKey,
   splitRules,
 } from '../../model/access.ts';
+import type { Revocations } from './revocations.ts';
 
 /** A user that can authenticate. User objects are immutable, so a change creates a new object. */
 export interface User {
@@ -20,6 +21,8 @@ export interface User {
   readonly administrator: boolean;
   readonly enabled: boolean;
   readonly rules: readonly AccessRule[];
+  /** Absent if the user predates data format 3, or if a leader of an older release has reported the user. */
+  readonly revocations?: Revocations;
 }
 
 type NewChange =
@@ -60,7 +63,9 @@ export function encodeUser(user: User): Buffer {
   const { rules, mqttRules } = splitRules(user.rules);
   writeRules(writer, rules);
   // A NameServer of a release before data format 6 stops reading here, so it can still authenticate the user.
-  if (mqttRules.length > 0) writeRules(writer, mqttRules);
+  if (mqttRules.length > 0 || user.revocations !== undefined) writeRules(writer, mqttRules);
+  if (user.revocations !== undefined)
+    writer.varint(user.revocations.all).varint(user.revocations.replacedSecrets);
   return writer.finish();
 }
 
@@ -73,7 +78,9 @@ export function decodeUser(data: Buffer): User {
   const flags = readFlags(reader);
   const rules = readRules(reader);
   if (reader.remaining > 0) rules.push(...readRules(reader));
-  return { name, sealedSecret, ...flags, rules };
+  const user = { name, sealedSecret, ...flags, rules };
+  if (reader.remaining === 0) return user;
+  return { ...user, revocations: { all: reader.varint(), replacedSecrets: reader.varint() } };
 }
 
 function writeRules(writer: Writer, rules: readonly AccessRule[]): void {

@@ -21,6 +21,7 @@ import {
   type RecordVersion,
   type Versioned,
 } from './version.ts';
+import { revocationRule, type Revocations } from './revocations.ts';
 
 type Rights = Pick<User, 'administrator' | 'enabled'>;
 
@@ -62,10 +63,18 @@ export function plainRecord({ name, sealedSecret, administrator, enabled, rules 
 }
 
 /** Converts a record to a `User`. Returns undefined if the user is deleted. */
-export function userOf({ name, deleted, sealedSecret, rights, rules }: UserRecord): User | undefined {
+export function userOf({ name, stamp, deleted, sealedSecret, rights, rules }: UserRecord): User | undefined {
   if (deleted) return undefined;
   const live = rules.filter((rule) => !rule.deleted).map(({ rule }) => rule);
-  return { name, sealedSecret: sealedSecret.value, ...rights.value, rules: live };
+  const user = { name, sealedSecret: sealedSecret.value, ...rights.value, rules: live };
+  const all = Math.max(stamp.ms, revokedMs(rules, 'all'));
+  const replacedSecrets = revokedMs(rules, 'replacedSecrets');
+  return all === 0 && replacedSecrets === 0 ? user : { ...user, revocations: { all, replacedSecrets } };
+}
+
+function revokedMs(rules: readonly RuleRecord[], kind: keyof Revocations): number {
+  const key = keyOf(revocationRule(kind));
+  return rules.find(({ rule, deleted }) => deleted && keyOf(rule) === key)?.stamp.ms ?? 0;
 }
 
 /**

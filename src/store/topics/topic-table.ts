@@ -8,16 +8,32 @@ import type { QueueRef } from '../commands/leases.ts';
 import { QueueProgress } from '../consumers/progress.ts';
 import { StartOffsets } from './start-offsets.ts';
 import { TopicState } from './topics.ts';
+import { groupRows } from '../../model/quotas.ts';
+
+/** Identifies the log's history since its latest restore or forced recovery. */
+interface HistoryStart {
+  readonly id: number;
+  readonly beganMs: number;
+}
+
+/** The flag bits of the table's own fields. */
+const tableFlag = { keepsBelowFloor: 1, history: 2 } as const;
 
 /** All topics, and the consumer groups' progress on them. */
 export class TopicTable {
   readonly #all = new Map<string, TopicState>();
   readonly #live = new Map<string, TopicConfig>();
-  /** Maps each consumer group to the topics that it consumes. */
-  readonly #groups = new Map<string, Set<TopicState>>();
+  /** Maps each consumer group to the topics that it consumes, and each of those to its part of `groupRows`. */
+  readonly #groups = new Map<string, Map<TopicState, number>>();
+  /** How much of `limits.consumerGroups` is taken. It is not replicated. */
+  groupRows = 0;
+  /** Called when a consumer group has lost its progress on a topic, or with the group '' when the topic was deleted. */
+  onRemoved: (topic: string, group: string) => void = () => undefined;
   #indexes = { version: -1, settings: new Map<string, TopicIndex>() };
   /** Increases whenever a topic is created, changed or deleted. */
   version = 0;
+  /** The history to which the topics' offsets belong. Undefined until the first `beginHistory`. */
+  history: HistoryStart | undefined;
   #keepsBelowFloor = false;
   readonly #starts = new StartOffsets();
 
@@ -71,7 +87,7 @@ export class TopicTable {
   }
 
   topicsOf(group: string): readonly TopicState[] {
-    return [...(this.#groups.get(group) ?? [])];
+    return [...(this.#groups.get(group)?.keys() ?? [])];
   }
 
   /**
@@ -165,6 +181,7 @@ export class TopicTable {
     topic.growths = [];
     topic.barriers.clear();
     this.#live.delete(name);
+    this.onRemoved(name, '');
     this.version += 1;
     return removed;
   }
@@ -235,12 +252,20 @@ export class TopicTable {
 
   /** Encodes the table's own fields. The result is empty until a command of data format 7 has changed them. */
   encodeRetention(): Buffer {
-    if (!this.#keepsBelowFloor && this.#starts.size === 0) return Buffer.alloc(0);
-    return this.#starts.write(new Writer().u8(Number(this.#keepsBelowFloor))).finish();
+    const { history } = this;
+    const flags =
+      (this.#keepsBelowFloor ? tableFlag.keepsBelowFloor : 0) +
+      (history === undefined ? 0 : tableFlag.history);
+    if (flags === 0 && this.#starts.size === 0) return Buffer.alloc(0);
+    const writer = new Writer().u8(flags);
+    if (history !== undefined) writer.varint(history.id).varint(history.beganMs);
+    return this.#starts.write(writer).finish();
   }
 
   readRetention(reader: Reader): void {
-    if (reader.u8() === 1) this.keepBelowFloor();
+    const flags = reader.u8();
+    if ((flags & tableFlag.keepsBelowFloor) !== 0) this.keepBelowFloor();
+    if ((flags & tableFlag.history) !== 0) this.history = { id: reader.varint(), beganMs: reader.varint() };
     this.#starts.read(reader);
   }
 
@@ -261,12 +286,16 @@ export class TopicTable {
     const byQueue = topic.groups.get(group) ?? [];
     byQueue[queueId - topic.firstQueue] = progress;
     topic.groups.set(group, byQueue);
-    const topics = this.#groups.get(group) ?? new Set();
-    this.#groups.set(group, topics.add(topic));
+    const topics = this.#groups.get(group) ?? new Map<TopicState, number>();
+    const rows = groupRows(topic.config, group);
+    this.groupRows += rows - (topics.get(topic) ?? 0);
+    this.#groups.set(group, topics.set(topic, rows));
   }
 
   #forgetGroup(group: string, topic: TopicState): void {
     const topics = this.#groups.get(group);
+    this.groupRows -= topics?.get(topic) ?? 0;
+    this.onRemoved(topic.config.name, group);
     topics?.delete(topic);
     if (topics?.size === 0) this.#groups.delete(group);
   }

@@ -25,7 +25,7 @@ interface QueueEnds {
 }
 
 /** The flag bits of an encoded topic. */
-const stateFlag = { deleted: 1, trimmed: 2, start: 4, implicitGroup: 8 } as const;
+const stateFlag = { deleted: 1, trimmed: 2, start: 4, implicitGroup: 8, history: 64 } as const;
 
 /** One topic in the replicated state. A deleted topic remains as a tombstone, so that its queue offsets are never reused. */
 export class TopicState {
@@ -41,6 +41,8 @@ export class TopicState {
   #base: number[];
   /** The offset up to which each queue has been trimmed, in queue id order. The array is empty until the first trim. */
   #trimmed: number[] = [];
+  /** The end offset of each queue when the current history began, in queue id order. */
+  #historyOffsets: readonly number[] = [];
   /** A copy of `TopicTable.keepsBelowFloor`. It is not stored with the topic. */
   keepsBelowFloor = false;
   /** The offset at which a new queue starts. It exceeds the offsets of earlier topics of this name that have no tombstone. */
@@ -87,6 +89,7 @@ export class TopicState {
     if (part !== this.#part) this.#become(part);
     this.deleted = false;
     this.#trimmed = [];
+    this.#historyOffsets = [];
     this.implicitGroup = undefined;
     this.growths = [];
     this.barriers.clear();
@@ -228,6 +231,13 @@ export class TopicState {
   trimmedTo(queueId: number): number {
     return this.#trimmed[queueId - this.firstQueue] ?? 0;
   }
+  beginHistory(): void {
+    this.#historyOffsets = [...this.#max];
+  }
+  /** Returns the first offset that may have belonged to another message before the latest restore or recovery. */
+  historyOffset(queueId: number): number {
+    return Math.max(this.firstOffset(queueId), this.#historyOffsets[queueId - this.firstQueue] ?? 0);
+  }
   has(queueId: number): boolean {
     return queueId >= this.firstQueue && queueId < this.firstQueue + this.config.queues;
   }
@@ -276,6 +286,7 @@ export class TopicState {
     writer.u8(
       (this.deleted ? stateFlag.deleted : 0) +
         (isTrimmed ? stateFlag.trimmed : 0) +
+        (this.#historyOffsets.length > 0 ? stateFlag.history : 0) +
         (this.startOffset > 0 ? stateFlag.start : 0) +
         (this.implicitGroup === undefined ? 0 : stateFlag.implicitGroup),
     );
@@ -283,6 +294,7 @@ export class TopicState {
     writer.varint(this.#max.length);
     for (const [at, max] of this.#max.entries()) writer.varint(this.#base[at] ?? 0).varint(max);
     for (const at of isTrimmed ? this.#max.keys() : []) writer.varint(this.#trimmed[at] ?? 0);
+    writeHistoryOffsets(writer, this.#historyOffsets);
   }
 
   #writeParts(writer: Writer): void {
@@ -310,6 +322,7 @@ export class TopicState {
       max.push(reader.varint());
     }
     const trimmed = (flags & stateFlag.trimmed) === 0 ? [] : max.map(() => reader.varint());
+    const historyOffsets = readHistoryOffsets(reader, flags);
     const growths = reader.remaining > 0 ? readGrowths(reader) : [];
     const indexed = changedTopic(config, { name: config.name, index: readIndex(reader) });
     const parts = reader.remaining > 0 ? readParts(reader) : {};
@@ -317,12 +330,22 @@ export class TopicState {
     const topic = new TopicState(whole, { ...parts, start, base, max });
     topic.deleted = (flags & stateFlag.deleted) !== 0;
     topic.#trimmed = trimmed;
+    topic.#historyOffsets = historyOffsets;
     if ((flags & stateFlag.implicitGroup) !== 0) topic.markImplicitGroup();
     topic.growths = growths;
     if (reader.remaining > 0) topic.barriers.read(reader);
     if (reader.remaining > 0) topic.cooldownElapsedMs = reader.varint();
     return topic;
   }
+}
+
+function writeHistoryOffsets(writer: Writer, offsets: readonly number[]): void {
+  if (offsets.length > 0) writer.varint(offsets.length).varints(offsets);
+}
+
+function readHistoryOffsets(reader: Reader, flags: number): readonly number[] {
+  const length = (flags & stateFlag.history) === 0 ? 0 : reader.varint();
+  return Array.from({ length }, () => reader.varint());
 }
 
 function readParts(reader: Reader): Pick<QueueEnds, 'part' | 'former'> {

@@ -4,6 +4,7 @@ import { readHistory } from '../../../src/gateway/admin/history.ts';
 import { seriesOf, type History, type HistoryMeasure } from '../../../src/model/history.ts';
 import { plain, receiveRequest, sendGroup, World } from '../../store/support.ts';
 import { SteppedRecorder } from '../../../bench/support/stepped-recorder.ts';
+import { backlogsPerTopic, TrafficSample } from '../../../src/broker/history/traffic-sample.ts';
 
 let nextId = 0;
 
@@ -96,4 +97,17 @@ test('a user sees only the topics and consumer groups that the rules allow', asy
     t.like(readHistory(broker.recorder, rights, query), { code: 'FORBIDDEN' });
   for (const query of [{ topic: 'orders', group: 'billing' }, { sinceMs: 1e12 }, { sinceMs: NaN }])
     t.like(readHistory(broker.recorder, rights, query), { code: 'INVALID_ARGUMENT' });
+});
+
+test('abandoned consumer groups count toward the sums, but a sample lists only some of them', async (t) => {
+  await using world = await World.open();
+  await world.value((reply) => world.session.topics.create({ ...plain, queues: 1 }, reply));
+  await send(world, 'orders', 2);
+  const { state, queues } = world.store;
+  for (let at = 0; at < 3000; at++)
+    state.topics.progressFor({ topic: 'orders', group: `g${at}`, queueId: 0 }, at === 2999 ? 0 : 1);
+  const sample = new TrafficSample(queues, 10, (_topic, group) => group === 'g2500');
+  for (const topic of state.topics.all()) sample.take(topic);
+  t.is(sample.total.lag, 3001);
+  t.deepEqual([...sample.groups.keys()].slice(backlogsPerTopic), ['g2500', 'g2999']);
 });

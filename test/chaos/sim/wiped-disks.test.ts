@@ -8,6 +8,8 @@ import { assert } from '../../../src/errors/flotilla-error.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';
 import { stepsToOne } from '../../../src/raft/core/membership/recovery.ts';
 import { toIndex } from '../../../src/raft/core/types.ts';
+import { singleRecordDraft } from '../../../src/commitlog/format/record.ts';
+import { newHistoryRecord } from '../../../src/store/begin-history.ts';
 
 const drawn = drawPlan(1);
 const calm = { delayUs: 300, jitterDoublings: 0, loss: 0, duplicate: 0, zombieMs: 0, corrupt: 0, fifo: true };
@@ -133,7 +135,8 @@ test('R61 a broker that is recovered after the loss of two disks keeps every ack
   const { node, self } = left.replica ?? {};
   assert(node !== undefined && self !== undefined, 'it runs');
   const seat = { id: self.id, role: 'voter', diskId: self.diskId, address: undefined } as const;
-  t.is(node.recover(stepsToOne(node.config, seat, dataFormats.newest)), undefined);
+  const first = singleRecordDraft(newHistoryRecord(scenario.cluster.choices.stream('history')), 0);
+  t.is(node.recover(stepsToOne(node.config, seat, dataFormats.newest), first), undefined);
   await scenario.until(() => scenario.history.acknowledged > acknowledged + 20);
   t.is(scenario.cluster.leader, left);
   t.true(scenario.cluster.commit > commit);

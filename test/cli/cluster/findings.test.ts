@@ -2,6 +2,7 @@ import test from 'ava';
 import { findingsOf, type BrokerGroupFacts } from '../../../src/client/admin/findings.ts';
 import { diskNotices } from '../../../src/client/admin/disk-findings.ts';
 import { withRemoval } from '../../../src/client/admin/facts.ts';
+import { storeTimeNotices } from '../../../src/client/admin/process-findings.ts';
 import { facts, group, member, status, voters } from './members.ts';
 
 function found(given: BrokerGroupFacts): string[] {
@@ -11,6 +12,13 @@ function found(given: BrokerGroupFacts): string[] {
 test('a healthy broker group has no findings, whatever its size', (t) => {
   t.deepEqual(found(facts()), []);
   t.deepEqual(found(facts({ members: group([member('a', { leads: true })]), statuses: [status('a')] })), []);
+});
+
+test('store times that only finalizing can correct are a notice', (t) => {
+  const leader = status('a', { storeTimeLeadMs: 8 * 3_600_000 });
+  t.deepEqual(found(facts({ statuses: [leader, status('b'), status('c')] })), []);
+  t.regex(storeTimeNotices(leader).join(), /"g0" are 8 h ahead of the clock.*finalize-upgrade/);
+  t.deepEqual(storeTimeNotices(status('b')), []);
 });
 
 test('a missing leader is critical, and the finding names the brokers that respond', (t) => {

@@ -167,7 +167,7 @@ function ofConsumers(flotilla: Flotilla): readonly Parameter[] {
 
 function ofAdmin({ admin }: Flotilla): readonly Parameter[] {
   const named =
-    'deleteTopic topic group deleteGroup forgetBrokerGroup brokerGroups.drain brokerGroups.undrain brokerGroups.decommission broker message messageTrace members.promote members.remove members.drain members.undrain users.delete'.split(
+    'deleteTopic topic group deleteGroup forgetBrokerGroup brokerGroups.drain brokerGroups.undrain brokerGroups.decommission broker message messageTrace members.promote members.remove members.drain members.undrain users.delete users.evict'.split(
       ' ',
     );
   const without = 'topics groups balance cluster health members.list members.transferLeader users.list'.split(

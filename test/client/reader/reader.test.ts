@@ -21,6 +21,10 @@ class Shrinking implements MessageSource {
   minOffset = 0;
   maxOffset = 1_000_000;
 
+  queuesSince(): ReturnType<MessageSource['queuesSince']> {
+    return Promise.resolve([]);
+  }
+
   queues(): ReturnType<MessageSource['queues']> {
     return Promise.resolve([{ queueId: 0, minOffset: this.minOffset, maxOffset: this.maxOffset }]);
   }

@@ -11,7 +11,7 @@ import { mutate, seeded } from './random-input.ts';
 const { types, message: codec } = rhea;
 const stored = (fields: object): Message => fromAmqp(new Sections(codec.encode(fields)), 1000);
 const delivered = (message: Message, attempt = 1): Buffer =>
-  toAmqp({ message, id: 'abc', bornMs: 1, attempt });
+  Buffer.concat(toAmqp({ message, id: 'abc', bornMs: 1, attempt }));
 const headers = {
   durable: true,
   priority: 7,

@@ -47,6 +47,7 @@ export class Scripted {
   });
   readonly client: Client & { isFull: boolean } = {
     isFull: false,
+    wallMs: () => Date.now(),
     openProducer: () => ok,
     send: ({ name }, { body }, then) => {
       this.calls.push(`send ${name} ${body.toString()}`);

@@ -138,9 +138,20 @@ for (const kind of ['shared', 'both'] as const)
     },
   );
 
-test.serial('any user can reply to a temporary queue, and only its connection reads it', async (t) => {
+test.serial('any consumer can reply to a temporary queue, and only its connection reads it', async (t) => {
   const { app, front, flotilla } = await setUp(t);
   await flotilla.admin.users.set({ name: 'guest', secretKey: root.secretKey });
+  const stranger = await front.connect('stranger', 'guest');
+  t.is(codeOf(await stranger.client.createTemporary('queue')), 'FORBIDDEN');
+  const foreign = valueOf(await app.client.createTemporary('queue'));
+  t.deepEqual(await stranger.trySend(foreign.name, ['x']), ['FORBIDDEN']);
+  await flotilla.admin.users.setRule('guest', {
+    effect: 'allow',
+    resource: 'topic',
+    match: 'exact',
+    name: 'requests',
+    actions: ['sub'],
+  });
   const [owner, server] = [await front.connect('owner', 'guest'), await front.connect('server', 'guest')];
   const queue = valueOf(await owner.client.createTemporary('queue'));
   const topic = valueOf(await owner.client.createTemporary('topic'));
@@ -160,7 +171,7 @@ test.serial('any user can reply to a temporary queue, and only its connection re
   valueOf(await owner.client.deleteTemporary(topic));
   t.is(codeOf(await server.client.openProducer(topic)), 'TOPIC_NOT_FOUND');
   await flotilla.admin.users.delete('guest');
-  t.deepEqual(await server.trySend(queue.name, ['c']), ['FORBIDDEN']);
+  t.deepEqual(await server.trySend(queue.name, ['c']), ['UNAUTHORIZED']);
   await owner.client.close('released');
   t.deepEqual(await app.trySend(queue.name, ['d']), ['TOPIC_NOT_FOUND']);
 });

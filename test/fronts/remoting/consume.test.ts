@@ -295,7 +295,11 @@ test.serial('a failed message is retried, becomes a dead letter, and can be redr
   });
   t.like(propertiesOf(retry), { UNIQ_KEY, RETRY_TOPIC: queue.topic, TAGS: 'a' });
   t.true(retry.storeTimestamp >= original.storeTimestamp + 1000);
-  await call(sendBack(group, retry, policy));
+  const last = sendBack(group, retry, policy);
+  const sendAs = (originMsgId = ''): Promise<void> =>
+    call({ ...last, fields: { ...last.fields, originMsgId } });
+  await t.throwsAsync(sendAs('lost-in-a-restore'), { message: /has another id/ });
+  await sendAs(UNIQ_KEY);
 
   const [dead] = (await pull('inspectors', deadLetters, { offset: 0 })).messages;
   t.like(dead, { topic: deadLetters.topic, reconsumeTimes: 2 });

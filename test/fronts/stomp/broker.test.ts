@@ -171,11 +171,17 @@ test.serial('a WebSocket carries one frame per message, as text unless the frame
   await once(socket, 'open');
   const destination = 'web';
   socket.send(frame('CONNECT') + frame('SEND', { destination }, 'a') + frame('SEND', { destination }, 'b'));
+  // The broker needs several turns of the event loop for these frames.
+  socket.send((frame('BEGIN', { transaction: 't' }) + frame('ABORT', { transaction: 't' })).repeat(3000));
   socket.send(
     Buffer.from(frame('SEND', { destination }, '\xFF') + frame('SUBSCRIBE', { destination }), 'latin1'),
   );
   await within(60_000, () => messages.length === 4, 'all messages arrive');
   t.deepEqual([socket.protocol, ...messages], ['v12.stomp', 'text ', 'text a', 'text b', 'binary \xFF']);
+  const large = '\u20AC'.repeat(500_000);
+  socket.send(frame('SEND', { destination }, large));
+  await within(60_000, () => messages.length === 5, 'the fragmented message arrives');
+  t.true(messages[4] === `text ${Buffer.from(large).toString('latin1')}`);
 });
 
 test.serial(

@@ -46,6 +46,7 @@ export class Scripted {
 
   readonly client: Client & { isFull: boolean } = {
     isFull: false,
+    wallMs: () => Date.now(),
     send: (_destination, { body }, then) => this.#request(`send ${body.toString()}`, then),
     begin: () => done({ commit: () => this.#await('commit'), rollBack: () => this.#record('rollBack') }),
     openConsumer: (_options, listener) =>

@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava';
 import { within } from '../../support/wait.ts';
-import { closed, conditionOf, Inbox, open, send } from '../amqp/rhea-client.ts';
+import { conditionOf, Inbox, open } from '../amqp/rhea-client.ts';
 import { amqp, stomp, type JmsClient, type JmsProtocol } from './jms-clients.ts';
 import { password, startWithGuest, type GuestBroker } from './users.ts';
 
@@ -44,10 +44,18 @@ for (const protocol of [amqp, stomp]) {
     t.is(await root.unsubscribe('daily'), 'accepted');
     t.is(await guest.subscribe('/topic/news', 'daily'), 'accepted');
     t.is(await guest.unsubscribe('daily'), 'accepted');
+    t.is(await root.subscribe('/topic/news', 'daily'), 'accepted');
+    t.is(
+      await guest.subscribe('/topic/news', 'daily'),
+      forbidden,
+      "rights do not open another user's subscription",
+    );
+    t.is(await guest.unsubscribe('daily'), forbidden);
   });
 
   test.serial(`${name} opens the front's own topic only for sends to a temporary destination`, async (t) => {
-    const { guest, root, amqpAddress } = await start(t, protocol);
+    const { guest, root, amqpAddress, allow } = await start(t, protocol);
+    await allow('sub', 'topic', 'news');
     const owner = open(t, amqpAddress, { username: 'guest', password });
     const [replies, unrelated] = [await Inbox.open(owner, temporary), await Inbox.open(owner, temporary)];
     const address = `/queue/${replies.link.source.address}`;
@@ -73,15 +81,25 @@ for (const protocol of [amqp, stomp]) {
 
 // STOMP clients cannot create temporary destinations.
 test.serial('AMQP stops serving a temporary destination to a deleted user', async (t) => {
-  const { root, flotilla, amqpAddress } = await start(t, amqp);
+  const { root, flotilla, amqpAddress, allow } = await start(t, amqp);
+  await allow('pub', 'topic', 'news');
   const owner = open(t, amqpAddress, { username: 'guest', password });
   const { link } = await Inbox.open(owner, { ...temporary, credit_window: 1 });
-  const { link: other } = await Inbox.open(open(t, amqpAddress, { username: 'root', password }), temporary);
-  const ended = closed(link.on('message', () => t.fail('the message was delivered')));
+  link.on('message', () => t.fail('the message was delivered'));
   await flotilla.admin.users.delete('guest');
   await root.send(link.source.address);
-  t.is(await ended, amqp.errors.forbidden);
-  t.deepEqual(await send(owner, undefined, { to: other.source.address, body: 'x' }), [amqp.errors.forbidden]);
+  await within(60_000, () => owner.error !== undefined, 'the broker closes the connection');
+  t.is(conditionOf(owner.error), amqp.errors.forbidden);
+  t.is(await root.send(link.source.address), amqp.errors.notFound);
+});
+
+test.serial("a deleted user's durable subscription passes to the next user", async (t) => {
+  const { guest, root, allow, flotilla } = await start(t, stomp);
+  for (const resource of ['topic', 'group'] as const) await allow('sub', resource, '*');
+  t.is(await guest.subscribe('/topic/news', 'daily'), 'accepted');
+  t.is(await root.subscribe('/topic/news', 'daily'), stomp.errors.forbidden);
+  await flotilla.admin.users.delete('guest');
+  t.is(await root.subscribe('/topic/news', 'daily'), 'accepted');
 });
 
 // STOMP clients cannot look up a subscription by its name.
@@ -92,4 +110,5 @@ test.serial("AMQP does not reveal a stored subscription's topic to a user withou
   const { link } = await Inbox.open(guest, { name: 'daily', credit_window: 0 });
   await within(60_000, () => link.error !== undefined, 'the link is refused');
   t.is(conditionOf(link.error), amqp.errors.forbidden);
+  t.notRegex(JSON.stringify(link.error), /salaries/);
 });

@@ -94,9 +94,32 @@ test.serial('MQTT checks the unacknowledged messages and the backlog of a resume
 });
 
 test.serial("MQTT lets no user resume or replace another user's session", async (t) => {
-  const { connect } = await start(t);
+  const { connect, allow } = await start(t);
+  t.is(
+    (await connect('guest', persistent)).code,
+    notAuthorized,
+    'a user without rights gets no session at all',
+  );
+  await allow('pub', 'mqtt', '*');
   const owner = await connect('root', persistent);
   for (const clean of [false, true])
     t.is((await connect('guest', { ...persistent, clean })).code, notAuthorized);
   t.deepEqual(await publish(owner, 'a'), [0]);
 });
+
+test.serial(
+  'MQTT accepts a health check from a user without rules, and stores no session for it',
+  async (t) => {
+    const { connect, allow, flotilla } = await start(t);
+    const owner = await connect('root', persistent);
+    const probe = await connect('guest', { clientId: 'probe' });
+    t.is(probe.code, 0);
+    t.deepEqual([await subscribe(probe, 'a'), await publish(probe, 'a')], [[notAuthorized], [notAuthorized]]);
+    t.is((await flotilla.admin.mqtt.sessions()).connected, 1);
+    await connect('guest', { clientId: persistent.clientId });
+    t.deepEqual(await publish(owner, 'a'), [0]);
+    await allow('pub', 'mqtt', '*');
+    t.is((await probe.client.next('disconnect')).reasonCode, 0x80);
+    t.deepEqual(await publish(await connect('guest', { clientId: 'probe' }), 'a'), [0]);
+  },
+);

@@ -309,7 +309,10 @@ test('the admin service checks topic permissions and lists only permitted topics
 test('a search and a trace show only messages of topics that the caller may read', async (t) => {
   const gateway = await guarded(t);
   gateway.backend.addTopic('secrets');
-  using admin = adminOf(gateway, addUser(gateway, 'alice', rule('allow topic orders sub')));
+  using admin = adminOf(
+    gateway,
+    addUser(gateway, 'alice', rule('allow topic orders sub'), rule('allow group workers sub')),
+  );
   const next = { position: 1, passed: 0 };
   gateway.backend.found = ['orders', 'secrets'].map((name) => ({ record: record(name, 'm'), next }));
   const places = ['orders', 'secrets'].map((name) => ({ topic: name, queueId: 0, queueOffset: 0 }));

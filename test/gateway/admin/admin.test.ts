@@ -37,6 +37,7 @@ const brokerStatus: BrokerStatus = {
   version: '1.2.3',
   startedAtMs: 1_700_000_000_000,
   diskUsedPercent: 78,
+  storeTimeLeadMs: 28_800_000,
   sendLatency: { p50Ms: 0.5, p99Ms: 7 },
   clients: { count: 7, ids: ['x', 'y'] },
   diagnostics: undefined,

@@ -40,6 +40,8 @@ const adminChanges = new Map<AdminMethodName, AuditAction>([
   ['DeleteSession', 'session.delete'],
   ['DeleteRetained', 'retained.delete'],
   ['SetUser', 'user.set'],
+  ['EvictUser', 'user.evict'],
+  ['Disconnect', 'cluster.disconnect'],
   ['DeleteUser', 'user.delete'],
   ['SetRule', 'acl.set'],
   ['DeleteRule', 'acl.delete'],

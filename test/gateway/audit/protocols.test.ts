@@ -164,6 +164,8 @@ test.serial(
     await expect('/users', { name: 'bob' }, 'user.set user:bob');
     await expect('/users?user=bob', { action: 'setRule', ...rule }, 'acl.set user:bob');
     await expect('/users?user=bob', { action: 'newSecret' }, 'user.set user:bob');
+    await expect('/users?user=bob', { action: 'evict' }, 'user.evict user:bob');
+    await expect('/clients/disconnect?server=a&address=gone:1', {}, 'cluster.disconnect connection:gone:1');
     await expect('/users?user=bob', { action: 'deleteRule', ...rule }, 'acl.delete user:bob');
     await expect('/users?user=bob', { action: 'update' }, 'user.set user:bob');
     await expect('/users?user=bob', { action: 'delete', name: 'bob' }, 'user.delete user:bob');
@@ -220,4 +222,13 @@ test('a server without an audit log is reported as too old', async (t) => {
   t.teardown(() => server.close({ graceMs: 0 }));
   using old = new AdminClient({ addresses: [`127.0.0.1:${server.port}`], timeoutMs: 60_000 });
   await t.throwsAsync(readAuditLog(old, {}), { code: 'UNSUPPORTED', message: /no audit log/ });
+});
+
+test.serial('a dashboard session does not survive a brief disabling of its user', async (t) => {
+  const session = await logIn('alice', aliceSecret);
+  const isLoggedIn = async (): Promise<boolean> =>
+    (await fetch(`${origin}/clients`, { headers: session, redirect: 'manual' })).ok;
+  t.true(await isLoggedIn());
+  for (const enabled of [false, true]) await admin.users.set({ name: 'alice', enabled });
+  t.false(await isLoggedIn());
 });

@@ -3,7 +3,9 @@ import { hash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import test from 'ava';
 import { refused } from '../../../src/errors/outcome.ts';
+import { deliveryMemory } from '../../../src/net/memory/delivery-memory.ts';
 import { settlementsMax, type ConsumeRequest } from '../../../src/proto/consume/requests.ts';
+import { limitDeliveries } from '../../support/delivery-limit.ts';
 import { FakeBackend } from '../../support/fake-backend.ts';
 import { message, idOf } from '../../support/messages.ts';
 import { call, headers, startGateway, type TestGateway } from '../harness.ts';
@@ -168,14 +170,13 @@ test.serial(
 
 test.serial('while clients leave too many bytes unread, no stream gets more', async (t) => {
   const mebibyte = 1024 * 1024;
-  await using gateway = await startGateway({ unreadBytesMax: 2 * mebibyte });
+  await using gateway = await startGateway();
   await store(gateway, 60, mebibyte / 2);
+  limitDeliveries(t, 2 * mebibyte);
   const lazy = TestStream.open(gateway.client);
   await lazy.messages(1);
   lazy.pause();
-  const caller = gateway.core.authenticate(undefined, { protocol: 'native', address: '127.0.0.1:1' });
-  const isFull = (): boolean =>
-    caller.kind === 'done' && caller.value.clients.unread.isFull('another connection');
+  const isFull = (): boolean => deliveryMemory.isFull;
   await eventually(() => isFull());
   using other = TestStream.open(gateway.client, { group: 'audit' });
   await delay(300);

@@ -1,9 +1,12 @@
 import test, { type ExecutionContext } from 'ava';
-import { refused } from '../../../src/errors/outcome.ts';
-import { FramePacker, readEntries, replyCode } from '../../../src/gateway/forward/frames.ts';
+import { sizeOf } from '../../../src/bytes/shared-bytes.ts';
+import { done, refused } from '../../../src/errors/outcome.ts';
+import { FramePacker, readEntries, replyCode, whoLeadsCode } from '../../../src/gateway/forward/frames.ts';
 import { ForwardSession } from '../../../src/gateway/forward/session.ts';
 import type { AcceptedStream } from '../../../src/gateway/forward/streams.ts';
+import { readMessages } from '../../../src/gateway/operations/read.ts';
 import { Refusals } from '../../../src/metrics/refusals.ts';
+import { dataFormats } from '../../../src/model/data-formats.ts';
 import { systemClock } from '../../../src/runtime/clock.ts';
 import { FakeLeader } from './fake-leader.ts';
 import { FakeBroker, FakeView, groupInfo, receiveOf, sendOf, until, within } from './harness.ts';
@@ -70,6 +73,52 @@ test('messages for a gateway that does not read its replies are given back, not 
   const refusedOnes = [...gateway.replies().values()].filter((code) => code === replyCode.refused);
   t.is(refusedOnes.length, leader.changes.length, 'each is refused');
 });
+
+for (const { format, copies, served } of [
+  { format: dataFormats.retention, copies: 1, served: 50 },
+  { format: dataFormats.retention - 1, copies: 4, served: 4 },
+])
+  test(`50 reads of a large message cost ${copies} times its size for a gateway of format ${format}`, async (t) => {
+    const record = Buffer.alloc(300_000, 'message');
+    const result = { records: [record], positions: [], queues: 1, histories: [] };
+    const run = (_operation: unknown, _request: unknown, reply: (outcome: unknown) => void): void =>
+      reply(done(result));
+    const gateway = Object.assign(new LazyGateway(), { format, lazy: false });
+    const session = new ForwardSession(gateway, {
+      clock: systemClock,
+      groupName: 'g0',
+      localLeader: () => Object.assign(new FakeLeader(), { run }),
+      leaderHint: () => ({ leader: 'a', term: 1 }),
+      limits: { requests: 1000, bytes: 1 << 20, unsentBytes: 1 << 20 },
+      stats: { streams: 0, requests: 0, overloaded: 0, malformed: 0 },
+    });
+    const packer = new FramePacker('g0');
+    for (let id = 1; id <= 50; id += 1) {
+      const entry = packer.begin(readMessages.code, id);
+      readMessages.request.write(entry.writer, {
+        ...receiveOf('t', 0),
+        positions: [],
+        maxMessages: 1,
+        maxBytes: 1,
+      });
+      packer.end(entry);
+      // Other replies come between those that share the record.
+      packer.end(packer.begin(whoLeadsCode, 50 + id));
+    }
+    session.frame(packer.take() ?? Buffer.alloc(0));
+    await until(() => gateway.replies().size === 100, 'all reads have a response');
+    t.is(Math.round(sizeOf(gateway.frames) / record.length), copies);
+    let intact = 0;
+    for (const frame of gateway.frames)
+      readEntries(frame, (group, { code, body }) => {
+        if (
+          code === replyCode.done &&
+          readMessages.result.read(body, group).records[0]?.equals(record) === true
+        )
+          intact += 1;
+      });
+    t.is(intact, served);
+  });
 
 test('calls to a broker group without a leader leave room for those to others', async (t: ExecutionContext) => {
   const [a, b] = [await FakeBroker.start('a'), await FakeBroker.start('b', { group: 'g1' })];

@@ -295,7 +295,12 @@ test('groups with an older data format keep the previous behavior', async (t) =>
   t.is((await groups.complete(router.call(changeAccess, alice(true), limits()))).kind, 'done');
   const set = { kind: 'set', group: 'billing', settings } as const;
   t.is((await groups.complete(router.call(changeGroup, set, limits()))).kind, 'done');
-  for (const world of groups.worlds.values()) t.deepEqual(recordsOf(world), recordsOf(old));
+  // A user's revocation times derive from its stamps, which the older format lacks.
+  const unstamped = (world: typeof old): unknown[] => [
+    [...world.store.state.access.users.values()].map(({ revocations: _revocations, ...user }) => user),
+    world.store.state.groups.settings('billing'),
+  ];
+  for (const world of groups.worlds.values()) t.deepEqual(unstamped(world), unstamped(old));
   const stamps = [...groups.worlds.values()].map(({ store: { state } }) => [
     state.access.records.get('alice')?.stamp.brokerGroup,
     state.groups.records.get('billing')?.stamp.brokerGroup,

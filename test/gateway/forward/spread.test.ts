@@ -1,6 +1,8 @@
 import test, { type ExecutionContext } from 'ava';
 import { awayAfterMs } from '../../../src/gateway/forward/outages.ts';
-import { changeGroup } from '../../../src/gateway/operations/consumer-groups.ts';
+import { changeGroup, resetGroup } from '../../../src/gateway/operations/consumer-groups.ts';
+import { deleteOffsets } from '../../../src/gateway/operations/offsets.ts';
+import { readMessages } from '../../../src/gateway/operations/read.ts';
 import { spreadTopic } from '../../../src/gateway/operations/placements.ts';
 import { receive } from '../../../src/gateway/operations/receive.ts';
 import { send } from '../../../src/gateway/operations/send.ts';
@@ -53,6 +55,22 @@ test('after a spread, a gateway with a stale view describes the queues of the ne
   const { queues } = await groups.value(groups.gateway(), describeTopic, plain.name);
   const stored = queues.reduce((sum, { maxOffset }) => sum + maxOffset, 0);
   t.is(stored, 40);
+});
+
+test('after a spread, a gateway with a stale view reads, resets and deletes offsets in the new broker group', async (t) => {
+  await using groups = await TopicGroups.with(plain);
+  using _reconciler = groups.reconciler('g0');
+  await spread(groups);
+  await sendAll(groups, groups.gateway(), specs(40));
+  const { queues } = await groups.value(groups.gateway(), describeTopic, plain.name);
+  const positions = queues.map(({ queueId }) => ({ queueId, queueOffset: 0 }));
+  const request = { ...receiveRequest(), positions, dryRun: false, maxMessages: 100, maxBytes: 1 << 20 };
+  const hasOffsets = (): boolean => groups.world('g1').store.state.topics.topicsOf(request.group).length > 0;
+  t.is((await groups.value(groups.gateway(), readMessages, request)).records.length, 40);
+  t.is((await groups.value(groups.gateway(), resetGroup, request)).length, queues.length);
+  t.true(hasOffsets());
+  await groups.value(groups.gateway(), deleteOffsets, request);
+  t.false(hasOffsets());
 });
 
 test('a message waits until its new broker group knows the topic', async (t) => {

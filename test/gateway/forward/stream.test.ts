@@ -70,16 +70,24 @@ test('requests of one event loop turn share a frame, and so do their responses',
       frames += 1;
       return bytes;
     },
-    responseSerialize: (bytes: Buffer): Buffer => {
-      frames += 1000;
-      return bytes;
-    },
   };
   server.addService({ Stream: counting }, service.implementation);
   const port = await new Promise<number>((resolve) => {
     server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (_error, bound) => resolve(bound));
   });
-  const link = linkTo(`127.0.0.1:${port}`, { group: 'g0', limits: defaultForwardLimits });
+  const channel = platform.dial(`127.0.0.1:${port}`);
+  const open: typeof channel.open = (events) =>
+    channel.open({
+      ...events,
+      frame(message) {
+        frames += 1000;
+        events.frame(message);
+      },
+    });
+  const link = new ForwardLink(
+    { open, close: () => channel.close() },
+    { group: 'g0', limits: defaultForwardLimits, clock: systemClock },
+  );
   t.teardown(() => {
     link.close();
     server.forceShutdown();

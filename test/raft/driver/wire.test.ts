@@ -149,3 +149,14 @@ test('R0 arbitrary bytes are refused or decoded, and never cause a crash', (t) =
     }),
   );
 });
+
+test('S52 a clock reading travels with a heartbeat, and has its own checksum', (t) => {
+  const ends = { from: 'a', to: 'b', fromDiskId: 'disk-a' };
+  const confirmed = { index: toIndex(5), term: toTerm(2), diskId: 'disk-b' };
+  const fields = { term: toTerm(2), commit: toIndex(5), readId: 1, sentAt: toMillis(9), confirmed };
+  const sent: Message = { kind: 'heartbeat', wallMs: 1_800_000_000_000, ...ends, ...fields };
+  const encoded = encodeRaftMessage(sent);
+  t.deepEqual(decodeRaftMessage(encoded, ends).message, sent);
+  encoded.writeUInt8(encoded.readUInt8(60) ^ 1, 60);
+  t.throws(() => decodeRaftMessage(encoded, ends), { code: 'INVALID_ARGUMENT' });
+});

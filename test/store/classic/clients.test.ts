@@ -6,6 +6,7 @@ import {
   type Notice,
 } from '../../../src/model/classic/clients.ts';
 import { classicContent } from '../../../src/model/classic/content.ts';
+import { clientKey } from '../../../src/model/client-key.ts';
 import type { Reply, TransactionCheck } from '../../../src/store/api.ts';
 import { bodyOf, sendGroup, type World } from '../support.ts';
 import {
@@ -201,3 +202,26 @@ for (const first of ['gRPC', 'classic'])
     t.is(world.session.overdueChecks, 1);
     t.is(world.store.state.transactions.checksAt(0), 1, 'the check has been counted');
   });
+
+test("a producer that may not publish does not use up the checks of another user's transaction", async (t) => {
+  await using world = await classicWorld();
+  const { access, transactions } = world.store.state;
+  access.apply({
+    kind: 'setUser',
+    user: 'guest',
+    sealedSecret: Buffer.alloc(1),
+    administrator: false,
+    enabled: true,
+  });
+  const half = { type: 'TRANSACTION', timeMs: 100 } as const;
+  await sendRecords(world, 0, recordOf('mine', { properties: { PGROUP: 'billing' } }, half));
+  await connect(world, 'one', producer(clientKey('guest', 'p'), 'billing'));
+  for (const ms of [100, 250]) await pass(world, ms);
+  t.is(transactions.checksAt(0), 0);
+  await pass(world, 10_000);
+  await connect(world, 'two', producer(clientKey('guest', 'p'), 'billing'));
+  await connect(world, 'three', producer(clientKey('root', 'p'), 'billing'));
+  const { outcomes } = world.issue(polling(world, 'three'));
+  await pass(world, 250);
+  t.like(valueOf(outcomes[0]), [{ kind: 'check' }]);
+});

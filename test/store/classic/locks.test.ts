@@ -1,5 +1,6 @@
 import test from 'ava';
 import { classicLimits, type LockRequest } from '../../../src/model/classic/queues.ts';
+import { clientKey } from '../../../src/model/client-key.ts';
 import type { Reply } from '../../../src/store/api.ts';
 import { copyThroughImage, dumpState } from '../state-dump.ts';
 import type { World } from '../support.ts';
@@ -45,6 +46,13 @@ test('a lock expires 60 s after its last renewal, and a renewal does not grow th
   world.nowMs += 1;
   t.true(await holds(world, 'b'));
   t.false(await holds(world, 'a'));
+});
+
+test('a client keeps a lock that it took through an older release, and then excludes other users', async (t) => {
+  await using world = await locked();
+  t.false(await holds(world, clientKey('alice', 'b')));
+  t.true(await holds(world, clientKey('alice', 'a')));
+  t.false(await holds(world, clientKey('bob', 'a')));
 });
 
 test('only the owner can release a lock', async (t) => {

@@ -89,6 +89,7 @@ function plan(
     noConsumerBytes: 1e6,
     nowMs,
     cutoffMs,
+    timeline: store.state.timeline,
     ...limits,
   });
 }

@@ -8,6 +8,7 @@ import { sessionLimits } from '../../../src/model/sessions/session.ts';
 import { checkReplicas, copyThroughImage, dumpState, imageOf } from '../state-dump.ts';
 import { oneSegment } from '../support.ts';
 import { sendOf, SessionWorld, topic, valueOf, will } from './session-world.ts';
+import { defaultQuotas } from '../../../src/config/quotas.ts';
 
 const stored = { stale: [], oversizedChanges: [], oversizedRetained: [] };
 
@@ -104,7 +105,7 @@ test('a step that exceeds a bound names the part and has no effect', async (t) =
 test('the bound of the table counts the entries in flight', async (t) => {
   await using s = await SessionWorld.open();
   const { retained } = s.world.store.state;
-  for (let at = 1; at < sessionLimits.retained; at += 1)
+  for (let at = 1; at < defaultQuotas.retained; at += 1)
     retained.set({ topic, name: `old/${at}`, offset: 0, expiresMs: undefined, record: Buffer.alloc(0) });
   const steps = ['a', 'b', 'old/1'].map((name) => s.startStep({ sends: [sendOf(name, name)] }));
   await s.world.settle();

@@ -92,6 +92,14 @@ groups:
           summary: '{{ $labels.instance }} will soon delete pending dead letters'
           runbook: docs/runbooks/dead-letters.md
 
+      - alert: FlotillaQuotaNearlyFull
+        expr: flotilla_quota_used_ratio > 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} will soon refuse new {{ $labels.table }}'
+          runbook: docs/runbooks/quota-full.md
+
       - alert: FlotillaLogDamaged
         expr: flotilla_log_faulty + flotilla_log_damaged_ranges + flotilla_log_unreadable_ranges > 0
         for: 10m
@@ -137,6 +145,14 @@ groups:
           summary: '{{ $labels.instance }} is overloaded: its event loop delay is {{ $value | humanizeDuration }}'
           runbook: docs/runbooks/event-loop-blocked.md
 
+      - alert: FlotillaMemoryBudget
+        expr: rate(flotilla_memory_refusals_total[5m]) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} refuses clients, because its memory budget for {{ $labels.use }} is exhausted'
+          runbook: docs/runbooks/memory-budget.md
+
       - alert: FlotillaOpenFiles
         expr: process_open_fds{job="flotilla"} / process_max_fds > 0.8
         for: 5m
@@ -144,6 +160,14 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} is close to its open file limit and will soon refuse connections'
           runbook: docs/runbooks/open-files.md
+
+      - alert: FlotillaClockSkew
+        expr: abs(flotilla_clock_skew_seconds) > 5
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The clock of {{ $labels.instance }} differs from its broker group by {{ $value | humanizeDuration }}'
+          runbook: docs/runbooks/wrong-clock.md
 
       - alert: FlotillaCertificateExpiring
         # Short-lived certificates are typically renewed when a third of their lifetime is left.

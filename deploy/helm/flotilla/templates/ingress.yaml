@@ -19,11 +19,14 @@ spec:
     - host: {{ quote .host }}
       http:
         paths:
-          - path: /
-            pathType: Prefix
+          # Only the dashboard is published, because /metrics and the health checks need no login.
+          {{- range list "" "assets" "login" "logout" "cluster" "topics" "groups" "clients" "messages" "mqtt" "users" "audit" "node" }}
+          - path: /{{ . }}
+            pathType: {{ if . }}Prefix{{ else }}Exact{{ end }}
             backend:
               service:
                 name: {{ $.Release.Name }}-dashboard
                 port: { name: admin }
+          {{- end }}
 {{- end }}
 {{- end }}

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { ResourceStack } from '../../../lifecycle/resource-stack.ts';
 import { exitCodes } from '../../shared/exit-codes.ts';
-import { note, print } from '../../shared/format.ts';
+import { note, print, printLines } from '../../shared/format.ts';
 import { count } from '../../shared/table.ts';
 import { readVersion } from '../../../runtime/version.ts';
 import { clusterLines } from '../describe.ts';
@@ -161,7 +161,7 @@ export async function runDemo(flags: DemoFlags): Promise<void> {
   } finally {
     if (flags.client === 'rocketmq') leaveSoon();
   }
-  if (flags.json) print(JSON.stringify(verdict, undefined, 2));
+  if (flags.json) printLines(JSON.stringify(verdict, undefined, 2));
   else
     print(
       `result: ${verdict.result.toUpperCase()}  ${sentence(verdict)}     next: flotilla dev (keep a cluster running)`,

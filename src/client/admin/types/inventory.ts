@@ -1,5 +1,5 @@
 import type { ErrorCode } from '../../../errors/codes.ts';
-import type { ClientFilter, ConnectedClient } from '../../../model/clients.ts';
+import type { ClientFilter, ConnectedClient, ConnectionName } from '../../../model/clients.ts';
 import type { TopicHolding } from '../../../model/disk-usage.ts';
 import type { BrokerSettings, SettingDifference } from '../../../model/settings.ts';
 import type { CallOptions } from '../../arguments/options.ts';
@@ -11,6 +11,12 @@ export interface Inventory {
    * clients, and those of the topics and consumer groups on which they have the right `admin`.
    */
   clients(filter?: ClientFilter, options?: CallOptions): Promise<ClientList>;
+  /**
+   * Closes one of the `connections` that `clients` returns, and resolves to false if it no longer exists. The client may connect
+   * again. Requires an administrator.
+   * @throws FlotillaError MEMBER_NOT_FOUND if the server is unknown
+   */
+  disconnect(connection: ConnectionName, options?: CallOptions): Promise<boolean>;
   /**
    * Returns the number and total size of each topic's retained messages.
    * @param topic the only topic to measure; by default, all topics on which the user has a right

@@ -15,6 +15,12 @@ export interface UserChange {
 /** Manages users and their access rules. */
 export interface Users {
   list(options?: CallOptions): Promise<readonly UserInfo[]>;
+  /**
+   * Closes the user's connections and streams that authenticated with a secret key that has since been replaced. Every server does
+   * so within two seconds. Replacing a secret key alone leaves them open.
+   * @throws FlotillaError USER_NOT_FOUND
+   */
+  evict(name: string, options?: CallOptions): Promise<void>;
   /** Creates or updates a user. Existing access rules are kept. */
   set(user: UserChange, options?: CallOptions): Promise<void>;
   /** Deletes a user. Also succeeds if the user does not exist. */

@@ -40,6 +40,11 @@ export function binary(value: Buffer): Buffer {
   return sized(0xa0, value);
 }
 
+/** Encodes the bytes that precede the content of a binary value. */
+export function binaryHead(length: number): Buffer {
+  return sizedHead(0xa0, length);
+}
+
 export function string(value: string | undefined): Buffer {
   return value === undefined ? none : sized(0xa1, Buffer.from(value));
 }
@@ -93,9 +98,11 @@ function wide(format: number, value: number | bigint): Buffer {
 }
 
 function sized(shortFormat: number, content: Buffer): Buffer {
-  const { length } = content;
-  const head = length < 256 ? unsigned(shortFormat, 1, length) : unsigned(shortFormat + 0x10, 4, length);
-  return Buffer.concat([head, content]);
+  return Buffer.concat([sizedHead(shortFormat, content.length), content]);
+}
+
+function sizedHead(shortFormat: number, length: number): Buffer {
+  return length < 256 ? unsigned(shortFormat, 1, length) : unsigned(shortFormat + 0x10, 4, length);
 }
 
 function compound(format: number, count: number, parts: readonly Buffer[]): Buffer {

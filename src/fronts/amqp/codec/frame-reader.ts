@@ -18,6 +18,14 @@ export interface Frame {
 export class FrameReader {
   readonly #input = new InputBuffer();
 
+  get bufferedBytes(): number {
+    return this.#input.length;
+  }
+
+  clear(): void {
+    this.#input.clear();
+  }
+
   push(chunk: Buffer): void {
     this.#input.push(chunk);
   }

@@ -1,3 +1,5 @@
+import { sizeOf } from '../../../bytes/shared-bytes.ts';
+import type { Account } from '../../../net/memory/account.ts';
 import type { Wire } from '../../transport/wire.ts';
 import { AmqpError } from '../errors.ts';
 import { limits } from '../limits.ts';
@@ -11,7 +13,7 @@ export interface OutgoingTransfer {
   readonly id: number;
   readonly isSettled: boolean;
   /** The bytes that have not been written yet. */
-  payload: Buffer;
+  readonly payload: Buffer[];
 }
 
 /** Consecutive deliveries with the same outcome. */
@@ -62,6 +64,10 @@ export class FrameWriter {
     this.#wire = wire;
   }
 
+  get account(): Account {
+    return this.#wire.account;
+  }
+
   /** Whether deliveries must wait until the client has read more. */
   get isFull(): boolean {
     return this.#wire.isFull;
@@ -101,21 +107,17 @@ export class FrameWriter {
   transfer(channel: number, transfer: OutgoingTransfer): boolean {
     const { payload } = transfer;
     const room = this.frameBytes - transferTemplate.length;
-    const isLast = payload.length <= room;
-    const part = isLast ? payload : payload.subarray(0, room);
+    const bytes = sizeOf(payload);
+    const isLast = bytes <= room;
     const head = Buffer.from(transferTemplate);
-    head.writeUInt32BE(head.length + part.length, transferOffsets.size);
+    head.writeUInt32BE(head.length + Math.min(bytes, room), transferOffsets.size);
     head.writeUInt16BE(channel, transferOffsets.channel);
     head.writeUInt32BE(transfer.handle, transferOffsets.handle);
     head.writeUInt32BE(transfer.id, transferOffsets.id);
     head.writeUInt32BE(transfer.id, transferOffsets.tag);
     if (transfer.isSettled) head[transferOffsets.settled] = trueFormat;
-    if (!isLast) {
-      head[transferOffsets.more] = trueFormat;
-      transfer.payload = payload.subarray(room);
-    }
-    this.#wire.write(head);
-    this.#wire.write(part);
+    if (!isLast) head[transferOffsets.more] = trueFormat;
+    this.#wire.write(head, ...(isLast ? payload : takeBytes(payload, room)));
     return isLast;
   }
 
@@ -140,4 +142,13 @@ export class FrameWriter {
         : encode.map([[encode.symbol('invalid-field'), encode.symbol(error.field)]]),
     ]);
   }
+}
+
+/** Removes the first bytes from a list of parts, and returns them. */
+function takeBytes(parts: Buffer[], bytes: number): Buffer[] {
+  const first = bytes === 0 ? undefined : parts.shift();
+  if (first === undefined) return [];
+  if (first.length <= bytes) return [first, ...takeBytes(parts, bytes - first.length)];
+  parts.unshift(first.subarray(bytes));
+  return [first.subarray(0, bytes)];
 }

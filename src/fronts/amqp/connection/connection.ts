@@ -1,5 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
-import type { Checked } from '../../../errors/outcome.ts';
+import type { Checked, Refusal } from '../../../errors/outcome.ts';
 import type { Caller } from '../../../gateway/api.ts';
 import type { Clock } from '../../../runtime/clock.ts';
 import type { Destinations } from '../../destinations/contracts.ts';
@@ -55,6 +55,17 @@ export class Connection implements WireListener {
     this.#handshake = new Handshake(wire, options.gateway);
   }
 
+  get bufferedBytes(): number {
+    return this.#input.bufferedBytes + (this.#sessions?.partialBytes ?? 0);
+  }
+
+  get expectedBytes(): number {
+    // A transfer does not announce the size of its message, and several links can be in the middle of one.
+    const messages = Math.ceil((this.#sessions?.partialBytes ?? 0) / limits.messageBytes);
+    if (messages > 0) return messages * limits.messageBytes;
+    return this.#isBlocked() ? 0 : limits.frameBytes;
+  }
+
   onData(chunk: Buffer): void {
     if (this.#state !== 'open') return;
     this.#input.push(chunk);
@@ -79,6 +90,10 @@ export class Connection implements WireListener {
   onTimeout(): void {
     const text = `the connection timed out; an open connection must send a frame at least every ${limits.idleMs / 2} ms`;
     this.#abort(new AmqpError('amqp:resource-limit-exceeded', text));
+  }
+
+  onOverload(refusal: Refusal): void {
+    this.#abort(errorOf(refusal, 'amqp:connection:forced'));
   }
 
   onShutdown(): void {
@@ -169,7 +184,13 @@ export class Connection implements WireListener {
         identity: { id: clientId, protocol: 'amqp', library, version, address },
       },
       {
-        failed: (failure) => this.#abort(errorOf(failure, 'amqp:connection:forced')),
+        failed: (failure) =>
+          this.#abort(
+            errorOf(
+              failure,
+              caller.revocation === undefined ? 'amqp:connection:forced' : 'amqp:unauthorized-access',
+            ),
+          ),
         ready: () => this.#read(),
       },
     );
@@ -216,6 +237,7 @@ export class Connection implements WireListener {
 
   async #close(leftovers: Leftovers): Promise<void> {
     this.#state = 'closing';
+    this.#input.clear();
     this.#wire.resume();
     try {
       const unreported = await this.#sessions?.close(leftovers);

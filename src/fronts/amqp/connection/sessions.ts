@@ -21,6 +21,10 @@ export class Sessions {
     this.#state = new ConnectionState(services);
   }
 
+  get partialBytes(): number {
+    return this.#state.partialBytes;
+  }
+
   /** Returns a promise if later frames must wait for this one. */
   receive(channel: number, fields: Described, body: Decoder): Promise<void> | undefined {
     if (fields.code === descriptors.begin) {

@@ -40,7 +40,7 @@ export class Channel {
   #nextDeliveryId = 0;
   /** The number of transfer frames that the client will still accept. */
   #clientWindow = 0;
-  #unfinished: OutgoingTransfer | undefined;
+  #unfinished: (OutgoingTransfer & { readonly held: readonly Buffer[] }) | undefined;
 
   constructor(connection: ConnectionState, number: number) {
     this.connection = connection;
@@ -97,13 +97,19 @@ export class Channel {
     this.#continueTransfer();
   }
 
-  /** Starts a delivery. The caller must check `canSend` first. */
-  deliver(sender: Sender, delivery: Delivery, payload: Buffer): void {
+  /** Starts a delivery, and releases its payload from the connection's account when it has been written. The caller must check `canSend` first. */
+  deliver(sender: Sender, delivery: Delivery, payload: readonly Buffer[]): void {
     const id = this.#nextDeliveryId;
     this.#nextDeliveryId = (id + 1) >>> 0;
     if (sender.isPresettled) sender.settle(delivery, 'accepted');
     else this.#unsettled.set(id, { sender, delivery });
-    this.#unfinished = { handle: sender.handle, id, isSettled: sender.isPresettled, payload };
+    this.#unfinished = {
+      handle: sender.handle,
+      id,
+      isSettled: sender.isPresettled,
+      payload: [...payload],
+      held: payload,
+    };
     this.#continueTransfer();
   }
 
@@ -112,8 +118,13 @@ export class Channel {
     while (this.#unfinished !== undefined && this.#clientWindow > 0) {
       this.#clientWindow -= 1;
       this.#nextOutgoingId = (this.#nextOutgoingId + 1) >>> 0;
-      if (this.connection.writer.transfer(this.number, this.#unfinished)) this.#unfinished = undefined;
+      if (this.connection.writer.transfer(this.number, this.#unfinished)) this.#endTransfer();
     }
+  }
+
+  #endTransfer(): void {
+    for (const part of this.#unfinished?.held ?? []) this.connection.writer.account.release(part);
+    this.#unfinished = undefined;
   }
 
   settle({ isFromReceiver, first, last, isSettled, state }: Disposition): void {
@@ -136,7 +147,7 @@ export class Channel {
 
   /** Forgets the deliveries of a link that is ending. */
   forget(sender: Sender): void {
-    if (this.isSending(sender)) this.#unfinished = undefined;
+    if (this.isSending(sender)) this.#endTransfer();
     for (const [id, sent] of this.#unsettled) if (sent.sender === sender) this.#unsettled.delete(id);
   }
 

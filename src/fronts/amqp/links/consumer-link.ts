@@ -1,3 +1,4 @@
+import { sizeOf } from '../../../bytes/shared-bytes.ts';
 import type { Failure } from '../../../errors/outcome.ts';
 import type {
   Consumer,
@@ -16,7 +17,7 @@ import { defaultSettlement } from './terminus.ts';
 
 interface Encoded {
   readonly delivery: Delivery;
-  readonly payload: Buffer;
+  readonly payload: readonly Buffer[];
 }
 
 /** A link on which the client receives. It passes the client's credit to a consumer, and the consumer's deliveries to the client. */
@@ -86,7 +87,10 @@ export class ConsumerLink implements Link, Sender, ConsumerListener {
   }
 
   deliver(deliveries: readonly Delivery[]): void {
-    for (const delivery of deliveries) this.#queue.push({ delivery, payload: toAmqp(delivery) });
+    const { account } = this.#channel.connection.writer;
+    if (this.#isStopped) return;
+    for (const delivery of deliveries)
+      this.#queue.push({ delivery, payload: toAmqp(delivery).map((part) => account.share(part)) });
     this.#pump();
   }
 
@@ -108,7 +112,10 @@ export class ConsumerLink implements Link, Sender, ConsumerListener {
     this.#channel.connection.blockedSenders.delete(this);
     this.#channel.forget(this);
     this.#consumer?.setCredit(0);
-    for (const unsent of this.#queue.splice(0)) this.#consumer?.settle(unsent.delivery, 'released');
+    for (const unsent of this.#queue.splice(0)) {
+      this.#discard(unsent.payload);
+      this.#consumer?.settle(unsent.delivery, 'released');
+    }
     return Promise.resolve();
   }
 
@@ -161,14 +168,19 @@ export class ConsumerLink implements Link, Sender, ConsumerListener {
   }
 
   #send({ delivery, payload }: Encoded): void {
-    if (payload.length > this.#messageBytes) {
-      const text = `a message of ${payload.length} bytes exceeds the receiver's max-message-size`;
+    if (sizeOf(payload) > this.#messageBytes) {
+      this.#discard(payload);
+      const text = `a message of ${sizeOf(payload)} bytes exceeds the receiver's max-message-size`;
       return this.#host.fail(new AmqpError('amqp:link:message-size-exceeded', text));
     }
     this.#credit -= 1;
     this.#deliveryCount = (this.#deliveryCount + 1) >>> 0;
     this.#channel.connection.metrics.sent += 1;
     this.#channel.deliver(this, delivery, payload);
+  }
+
+  #discard(payload: readonly Buffer[]): void {
+    for (const part of payload) this.#channel.connection.writer.account.release(part);
   }
 
   /** Uses up the remaining credit once the drained messages have been written. */

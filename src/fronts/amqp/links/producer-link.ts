@@ -31,7 +31,7 @@ export class ProducerLink extends IncomingLink {
     };
     client.send(
       this.#destination ?? relayDestination(sections),
-      fromAmqp(sections, Date.now()),
+      fromAmqp(sections, client.wallMs()),
       then,
       transaction?.work,
     );

@@ -51,7 +51,8 @@ export class Sections {
   constructor(bytes: Buffer) {
     this.bytes = bytes;
     const decoder = new Decoder(bytes);
-    for (let previous = 0; decoder.at < bytes.length;) {
+    for (let previous = 0, count = 1; decoder.at < bytes.length; count += 1) {
+      if (count > limits.values) throw decodeError(`the message has more than ${limits.values} sections`);
       const start = decoder.at;
       const code = decoder.descriptor();
       if (!this.#mayFollow(code, previous))

@@ -1,3 +1,4 @@
+import { largeBytes } from '../../../bytes/shared-bytes.ts';
 import { isTemporary, parseAddress } from '../../destinations/address.ts';
 import type { Delivery, Destination } from '../../destinations/contracts.ts';
 import { descriptors } from '../codec/descriptors.ts';
@@ -7,19 +8,27 @@ import { restore } from './envelope.ts';
 import { encodeId } from './ids.ts';
 import type { Sections } from './sections.ts';
 
-/** Encodes a delivery. An AMQP client's message keeps its bytes, apart from the delivery count and the delivery annotations. */
-export function toAmqp(delivery: Delivery): Buffer {
+/**
+ * Encodes a delivery in parts, so that its recipients share a large body. An AMQP client's message keeps its bytes, apart from the
+ * delivery count and the delivery annotations.
+ */
+export function toAmqp(delivery: Delivery): Buffer[] {
+  const parts = partsOf(delivery);
+  return parts.length > 1 && delivery.message.body.length < largeBytes ? [Buffer.concat(parts)] : parts;
+}
+
+function partsOf(delivery: Delivery): Buffer[] {
   const sections = restore(delivery.message);
   if (sections === undefined) return convert(delivery);
   const { bytes, header, headerEnd, hopEnd } = sections;
   const deliveryCount = delivery.attempt - 1;
   if (isDeadLetter(delivery.message))
-    return Buffer.concat([
+    return [
       encodeHeader({ ...header, ttlMs: undefined, deliveryCount }),
       ...deadLetterSections(sections, delivery.message),
-    ]);
-  if (deliveryCount === 0 && header.deliveryCount === 0 && headerEnd === hopEnd) return bytes;
-  return Buffer.concat([encodeHeader({ ...header, deliveryCount }), bytes.subarray(hopEnd)]);
+    ];
+  if (deliveryCount === 0 && header.deliveryCount === 0 && headerEnd === hopEnd) return [bytes];
+  return [encodeHeader({ ...header, deliveryCount }), bytes.subarray(hopEnd)];
 }
 
 function encodeHeader({ isDurable, priority, ttlMs, deliveryCount }: Sections['header']): Buffer {
@@ -33,7 +42,7 @@ function encodeHeader({ isDurable, priority, ttlMs, deliveryCount }: Sections['h
 }
 
 /** Converts a message from another protocol. A property that does not fit its AMQP field remains an application property. */
-function convert({ message, id, bornMs, attempt }: Delivery): Buffer {
+function convert({ message, id, bornMs, attempt }: Delivery): Buffer[] {
   const remaining = new Map(Object.entries(message.properties));
   const take = (name: string, pattern?: RegExp): string | undefined => {
     const value = remaining.get(name);
@@ -64,13 +73,14 @@ function convert({ message, id, bornMs, attempt }: Delivery): Buffer {
     encode.string(take('JMSXGroupID') ?? message.messageGroup),
   ]);
   const entries = [...remaining].map(([name, value]) => [encode.string(name), encode.string(value)] as const);
-  return Buffer.concat([
+  return [
     header,
     ...(replyTo === undefined ? [] : [replyAnnotations(replyTo)]),
     properties,
     encode.described(descriptors.applicationProperties, encode.map(entries)),
-    encode.described(descriptors.data, encode.binary(message.body)),
-  ]);
+    encode.described(descriptors.data, encode.binaryHead(message.body.length)),
+    message.body,
+  ];
 }
 
 function replyAnnotations(replyTo: Destination): Buffer {

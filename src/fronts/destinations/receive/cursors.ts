@@ -1,24 +1,33 @@
-import { done, mapDone, type Outcome, type Refusal } from '../../../errors/outcome.ts';
+import { done, mapDone, refused, type Outcome, type Refusal } from '../../../errors/outcome.ts';
 import type { Subscription } from '../../../gateway/api.ts';
 import type { FilterExpression } from '../../../model/filter/message-filter.ts';
 import { versionOf } from '../../../model/placement.ts';
 import type { TopicConfig } from '../../../model/topics.ts';
+import type { Admission } from '../../../net/memory/admission.ts';
 import type { QueuePosition } from '../../../proto/read-wire.ts';
 import { delay, systemClock } from '../../../runtime/clock.ts';
 import type { BrokerContext, ClientContext } from '../context.ts';
 import { readStored, type StoredMessage } from '../stored/decode.ts';
-import { pageLimits, type SharedReads } from './shared-reads.ts';
+import { pageLimits, type Histories, type Page, type SharedReads } from './shared-reads.ts';
+import type { TagReads, TagWait } from './tag-reads.ts';
 
 /** Reads messages from a position that is kept only in memory. */
 export interface Cursor {
-  /** Reads the next page, which may be empty, and passes it to `take` in the same turn in which the position advances. */
-  next(take: (messages: readonly StoredMessage[]) => void): Promise<Outcome<void>>;
+  /**
+   * Reads the next page, which may be empty, and passes it to `take` in the same turn in which the position advances. If `admission`
+   * refuses the page, the position stays.
+   */
+  next(take: (messages: readonly StoredMessage[]) => void, admission: Admission): Promise<Outcome<void>>;
   /** Returns a function that reports whether the cursor has passed all messages that are stored now. */
   markEnd(): Promise<Outcome<() => boolean>>;
+  /** Ends a read that would otherwise wait for a message indefinitely. */
+  interrupt?(): void;
 }
 
 interface Selection {
   readonly topic: string;
+  /** Set for a temporary destination, which waits for the messages with its tag. */
+  readonly tagged?: { readonly tag: string; readonly reads: TagReads };
   readonly accepts: (message: StoredMessage) => boolean;
   readonly authorize: () => Refusal | undefined;
 }
@@ -30,7 +39,11 @@ export class TopicCursor implements Cursor {
   readonly #selection: Selection;
   /** The next offset by queue id, in the order in which the queues are read. */
   readonly #offsets = new Map<number, number>();
+  readonly #histories = new Map<number, number>();
   #layout = '';
+  /** The ends that the latest `markEnd` found. */
+  #marked: readonly QueuePosition[] = [];
+  #wait: TagWait | undefined;
 
   constructor(context: ClientContext, reads: SharedReads, selection: Selection) {
     this.#context = context;
@@ -39,22 +52,34 @@ export class TopicCursor implements Cursor {
   }
 
   async start(): Promise<Outcome<Cursor>> {
-    return mapDone(await this.#findEnds(), (ends) => {
-      this.#advance(ends);
-      return this;
-    });
+    const ends = await this.#findEnds();
+    if (ends.kind !== 'done') return ends;
+    this.#advance(ends.value);
+    const histories = await this.#reads.histories(this.#selection.topic, ends.value);
+    return histories.kind === 'done' ? (this.#verify(histories.value) ?? done(this)) : histories;
   }
 
-  async next(take: (messages: readonly StoredMessage[]) => void): Promise<Outcome<void>> {
+  async next(
+    take: (messages: readonly StoredMessage[]) => void,
+    admission: Admission,
+  ): Promise<Outcome<void>> {
     const { topic, accepts, authorize } = this.#selection;
     const config = this.#context.store.knownTopic(topic);
     const refreshed =
       config === undefined || layoutOf(config) === this.#layout ? done(null) : await this.#findEnds();
     if (refreshed.kind !== 'done') return refreshed;
     const from = Array.from(this.#offsets, ([queueId, queueOffset]) => ({ queueId, queueOffset }));
-    const page = await this.#reads.read(topic, from);
+    const page = await this.#read(from);
+    this.#wait = undefined;
+    if (
+      page.kind === 'done' &&
+      page.value.messages.some(accepts) &&
+      (await admission.admit(page.value.records)) === undefined
+    )
+      return done(undefined);
     return (
       authorize() ??
+      (page.kind === 'done' ? this.#verify(page.value.histories) : undefined) ??
       mapDone(page, ({ messages, positions }) => {
         const accepted = messages.filter(accepts);
         this.#advance(positions);
@@ -64,11 +89,26 @@ export class TopicCursor implements Cursor {
   }
 
   async markEnd(): Promise<Outcome<() => boolean>> {
-    return mapDone(
-      await this.#findEnds(),
-      (ends) => () =>
-        ends.every(({ queueId, queueOffset }) => (this.#offsets.get(queueId) ?? 0) >= queueOffset),
-    );
+    return mapDone(await this.#findEnds(), (ends) => {
+      this.#marked = ends;
+      this.interrupt();
+      return () => this.#hasPassed(ends);
+    });
+  }
+
+  interrupt(): void {
+    if (this.#wait !== undefined) this.#selection.tagged?.reads.end(this.#wait);
+  }
+
+  /** Up to a marked end, the cursor needs every page, because a drain waits for its position. */
+  #read(from: readonly QueuePosition[]): Promise<Outcome<Page>> {
+    const { topic, tagged } = this.#selection;
+    if (tagged === undefined || !this.#hasPassed(this.#marked)) return this.#reads.read(topic, from);
+    return new Promise((resolve) => (this.#wait = tagged.reads.wait(tagged.tag, from, resolve)));
+  }
+
+  #hasPassed(ends: readonly QueuePosition[]): boolean {
+    return ends.every(({ queueId, queueOffset }) => (this.#offsets.get(queueId) ?? 0) >= queueOffset);
   }
 
   /** Also adds the queues that the topic has gained, starting at their first message. */
@@ -83,6 +123,19 @@ export class TopicCursor implements Cursor {
         return queues.map(({ queueId, maxOffset }) => ({ queueId, queueOffset: maxOffset }));
       },
     );
+  }
+
+  /** Returns a refusal if the offsets predate a restore or recovery, because the cursor would skip new messages (S48). */
+  #verify(histories: Histories): Refusal | undefined {
+    for (const [queueId, history] of histories) {
+      if (history !== (this.#histories.get(queueId) ?? history))
+        return refused(
+          'POSITION_INVALID',
+          `topic ${this.#selection.topic} was restored or recovered; subscribe again`,
+        );
+      this.#histories.set(queueId, history);
+    }
+    return undefined;
   }
 
   #advance(positions: readonly QueuePosition[]): void {
@@ -129,7 +182,7 @@ export class BrowseCursor implements Cursor {
     return mapDone(page, ({ records, positions, isEnd }) => {
       this.#positions = positions;
       if (isEnd) this.#endedRead = this.#reads;
-      take(records.flatMap(readStored).filter((message) => !message.isExpired(Date.now())));
+      take(records.flatMap(readStored).filter((message) => !message.isExpired(this.#context.wallMs())));
     });
   }
 

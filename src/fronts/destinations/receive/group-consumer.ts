@@ -1,6 +1,13 @@
 import { done, type Checked, type Failure, type Outcome } from '../../../errors/outcome.ts';
 import { isUnavailable } from '../../../errors/retry-policy.ts';
-import type { Batch, FeedOptions, HostedConsumer, Lease, Subscription } from '../../../gateway/api.ts';
+import type {
+  Batch,
+  FeedOptions,
+  HostedConsumer,
+  Lease,
+  Subscription,
+  Unwatch,
+} from '../../../gateway/api.ts';
 import type { ClientContext } from '../context.ts';
 import type { Consumer, ConsumerListener, Delivery, Settlement, Transaction } from '../contracts.ts';
 import { readStored } from '../stored/decode.ts';
@@ -13,6 +20,7 @@ export class GroupConsumer implements Consumer {
   readonly #listener: ConsumerListener;
   readonly #hosted: HostedConsumer;
   readonly #ledger: Ledger<Lease>;
+  #unwatch: Unwatch | undefined;
   #isClosed = false;
 
   constructor(
@@ -46,6 +54,7 @@ export class GroupConsumer implements Consumer {
     const started = this.#hosted.start({ messages: 0, bytes: Infinity });
     if (started.kind === 'refused') return started;
     this.#context.tickers.add(this);
+    this.#unwatch = this.#subscription.onRefused((refusal) => this.#fail(refusal));
     this.#context.tracked.consumes(this.#subscription.topic, this.#subscription.group);
     return done(this);
   }
@@ -71,6 +80,7 @@ export class GroupConsumer implements Consumer {
   }
 
   async close(unsettled: 'released' | 'failed'): Promise<Outcome<null>> {
+    this.#unwatch?.();
     // A receive that is still waiting would lease the messages again as soon as they are given back.
     await this.#hosted.stop();
     this.#ledger.settleRemaining(unsettled);
@@ -88,7 +98,7 @@ export class GroupConsumer implements Consumer {
   }
 
   #deliver(deliveries: Batch['deliveries']): void {
-    const nowMs = Date.now();
+    const nowMs = this.#context.wallMs();
     let unused = 0;
     let isBlocked = false;
     for (const { record, handle, attempt } of deliveries)

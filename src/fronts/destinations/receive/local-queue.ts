@@ -1,7 +1,10 @@
 import { refused, type Failure } from '../../../errors/outcome.ts';
 import { defaultGroupSettings } from '../../../model/groups.ts';
-import type { BrokerContext } from '../context.ts';
+import { Account, evictionText } from '../../../net/memory/account.ts';
+import { Admission } from '../../../net/memory/admission.ts';
+import { deliveryMemory, deliveryMemoryLimits } from '../../../net/memory/delivery-memory.ts';
 import { destinationLimits } from '../limits.ts';
+import type { ClientScope } from '../scope.ts';
 import type { StoredMessage } from '../stored/decode.ts';
 import type { FinalSettlement } from '../transaction.ts';
 import type { Cursor } from './cursors.ts';
@@ -23,7 +26,7 @@ export interface Receiver {
   fail(failure: Failure): void;
 }
 
-const { bufferedMessages, bufferedBytes, bufferedBytesPerBroker } = destinationLimits;
+const { bufferedMessages, bufferedBytes } = destinationLimits;
 const clogged = refused(
   'LIMIT_EXCEEDED',
   `the temporary queue has reached its limit of ${bufferedMessages} messages or ${bufferedBytes} bytes that no selector matches; consume them`,
@@ -36,7 +39,9 @@ const clogged = refused(
 export class LocalQueue {
   readonly cursor: Cursor;
   readonly receivers = new Set<Receiver>();
-  readonly #context: BrokerContext;
+  readonly #context: ClientScope;
+  readonly #memory = new Account(() => this.#context.fail(refused('OVERLOADED', evictionText)));
+  readonly #admission = new Admission(() => this.wake());
   #waiting: Entry[] = [];
   #isSorted = true;
   #sequence = 0;
@@ -47,7 +52,7 @@ export class LocalQueue {
   #isScheduled = false;
   #isClosed = false;
 
-  constructor(context: BrokerContext, cursor: Cursor) {
+  constructor(context: ClientScope, cursor: Cursor) {
     this.#context = context;
     this.cursor = cursor;
     context.tickers.add(this);
@@ -75,16 +80,18 @@ export class LocalQueue {
       .catch(this.#context.onInternalError);
   }
 
-  /** Other queues may have freed some of the broker's buffer space. */
+  /** Other clients may have freed some of the memory budget. */
   tick(): void {
     if (!this.#isReading && this.#count > 0) this.wake();
   }
 
   close(): void {
     if (this.#isClosed) return;
+    this.cursor.interrupt?.();
     this.#isClosed = true;
     this.#waiting = [];
-    this.#context.usage.buffers -= this.#bytes;
+    this.#memory.close();
+    this.#admission.close();
     this.#context.tickers.delete(this);
   }
 
@@ -93,7 +100,7 @@ export class LocalQueue {
     if (this.#isClosed) return;
     this.#offerWaiting();
     const isFull = this.#count >= bufferedMessages || this.#bytes >= bufferedBytes;
-    const isStalled = isFull || (this.#count > 0 && this.#context.usage.buffers >= bufferedBytesPerBroker);
+    const isStalled = isFull || (this.#bytes >= deliveryMemoryLimits.smallBytes && deliveryMemory.isFull);
     const starved = [...this.receivers].filter(({ wantsMessages }) => wantsMessages);
     const isClogged =
       isFull && this.#waiting.length === this.#count && starved.length === this.receivers.size;
@@ -106,7 +113,7 @@ export class LocalQueue {
     if (!this.#isSorted) this.#waiting.sort((a, b) => a.sequence - b.sequence);
     this.#isSorted = true;
     const waiting = this.#waiting;
-    const nowMs = Date.now();
+    const nowMs = this.#context.wallMs();
     let kept = 0;
     let visited = 0;
     for (const entry of waiting) {
@@ -138,7 +145,7 @@ export class LocalQueue {
   }
 
   async #read(): Promise<void> {
-    if (this.#isReading) return;
+    if (this.#isReading || this.#admission.isWaiting) return;
     this.#isReading = true;
     const outcome = await this.cursor.next((messages) => {
       for (const stored of messages) {
@@ -146,7 +153,7 @@ export class LocalQueue {
         this.#waiting.push(entry);
         this.#account(entry, 1);
       }
-    });
+    }, this.#admission);
     this.#isReading = false;
     if (outcome.kind === 'done') this.wake();
     else this.#fail(outcome);
@@ -156,7 +163,9 @@ export class LocalQueue {
     if (this.#isClosed) return;
     this.#count += sign;
     this.#bytes += sign * stored.bytes;
-    this.#context.usage.buffers += sign * stored.bytes;
+    if (sign === 1) return this.#memory.hold(stored.encoded);
+    this.#memory.progressed(stored.bytes);
+    this.#memory.release(stored.encoded);
   }
 
   #fail(failure: Failure): void {

@@ -1,4 +1,5 @@
 import { mapDone, type Outcome } from '../../../errors/outcome.ts';
+import { deliveryMemory } from '../../../net/memory/delivery-memory.ts';
 import type { QueuePosition } from '../../../proto/read-wire.ts';
 import type { BrokerContext } from '../context.ts';
 import { readStored, type StoredMessage } from '../stored/decode.ts';
@@ -7,10 +8,16 @@ export const pageLimits = { maxMessages: 1024, maxBytes: 256 * 1024 } as const;
 export const allMessages = { kind: 'tag', expression: '*' } as const;
 const pollMs = 1500;
 
+export type Histories = ReadonlyMap<number, number>;
+
 export interface Page {
   readonly messages: readonly StoredMessage[];
+  /** The memory of the messages. */
+  readonly records: readonly Buffer[];
   /** Where the next read starts. */
   readonly positions: readonly QueuePosition[];
+  /** The history of each queue's broker group, by queue id. */
+  readonly histories: Histories;
 }
 
 /**
@@ -35,12 +42,23 @@ export class SharedReads {
     return read;
   }
 
+  /** Returns the histories to which the queues' offsets belong, without waiting for a message. */
+  async histories(topic: string, positions: readonly QueuePosition[]): Promise<Outcome<Histories>> {
+    const { store, retry } = this.#context;
+    const request = { topic, positions, filter: allMessages, pollMs: 0, maxMessages: 1, maxBytes: 1 };
+    return mapDone(await retry((limits) => store.read(request, limits)), (read) =>
+      byQueue(read.positions, read.histories),
+    );
+  }
+
   async #read(topic: string, positions: readonly QueuePosition[]): Promise<Outcome<Page>> {
     const { store, retry, logger } = this.#context;
-    const request = { topic, positions, filter: allMessages, pollMs, ...pageLimits };
+    const maxBytes = deliveryMemory.batchBytes(pageLimits.maxBytes);
+    const request = { topic, positions, filter: allMessages, pollMs, ...pageLimits, maxBytes };
     const outcome = await retry((limits) => store.read(request, limits), pageLimits.maxBytes);
-    return mapDone(outcome, ({ records, positions: next }) => {
-      const messages = records.flatMap(readStored);
+    return mapDone(outcome, ({ records, positions: next, histories }) => {
+      const shared = records.map((record) => deliveryMemory.buffers.deduplicate(record));
+      const messages = shared.flatMap(readStored);
       const skipped = sumOf(next) - sumOf(positions) - messages.length;
       if (skipped > 0)
         logger.warn(
@@ -48,9 +66,20 @@ export class SharedReads {
           'retention deleted messages before a non-durable subscriber read them',
         );
       // The leader serves the first queues first, so rotate them to keep a busy queue from starving the others.
-      return { messages, positions: [...next.slice(1), ...next.slice(0, 1)] };
+      return {
+        messages,
+        records: shared,
+        positions: [...next.slice(1), ...next.slice(0, 1)],
+        histories: byQueue(next, histories),
+      };
     });
   }
+}
+
+/** Omits the queues whose broker group has not responded. */
+function byQueue(positions: readonly QueuePosition[], histories: readonly number[]): Histories {
+  const all = positions.map(({ queueId }, at) => [queueId, histories[at] ?? 0] as const);
+  return new Map(all.filter(([, history]) => history > 0));
 }
 
 function sumOf(positions: readonly QueuePosition[]): number {

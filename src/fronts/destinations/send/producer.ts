@@ -1,4 +1,5 @@
 import { mapDone, refused, type Checked, type Outcome } from '../../../errors/outcome.ts';
+import { memoryBudget } from '../../../net/memory/budget.ts';
 import type { ClientContext } from '../context.ts';
 import type { Destination, Message, SendCallback } from '../contracts.ts';
 import { destinationLimits } from '../limits.ts';
@@ -48,7 +49,10 @@ export class Producer {
   send(destination: Destination, message: Message, then: SendCallback, transaction?: OpenTransaction): void {
     const bytes = sizeOf(message);
     this.#pendingBytes += bytes;
-    this.#isFull ||= this.#pendingBytes >= destinationLimits.pendingSendBytes;
+    memoryBudget.add('sends', bytes);
+    this.#isFull ||=
+      this.#pendingBytes >= destinationLimits.pendingSendBytes ||
+      memoryBudget.pausesSender(this.#pendingBytes);
     const callback: SendCallback = (outcome) => {
       if (outcome.kind === 'refused') {
         this.forget(destination);
@@ -119,6 +123,7 @@ export class Producer {
       message,
       target.value,
       destination.kind === 'topic' ? this.#context.connectionId : '',
+      this.#context.wallMs(),
     );
     if (storable.kind === 'refused') return callback(storable);
     if (transaction !== undefined) return callback(transaction.add(topic, storable.value, bytes));
@@ -129,7 +134,9 @@ export class Producer {
 
   #finished(bytes: number): void {
     this.#pendingBytes -= bytes;
+    memoryBudget.add('sends', -bytes);
     if (!this.#isFull || this.#pendingBytes > destinationLimits.pendingSendBytes / 2) return;
+    if (memoryBudget.pausesSender(this.#pendingBytes)) return;
     this.#isFull = false;
     this.#onReady();
   }

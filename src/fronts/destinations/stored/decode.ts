@@ -13,7 +13,7 @@ export class StoredMessage {
   readonly bornMs: number;
   /** Its user properties are the ones that selectors see. */
   readonly fields: MessageFields;
-  readonly #encoded: Buffer;
+  readonly encoded: Buffer;
   readonly #envelope: Envelope | undefined;
   readonly #expiresAtMs: number | undefined;
 
@@ -22,7 +22,7 @@ export class StoredMessage {
     this.id = id;
     this.fields = new MessageFields(encoded);
     this.bornMs = bornMs ?? this.fields.bornMs;
-    this.#encoded = encoded;
+    this.encoded = encoded;
     const { jms } = this.fields;
     this.#envelope =
       jms === undefined || jms.length > destinationLimits.envelopeBytes ? undefined : decodeEnvelope(jms);
@@ -30,7 +30,7 @@ export class StoredMessage {
   }
 
   get bytes(): number {
-    return this.#encoded.length;
+    return this.encoded.length;
   }
 
   get sender(): string {
@@ -43,7 +43,7 @@ export class StoredMessage {
 
   /** Returns a copy that does not keep the other messages of its read in memory. */
   copy(): StoredMessage {
-    return new StoredMessage(this.id, Buffer.from(this.#encoded), this.bornMs);
+    return new StoredMessage(this.id, Buffer.from(this.encoded), this.bornMs);
   }
 
   /** Decompresses the body if necessary. A body that cannot be decompressed is delivered as it was stored. */

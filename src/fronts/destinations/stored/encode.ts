@@ -31,10 +31,15 @@ export function sizeOf({ body, amqp, properties }: Message): number {
 }
 
 /** Converts a message to its stored form. The result is always valid in a pack, so one message cannot get its neighbors refused. */
-export function toStorable(message: Message, target: Target, sender: string): Checked<Storable> {
+export function toStorable(
+  message: Message,
+  target: Target,
+  sender: string,
+  nowMs: number,
+): Checked<Storable> {
   const { body, amqp, messageGroup } = message;
   const deliverAtMs = wholeTime(message.deliverAtMs);
-  const delayedUntilMs = delayOf(deliverAtMs, target);
+  const delayedUntilMs = delayOf(deliverAtMs, target, nowMs);
   const key = labelOf(message.properties['JMSCorrelationID']);
   const tag = target.tag ?? tagOf(message);
   const { properties, overflow } = splitProperties(withExpiration(message), (key ?? '') + (tag ?? ''));
@@ -49,9 +54,9 @@ function wholeTime(ms: number | undefined): number | undefined {
   return ms !== undefined && ms > 0 ? Math.min(Math.ceil(ms), timeMsMax) : undefined;
 }
 
-function delayOf(deliverAtMs: number | undefined, { type }: Target): number | undefined {
-  if (deliverAtMs !== undefined && deliverAtMs > Date.now()) return deliverAtMs;
-  return type === 'DELAY' ? Date.now() : undefined;
+function delayOf(deliverAtMs: number | undefined, { type }: Target, nowMs: number): number | undefined {
+  if (deliverAtMs !== undefined && deliverAtMs > nowMs) return deliverAtMs;
+  return type === 'DELAY' ? nowMs : undefined;
 }
 
 function labelOf(text = ''): string | undefined {

@@ -1,4 +1,4 @@
-import type { TrackedClient } from '../../../gateway/api.ts';
+import type { TrackedClient, Unwatch } from '../../../gateway/api.ts';
 import type { OpenedSession, SessionRef } from '../../../model/sessions/requests.ts';
 import {
   sessionField,
@@ -22,7 +22,7 @@ import type { FrontContext } from './context.ts';
 import type { HeldConnection, ConnectionHolder } from './holder.ts';
 import { messageProblem, type Login } from './login.ts';
 import { decodePacketIds } from './packet-ids.ts';
-import { beforeConnack, isViolation, problems } from './problems.ts';
+import { beforeConnack, closeProblem, isViolation, problems } from './problems.ts';
 import { workBytes, type Save, type Submitter, type Work } from './work.ts';
 
 /** A connection is paused while this much of its work is waiting to be stored. */
@@ -53,6 +53,8 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
   readonly #login: Omit<Login, 'will'>;
   readonly #isIdAssigned: boolean;
   readonly #isExpiryShortened: boolean;
+  readonly #willName: string | undefined;
+  readonly #watches: readonly Unwatch[];
   #subscriber: Subscriber | undefined;
   #tracked: TrackedClient | undefined;
   #isClosed = false;
@@ -75,6 +77,8 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
     this.#login = login;
     this.#isIdAssigned = connect.clientId === '';
     this.#isExpiryShortened = expiryMs < requestedMs;
+    this.#willName = connect.will?.name;
+    this.#watches = this.#watchLogin();
     holder.open(this, {
       name: this.clientId,
       user: login.rights.user,
@@ -110,8 +114,11 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
   }
 
   /** Closes the connection, and submits the close of its session. */
-  close(problem?: Problem): void {
+  close(cause?: Problem): void {
     if (this.#isClosed) return;
+    // Deleting a user also deletes its sessions, but the client needs to know that its credentials are no longer valid.
+    const { revocation } = this.#login.caller;
+    const problem = cause === undefined || revocation === undefined ? cause : closeProblem(revocation);
     const isAccepted = this.#tracked !== undefined;
     if (!isAccepted) this.#context.metrics.refused.connect += 1;
     this.link.close(isAccepted || problem === undefined ? problem : beforeConnack(problem));
@@ -144,6 +151,7 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
     if (problem !== undefined && isViolation(problem)) this.#context.metrics.refused.packet += 1;
     else if (this.link.hasPendingDisconnect) this.#closing = { close: 'discardWill' };
     this.#isClosed = true;
+    for (const unwatch of this.#watches) unwatch();
     if (this.#tracked === undefined) return this.#holder.remove(this);
     this.#tracked.close();
     this.#context.metrics.connections -= 1;
@@ -196,6 +204,15 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
     this.close(problems.stale);
   }
 
+  #watchLogin(): readonly Unwatch[] {
+    const { caller } = this.#login;
+    return [
+      caller.bindConnection((refusal) => this.close(closeProblem(refusal))),
+      // A shared subscription resumes when the client regains the right to it.
+      caller.onRightsChange(() => this.#subscriber?.drained()),
+    ];
+  }
+
   #publish(packet: Publish): void {
     const problem = messageProblem(packet, this.#login.rights);
     this.#submit(problem === undefined ? packet : { type: 'refused', packet, problem });
@@ -246,6 +263,8 @@ export class Connection implements HeldConnection, LinkListener, Recipient, Subm
   }
 
   #release(progress: Progress): void {
+    if (this.#willName !== undefined && !this.#login.rights.mayPublish(this.#willName))
+      this.#closing = { ...this.#closing, close: 'discardWill' };
     this.#holder.remove(this);
     this.#submit({ type: 'save', change: { ...this.#closing, ...progress }, onSaved: undefined });
   }

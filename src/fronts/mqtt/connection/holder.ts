@@ -56,7 +56,7 @@ export class ConnectionHolder {
       onFailed: (failure) => this.#onFailed(failure),
       onInternalError: (error) => context.gateway.onInternalError(error),
     });
-    this.steps = new StepQueue(context, this.#holder.id, (failure) => this.#holder.fail(failure));
+    this.steps = new StepQueue(context, this.#holder, (failure) => this.#holder.fail(failure));
     this.#holder.supervise(this.#start());
   }
 

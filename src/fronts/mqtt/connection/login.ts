@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import type { Refusal } from '../../../errors/outcome.ts';
 import { limits, type Caller, type MqttRights } from '../../../gateway/api.ts';
 import type { MqttMessage } from '../../../model/mqtt/message.ts';
 import { nameProblem } from '../../../model/mqtt/names.ts';
@@ -29,6 +30,8 @@ export function logIn(context: FrontContext, link: Link, connect: Connect): Logi
   if (authenticated.kind !== 'done') return connectProblem(authenticated);
   const caller = authenticated.value;
   if (caller.clients.closedRefusal() !== undefined) return problems.drained;
+  const refusal = sessionRefusal(caller, connect);
+  if (refusal !== undefined) return connectProblem(refusal);
   const text = clientIdProblem(connect);
   if (text !== undefined) return { code: reason.clientIdNotValid, text };
   const clientId = connect.clientId === '' ? `auto-${randomBytes(12).toString('hex')}` : connect.clientId;
@@ -62,4 +65,9 @@ function clientIdProblem({ clientId, version, isClean }: Connect): string | unde
   if (Buffer.byteLength(clientId) > clientIdBytesMax)
     return `the client id is longer than ${clientIdBytesMax} bytes`;
   return /\p{Cc}/u.test(clientId) ? 'the client id contains a control character' : undefined;
+}
+
+/** A user without rights gets no session (S43), so it can connect only if it asks to resume and keep nothing. */
+function sessionRefusal(caller: Login['caller'], connect: Connect): Refusal | undefined {
+  return connect.isClean && connect.sessionExpirySeconds === 0 ? undefined : caller.authorizeMessaging();
 }

@@ -10,6 +10,10 @@ export const problems = {
     code: reason.unspecifiedError,
     text: 'the session was taken over, deleted or disconnected by the cluster; connect again',
   },
+  rightsGranted: {
+    code: reason.unspecifiedError,
+    text: 'the user had no rights when this client connected; connect again to use its new rights',
+  },
   unavailable: {
     code: reason.serverBusy,
     text: 'this broker cannot reach the leader of its broker group; connect again, or use another broker',
@@ -26,7 +30,7 @@ export const problems = {
   },
   retainedTooLarge: {
     code: reason.quotaExceeded,
-    text: `the message was not stored, because a retained message may have at most ${sessionLimits.retainedBytes} bytes or the table of retained messages is full`,
+    text: `the message was not stored, because a retained message may have at most ${sessionLimits.retainedBytes} bytes or a quota is full (limits.retained, limits.retainedPerUser)`,
   },
 } as const satisfies Record<string, Problem>;
 
@@ -49,6 +53,14 @@ export function connectProblem({ code, message }: Refusal): Problem {
 /** Translates a refusal for a PUBACK, PUBREC or DISCONNECT. */
 export function publishProblem({ code, message }: Refusal): Problem {
   return { code: reasons[code] ?? reason.unspecifiedError, text: message };
+}
+
+/** Translates the reason for which the gateway closes a connection. */
+export function closeProblem({ code, message }: Refusal): Problem {
+  return {
+    code: code === 'UNAUTHORIZED' ? reason.notAuthorized : reason.administrativeAction,
+    text: message,
+  };
 }
 
 /** A CONNACK reports as "server unavailable" what a DISCONNECT reports as "server busy" or "server shutting down". */

@@ -3,12 +3,12 @@ import type { Failure, Refusal } from '../../../errors/outcome.ts';
 import { isOverQuota, isTransient } from '../../../errors/retry-policy.ts';
 import { limits } from '../../../gateway/api.ts';
 import type { StepRequest } from '../../../model/sessions/requests.ts';
-import { sessionTimes } from '../../../model/sessions/session.ts';
+import { memoryBudget } from '../../../net/memory/budget.ts';
 import { delay, systemClock } from '../../../runtime/clock.ts';
 import { Batch, withoutProgress, type Step } from './batch.ts';
 import type { FrontContext } from './context.ts';
 import { publishProblem } from './problems.ts';
-import { retry } from '../../retry.ts';
+import type { Holder } from '../../holder.ts';
 import { Throttle } from './throttle.ts';
 import { isClose, workBytes, type Submitter, type Work } from './work.ts';
 
@@ -35,7 +35,7 @@ interface Mark {
  */
 export class StepQueue {
   readonly #context: FrontContext;
-  readonly #holder: string;
+  readonly #holder: Pick<Holder<unknown>, 'id' | 'retry'>;
   readonly #onFailure: (failure: Failure) => void;
   /** The work in flight, followed by the waiting work. */
   #works: Work[] = [];
@@ -43,12 +43,17 @@ export class StepQueue {
   readonly #throttle = new Throttle();
   /** The size of all work, including the work that the throttle holds. */
   #bytes = 0;
+  #chargedBytes = 0;
   #mark: Mark | undefined;
   #running: Promise<void> | undefined;
   #hasFailed = false;
 
   /** @param onFailure must close all connections. The queue then stores only their closes. */
-  constructor(context: FrontContext, holder: string, onFailure: (failure: Failure) => void) {
+  constructor(
+    context: FrontContext,
+    holder: Pick<Holder<unknown>, 'id' | 'retry'>,
+    onFailure: (failure: Failure) => void,
+  ) {
     this.#context = context;
     this.#holder = holder;
     this.#onFailure = onFailure;
@@ -63,7 +68,7 @@ export class StepQueue {
   }
 
   submit(submitter: Submitter, work: Work): void {
-    this.#bytes += workBytes(work);
+    this.#count(workBytes(work));
     if (this.#throttle.isActive) {
       if (this.#throttle.hold(submitter, work)) return;
       if (isClose(work)) this.#release(submitter);
@@ -79,6 +84,14 @@ export class StepQueue {
   /** Resolves when the queue is empty, or the front has stopped. */
   async flush(): Promise<void> {
     await this.#running;
+  }
+
+  /** Changes the queue's size. A queue that has failed or stopped discards its messages, so it releases its memory budget. */
+  #count(bytes: number): void {
+    this.#bytes += bytes;
+    const charged = this.#hasFailed || this.#context.signal.aborted ? 0 : this.#bytes;
+    memoryBudget.add('sends', charged - this.#chargedBytes);
+    this.#chargedBytes = charged;
   }
 
   #enqueue(submitter: Submitter, work: Work): void {
@@ -108,6 +121,7 @@ export class StepQueue {
       if (failure !== undefined) await this.#fail(failure);
     } while ((this.#works.length > 0 || this.hasMark) && !signal.aborted);
     this.#running = undefined;
+    this.#count(0);
   }
 
   async #storeNext(worksMax: number): Promise<Failure | undefined> {
@@ -122,7 +136,7 @@ export class StepQueue {
     if (failure === undefined) {
       this.#submitters.splice(0, count);
       this.#works.splice(0, count);
-      this.#bytes -= bytes;
+      this.#count(-bytes);
       if (due === this.#mark) this.#mark = undefined;
       else if (this.#mark !== undefined) this.#mark.after -= count;
       batch.complete();
@@ -135,12 +149,15 @@ export class StepQueue {
   /** Sends steps until the leader has stored all of the batch that it accepts. */
   async #store(batch: Batch, due: Mark | undefined, bytes: number): Promise<Failure | undefined> {
     const { store, signal } = this.#context;
-    const timeoutMs = sessionTimes.isolationMs;
     for (;;) {
       const step = batch.build();
-      const request = { ...step, holder: this.#holder, mark: due === this.#mark ? due?.offset : undefined };
+      const request = {
+        ...step,
+        holder: this.#holder.id,
+        mark: due === this.#mark ? due?.offset : undefined,
+      };
       if (isEmpty(request)) return undefined;
-      const outcome = await retry((call) => store.step(request, call), { timeoutMs, signal, bytes });
+      const outcome = await this.#holder.retry((call) => store.step(request, call), bytes, signal);
       if (outcome.kind === 'done') {
         if (step.sends.length > 0) this.#throttle.endWait();
         if (!batch.exclude(step, outcome.value)) return undefined;
@@ -185,6 +202,7 @@ export class StepQueue {
     this.#mark = undefined;
     if (!this.#hasFailed) {
       this.#hasFailed = true;
+      this.#count(0);
       this.#onFailure(failure);
     } else if (isTransient(failure)) await delay(systemClock, closeRetryMs, this.#context.signal);
     else [this.#submitters, this.#works] = [[], []];

@@ -4,14 +4,7 @@ import type { Session } from '../../../model/sessions/session.ts';
 import type { Link } from '../wire/link.ts';
 import type { Acknowledgement, Problem, Subscribe, Unsubscribe } from '../wire/packets.ts';
 
-/** The meaning of each of a session's `fields`. */
-export const sessionField = {
-  subscriptions: 0,
-  /** The deliveries in flight. */
-  outgoing: 1,
-  /** The packet ids of the client's QoS 2 messages that await PUBREL. */
-  incoming: 2,
-} as const;
+export { sessionField } from '../../../model/mqtt/session-fields.ts';
 
 /** `expiryMs` is set, to 0, only by `detach`, to end a session whose messages retention has deleted. */
 export type Progress = Pick<SessionChange, 'position' | 'followsMark' | 'fields' | 'expiryMs'>;
@@ -63,6 +56,8 @@ export interface Subscribers {
 export type DropCause = 'expired' | 'tooLarge' | 'notAuthorized';
 
 export interface SubscribersOptions {
+  /** Returns the time by which messages expire. @default the system clock */
+  readonly wallMs?: () => number;
   /** Without it, shared subscriptions are refused. */
   readonly shared?: SharedSubscriptions;
   /** Called for each PUBLISH packet that is sent. */

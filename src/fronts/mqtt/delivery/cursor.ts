@@ -72,6 +72,7 @@ export class Cursor {
       if (!window.hasRoom(each.qos)) return this.#block(each.qos);
       const message = page.messages[indexAt(page, each.offset)];
       if (message?.offset === each.offset) {
+        if (!window.admit(message)) return this.#block(each.qos);
         for (const { filter, subscription } of this.routes)
           if (matchesFilter(filter, message.name)) this.match(subscription, message);
         window.resend(each, message, this.#match);
@@ -100,7 +101,7 @@ export class Cursor {
     const { qos } = this.#match;
     const { window } = this.owner;
     if (qos > 0 || message.offset >= this.connectedAt) {
-      if (window.hasRoom(qos)) {
+      if (window.hasRoom(qos) && window.admit(message)) {
         this.next = message.offset + 1;
         window.send(message, this.#match, 'queue');
       } else {

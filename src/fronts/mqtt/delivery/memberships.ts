@@ -1,12 +1,13 @@
 import type { StoredMqttMessage } from '../../../model/mqtt/message.ts';
 import type { StoredSubscription } from '../../../model/mqtt/subscriptions.ts';
 import { type Problem, reason } from '../wire/packets.ts';
-import type { Membership, SharedMember, SubscribersOptions } from './contracts.ts';
+import type { Membership, Recipient, SharedMember, SubscribersOptions } from './contracts.ts';
 import { idsOf, lowerQos } from './cursor.ts';
 import type { Window } from './window.ts';
 
 export interface MembershipsOwner {
   readonly options: SubscribersOptions;
+  readonly recipient: Pick<Recipient, 'maySubscribe'>;
   readonly window: Window;
   readonly subscriptions: readonly StoredSubscription[];
   /** Whether the connection accepts messages from shared subscriptions now, if its window has room. */
@@ -64,7 +65,7 @@ export class Memberships {
   }
 
   #member(filter: string): SharedMember {
-    const { window } = this.#owner;
+    const { window, recipient } = this.#owner;
     /** Returns the subscription if it can accept a message of any QoS. */
     const available = (): StoredSubscription | undefined => {
       const subscription = this.#owner.acceptsShared ? this.#subscription(filter) : undefined;
@@ -74,7 +75,8 @@ export class Memberships {
     };
     return {
       get hasRoom() {
-        return available() !== undefined;
+        // A member that has lost its right would reject every message, and use up the messages' attempts (S45).
+        return available() !== undefined && recipient.maySubscribe(filter);
       },
       offer(message: StoredMqttMessage, settle) {
         const subscription = available();

@@ -86,7 +86,7 @@ export class RetainedReplay {
     }
     const progress = this.progress.get(subscription.filter) ?? '';
     if (progress === true || message.name <= progress) return true;
-    if (!window.hasRoom(qos)) return false;
+    if (!window.hasRoom(qos) || !window.admit(message)) return false;
     this.progress.set(subscription.filter, message.name);
     window.send(message, match, 'retained');
     return true;

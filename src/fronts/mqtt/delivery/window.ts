@@ -22,6 +22,7 @@ export interface Delivery extends DeliveryOptions {
   readonly offset: number;
   readonly origin: Origin;
   stage: Stage;
+  sentMs?: number;
 }
 
 export interface WindowOwner {
@@ -90,6 +91,11 @@ export class Window {
     );
   }
 
+  /** Returns whether the message fits the memory budget. If not, the window has no room until it does. */
+  admit({ payload }: StoredMqttMessage): boolean {
+    return this.#owner.recipient.link.admit(payload);
+  }
+
   get lastId(): number {
     return this.#lastId;
   }
@@ -141,7 +147,7 @@ export class Window {
   send(message: StoredMqttMessage, { qos, retain, subscriptionIds }: Match, origin: Origin): void {
     const { recipient } = this.#owner;
     const { offset, expirySeconds } = message;
-    if (expirySeconds !== undefined && Date.now() > message.storedMs + expirySeconds * 1000)
+    if (expirySeconds !== undefined && this.#wallMs() > message.storedMs + expirySeconds * 1000)
       return this.#drop('expired', origin);
     if (!recipient.mayReceive(message.name)) return this.#drop('notAuthorized', origin);
     const id = qos === 0 ? 0 : this.#freeId();
@@ -222,6 +228,10 @@ export class Window {
     }
   }
 
+  #wallMs(): number {
+    return this.#owner.options.wallMs?.() ?? Date.now();
+  }
+
   #enqueue(delivery: Delivery, message: StoredMqttMessage): void {
     if (delivery.stage === 'queued' && this.#outbox.length === 0) return this.#publish(delivery, message);
     this.#outbox.push({ delivery, message });
@@ -231,6 +241,7 @@ export class Window {
   #publish(delivery: Delivery, message: StoredMqttMessage): void {
     const { recipient, options } = this.#owner;
     delivery.stage = 'sent';
+    if (message.expirySeconds !== undefined) delivery.sentMs = this.#wallMs();
     const isSent = recipient.link.publish(message, delivery);
     if (isSent) options.onDelivered?.(delivery.qos);
     else options.onDropped?.('tooLarge');

@@ -4,6 +4,9 @@ import { malformed, Reader } from './reader.ts';
 /** Packets are decoded synchronously, so all connections share one reader. */
 const sharedReader = new Reader();
 
+/** How many packets a connection processes in one turn of the event loop. One WebSocket message can hold two million. */
+export const packetsPerTurn = 32_768;
+
 /** Splits a byte stream into packets. */
 export class Framer {
   /** The first byte of the next packet. Valid after `readHeader` has returned true, like `packetBytes`. */
@@ -70,7 +73,7 @@ export class Framer {
 
   /** Visits the complete packets that no earlier call has visited, without consuming them. */
   lookAhead(visit: (first: number, reader: Reader) => void): void {
-    while (this.readHeader(this.#visitedBytes)) {
+    for (let count = 0; count < packetsPerTurn && this.readHeader(this.#visitedBytes); count += 1) {
       const reader = this.peek(this.packetBytes, this.#visitedBytes);
       if (reader === undefined) return;
       this.#visitedBytes += this.packetBytes;

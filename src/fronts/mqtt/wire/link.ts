@@ -17,6 +17,8 @@ export interface DeliveryOptions {
   readonly isDuplicate: boolean;
   readonly retain: boolean;
   readonly subscriptionIds: readonly number[];
+  /** The time from which the message's remaining expiry interval counts. @default the system clock */
+  readonly sentMs?: number;
 }
 
 /**
@@ -28,8 +30,10 @@ export interface Link {
   readonly version: Version;
   readonly remoteAddress: string;
   readonly transport: 'tcp' | 'tls' | 'ws' | 'wss';
-  /** Whether the client has too many unread bytes. The listener's `onDrain` follows when it has read them. */
+  /** Whether the client has too many unread bytes, or waits for memory. The listener's `onDrain` follows when that ends. */
   readonly isFull: boolean;
+  /** Returns whether a payload fits the memory budget. If not, the link is full until memory is reserved for it. */
+  admit(payload: Buffer): boolean;
   /** Whether a DISCONNECT with reason code 0 is among the packets that wait for `resume`. */
   readonly hasPendingDisconnect: boolean;
   /** Sends a successful CONNACK, and starts to pass on the packets that followed CONNECT. */

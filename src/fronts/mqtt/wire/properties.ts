@@ -1,5 +1,6 @@
-import type { Version } from './packets.ts';
-import { malformed, noBytes, protocolError, type Reader } from './reader.ts';
+import { reason, type Version } from './packets.ts';
+import { malformed, noBytes, PacketError, protocolError, type Reader } from './reader.ts';
+import { propertiesMax } from '../../../model/mqtt/properties.ts';
 
 /** The identifiers of the MQTT 5 properties that a client may send. */
 export const property = {
@@ -97,7 +98,9 @@ export function readProperties(reader: Reader, version: Version, place: Place): 
   const values: Partial<Record<Name, number>> = {};
   const runs: Buffer[] = [];
   let runStart = reader.at;
-  while (!reader.isDone) {
+  for (let count = 1; !reader.isDone; count += 1) {
+    if (count > propertiesMax)
+      throw new PacketError(reason.quotaExceeded, `the packet has more than ${propertiesMax} properties`);
     const start = reader.at;
     const { name, read, isForwarded } = ruleOf(reader.byte(), place);
     if (name !== 'user' && name in values) protocolError(`the property ${name} appears twice`);

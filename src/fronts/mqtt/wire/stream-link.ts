@@ -1,3 +1,4 @@
+import type { Refusal } from '../../../errors/outcome.ts';
 import type { StoredMqttMessage } from '../../../model/mqtt/message.ts';
 import { tickMs } from '../../transport/connection-set.ts';
 import type { Wire, WireListener } from '../../transport/wire.ts';
@@ -11,11 +12,12 @@ import {
   encodeRefusal,
   encodeResults,
 } from './encode-responses.ts';
-import { Framer } from './framer.ts';
+import { Framer, packetsPerTurn } from './framer.ts';
 import { limits } from './limits.ts';
 import type { Acceptance, DeliveryOptions, Link, LinkListener, OnConnect } from './link.ts';
 import { reason, type Acknowledgement, type Problem, type Version } from './packets.ts';
 import { malformed, PacketError } from './reader.ts';
+import { nextTurn } from '../../../runtime/map-in-turns.ts';
 
 const pingResponse = Buffer.of(firstByte.pingresp, 0);
 const acknowledgementBytes = 4;
@@ -41,6 +43,7 @@ export class StreamLink implements Link, WireListener {
   #unreadMs = 0;
   #isPaused = false;
   #isProcessing = false;
+  #isYielding = false;
   #hasInputEnded = false;
 
   constructor(wire: Wire, onConnect: OnConnect) {
@@ -61,7 +64,15 @@ export class StreamLink implements Link, WireListener {
   }
 
   get isFull(): boolean {
-    return this.#wire.isFull;
+    return this.#wire.isFull || this.#wire.awaitsMemory;
+  }
+
+  get bufferedBytes(): number {
+    return this.#framer.bufferedBytes;
+  }
+
+  get expectedBytes(): number {
+    return Math.min(this.#framer.packetBytes, limits.publishBytes);
   }
 
   get hasPendingDisconnect(): boolean {
@@ -74,6 +85,10 @@ export class StreamLink implements Link, WireListener {
     this.#state = 'open';
     this.#wire.accept();
     this.#processSoon();
+  }
+
+  admit(payload: Buffer): boolean {
+    return this.#wire.admit(payload);
   }
 
   publish(message: StoredMqttMessage, options: DeliveryOptions): boolean {
@@ -154,6 +169,10 @@ export class StreamLink implements Link, WireListener {
     this.close({ code: reason.keepAliveTimeout, text });
   }
 
+  onOverload({ message }: Refusal): void {
+    this.close({ code: reason.serverBusy, text: message });
+  }
+
   onShutdown(): void {
     this.close({ code: reason.serverShuttingDown, text: 'the broker is shutting down' });
   }
@@ -163,7 +182,7 @@ export class StreamLink implements Link, WireListener {
    * interval, so that the client does not mistake backpressure for a dead connection.
    */
   #keepClientAlive(): void {
-    this.#unreadMs = this.#wire.isPaused && !this.isFull ? this.#unreadMs + tickMs : 0;
+    this.#unreadMs = this.#wire.isPaused && !this.#wire.isFull ? this.#unreadMs + tickMs : 0;
     if (this.#wire.timeoutMs === 0 || this.#unreadMs < this.#wire.timeoutMs / 3) return;
     this.#unreadMs = 0;
     this.#respond(pingResponse);
@@ -189,7 +208,7 @@ export class StreamLink implements Link, WireListener {
 
   #queuedResponse(bytes: number): void {
     this.#wire.queued();
-    if (this.isFull) this.#responseBytes += bytes;
+    if (this.#wire.isFull) this.#responseBytes += bytes;
   }
 
   /** Defers processing, so that the listener is never called from within one of its own calls to the link. */
@@ -199,14 +218,18 @@ export class StreamLink implements Link, WireListener {
 
   get #isHeld(): boolean {
     if (this.#state !== 'open') return this.#state !== 'new';
-    return this.#isPaused || (this.#responseBytes >= limits.unsentResponseBytes && !this.#hasInputEnded);
+    return (
+      this.#isPaused ||
+      this.#isYielding ||
+      (this.#responseBytes >= limits.unsentResponseBytes && !this.#hasInputEnded)
+    );
   }
 
   #process(): void {
     if (this.#isProcessing) return;
     this.#isProcessing = true;
     try {
-      while (!this.#isHeld && this.#framer.readHeader() && this.#processPacket());
+      this.#processPackets();
       if (this.#state === 'open' && this.#isPaused) this.#lookAhead();
     } catch (error) {
       this.#fail(error);
@@ -216,6 +239,18 @@ export class StreamLink implements Link, WireListener {
       if (this.#framer.bufferedBytes >= limits.readAheadBytes) this.#wire.pause();
     } else if (this.#hasInputEnded) this.close();
     else this.#wire.resume();
+  }
+
+  #processPackets(): void {
+    for (let count = 1; !this.#isHeld && this.#framer.readHeader() && this.#processPacket(); count += 1)
+      if (count === packetsPerTurn) void this.#yield();
+  }
+
+  async #yield(): Promise<void> {
+    this.#isYielding = true;
+    await nextTurn();
+    this.#isYielding = false;
+    this.#process();
   }
 
   /** Finds the buffered packets that must not wait for `resume`. */

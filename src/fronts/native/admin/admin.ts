@@ -11,11 +11,17 @@ import { messageMethods } from './message-methods.ts';
 import { mqttMethods } from './mqtt-methods.ts';
 import { topicMethods } from './topic-methods.ts';
 import { userMethods } from './user-methods.ts';
+import { fieldLimits } from '../../../bytes/request-reader.ts';
+
+/** The smallest embedded message of an import is a property, which counts as three fields. */
+const importLimits = { fields: fieldLimits.batch, messages: Math.ceil(fieldLimits.batch / 3) };
 
 /** Serves `flotilla.v1.Admin`. */
 export function createAdminService(gateway: Gateway): FrontService {
   return {
-    definition: passUndecodable(loadService('flotilla/v1/admin.proto', 'flotilla.v1.Admin')),
+    definition: passUndecodable(
+      loadService('flotilla/v1/admin.proto', 'flotilla.v1.Admin', { ImportMessages: importLimits }),
+    ),
     implementation: {
       ...topicMethods(gateway),
       ...groupMethods(gateway),

@@ -1,5 +1,5 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js';
-import { mapDone, type Outcome } from '../../../errors/outcome.ts';
+import { done, mapDone, type Outcome } from '../../../errors/outcome.ts';
 import type { Details, Gateway } from '../../../gateway/api.ts';
 import { empty, unaryMethod } from '../unary-method.ts';
 import { topicFrom, topicMessage, topicUpdateFrom } from '../../../proto/admin-wire.ts';
@@ -57,17 +57,21 @@ export function topicMethods(gateway: Gateway): UntypedServiceImplementation {
     ),
     DescribeTopic: unaryMethod<DescribeTopicRequest__Output, DescribeTopicResponse>(
       gateway,
-      async ({ topics }, { name, partial }, limits) =>
-        mapDone(
+      async ({ topics }, { name, partial, sinceMs }, limits) => {
+        const since = sinceMs === 0 ? done([]) : await topics.since(name, sinceMs, limits);
+        if (since.kind !== 'done') return since;
+        return mapDone(
           await topics.describe(name, partial, limits),
           ({ value: { config, pending, expired, queues }, missing }) => ({
             topic: topicMessage(config),
             pending,
             expired,
             queues: [...queues],
+            since: [...since.value],
             missing,
           }),
-        ),
+        );
+      },
     ),
     ListTopics: unaryMethod(gateway, async ({ topics }, { partial }: ListTopicsRequest__Output, limits) =>
       mapDone(await topics.list(partial, limits), ({ value, missing }) => ({

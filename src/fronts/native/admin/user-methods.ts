@@ -36,9 +36,12 @@ export function userMethods(gateway: Gateway): UntypedServiceImplementation {
         empty(admin.setUser(request, limits)),
       );
     }),
+    EvictUser: unaryMethod(gateway, ({ change }, { name }: { name: string }, limits) =>
+      change.cluster(userChange('user.evict', name), limits, (admin) => empty(admin.evictUser(name, limits))),
+    ),
     DeleteUser: unaryMethod(gateway, ({ change }, { name }: { name: string }, limits) =>
       change.cluster(userChange('user.delete', name), limits, (admin) =>
-        empty(admin.changeAccess({ kind: 'deleteUser', user: name }, limits)),
+        empty(admin.deleteUser(name, limits)),
       ),
     ),
     SetRule: unaryMethod(gateway, ({ change }, { user, rule }: SetRuleRequest__Output, limits) =>

@@ -29,6 +29,7 @@ import { ResponseQueue } from './response-queue.ts';
 import { runOf } from './runs.ts';
 import { StreamSettler } from './settler.ts';
 import { defaultGroupSettings } from '../../../model/groups.ts';
+import { disableReadAhead } from '../../grpc/request-buffers.ts';
 import { filterOf } from '../filter.ts';
 
 interface SessionDeps {
@@ -43,8 +44,8 @@ interface SessionDeps {
 
 interface Opened {
   readonly clientId: string;
-  /** Whether the leader keeps renewing this stream's leases for as long as the client is alive. */
-  readonly autoRenew: boolean;
+  /** If it is 0, the leader keeps renewing this stream's leases for as long as the client is alive. */
+  readonly leaseMs: number;
   readonly subscription: Subscription;
   readonly settler: StreamSettler;
   readonly feed: Feed;
@@ -99,10 +100,15 @@ export class ConsumeSession {
 
   start(): void {
     const call = this.#call;
+    disableReadAhead(call);
     call.on('data', (frame: Buffer) => this.#onFrame(frame));
     call.on('end', () => this.#leave(undefined));
     // Clean up on `cancelled`, which grpc-js emits at the end of every call, even a successful one.
     call.once('cancelled', () => this.#close());
+    call.once(
+      'cancelled',
+      this.#deps.caller.onRevoked((reason) => this.#fail(reason)),
+    );
     // Send the response headers at once, to confirm to the client that the stream has reached this process.
     const headers = new Metadata();
     advertiseFormats(headers);
@@ -117,8 +123,9 @@ export class ConsumeSession {
   tick(): void {
     this.#responses.sendKeepalive();
     if (this.#opened === undefined) return;
-    const { clientId } = this.#opened;
-    const { group, topic } = this.#opened.subscription;
+    const { clientId, subscription, leaseMs } = this.#opened;
+    const { group, topic } = subscription;
+    if (!this.#isEnded) subscription.watchLeases(clientId, leaseMs);
     this.#keepAlive(clientId);
     const drained = this.#deps.caller.clients.streamRefusal(clientId);
     if (drained !== undefined) this.#leave(drained);
@@ -196,11 +203,16 @@ export class ConsumeSession {
     this.#opened = {
       client,
       clientId,
-      autoRenew: leaseMs === 0,
+      leaseMs,
       subscription,
       settler: new StreamSettler(subscription),
       feed: feed.value,
     };
+    this.#call.once(
+      'cancelled',
+      subscription.onRefused((refusal) => this.#fail(refusal)),
+    );
+    subscription.watchLeases(clientId, leaseMs);
     this.#reportLeader(subscription.topic);
     return undefined;
   }
@@ -262,6 +274,8 @@ export class ConsumeSession {
 
   #settle({ settler, subscription }: Opened, settlements: readonly Settlement[]): void {
     const denied = subscription.authorize();
+    // Ending the stream makes the client renew its credentials and send the settlements again.
+    if (denied?.code === 'UNAUTHORIZED') return this.#fail(denied);
     if (denied !== undefined) {
       const settled = settlements.map(({ sequence }) => ({ sequence, outcome: denied }));
       this.#responses.send({ ...nothing, settled });
@@ -319,6 +333,7 @@ export class ConsumeSession {
   }
 
   #fail(failure: Refusal): void {
+    if (this.#isEnded) return;
     this.#isEnded = true;
     this.#opened?.feed.close();
     this.#responses.end(failure);
@@ -332,8 +347,7 @@ export class ConsumeSession {
     this.#deps.onEnd();
     // The stream ended cleanly only if `stopped` reached the client. Otherwise, the client may have missed some deliveries.
     const isOrderly = this.#stopped && hasSentAll && !wasReset(this.#call);
-    if (this.#opened?.autoRenew === true && !isOrderly)
-      this.#deps.caller.clients.cutOff(this.#opened.clientId);
+    if (this.#opened?.leaseMs === 0 && !isOrderly) this.#deps.caller.clients.cutOff(this.#opened.clientId);
   }
 }
 

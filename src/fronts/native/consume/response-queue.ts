@@ -1,8 +1,10 @@
 import type { ServerDuplexStream } from '@grpc/grpc-js';
 import type { Refusal } from '../../../errors/outcome.ts';
+import { outboxOf, streamBelow } from '../../../net/joined-messages.ts';
+import type { Outbox } from '../../../net/memory/outbox.ts';
 import { encodeConsumeResponse, type ConsumeResponse } from '../../../proto/consume/responses.ts';
 import type { UnreadBytes } from '../../../gateway/api.ts';
-import { writeParts } from '../../../net/message-parts.ts';
+import { withPrefix } from '../../../net/message-parts.ts';
 import { serverError } from '../server-error.ts';
 
 /**
@@ -24,6 +26,8 @@ interface Waiting {
  */
 export class ResponseQueue {
   readonly #call: ServerDuplexStream<Buffer, Buffer>;
+  /** Undefined if grpc-js does not expose the call's HTTP/2 stream. */
+  readonly #outbox: Outbox | undefined;
   readonly #onDrain: () => void;
   readonly #unread: UnreadBytes;
   /** The responses that are still buffered in this process. */
@@ -34,6 +38,8 @@ export class ResponseQueue {
 
   /** @param onDrain called when a response has been written, which frees buffer space */
   constructor(call: ServerDuplexStream<Buffer, Buffer>, unread: UnreadBytes, onDrain: () => void) {
+    const stream = streamBelow(call);
+    this.#outbox = stream && outboxOf(stream);
     this.#call = call;
     this.#unread = unread;
     this.#onDrain = onDrain;
@@ -50,11 +56,11 @@ export class ResponseQueue {
       return;
     }
     this.#isSilent = false;
-    const { parts, bytes, retainedBytes } = encodeConsumeResponse(response);
-    const waiting = { lost, release: this.#unread.add(this.#call.getPeer(), retainedBytes) };
+    const { parts, bytes } = encodeConsumeResponse(response);
+    const waiting = { lost, release: this.#unread.add(this.#call.getPeer(), bytes) };
     this.#waiting.add(waiting);
     this.#bytes += bytes;
-    writeParts(this.#call, parts, () => {
+    this.#write(parts, () => {
       // This callback may never run if the connection breaks.
       if (!this.#waiting.delete(waiting)) return;
       waiting.release();
@@ -68,7 +74,7 @@ export class ResponseQueue {
    * this method periodically.
    */
   sendKeepalive(): void {
-    if (this.#isSilent && this.#waiting.size === 0 && !this.#ended) writeParts(this.#call, []);
+    if (this.#isSilent && this.#waiting.size === 0 && !this.#ended) this.#write([]);
     this.#isSilent = true;
   }
 
@@ -76,8 +82,16 @@ export class ResponseQueue {
   end(failure?: Refusal): void {
     if (this.#ended) return;
     this.#ended = true;
-    if (failure === undefined) this.#call.end();
-    else this.#call.emit('error', serverError(failure));
+    const end = (): void =>
+      void (failure === undefined ? this.#call.end() : this.#call.emit('error', serverError(failure)));
+    if (this.#outbox === undefined) end();
+    else this.#outbox.finish(end);
+  }
+
+  #write(parts: readonly Buffer[], onWritten?: () => void): void {
+    if (this.#outbox === undefined) return void this.#call.write(Buffer.concat(parts), onWritten);
+    this.#outbox.add(withPrefix(parts), onWritten);
+    this.#outbox.flush();
   }
 
   /** Cleans up after the call has ended for any reason. Returns whether all responses had been written. */

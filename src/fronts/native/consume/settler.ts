@@ -5,6 +5,7 @@ import type { Settled, SettledRun } from '../../../proto/consume/responses.ts';
 import { packLimits } from '../../../model/message/pack/layout.ts';
 import { limits, type CallLimits, type Subscription } from '../../../gateway/api.ts';
 import { addNumber } from '../../../model/number-ranges.ts';
+import { nextTurn, weightPerTurn } from '../../../runtime/map-in-turns.ts';
 
 /** The maximum length of a receipt handle in a request. All handles that brokers issue are shorter. */
 const handleCharsMax = 512;
@@ -29,6 +30,7 @@ export class StreamSettler {
     const checks: Settlement[] = [];
     const invalid: Settled[] = [];
     let messages = 0;
+    let turn: Promise<void> | undefined;
     for (const settlement of settlements) {
       messages += settlement.count;
       const fault = messages > packLimits.messages ? tooMany : faultOf(settlement);
@@ -36,7 +38,12 @@ export class StreamSettler {
       if (fault !== undefined) invalid.push({ sequence, outcome: refused('INVALID_ARGUMENT', fault) });
       else if (settlement.action === 'acknowledge') acks.push(settlement);
       else if (settlement.action === 'check') checks.push(settlement);
-      else results.push(this.#change(settlement, callLimits).then((outcome) => [{ sequence, outcome }]));
+      else {
+        const change = (): Promise<Settled[]> =>
+          this.#change(settlement, callLimits).then((outcome) => [{ sequence, outcome }]);
+        // Each change is a separate request to the leader, so a long list must not start in one turn of the event loop.
+        if (results.push(after(turn, change)) % weightPerTurn === 0) turn = after(turn, nextTurn);
+      }
     }
     if (invalid.length > 0) results.push(Promise.resolve(invalid));
     if (acks.length > 0) results.push(this.#settleBatch('ack', acks, callLimits));
@@ -82,6 +89,10 @@ export class StreamSettler {
       handles: action === 'extend' ? handles : [],
     }));
   }
+}
+
+function after<T>(turn: Promise<void> | undefined, run: () => Promise<T>): Promise<T> {
+  return turn?.then(run) ?? run();
 }
 
 /** Adds `first` to the start index of each range. `pairs` lists the ranges in the form `[start, count, start, count, ...]`. */

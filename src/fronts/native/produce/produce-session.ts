@@ -28,6 +28,8 @@ import {
   type ProduceResult,
   type ProduceHeader,
 } from '../../../proto/produce-wire.ts';
+import { serverError } from '../server-error.ts';
+import { disableReadAhead } from '../../grpc/request-buffers.ts';
 
 /** Counters summed over all produce streams of this server. */
 export interface ProduceStats {
@@ -93,6 +95,7 @@ export class ProduceSession {
   start(): void {
     const call = this.#call;
     this.#deps.stats.streams += 1;
+    disableReadAhead(call);
     call.on('data', (frame: Buffer) => this.#onFrame(frame));
     call.on('drain', () => {
       this.#blocked = false;
@@ -104,6 +107,8 @@ export class ProduceSession {
     });
     for (const event of ['cancelled', 'error', 'close']) call.on(event, () => this.#closed.abort());
     this.#closed.signal.addEventListener('abort', () => this.#client.close());
+    const unwatch = this.#deps.caller.onRevoked((reason) => call.emit('error', serverError(reason)));
+    this.#closed.signal.addEventListener('abort', unwatch);
     // Send the response headers at once, because the client waits for them before it sends its first request.
     const headers = new Metadata();
     advertiseFormats(headers);
@@ -195,6 +200,8 @@ export class ProduceSession {
 
   async #store(prepared: PreparedMessages, isApart: boolean, limits: CallLimits): Promise<Outcome<Places>> {
     const { caller } = this.#deps;
+    // CLOSED makes the client retry on a new stream, which it may open with renewed credentials.
+    if (caller.revocation !== undefined) return refused('CLOSED', caller.revocation.message);
     const drained = caller.clients.streamRefusal(this.#clientId);
     if (drained !== undefined) return drained;
     const { topic, types } = prepared;

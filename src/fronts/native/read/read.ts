@@ -67,7 +67,7 @@ export function createReadService(gateway: Gateway, selfName?: string): FrontSer
       // Count the response as unread until the call ends. grpc-js emits `cancelled` at the end of every call, even a successful
       // one.
       if (outcome.kind === 'done' && !call.cancelled)
-        call.once('cancelled', unread.add(connection, outcome.value.retainedBytes));
+        call.once('cancelled', unread.add(connection, outcome.value.bytes));
       return outcome;
     });
     serve(call, (error, response) => {

@@ -1,6 +1,8 @@
 import type { handleUnaryCall } from '@grpc/grpc-js';
 import { mapDone, refused } from '../../../errors/outcome.ts';
 import type { Gateway } from '../../../gateway/api.ts';
+import { memoryBudget, smallBytes } from '../../../net/memory/budget.ts';
+import { respondWithParts } from '../../../net/message-parts.ts';
 import { passUndecodable } from '../../../proto/decoding.ts';
 import {
   decodeReplyCall,
@@ -22,6 +24,10 @@ const notReading = refused(
   'OVERLOADED',
   'the client has not read earlier responses on this connection; read them before sending more requests',
 );
+const noMemory = refused(
+  'OVERLOADED',
+  'too many large requests await a reply; retry later, or raise memory.budgetBytes',
+);
 
 /** Serves `flotilla.v1.Requests`. */
 export function createRequestService(gateway: Gateway): FrontService {
@@ -32,14 +38,22 @@ export function createRequestService(gateway: Gateway): FrontService {
       if (timeoutMs < 1 || timeoutMs > timeoutMsMax) return badTimeout;
       if (unread.isFull(connection)) return notReading;
       const deadlineMs = Math.min(limits.deadlineMs, performance.now() + timeoutMs);
-      const reply = await caller.classic.requests.request(message, { deadlineMs, signal: limits.signal });
+      // The message and its record stay in memory until the reply arrives.
+      const bytes = message.length > smallBytes ? 2 * message.length : 0;
+      if (bytes > 0 && !memoryBudget.tryAdd('transactions', bytes)) return noMemory;
+      const reply = await caller.classic.requests
+        .request(message, { deadlineMs, signal: limits.signal })
+        .finally(() => memoryBudget.add('transactions', -bytes));
       const outcome = mapDone(reply, encodeRequestResponse);
       // grpc-js emits `cancelled` at the end of every call, even a successful one.
       if (outcome.kind === 'done' && !call.cancelled)
         call.once('cancelled', unread.add(connection, outcome.value.length));
       return outcome;
     });
-    serve(call, callback);
+    serve(call, (error, response) => {
+      if (error === null && Buffer.isBuffer(response)) respondWithParts(call, [response], callback);
+      else callback(error);
+    });
   };
   const reply = unaryMethod(gateway, async ({ classic }, call: ReplyCall, limits) =>
     mapDone(await classic.requests.reply(call.message, call, limits), encodeReplyResponse),

@@ -13,7 +13,7 @@ import { isPerBrokerGroup } from '../../../model/resource-key.ts';
 import { topicTypes, type Permission, type TopicStatus, type TopicType } from '../../../model/topics.ts';
 import { permissions } from '../../../proto/remoting/codes.ts';
 import { optionalInt, requiredInt, requiredText } from '../../../proto/remoting/fields.ts';
-import { callLimits, parseBody, type BrokerCall, type Call } from '../call.ts';
+import { callLimits, jsonList, jsonTexts, parseBody, type BrokerCall, type Call } from '../call.ts';
 import { failureResponse, success, unwrap, type Response } from '../response.ts';
 import { outcomeOf, unsupported, unwrapUnless } from './requests.ts';
 
@@ -24,9 +24,9 @@ const topicConfig = z.object({
   readQueueNums: z.int(),
   writeQueueNums: z.int(),
   perm: z.int().default(readWrite),
-  attributes: z.record(z.string(), z.string()).default({}),
+  attributes: jsonTexts.default({}),
 });
-const topicList = z.object({ topicConfigList: z.array(topicConfig) });
+const topicList = z.object({ topicConfigList: jsonList(topicConfig) });
 
 /** The attributes whose value Flotilla cannot change. */
 const fixedAttributes = new Map([

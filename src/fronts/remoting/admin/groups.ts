@@ -9,7 +9,7 @@ import {
   type RetryPolicy,
 } from '../../../model/groups.ts';
 import { requiredText } from '../../../proto/remoting/fields.ts';
-import { callLimits, parseBody, type BrokerCall } from '../call.ts';
+import { callLimits, jsonList, jsonTexts, parseBody, type BrokerCall } from '../call.ts';
 import { jsonResponse, success, unwrap, type Response } from '../response.ts';
 import { dataVersion, mapBounded, outcomeOf, unsupported } from './requests.ts';
 
@@ -25,7 +25,7 @@ const fixedSettings = {
 
 const retryPolicy = z.object({
   type: z.enum(['CUSTOMIZED', 'EXPONENTIAL']).default('CUSTOMIZED'),
-  customizedRetryPolicy: z.object({ next: z.array(z.int()) }).nullish(),
+  customizedRetryPolicy: z.object({ next: jsonList(z.int()) }).nullish(),
   exponentialRetryPolicy: z.object({ initial: z.int(), max: z.int(), multiplier: z.number() }).nullish(),
 });
 
@@ -37,9 +37,9 @@ const groupConfig = z.looseObject({
     .max(groupLimits.attempts - 1)
     .optional(),
   groupRetryPolicy: retryPolicy.nullish(),
-  attributes: z.record(z.string(), z.string()).nullish(),
+  attributes: jsonTexts.nullish(),
 });
-const groupList = z.object({ groupConfigList: z.array(groupConfig) });
+const groupList = z.object({ groupConfigList: jsonList(groupConfig) });
 
 /** Serves UPDATE_AND_CREATE_SUBSCRIPTIONGROUP. */
 export async function updateGroup({ command, caller }: BrokerCall): Promise<Response> {

@@ -1,46 +1,97 @@
-import { splitAddress } from '../../../net/address.ts';
 import { responseCodes } from '../../../proto/remoting/codes.ts';
 import type { Command } from '../../../proto/remoting/command.ts';
 import type { Response } from '../response.ts';
+import type { Session } from '../session.ts';
 
 /** How long a failure is remembered. It covers the client's timeout for the offset query and its next request. */
 const rememberedMs = 15_000;
 const entriesMax = 100_000;
+const entriesPerConnectionMax = 256;
+const keyCharsMax = 256;
 
-interface Client {
-  readonly address: string;
+interface Request {
+  readonly session: Session;
+  readonly command: Command;
+  /** Undefined if the credentials were missing or wrong. */
+  readonly user: string | undefined;
 }
+
+interface QueryResult {
+  readonly hasFailed: boolean;
+  readonly startMs: number;
+  readonly untilMs: number;
+}
+/** The latest result for each key, oldest first. */
+type Results = Map<string, QueryResult>;
 
 /**
  * Remembers the offset queries that failed. The Java 4.x and C++ clients take a failed query to mean that the consumer group is
- * new, and then ask for the end of the queue. If that request succeeded, they would skip the whole backlog. The key has the
- * client's host and not its connection, because a client reconnects after a timeout.
+ * new, and then ask for the end of the queue. If that request succeeded, they would skip the whole backlog.
+ *
+ * A client may reconnect in between, so a failure also applies to the same user's newer connections, unless heartbeats show that
+ * they belong to other clients. Hosts identify nothing, because all clients behind a load balancer have the same one.
  */
 export class FailedQueries {
-  /** When each failure is forgotten, oldest first. */
-  readonly #untilMs = new Map<string, number>();
+  readonly #byConnection = new WeakMap<Session, Results>();
+  readonly #byClient: Results = new Map();
 
   /** Records the response to an offset query. Undefined means that the query got no response. */
-  note(client: Client, query: Command, response: Response | undefined): void {
-    this.#untilMs.delete(keyOf(client, query));
-    if (
-      response !== undefined &&
-      (response.code === undefined || response.code === responseCodes.queryNotFound)
-    )
-      return;
-    const nowMs = performance.now();
-    for (const [key, untilMs] of this.#untilMs) {
-      if (untilMs > nowMs && this.#untilMs.size < entriesMax) break;
-      this.#untilMs.delete(key);
-    }
-    this.#untilMs.set(keyOf(client, query), nowMs + rememberedMs);
+  note({ session, command, user }: Request, response: Response | undefined, startMs: number): void {
+    const hasFailed = isFailure(response);
+    const result = { hasFailed, startMs, untilMs: performance.now() + rememberedMs };
+    const queue = queueOf(command);
+    const own = this.#byConnection.get(session) ?? new Map<string, QueryResult>();
+    this.#byConnection.set(session, own);
+    remember(own, queue, result, entriesPerConnectionMax);
+    // Without authentication, all clients are one user. Only a timeout then outlives its connection, because no client can cause one.
+    if (!hasFailed || user === undefined || (user === '' && response !== undefined)) return;
+    for (const client of ['any', clientOf(session)])
+      remember(this.#byClient, `${bounded(user)} ${client} ${queue}`, result, entriesMax);
   }
 
-  has(client: Client, request: Command): boolean {
-    return (this.#untilMs.get(keyOf(client, request)) ?? 0) > performance.now();
+  has({ session, command, user }: Request): boolean {
+    const queue = queueOf(command);
+    const own = recall(this.#byConnection.get(session), queue);
+    if (own !== undefined) return own.hasFailed;
+    const clients = session.membership === undefined ? ['any'] : ['unknown', clientOf(session)];
+    return clients.some(
+      (client) =>
+        session.openedMs >= (recall(this.#byClient, `${user} ${client} ${queue}`)?.startMs ?? Infinity),
+    );
   }
 }
 
-function keyOf({ address }: Client, { fields }: Command): string {
-  return `${splitAddress(address).host} ${fields['queueId']} ${fields['topic']}`.slice(0, 256);
+function isFailure(response: Response | undefined): boolean {
+  return (
+    response === undefined || (response.code !== undefined && response.code !== responseCodes.queryNotFound)
+  );
+}
+
+/** Returns a copy, because a substring would keep the whole request header in memory. */
+function bounded(text: string): string {
+  return Buffer.from(text.slice(0, keyCharsMax)).toString();
+}
+
+function queueOf({ fields }: Command): string {
+  return bounded(`${fields['queueId']} ${fields['topic']}`);
+}
+
+function clientOf({ membership }: Session): string {
+  return membership === undefined ? 'unknown' : bounded(`id ${membership.client.clientId}`);
+}
+
+function recall(results: Results | undefined, key: string): QueryResult | undefined {
+  const result = results?.get(key);
+  return result !== undefined && result.untilMs > performance.now() ? result : undefined;
+}
+
+/** Keeps the earliest `startMs`, so that a second failure does not exempt a client that reconnected after the first. */
+function remember(results: Results, key: string, result: QueryResult, sizeMax: number): void {
+  const startMs = Math.min(result.startMs, recall(results, key)?.startMs ?? Infinity);
+  results.delete(key);
+  for (const [oldest, { untilMs }] of results) {
+    if (untilMs > performance.now() && results.size < sizeMax) break;
+    results.delete(oldest);
+  }
+  results.set(key, { ...result, startMs });
 }

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { classicGroupKey, classicTopicKey, detachedLimits } from '../../../gateway/api.ts';
 import type { MessageQueue } from '../../../proto/remoting/fastjson.ts';
-import { holdMs, parseBody, type BrokerCall } from '../call.ts';
+import { holdMs, jsonList, parseBody, type BrokerCall } from '../call.ts';
 import { jsonResponse, success, unwrap, type Response } from '../response.ts';
 
 /** How long a lock request waits for a leader. Clients time out after 1 s. */
@@ -10,7 +10,7 @@ const lockHoldMs = 900;
 const lockBody = z.object({
   clientId: z.string(),
   consumerGroup: z.string(),
-  mqSet: z.array(z.object({ brokerName: z.string(), queueId: z.int(), topic: z.string() })).nullish(),
+  mqSet: jsonList(z.object({ brokerName: z.string(), queueId: z.int(), topic: z.string() })).nullish(),
 });
 
 /** Serves LOCK_BATCH_MQ. A failure must be an error and not an empty list, which would make the client stop consuming at once. */

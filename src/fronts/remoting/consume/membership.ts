@@ -5,7 +5,7 @@ import type { ClassicClient, ClassicConsumer, ClassicStart } from '../../../mode
 import type { FilterExpression } from '../../../model/filter/message-filter.ts';
 import { responseCodes } from '../../../proto/remoting/codes.ts';
 import { optionalText, requiredText } from '../../../proto/remoting/fields.ts';
-import { callLimits, parseBody, type BrokerCall } from '../call.ts';
+import { callLimits, jsonList, parseBody, type BrokerCall } from '../call.ts';
 import { classicIdentity } from '../client-identity.ts';
 import { peerOf } from '../peer.ts';
 import { failureResponse, isTransient, jsonResponse, success, unwrap, type Response } from '../response.ts';
@@ -26,13 +26,16 @@ const consumerData = z.object({
   consumeType: enumValue,
   messageModel: enumValue,
   consumeFromWhere: enumValue,
-  subscriptionDataSet: z.array(subscriptionData).nullish(),
+  subscriptionDataSet: jsonList(subscriptionData).nullish(),
 });
+
+/** The maximum number of consumer groups, and separately of producer groups, in a heartbeat. */
+export const groupsPerClient = 2048;
 
 const heartbeatBody = z.object({
   clientID: z.string(),
-  consumerDataSet: z.array(consumerData).nullish(),
-  producerDataSet: z.array(z.object({ groupName: z.string() })).nullish(),
+  consumerDataSet: jsonList(consumerData, groupsPerClient).nullish(),
+  producerDataSet: jsonList(z.object({ groupName: z.string() }), groupsPerClient).nullish(),
 });
 
 const starts = new Map<unknown, ClassicStart>([
@@ -93,14 +96,21 @@ function filterOf({ subString, expressionType }: z.infer<typeof subscriptionData
 }
 
 function register(call: BrokerCall, client: ClassicClient): Promise<Refusal | undefined> {
-  const { session, classic } = call;
+  const {
+    session,
+    caller,
+    classic: { members },
+  } = call;
   const peer = session.membership?.peer ?? peerOf(call);
-  session.membership = { client, peer, members: classic.members };
+  session.membership?.unwatch();
+  // Registering again removes the consumers that have lost a right, so that the other members take over their queues.
+  const unwatch = caller.onRightsChange(() => void members.register(peer, client));
+  session.membership = { client, peer, members, unwatch };
   const tracked = session.tracked(call);
   tracked?.reintroduce(classicIdentity(call.command, session));
   for (const { group, subscriptions } of client.consumers)
     for (const { topic } of subscriptions) tracked?.consumes(topic, group);
-  return classic.members.register(peer, client);
+  return members.register(peer, client);
 }
 
 /** Serves UNREGISTER_CLIENT. */

@@ -75,11 +75,11 @@ export async function getEarliestStoreTime(call: BrokerCall): Promise<Response> 
   return { fields: toFields({ timestamp: firstMs === 0 ? -1 : firstMs }) };
 }
 
-function refuseAfterFailedQuery({ command, session, front }: BrokerCall): void {
-  if (front.failedQueries.has(session, command))
+function refuseAfterFailedQuery({ command, session, caller, front }: BrokerCall): void {
+  if (front.failedQueries.has({ session, command, user: caller.user }))
     throw new ResponseError(
       responseCodes.serviceNotAvailable,
-      "a consumer on this host has just failed to read its group's offset on this queue, and might skip messages; retry later",
+      "a consumer has just failed to read its group's offset on this queue, and might skip messages; retry later",
     );
 }
 

@@ -1,10 +1,12 @@
+import { sizeOf } from '../../../bytes/shared-bytes.ts';
 import { limits, Rejected } from '../../../gateway/api.ts';
 import type { ClassicSubscription } from '../../../model/classic/clients.ts';
 import type { GroupQueue, PullRequest, PullResult } from '../../../model/classic/queues.ts';
 import type { FilterExpression } from '../../../model/filter/message-filter.ts';
+import { deliveryMemory } from '../../../net/memory/delivery-memory.ts';
 import { pullFlags, responseCodes } from '../../../proto/remoting/codes.ts';
 import { optionalInt, optionalLong, requiredLong } from '../../../proto/remoting/fields.ts';
-import { encodeMessages, type ClassicMessage } from '../../../proto/remoting/message.ts';
+import { encodeMessageParts, type ClassicMessage } from '../../../proto/remoting/message.ts';
 import { brokersById } from '../addresses.ts';
 import { callLimits, holdMs, type BrokerCall } from '../call.ts';
 import { Deliveries } from '../delivery.ts';
@@ -77,7 +79,7 @@ function readPull(
     offset: requiredLong(fields, 'queueOffset'),
     filter,
     maxMessages: within('maxMsgNums', 1, messagesMax),
-    maxBytes: within('maxMsgBytes', 1, responseBytes),
+    maxBytes: within('maxMsgBytes', 1, deliveryMemory.batchBytes(responseBytes)),
     pollMs: hasFlag(call, pullFlags.suspend) ? within('suspendTimeoutMillis', 0, limits.pollMs) : 0,
   };
 }
@@ -128,15 +130,16 @@ function pullResponse(call: BrokerCall, { queue }: PullRequest, result: PullResu
     }
     messages.push(deliveries.message(located));
   }
-  const body = messages.length === 0 ? undefined : encodeMessages(messages);
-  const isBehind = body !== undefined && ((maxOffset - next) * body.length) / messages.length > backlogBytes;
+  const parts = messages.length === 0 ? undefined : encodeMessageParts(messages);
+  const isBehind =
+    parts !== undefined && ((maxOffset - next) * sizeOf(parts)) / messages.length > backlogBytes;
   const fields = {
     nextBeginOffset: String(next),
     minOffset: String(minOffset),
     maxOffset: String(maxOffset),
     suggestWhichBrokerId: String(isBehind ? followerFor(call, queue) : 0),
   };
-  return body === undefined ? { code: statusCodes[status], fields } : { fields, body };
+  return parts === undefined ? { code: statusCodes[status], fields } : { fields, parts };
 }
 
 /** Returns the classic id of the follower that serves a queue's backlog, or 0 if routes list no follower. */

@@ -31,6 +31,12 @@ export async function sendBack({
     front.addresses.storeHost(caller.view, brokerGroup),
     physicalOffset,
   );
-  unwrap(await classic.retries.sendBack({ group, physicalOffset, offsetMessageId, fateOf }, callLimits()));
+  const messageId = fields['originMsgId'] ?? '';
+  unwrap(
+    await classic.retries.sendBack(
+      { group, physicalOffset, offsetMessageId, messageId, fateOf },
+      callLimits(),
+    ),
+  );
   return success;
 }

@@ -1,6 +1,6 @@
 import { limits, type ClassicSend } from '../../../gateway/api.ts';
 import type { Handling } from '../../../model/classic/record.ts';
-import { decodeBatch } from '../../../proto/remoting/batch.ts';
+import { decodeBatch, type BatchEntry } from '../../../proto/remoting/batch.ts';
 import { delayLevelMs, propertyNames, requestCodes } from '../../../proto/remoting/codes.ts';
 import type { Command } from '../../../proto/remoting/command.ts';
 import {
@@ -13,6 +13,8 @@ import {
 import { RemotingFormatError } from '../../../proto/remoting/format-error.ts';
 import { uniqueKeyGenerator } from '../../../proto/remoting/message-id.ts';
 import { decodeProperties, propertiesSize } from '../../../proto/remoting/properties.ts';
+import { mapInTurns } from '../../../runtime/map-in-turns.ts';
+import { systemNames } from '../../../model/classic/content.ts';
 
 /** The header of a send. */
 export interface SendHeader {
@@ -58,6 +60,10 @@ const shortNames = {
 
 /** The maximum number of messages in one batch. Clients limit only a batch's size, to 4 MiB. */
 export const batchMessagesMax = 65_536;
+/** The maximum number of properties and keys of all messages in one batch. */
+export const batchPropertiesMax = 524_288;
+
+const weightOf = ({ properties }: BatchEntry): number => 1 + properties.length / 64;
 
 /** The properties that describe one request or one delivery. A consumer that forwards a message sends them back. */
 export const transient = [
@@ -101,19 +107,25 @@ export function readSendHeader({ code, fields }: Command): SendHeader {
 export function readMessages(
   header: SendHeader,
   body: Buffer,
-  { topic, bornHost }: { readonly topic: string; readonly bornHost: string },
-): ClassicSend[] {
+  { topic, bornHost, nowMs }: { readonly topic: string; readonly bornHost: string; readonly nowMs: number },
+): ClassicSend[] | Promise<ClassicSend[]> {
   const { bornMs, reconsumeTimes, isBatch } = header;
   const entries = isBatch
     ? decodeBatch(body, batchMessagesMax)
     : [{ flag: header.flag, body, properties: header.properties }];
-  return entries.map((entry) => {
+  let count = 0;
+  return mapInTurns(entries, weightOf, (entry) => {
     propertiesSize(entry.properties);
     const properties = decodeProperties(entry.properties);
+    if (isBatch) count += properties.size + (properties.get(systemNames.keys)?.split(' ').length ?? 0);
+    if (count > batchPropertiesMax)
+      throw new RemotingFormatError(
+        `the batch has more than ${batchPropertiesMax} properties and keys; split it`,
+      );
     for (const name of transient) properties.delete(name);
     if (!properties.has(propertyNames.uniqueKey))
-      properties.set(propertyNames.uniqueKey, newUniqueKey(Date.now()));
-    const handling = handlingOf(properties, header);
+      properties.set(propertyNames.uniqueKey, newUniqueKey(nowMs));
+    const handling = handlingOf(properties, header, nowMs);
     if (isBatch && handling.type !== 'NORMAL')
       throw new RemotingFormatError('a batch cannot contain delayed or transactional messages');
     return {
@@ -125,7 +137,7 @@ export function readMessages(
 
 const normal: Handling = { type: 'NORMAL' };
 
-function handlingOf(properties: Map<string, string>, { producerGroup }: SendHeader): Handling {
+function handlingOf(properties: Map<string, string>, { producerGroup }: SendHeader, nowMs: number): Handling {
   if (properties.get(propertyNames.transactionPrepared) === 'true') {
     if (!properties.has(propertyNames.producerGroup))
       properties.set(propertyNames.producerGroup, producerGroup);
@@ -135,17 +147,17 @@ function handlingOf(properties: Map<string, string>, { producerGroup }: SendHead
       timeMs: immunitySeconds < 0 ? undefined : Math.min(immunitySeconds * 1000, limits.recoveryMs),
     };
   }
-  const timeMs = deliveryMs(properties);
+  const timeMs = deliveryMs(properties, nowMs);
   return timeMs === undefined ? normal : { type: 'DELAY', timeMs: Math.max(0, timeMs) };
 }
 
 /** Returns the time at which a delayed message is due, or undefined if the message has no delay. */
-function deliveryMs(properties: ReadonlyMap<string, string>): number | undefined {
+function deliveryMs(properties: ReadonlyMap<string, string>, nowMs: number): number | undefined {
   const level = numberOf(properties, propertyNames.delayLevel) ?? 0;
-  if (level > 0) return Date.now() + delayLevelMs(level);
+  if (level > 0) return nowMs + delayLevelMs(level);
   const seconds = numberOf(properties, propertyNames.timerDelaySec);
   const delayMs = seconds === undefined ? numberOf(properties, propertyNames.timerDelayMs) : seconds * 1000;
-  return delayMs === undefined ? numberOf(properties, propertyNames.timerDeliverMs) : Date.now() + delayMs;
+  return delayMs === undefined ? numberOf(properties, propertyNames.timerDeliverMs) : nowMs + delayMs;
 }
 
 /** @throws RemotingFormatError if the property is set and is not an integer */

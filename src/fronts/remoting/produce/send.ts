@@ -26,7 +26,8 @@ export async function send(call: BrokerCall): Promise<Response> {
     const body = isCompressed(header.sysFlag)
       ? await front.decompressor.run(command.body, header.sysFlag)
       : command.body;
-    const messages = readMessages(header, body, { topic, bornHost: session.address });
+    const read = readMessages(header, body, { topic, bornHost: session.address, nowMs: caller.wallMs() });
+    const messages = Array.isArray(read) ? read : await read;
     const group = groupOfRetries(topic);
     if (group !== undefined) return await sendRetry(call, header, group, messages);
     caller.clients.markBusy(session.clientId);
@@ -49,9 +50,10 @@ export async function sendReply(call: BrokerCall): Promise<Response> {
   try {
     const header = readSendHeader(command);
     const body = await front.decompressor.run(command.body, header.sysFlag);
-    const [reply] = readMessages({ ...header, isBatch: false }, body, {
+    const [reply] = await readMessages({ ...header, isBatch: false }, body, {
       topic: classicTopicKey(header.topic),
       bornHost: session.address,
+      nowMs: call.caller.wallMs(),
     });
     const clientId = reply?.content.properties.get(propertyNames.replyToClient);
     if (reply === undefined || clientId === undefined)

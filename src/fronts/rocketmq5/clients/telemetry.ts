@@ -16,6 +16,7 @@ import { quirksOfCaller } from './quirks.ts';
 import { settingsResponse, checkSettings } from './settings.ts';
 import { okStatus, StatusError, thrownStatus } from '../status.ts';
 import { defaultGroupSettings, type GroupSettings } from '../../../model/groups.ts';
+import { messageView } from '../../../model/message/message-record.ts';
 import { admit, type ClientCall } from '../client-call.ts';
 import { unwrap } from '../outcomes.ts';
 import { encodeTransactionCheck } from './transaction-check.ts';
@@ -83,7 +84,9 @@ export function openTelemetry(
   let endedByServer = false;
   const own: ClientStream = {
     authority: context.authority,
-    check: (query) => stream.push(encodeTransactionCheck(query)),
+    check: (query) =>
+      caller.authorize('pub', 'topic', messageView.topic(query.record, 0)) === undefined &&
+      stream.push(encodeTransactionCheck(query)),
     end() {
       endedByServer = true;
       stream.end();
@@ -95,6 +98,7 @@ export function openTelemetry(
   };
   clients.attach(clientId, own, context.connection);
   const client = caller.track(grpcIdentity(context));
+  const unwatch = caller.onRevoked(({ message }) => own.close(message));
   const respond = async (settings: ClientSettings): Promise<void> => {
     try {
       stream.send(await responseTo(settings, call));
@@ -120,6 +124,7 @@ export function openTelemetry(
       last = last.then(() => respond(settings)).finally(() => (pending -= 1));
     },
     onClose(broke) {
+      unwatch();
       client.close();
       caller.untrack(clientId);
       clients.detach(clientId, own, broke && !endedByServer && !expired());

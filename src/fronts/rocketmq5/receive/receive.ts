@@ -34,6 +34,7 @@ export async function receiveMessage(request: ReceiveRequest, call: ClientCall):
   if (deliveries.length === 0) return emptyResponse(nothingFound);
   return {
     frames: frames(storeHostOf(caller.view, subscription.topic), deliveries),
+    retained: deliveries.map(({ record }) => record),
     undelivered: giveBack,
     over: release,
   };

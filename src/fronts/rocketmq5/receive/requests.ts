@@ -1,6 +1,7 @@
 import { limits, WireReader, type AckEntry, type ResourceName } from '../../../gateway/api.ts';
 import type { FilterExpression } from '../../../model/filter/message-filter.ts';
 import type { Duration__Output } from '../../../proto/gen/google/protobuf/Duration.ts';
+import { fieldLimits } from '../../../bytes/request-reader.ts';
 
 /*
  * Decoders for the two requests that a consumer sends for every batch. They are several times as fast as protobufjs, and read
@@ -79,7 +80,7 @@ export function decodeAckRequest(bytes: Buffer): AckRequest {
 }
 
 function readerOf(bytes: Buffer): WireReader {
-  const reader = new WireReader();
+  const reader = new WireReader(fieldLimits.batch);
   reader.reset(bytes, 0);
   return reader;
 }

@@ -1,4 +1,4 @@
-import { varintBytes, writeString, writeVarint } from '../../../bytes/bytes.ts';
+import { varintBytes, Writer, writeString, writeVarint } from '../../../bytes/bytes.ts';
 import { serialize, type Serializable } from '../../../net/joined-messages.ts';
 import { fieldBytes } from '../../../bytes/protobuf.ts';
 import { readU64 } from '../../../bytes/u64.ts';
@@ -67,6 +67,23 @@ class SplicedMessage implements Serializable {
     at += record.copy(into, at, payload, payload + payloadBytes);
     at = writeAdded(into, at, this.#delivery, this.#storeHost);
     record.copy(into, at, payload + payloadBytes, record.length);
+  }
+
+  parts(): Buffer[] {
+    const { record } = this.#delivery;
+    const message = messageStart(record);
+    const payload = message + record.readUInt32LE(messageRecord.systemPropertiesStart);
+    const payloadBytes = record.readUInt32LE(messageRecord.systemPropertiesBytes);
+    const added = Buffer.allocUnsafe(this.#systemBytes - payloadBytes);
+    writeAdded(added, 0, this.#delivery, this.#storeHost);
+    return [
+      ...(this.#outerTag === 0 ? [] : [new Writer().u8(this.#outerTag).varint(this.#messageBytes).finish()]),
+      record.subarray(message, payload - varintBytes(payloadBytes) - 1),
+      new Writer().u8(messageTag.systemProperties).varint(this.#systemBytes).finish(),
+      record.subarray(payload, payload + payloadBytes),
+      added,
+      record.subarray(payload + payloadBytes),
+    ].filter(({ length }) => length > 0);
   }
 }
 

@@ -15,3 +15,5 @@ export interface ConfigProposal {
   readonly payload: unknown;
   readonly config: GroupConfig;
 }
+
+export type Proposal = DataProposal | ConfigProposal;

@@ -1,6 +1,6 @@
 import { mark } from '../../../marks/marks.ts';
 import { becomeFollower } from '../role.ts';
-import type { ConfigProposal } from '../log/proposals.ts';
+import type { Proposal } from '../log/proposals.ts';
 import { appendOwn } from '../log/journal.ts';
 import type { CoreState } from '../state.ts';
 import { toIndex, toTerm, type GroupConfig, type Member, type Message, type Term } from '../types.ts';
@@ -57,17 +57,17 @@ export function stepsToOne(before: GroupConfig, self: Member, format: number): r
 
 /**
  * Makes this node the only member of a broker group that has lost its majority. The node jumps to the next epoch (range of terms)
- * and appends the configurations in `steps`, the last of which lists only this node. The node then wins a normal election.
+ * and appends `steps`, the last of which is a configuration with only this node. The node then wins a normal election.
  */
-export function recover(s: CoreState, steps: readonly ConfigProposal[]): RecoveryRefusal | undefined {
+export function recover(s: CoreState, steps: readonly Proposal[]): RecoveryRefusal | undefined {
   const refusal = recoveryRefusal(s);
   if (refusal !== undefined) return refusal;
   mark('recovered');
   s.saveHardState(recoveredTerm(s.term), s.id);
   becomeFollower(s, undefined);
-  for (const { bytes, payload, config } of steps) {
-    const { index } = appendOwn(s, { kind: 'config', bytes, payload });
-    s.configs.push(index, config);
+  for (const step of steps) {
+    const { index } = appendOwn(s, { kind: step.entryKind, bytes: step.bytes, payload: step.payload });
+    if (step.entryKind === 'config') s.configs.push(index, step.config);
   }
   // If this node was still catching up after a seed, let it campaign anyway. The entries that it was waiting for were lost with
   // the other members.

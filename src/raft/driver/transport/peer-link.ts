@@ -6,11 +6,12 @@ import {
   type Metadata,
   type ServiceError,
 } from '@grpc/grpc-js';
+import { sizeOf } from '../../../bytes/shared-bytes.ts';
 import type { NodeId } from '../../core/types.ts';
 import type { Connection, ConnectionObserver } from '../../../net/connection-log.ts';
 import { probe } from '../../../net/probe.ts';
 import { failureCause, openClient } from '../../../net/channel.ts';
-import { sizeOf, writeParts } from '../../../net/message-parts.ts';
+import { writeParts } from '../../../net/message-parts.ts';
 import { encodeFrame, frameHeader, identity } from '../../../proto/frame.ts';
 import { piecesOf, takesPieces, wholeBytesMax as slowWholeBytesMax } from '../../../proto/pieces.ts';
 import { systemClock, type Clock, type Scheduled } from '../../../runtime/clock.ts';

@@ -18,14 +18,18 @@ import { assert, FlotillaError, unreachable } from '../../../errors/flotilla-err
 
 /**
  * The size of the fixed part that starts every encoded Raft message. Its little-endian fields are: u8 kind, u8 flags (1
- * granted/ok, 2 transfer, 4 busy, 8 lost, 16 unverified, 32 frees space, 128 incomplete), two zero bytes, u32 crc32 of the fixed part with this field zeroed, u64
+ * granted/ok, 2 transfer, 4 busy, 8 lost, 16 unverified, 32 frees space, 64 clock, 128 incomplete), two zero bytes, u32 crc32 of the fixed part with this field zeroed, u64
  * term, and five u64 fields that depend on the kind.
  *
  * Three kinds of message continue after the fixed part. An Append adds its batches exactly as stored, and an InstallFloor adds
  * its payload. Both of those have their own checksums. A Heartbeat adds the disk id from its `confirmed` field. The sender, the
  * receiver and the sender's disk id are sent once per stream, not in each message.
+ *
+ * With the clock flag, the sender's wall clock (u64) and its crc32 directly follow the fixed part. Releases before data format 7
+ * ignore those bytes, except in a Heartbeat.
  */
 const fixedBytes = 56;
+const clockBytes = 12;
 const crcAt = 4;
 const crcInput = Buffer.alloc(fixedBytes);
 const flag = {
@@ -35,6 +39,7 @@ const flag = {
   lost: 8,
   unverified: 16,
   freesSpace: 32,
+  clock: 64,
   incomplete: 128,
 } as const;
 /** A heartbeat response encodes the disk level as an index into this list. Older releases send 0. */
@@ -59,6 +64,7 @@ function flagsOf(m: Message): number {
   if ('transfer' in m && m.transfer) flags |= flag.transfer;
   if ('busy' in m && m.busy) flags |= flag.busy;
   if (m.kind === 'appendResp' && !m.result.ok && m.result.lost) flags |= flag.lost;
+  if (m.wallMs !== undefined) flags |= flag.clock;
   return flags | heartbeatFlagsOf(m);
 }
 
@@ -143,9 +149,10 @@ function fixedCrc(payload: Buffer): number {
 
 /** Encodes a Raft message. For an Append, the result does not include the batches, so the caller must add them after it. */
 export function encodeRaftMessage(m: Message): Buffer {
-  const fixed = Buffer.alloc(fixedBytes);
+  const fixed = Buffer.alloc(fixedBytes + (m.wallMs === undefined ? 0 : clockBytes));
   fixed[0] = kinds.indexOf(m.kind);
   fixed[1] = flagsOf(m);
+  if (m.wallMs !== undefined) writeClock(fixed, m.wallMs);
   writeU64(fixed, 8, m.term);
   fieldsOf(m).forEach((value, i) => writeU64(fixed, 16 + 8 * i, value));
   fixed.writeUInt32LE(fixedCrc(fixed), crcAt);
@@ -154,6 +161,21 @@ export function encodeRaftMessage(m: Message): Buffer {
   if (m.kind !== 'installFloor') return fixed;
   assert(Buffer.isBuffer(m.payload), 'an installFloor message requires a payload');
   return Buffer.concat([fixed, m.payload]);
+}
+
+function clockCrc(payload: Buffer): number {
+  return crc32(payload.subarray(fixedBytes, fixedBytes + 8));
+}
+
+function writeClock(payload: Buffer, wallMs: number): void {
+  writeU64(payload, fixedBytes, wallMs);
+  payload.writeUInt32LE(clockCrc(payload), fixedBytes + 8);
+}
+
+function readClock(payload: Buffer): number {
+  if (payload.length < fixedBytes + clockBytes || clockCrc(payload) !== payload.readUInt32LE(fixedBytes + 8))
+    throw new FlotillaError('INVALID_ARGUMENT', 'malformed raft frame');
+  return readU64(payload, fixedBytes);
 }
 
 export interface LinkIdentity {
@@ -178,13 +200,15 @@ export function decodeRaftMessage(payload: Buffer, link: LinkIdentity): { messag
   }
   const flags = payload[1] ?? 0;
   const field = (i: number): number => readU64(payload, 16 + 8 * i);
+  const hasClock = (flags & flag.clock) !== 0;
   const envelope = {
     term: toTerm(readU64(payload, 8)),
     from: link.from,
     fromDiskId: link.fromDiskId,
     to: link.to,
+    ...(hasClock && { wallMs: readClock(payload) }),
   };
-  const rest = payload.subarray(fixedBytes);
+  const rest = payload.subarray(fixedBytes + (hasClock ? clockBytes : 0));
   const message = decode(kind, { envelope, flags, field, rest });
   return { message, frame: kind === 'heartbeat' ? rest.subarray(rest.length) : rest };
 }

@@ -5,7 +5,13 @@ import type { Reply, SendRequest } from '../../api.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
 import { reuseMs } from './holdings.ts';
-import { excessOf, readerBacklogs, type Amount, type ReaderBacklog } from './reader-backlogs.ts';
+import {
+  excessOf,
+  mayNameReaders,
+  readerBacklogs,
+  type Amount,
+  type ReaderBacklog,
+} from './reader-backlogs.ts';
 
 const sum = (offsets: readonly number[]): number => offsets.reduce((total, offset) => total + offset, 0);
 
@@ -57,7 +63,8 @@ export class BacklogLimit {
       (reader?.messages ?? 0) + excess.messages >= 0
         ? `max-backlog-messages of ${count(config.maxBacklogMessages ?? 0)}`
         : `max-backlog of ${bytes(config.maxBacklogBytes ?? 0)}`;
-    const waiting = reader === undefined ? 'its consumers' : holderText(reader);
+    const waiting =
+      reader === undefined || !mayNameReaders(this.#context) ? 'its consumers' : holderText(reader);
     return refused(
       'QUOTA_EXCEEDED',
       `topic ${config.name} has reached its ${limit}; the messages are waiting for ${waiting}`,

@@ -6,6 +6,7 @@ import { groupOfDeadLetters } from '../../../model/resource-key.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
 import { Holdings } from './holdings.ts';
+import { mayNameReaders } from './reader-backlogs.ts';
 
 /** When a topic exceeds its allowance, its sends first wait this long, so that a running consumer can catch up. */
 const graceMs = 800;
@@ -64,6 +65,11 @@ export class Isolation {
     if (culprit === undefined) return this.#outrunsCleanup() ? 'wait' : undefined;
     const { bytes: held, holder } = this.holdings.recent(culprit);
     if (holder === undefined || this.#isInGrace(culprit)) return 'wait';
+    if (!mayNameReaders(this.#context))
+      return refused(
+        'DISK_FULL',
+        `the disk is filling up, and topic ${topic.config.name} or its dead letters hold ${bytes(held)}; ask an administrator to run \`flotilla cluster health\``,
+      );
     const { name } = culprit.config;
     return refused(
       'DISK_FULL',

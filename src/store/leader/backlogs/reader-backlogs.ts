@@ -3,6 +3,7 @@ import type { TopicConfig } from '../../../model/topics.ts';
 import { unacknowledged } from '../../queues/backlog.ts';
 import { readersOf, type HolderSource } from '../../retention/holders.ts';
 import type { TopicState } from '../../topics/topics.ts';
+import type { SessionContext } from '../context.ts';
 
 export interface Amount {
   messages: number;
@@ -52,4 +53,9 @@ export function readerBacklogs(store: HolderSource, topic: TopicState): readonly
       backlog.starts.set(queueId, offset);
     }
   return [...backlogs.values()];
+}
+
+/** Whether a refused send may name a topic's readers. In a cluster with users, the producer may have no right to see them. */
+export function mayNameReaders({ state }: SessionContext): boolean {
+  return state.access.users.size === 0;
 }

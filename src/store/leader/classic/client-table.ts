@@ -4,7 +4,9 @@ import {
   type ClassicStart,
   type ClientQuery,
   type ClientReport,
+  consumerIn,
 } from '../../../model/classic/clients.ts';
+import { clientIdOf } from '../../../model/client-key.ts';
 import type { Subscription } from '../../../model/groups.ts';
 
 /** One connection of a client to one gateway. */
@@ -35,7 +37,7 @@ export class ClientTable {
   onGroupChange: (group: string) => void = () => undefined;
   readonly #clock: () => number;
   readonly #reporters = new Map<string, Reporter>();
-  /** The entries by `consumer <group>`, `producer <group>` and `client <id>`. */
+  /** The entries by `consumer <group>`, `producer <group>` and `client <key>`. */
   readonly #index = new Map<string, Set<ClientEntry>>();
   #size = 0;
 
@@ -132,9 +134,8 @@ export class ClientTable {
   #membership(group: string): string {
     const parts = new Set<string>();
     for (const { client } of this.entries('consumer', group)) {
-      parts.add(`client ${client.clientId}`);
-      for (const { topic } of client.consumers.find((one) => one.group === group)?.subscriptions ?? [])
-        parts.add(topic);
+      parts.add(`client ${clientIdOf(client.clientId)}`);
+      for (const { topic } of consumerIn(client, group)?.subscriptions ?? []) parts.add(topic);
     }
     return [...parts].toSorted().join('\n');
   }
@@ -154,7 +155,7 @@ export class ClientTable {
   clients({ role, group }: ClientQuery): readonly ClassicClient[] {
     const clients = new Map<string, ClassicClient>();
     for (const name of group === '' ? this.groups(role) : [group])
-      for (const { client } of this.entries(role, name)) clients.set(client.clientId, client);
+      for (const { client } of this.entries(role, name)) clients.set(clientIdOf(client.clientId), client);
     return [...clients.values()];
   }
 

@@ -1,4 +1,5 @@
 import { done, refused, unknown } from '../../../errors/outcome.ts';
+import { mayUser } from '../../../model/access.ts';
 import {
   clientLimits,
   unconfirmedReply,
@@ -9,12 +10,13 @@ import {
   type Notice,
 } from '../../../model/classic/clients.ts';
 import { producerGroupOf } from '../../../model/classic/content.ts';
+import { clientIdOf, userOf } from '../../../model/client-key.ts';
 import { messageView } from '../../../model/message/message-record.ts';
 import type { CheckedEntry, Reply, TransactionCheck } from '../../api.ts';
 import type { SessionContext } from '../context.ts';
 import type { CheckProcessor } from '../delays-and-transactions/checks.ts';
 import { notLeader, overloaded } from '../refusals.ts';
-import { betweenPollsMs, type ClientTable, type Reporter } from './client-table.ts';
+import { betweenPollsMs, type ClientEntry, type ClientTable, type Reporter } from './client-table.ts';
 import { classicRefusal } from './write-commands.ts';
 import { ParkedRequests, type ParkedRequest } from '../parked-requests.ts';
 
@@ -100,7 +102,11 @@ export class ClientProcessor {
     const { state, classicActivity, clock } = this.#context;
     // During the warm-up, the group may have consumers that no gateway has reported yet.
     if (clock() < this.#warmAtMs) return;
-    if (this.#table.clients({ role: 'consumer', group }).some((client) => client.clientId !== clientId))
+    if (
+      this.#table
+        .clients({ role: 'consumer', group })
+        .some((client) => clientIdOf(client.clientId) !== clientId)
+    )
       return;
     for (const topic of state.topics.topicsOf(group)) classicActivity.end(topic, group);
   }
@@ -213,19 +219,29 @@ export class ClientProcessor {
     });
   }
 
-  #producersOf(group: string): readonly Reporter[] {
-    return [...this.#table.entries('producer', group)]
-      .map(({ reporter }) => reporter)
-      .filter((one) => this.#table.isAlive(one));
+  #producersOf(group: string): readonly ClientEntry[] {
+    return [...this.#table.entries('producer', group)].filter(({ reporter }) =>
+      this.#table.isAlive(reporter),
+    );
   }
 
+  /**
+   * Any client can name any producer group, so a check counts only if its producer may publish to the topic. The gateway makes the
+   * final decision, because it also knows the administrator from `auth.adminFile`.
+   */
   #postCheck({ record, checks, position = 0 }: TransactionCheck): readonly CheckedEntry[] {
     const to = producerGroupOf(record) ?? '';
-    const reporters = this.#producersOf(to);
-    const reporter = reporters[checks % reporters.length];
+    const topic = messageView.topic(record, 0);
+    const producers = this.#producersOf(to);
+    const authorized = producers.filter(({ client }) => {
+      const user = this.#context.state.access.users.get(userOf(client.clientId));
+      return user === undefined || mayUser(user, 'pub', 'topic', topic);
+    });
+    const producer = authorized[checks % authorized.length] ?? producers[0];
     const isPosted =
-      reporter !== undefined && this.#post(reporter, { kind: 'check', to, id: position, payload: record });
-    return isPosted ? [{ idHash: messageView.idHash(record, 0), checks }] : [];
+      producer !== undefined &&
+      this.#post(producer.reporter, { kind: 'check', to, id: position, payload: record });
+    return isPosted && authorized.length > 0 ? [{ idHash: messageView.idHash(record, 0), checks }] : [];
   }
 
   tick(): void {

@@ -1,11 +1,13 @@
 import { done } from '../../../errors/outcome.ts';
 import { classicLimits, type GroupQueue, type LockRequest } from '../../../model/classic/queues.ts';
+import { clientIdOf, userOf } from '../../../model/client-key.ts';
 import { groupOfRetries } from '../../../model/resource-key.ts';
 import type { Reply } from '../../api.ts';
 import type { LockCommand } from '../../commands/classic.ts';
 import { lockKey } from '../../consumers/queue-locks.ts';
 import type { SessionContext } from '../context.ts';
 import { classicWork } from './write-commands.ts';
+import { QuotaAdmission } from '../quota-admission.ts';
 
 /** How often the leader removes expired locks, and how many it removes at once. */
 const sweepMs = 10_000;
@@ -39,25 +41,29 @@ export class LockProcessor {
     const { locks } = this.#context.state;
     const held = (): number[] =>
       queues.flatMap((queue, at) => (locks.ownerOf(queue) === clientId ? [at] : []));
+    const admission = new QuotaAdmission(this.#context);
     const work = classicWork({
       count: 2 * queues.length,
       build: () =>
         queues.flatMap((queue) =>
-          isRelease ? this.#release(queue, clientId) : this.#acquire(queue, clientId),
+          isRelease ? this.#release(queue, clientId) : this.#acquire(queue, clientId, admission),
         ),
       // A deposed leader must not renew a lock, because the new leader would not know of the renewal.
       applied: () => this.#context.reads.read(reply, () => done(held())),
       failed: reply,
     });
-    this.#context.workQueue.submit(work);
+    this.#context.workQueue.submit(admission.around(work));
   }
 
-  #acquire(queue: GroupQueue, clientId: string): LockCommand[] {
+  #acquire(queue: GroupQueue, clientId: string, admission: QuotaAdmission): LockCommand[] {
     const { state, steadyClock } = this.#context;
     const owner = state.locks.ownerOf(queue);
-    const isFree =
-      owner === '' ? state.locks.all.size < classicLimits.locks : this.#isExpired(lockKey(queue));
+    // An older release, or a broker without authentication, locks under the plain id. Its client keeps the lock when it changes brokers.
+    const isSameClient = owner === clientIdOf(clientId) || clientIdOf(owner) === clientId;
+    const isFree = owner === '' || isSameClient || this.#isExpired(lockKey(queue));
     if (owner !== clientId && !(isFree && this.#exists(queue))) return [];
+    const row = { topic: queue.topic, name: lockKey(queue), user: userOf(clientId), rows: 1 };
+    if (owner === '' && !admission.admits('locks', row)) return [];
     this.#renewedMs.set(lockKey(queue), steadyClock());
     return owner === clientId ? [] : [{ kind: 'lock', ...queue, from: owner, to: clientId }];
   }

@@ -178,12 +178,15 @@ export class LookupProcessor {
     };
   }
 
-  /** Returns the offset of the first message stored at or after `atMs`. Store times never decrease within a queue. */
+  /** Returns the offset of the first message stored at or after `atMs`. */
   async #offsetAt(topic: TopicState, queueId: number, atMs: number): Promise<number> {
+    const { timeline } = this.#context.state;
     let [low, high] = [minOffset(topic, this.#context.queues, queueId), topic.maxOffset(queueId)];
     while (low < high) {
       const middle = Math.floor((low + high) / 2);
-      if ((await this.storedMs(topic, queueId, middle)) >= atMs) high = middle;
+      const found = await this.message(topic, queueId, middle);
+      const storedMs = found === undefined ? 0 : messageView.storeTimestampMs(found.record, 0);
+      if (timeline.isSince(atMs, found?.position ?? 0, storedMs)) high = middle;
       else low = middle + 1;
     }
     return low;

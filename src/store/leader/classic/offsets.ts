@@ -16,7 +16,10 @@ import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
 import { noTopic } from '../refusals.ts';
 import type { LookupProcessor } from './lookups.ts';
+import { LostOffsets } from './lost-offsets.ts';
 import { mayWriteProgress, classicWork } from './write-commands.ts';
+import type { ByUser } from '../../../model/quotas.ts';
+import { QuotaAdmission } from '../quota-admission.ts';
 
 /** Builds the command that sets a consumer group's offset on one queue. */
 export function setOffset(
@@ -29,6 +32,12 @@ export function setOffset(
   return { kind: 'setOffset', reason, group, topic: topic.config.name, queueId, before, offset };
 }
 
+interface CommitEffect {
+  readonly reason: SetOffsetCommand['reason'];
+  readonly to: number;
+  readonly problem: string;
+}
+
 function refKey({ topic, group, queueId }: QueueRef): string {
   return `${topic}/${group}/${queueId}`;
 }
@@ -38,6 +47,7 @@ function refKey({ topic, group, queueId }: QueueRef): string {
  * and ordering barriers work alike for both kinds of consumer.
  */
 export class OffsetProcessor {
+  readonly lost: LostOffsets;
   readonly #context: SessionContext;
   readonly #lookups: LookupProcessor;
   /** The fenced queues for which an `unfence` command is in flight. */
@@ -50,12 +60,14 @@ export class OffsetProcessor {
   constructor(context: SessionContext, lookups: LookupProcessor) {
     this.#context = context;
     this.#lookups = lookups;
+    this.lost = new LostOffsets(context);
   }
 
   /** Stores offsets. Replies with the reason for which each one was ignored, or '' if it was stored. */
-  commit(commits: readonly OffsetCommit[], reply: Reply<readonly string[]>): void {
+  commit(commits: readonly ByUser<OffsetCommit>[], reply: Reply<readonly string[]>): void {
     for (const commit of commits) this.#noteActivity(commit);
     const commands: SetOffsetCommand[] = [];
+    const admission = new QuotaAdmission(this.#context);
     let problems: readonly string[] = [];
     const end = (outcome: Outcome<readonly string[]>): void => {
       for (const command of commands) this.#countWriting(command, -1);
@@ -64,7 +76,7 @@ export class OffsetProcessor {
     const work = classicWork({
       count: commits.length,
       build: () => {
-        problems = commits.map((commit) => this.#add(commit, commands));
+        problems = commits.map((commit) => this.#overQuota(commit, admission) ?? this.#add(commit, commands));
         return commands;
       },
       applied: () => {
@@ -74,7 +86,17 @@ export class OffsetProcessor {
       },
       failed: end,
     });
-    this.#context.workQueue.submit(work);
+    this.#context.workQueue.submit(admission.around(work));
+  }
+
+  #overQuota(
+    { topic: name, group, user }: ByUser<OffsetCommit>,
+    admission: QuotaAdmission,
+  ): string | undefined {
+    const topic = this.#context.state.topics.get(name);
+    return topic === undefined || admission.admitsGroup(topic, group, user)
+      ? undefined
+      : admission.refusal?.message;
   }
 
   #add({ group, topic: name, queue, offset: given }: OffsetCommit, commands: SetOffsetCommand[]): string {
@@ -89,20 +111,28 @@ export class OffsetProcessor {
     if (given > topic.maxOffset(queueId)) return `offset ${given} is beyond the end of the queue`;
     const progress = topic.progress(group, queueId);
     if (this.fencedAt(progress) !== undefined)
-      return `consumer group ${group} was reset, and its consumers have not followed yet`;
+      return `consumer group ${group} was reset or restored, and its consumers have not followed yet`;
     const offset = Math.max(given, topic.baseOffset(queueId));
     if (this.#isStored(progress, offset)) return '';
-    const missed = this.#firstMissed(progress, offset);
-    const command = setOffset(
-      topic,
-      { group, queueId, offset: missed ?? offset },
-      missed === undefined ? 'commit' : 'fence',
-    );
+    const { reason, to, problem } = this.#effectOf(topic, { group, topic: name, queue, offset });
+    const command = setOffset(topic, { group, queueId, offset: to }, reason);
     commands.push(command);
     this.#countWriting(command, 1);
-    return missed === undefined
-      ? ''
-      : `gRPC consumers of group ${group} have not finished the message at offset ${missed}`;
+    return problem;
+  }
+
+  /** Decides whether to store a commit, or to move its consumer back because it would skip messages. */
+  #effectOf(topic: TopicState, commit: OffsetCommit): CommitEffect {
+    const { group, queue, offset } = commit;
+    const safe = this.lost.rewindTo(topic, commit);
+    if (safe !== undefined) {
+      const problem = `offset ${offset} may predate a restore or recovery; use flotilla group reset to set it`;
+      return { reason: 'restore', to: Math.min(safe, offset), problem };
+    }
+    const missed = this.#firstMissed(topic.progress(group, topic.firstQueue + queue), offset);
+    if (missed === undefined) return { reason: 'commit', to: offset, problem: '' };
+    const problem = `gRPC consumers of group ${group} have not finished the message at offset ${missed}`;
+    return { reason: 'fence', to: missed, problem };
   }
 
   /**
@@ -133,15 +163,16 @@ export class OffsetProcessor {
     );
   }
 
-  /** Returns the offset to which a reset has moved the consumer group, or undefined if the queue is not fenced. */
+  /** Returns the offset to which a reset or restore has moved the consumer group, or undefined if the queue is not fenced. */
   fencedAt(progress: QueueProgress | undefined): number | undefined {
-    return progress?.mode === 'fenced' && !this.#unfencing.has(progress) ? progress.next : undefined;
+    return progress?.isFenced === true && !this.#unfencing.has(progress) ? progress.next : undefined;
   }
 
   notePull(pull: PullRequest): void {
     const topic = this.#noteActivity(pull);
     if (topic === undefined) return;
     this.unfenceIfFollowed(topic, pull);
+    this.lost.noteStart(topic, pull, pull.offset);
     const progress = topic.progress(pull.group, topic.firstQueue + pull.queue);
     if (progress === undefined || progress.leases.size === 0) return;
     this.#replayedFrom.set(progress, Math.min(pull.offset, this.#replayedFrom.get(progress) ?? Infinity));
@@ -166,7 +197,7 @@ export class OffsetProcessor {
       for (const progress of topic.groups.get(group) ?? []) {
         if (progress === undefined) continue;
         this.#replayedFrom.delete(progress);
-        if (this.fencedAt(progress) !== undefined) this.#unfence(topic, progress);
+        if (progress.mode === 'fenced' && !this.#unfencing.has(progress)) this.#unfence(topic, progress);
       }
     classicActivity.touch(topic, group);
     return topic;
@@ -189,8 +220,9 @@ export class OffsetProcessor {
   }
 
   /** Replies with the offset at which a consumer continues, after all earlier commits have been applied. */
-  query(queue: GroupQueue, reply: Reply<StoredOffset>): void {
-    this.#noteActivity(queue);
+  query(queue: ByUser<GroupQueue>, reply: Reply<StoredOffset>): void {
+    const queried = this.#noteActivity(queue);
+    if (queried !== undefined) this.lost.noteStart(queried, queue);
     const respond = (outcome: Outcome<StoredOffset>): void => {
       const topic = this.#context.state.topics.get(queue.topic);
       if (outcome.kind !== 'done' || outcome.value.isNew === 'no' || topic === undefined)
@@ -200,28 +232,33 @@ export class OffsetProcessor {
         return done({ ...outcome.value, offset: isYoung ? outcome.value.minOffset : undefined });
       });
     };
+    const admission = new QuotaAdmission(this.#context);
     const work = classicWork({
       count: 1,
-      build: () => this.#beginAtFirst(queue),
+      build: () => this.#beginAtFirst(queue, admission),
       applied: () => {
         this.#noteActivity(queue);
-        this.#context.reads.read(respond, () => this.#stored(queue));
+        this.#context.reads.read(respond, () => admission.refusal ?? this.#stored(queue));
       },
       failed: reply,
     });
-    this.#context.workQueue.submit(work);
+    this.#context.workQueue.submit(admission.around(work));
   }
 
   /**
    * Builds the command that stores the start offset of a consumer group that starts at the first message. Its first commit comes
    * seconds later, but ordering barriers, resets and retention must already apply to its first pull.
    */
-  #beginAtFirst({ group, topic: name, queue }: GroupQueue): SetOffsetCommand[] {
+  #beginAtFirst(
+    { group, topic: name, queue, user }: ByUser<GroupQueue>,
+    admission: QuotaAdmission,
+  ): SetOffsetCommand[] {
     const { state, classicClients, queues } = this.#context;
     const topic = mayWriteProgress(this.#context, name, group) ? state.topics.get(name) : undefined;
     if (topic === undefined || classicClients.startOf(group) !== 'first') return [];
     const queueId = topic.firstQueue + queue;
     if (!topic.has(queueId) || topic.progress(group, queueId) !== undefined) return [];
+    if (!admission.admitsGroup(topic, group, user)) return [];
     return [setOffset(topic, { group, queueId, offset: minOffset(topic, queues, queueId) }, 'begin')];
   }
 
@@ -258,7 +295,7 @@ export class OffsetProcessor {
    * Starts a new consumer group at the end of every queue of a topic. As in RocketMQ, the group still gets all messages of a young
    * queue, so a consumer that starts just after its producer misses nothing.
    */
-  begin({ group, topic: name }: Pick<GroupQueue, 'group' | 'topic'>, reply: Reply<null>): void {
+  begin({ group, topic: name, user }: ByUser<Pick<GroupQueue, 'group' | 'topic'>>, reply: Reply<null>): void {
     const topic = this.#context.state.topics.get(name);
     if (topic === undefined) return this.#context.reads.read(reply, () => noTopic(name));
     const ends = topic.queueIds.map((queueId) => ({ group, queueId, offset: topic.maxOffset(queueId) }));
@@ -271,14 +308,16 @@ export class OffsetProcessor {
         outcome.value.every(
           ({ queueId, offset }) => topic.has(queueId) && offset >= topic.baseOffset(queueId),
         );
-      const build = (): SetOffsetCommand[] => (isNew() ? outcome.value : []);
+      const admission = new QuotaAdmission(this.#context);
+      const build = (): SetOffsetCommand[] =>
+        isNew() && admission.admitsGroup(topic, group, user) ? outcome.value : [];
       const work = classicWork({
         count: ends.length,
         build,
-        applied: () => reply(done(null)),
+        applied: () => reply(admission.refusal ?? done(null)),
         failed: reply,
       });
-      this.#context.workQueue.submit(work);
+      this.#context.workQueue.submit(admission.around(work));
     };
     return this.#lookups.run(write, async () => {
       const commands: SetOffsetCommand[] = [];
@@ -295,7 +334,7 @@ export class OffsetProcessor {
     const base = topic.baseOffset(queueId);
     if (topic.maxOffset(queueId) === base) return true;
     return (
-      this.#context.clock() - (await this.#lookups.storedMs(topic, queueId, base)) <
+      this.#context.time.storeMs() - (await this.#lookups.storedMs(topic, queueId, base)) <
       classicLimits.youngQueueMs
     );
   }

@@ -126,7 +126,10 @@ export class PullProcessor {
     const progress = topic.progress(request.group, queueId);
     const end = topic.maxOffset(queueId);
     // An offset beyond the end is from another cluster or from before a restore. Moving it to the end would skip the backlog.
-    const valid = request.offset > end ? (progress?.committed ?? end) : request.offset;
+    const valid =
+      request.offset > end
+        ? (progress?.committed ?? this.#offsets.lost.safeOffset(topic, request) ?? end)
+        : request.offset;
     const wanted = this.#offsets.fencedAt(progress) ?? valid;
     const next = Math.min(Math.max(wanted, minOffset(topic, this.#context.queues, queueId)), end);
     return next === request.offset

@@ -19,6 +19,7 @@ import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts'
 import type { LookupProcessor } from './lookups.ts';
 import { setOffset } from './offsets.ts';
 import { classicRefusal, mayWriteProgress, classicWork } from './write-commands.ts';
+import type { ByUser } from '../../../model/quotas.ts';
 
 /** A copy of a message that a classic consumer failed to process. */
 export interface RetryRequest {
@@ -62,7 +63,7 @@ export class RetryProcessor {
     this.#parts = parts;
   }
 
-  store({ group, topic, isDeadLetter, record }: RetryRequest, reply: Reply<null>): void {
+  store({ group, topic, isDeadLetter, record, user = '' }: ByUser<RetryRequest>, reply: Reply<null>): void {
     const refusal = classicRefusal(this.#context);
     if (refusal !== undefined) return reply(refusal);
     const into = isDeadLetter ? deadLetterKey(group) : retryKey(group);
@@ -72,12 +73,16 @@ export class RetryProcessor {
         if (isDeadLetter && outcome.kind === 'done') this.#context.traffic.deadLettered(topic, group);
         reply(mapDone(outcome, () => null));
       });
-    if (isDeadLetter || this.#context.state.topics.get(into)?.groups.has(group) === true) return store();
-    return this.#createRetryTopic(group, (outcome) => (outcome.kind === 'done' ? store() : reply(outcome)));
+    const known = this.#context.state.topics.get(into);
+    if (known !== undefined && (isDeadLetter || known.groups.has(group))) return store();
+    const created: Reply<unknown> = (outcome) => (outcome.kind === 'done' ? store() : reply(outcome));
+    return isDeadLetter
+      ? this.#parts.topics.create({ user, ...deadLetterTopicConfig(into) }, created)
+      : this.#createRetryTopic(group, user, created);
   }
 
   /** Creates the retry topic together with the consumer group's offset on it, so that retention keeps unconsumed retries. */
-  #createRetryTopic(group: string, reply: Reply<null>): void {
+  #createRetryTopic(group: string, user: string, reply: Reply<null>): void {
     const name = retryKey(group);
     const { topics } = this.#context.state;
     const build = (): Command[] => {
@@ -87,7 +92,7 @@ export class RetryProcessor {
         ? []
         : [setOffset(topic, { group, queueId, offset: topic.baseOffset(queueId) }, 'begin')];
     };
-    this.#parts.topics.create(deadLetterTopicConfig(name), (outcome) => {
+    this.#parts.topics.create({ user, ...deadLetterTopicConfig(name) }, (outcome) => {
       if (outcome.kind !== 'done' && topics.get(name) === undefined) return reply(outcome);
       const work = classicWork({ count: 1, build, applied: () => reply(done(null)), failed: reply });
       this.#context.workQueue.submit(work);

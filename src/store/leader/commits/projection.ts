@@ -4,6 +4,11 @@ import type { RetainedRow, RowKey, SessionRow } from '../../codecs/session-rows.
 import type { SessionState } from '../../sessions/session-state.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { SweepFence } from './sweep-fence.ts';
+import { refused, type Refusal } from '../../../errors/outcome.ts';
+import type { QuotaTable } from '../../../config/quotas.ts';
+import type { ByUser } from '../../../model/quotas.ts';
+import type { Quotas } from '../quotas.ts';
+import { quotaOfSession } from '../../sessions/session-table.ts';
 
 /** An effect of a log entry in flight. Exactly one of the methods is called, unless leadership ends first. */
 export interface Effect {
@@ -11,22 +16,20 @@ export interface Effect {
   undo(): void;
 }
 
-interface Bounds {
-  readonly rows: number;
+interface Bounds<Row> {
+  readonly quotas: Quotas;
+  readonly quotaOf: (row: Row) => QuotaTable;
   readonly rowBytes: number;
-  readonly bytes: number;
 }
 
 /** A table as it will be once the log entries in flight have been applied. */
-class ProjectedTable<Row extends RowKey> {
+class ProjectedTable<Row extends ByUser<RowKey>> {
   readonly #table: RowTable<Row>;
-  readonly #bounds: Bounds;
+  readonly #bounds: Bounds<Row>;
   /** The versions of each row that are in flight, oldest first. Undefined stands for a deletion. */
   readonly #versions = new Map<string, (Row | undefined)[]>();
-  #addedRows = 0;
-  #addedBytes = 0;
 
-  constructor(table: RowTable<Row>, bounds: Bounds) {
+  constructor(table: RowTable<Row>, bounds: Bounds<Row>) {
     this.#table = table;
     this.#bounds = bounds;
   }
@@ -36,34 +39,41 @@ class ProjectedTable<Row extends RowKey> {
     return versions === undefined ? this.#table.get(key.topic, key.name) : versions.at(-1);
   }
 
-  /** Whether storing the row respects the bounds. A row that does not grow always fits. */
-  fits(row: Row): boolean {
+  /** Returns a refusal if storing the row would exceed a bound. A row that does not grow always fits. */
+  refusal(row: Row): Refusal | undefined {
+    const { quotas, quotaOf, rowBytes } = this.#bounds;
     const old = this.get(row);
     const bytes = this.#sizeOf(row);
     const growth = bytes - this.#sizeOf(old);
-    if (growth <= 0) return true;
-    const bounds = this.#bounds;
-    if (old === undefined && this.#table.size + this.#addedRows >= bounds.rows) return false;
-    return bytes <= bounds.rowBytes && this.#table.bytes + this.#addedBytes + growth <= bounds.bytes;
+    if (growth <= 0) return undefined;
+    if (bytes > rowBytes)
+      return refused(
+        'LIMIT_EXCEEDED',
+        `${row.name} needs ${bytes} bytes, but the limit is ${rowBytes}; use a smaller will or selector`,
+      );
+    return quotas.refusal(quotaOf(row), row.user ?? '', { rows: Number(old === undefined), bytes: growth });
   }
 
   set(key: RowKey, row: Row | undefined): Effect {
     const old = this.get(key);
-    const rows = Number(row !== undefined) - Number(old !== undefined);
-    const bytes = this.#sizeOf(row) - this.#sizeOf(old);
     const text = textOf(key);
     const versions = this.#versions.get(text) ?? [];
     versions.push(row);
     this.#versions.set(text, versions);
-    this.#addedRows += rows;
-    this.#addedBytes += bytes;
+    this.#count(old, -1);
+    this.#count(row, 1);
     const remove = (at: number): void => {
       versions.splice(at, 1);
       if (versions.length === 0) this.#versions.delete(text);
-      this.#addedRows -= rows;
-      this.#addedBytes -= bytes;
+      this.#count(old, 1);
+      this.#count(row, -1);
     };
     return { applied: () => remove(0), undo: () => remove(-1) };
+  }
+
+  #count(row: Row | undefined, sign: 1 | -1): void {
+    const { quotas, quotaOf } = this.#bounds;
+    if (row !== undefined) quotas.inFlight[quotaOf(row)].add(row.user ?? '', sign, sign * this.#sizeOf(row));
   }
 
   #sizeOf(row: Row | undefined): number {
@@ -81,16 +91,16 @@ export class Projection {
   lastEpoch: number;
   readonly #fences = new WeakMap<TopicState, SweepFence>();
 
-  constructor({ sessions, retained }: SessionState) {
+  constructor({ sessions, retained }: SessionState, quotas: Quotas) {
     this.sessions = new ProjectedTable(sessions, {
-      rows: sessionLimits.sessions,
+      quotas,
+      quotaOf: quotaOfSession,
       rowBytes: sessionLimits.sessionBytes,
-      bytes: sessionLimits.sessionTableBytes,
     });
     this.retained = new ProjectedTable(retained, {
-      rows: sessionLimits.retained,
+      quotas,
+      quotaOf: () => 'retained',
       rowBytes: sessionLimits.retainedBytes,
-      bytes: sessionLimits.retainedTableBytes,
     });
     this.lastEpoch = sessions.lastEpoch;
   }

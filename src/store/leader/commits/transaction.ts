@@ -1,4 +1,4 @@
-import type { Failure } from '../../../errors/outcome.ts';
+import type { Failure, Refusal } from '../../../errors/outcome.ts';
 import { messageView } from '../../../model/message/message-record.ts';
 import { isPack } from '../../../model/message/pack/layout.ts';
 import type { StepSend } from '../../../model/sessions/requests.ts';
@@ -25,6 +25,9 @@ import { SendWork } from '../send/send-work.ts';
 import type { SendProcessor } from '../send/sends.ts';
 import type { DraftBuilder } from '../work-queue.ts';
 import type { Effect, Projection } from './projection.ts';
+import { byUser } from '../../../model/quotas.ts';
+import { dataFormats } from '../../../model/data-formats.ts';
+import { readMqttMessages } from '../../../model/mqtt/records.ts';
 
 export interface TransactionDeps {
   readonly context: SessionContext;
@@ -42,6 +45,8 @@ export class Transaction {
   readonly topic: TopicState;
   /** Whether an earlier attempt of the request is in flight, so that a refusal of this attempt proves nothing. */
   hasAttemptInFlight = false;
+  /** Why the latest `write` returned false. */
+  refusal: Refusal | undefined;
   readonly #deps: TransactionDeps;
   readonly #draft: DraftBuilder;
   readonly #before: Omit<DraftBuilder, 'parts'> & { readonly partCount: number };
@@ -98,11 +103,12 @@ export class Transaction {
   }
 
   /** Changes a session. Returns false, and writes nothing, if the result would exceed a bound. */
-  write(command: SessionRowCommand): boolean {
+  write(command: SessionRowCommand, isBounded = true): boolean {
     const { context, projection, onChanged } = this.#deps;
     const old = this.session(command.name);
     const row = context.state.sessions.after(old, command, this.nowMs);
-    if (row !== undefined && !projection.sessions.fits(row)) return false;
+    this.refusal = row !== undefined && isBounded ? projection.sessions.refusal(row) : undefined;
+    if (this.refusal !== undefined) return false;
     this.#add(command, projection.sessions.set(command, row));
     this.#effects.push({ applied: () => onChanged(command, row, old), undo: () => undefined });
     if (old !== undefined && row !== undefined) this.#holdFrom(newlyNeededFrom(old, row));
@@ -194,10 +200,18 @@ export class Transaction {
     }
     const { retained } = this.#deps.projection;
     const expiresMs = expiryMs === undefined ? undefined : this.nowMs + expiryMs;
-    const row = { ...this.keyOf(name), offset: messageView.queueOffset(record, 0), expiresMs, record };
-    if (!retained.fits(row)) return false;
+    const key = this.keyOf(name);
+    const user = retained.get(key)?.user ?? this.#publisherOf(record);
+    const row = byUser({ user }, { offset: messageView.queueOffset(record, 0), expiresMs, record, ...key });
+    if (retained.refusal(row) !== undefined) return false;
     this.#add({ kind: 'retain', ...row }, retained.set(row, row));
     return true;
+  }
+
+  /** Returns the user of the session that published a message, or '' if the data format cannot store it. */
+  #publisherOf(record: Buffer): string {
+    if (this.#deps.context.format() < dataFormats.retention) return '';
+    return this.session(readMqttMessages(record)[0]?.sender ?? '')?.user ?? '';
   }
 
   #add(command: SessionCommand, effect?: Effect): void {

@@ -34,10 +34,11 @@ export class DelayProcessor {
     const { messages, sends } = this.pending;
     if (sends.copyRefusal() !== undefined || messages.size === 0) return;
     const nowMs = this.context.clock();
+    const wallMs = this.context.time.wallMs();
     while (this.#taken.size < inFlightMax && this.#takenBytes < inFlightBytesMax) {
       // `#start` may pause and put its message back, which this loop would otherwise take again forever.
       if (nowMs < this.#pausedUntilMs) return;
-      const slot = messages.take(nowMs);
+      const slot = messages.take(wallMs);
       if (slot < 0) return;
       this.#start(slot);
     }

@@ -164,7 +164,7 @@ export class Placement {
     const queueId = tail.firstQueue + this.#queue;
     const record = Buffer.from(this.#record);
     record.writeUInt8(recordKind.message, messageRecord.kind);
-    messageView.assign(record, 0, { queueId, queueOffset, storeTimestampMs: draft.nowMs });
+    messageView.assign(record, 0, { queueId, queueOffset, storeTimestampMs: draft.storeMs });
     this.#pending.ending.add(this.#waiting.number);
     addRecord(draft, record);
   }

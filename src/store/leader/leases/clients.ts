@@ -1,3 +1,6 @@
+import { userShare } from '../../../config/quotas.ts';
+import { userOf } from '../../../model/client-key.ts';
+import { Usage } from '../../../model/quotas.ts';
 import { isHosted, leaseLimits } from '../../consumers/lease-limits.ts';
 import type { Lease } from '../../consumers/progress.ts';
 
@@ -18,6 +21,7 @@ interface Client {
 /** Tracks which clients are connected, which determines how long auto-renewed leases last. This state is not replicated. */
 export class ClientLiveness {
   readonly #clients = new Map<string, Client>();
+  readonly #usage = new Usage();
   /** All clients count as connected until this time. The grace period gives them a chance to contact a new leader. */
   #graceEndMs: number;
   /** The total time by which the leader's clock has jumped forward, and when the latest jump happened. */
@@ -52,6 +56,9 @@ export class ClientLiveness {
   #client(clientId: string): Client | undefined {
     const known = this.#clients.get(clientId);
     if (known !== undefined || this.#clients.size >= maxClients) return known;
+    const user = userOf(clientId);
+    if (this.#usage.of(user).rows >= maxClients * userShare) return undefined;
+    this.#usage.add(user, 1);
     const client = { untilMs: 0, goodbyeMs: Number.NEGATIVE_INFINITY };
     this.#clients.set(clientId, client);
     return client;
@@ -64,7 +71,9 @@ export class ClientLiveness {
   /** Forgets the clients that have been inactive for so long that their auto-renewed leases have expired. */
   prune(nowMs: number): void {
     for (const [clientId, { untilMs, goodbyeMs }] of this.#clients) {
-      if (nowMs > Math.max(untilMs, goodbyeMs) + 2 * clientAliveMs) this.#clients.delete(clientId);
+      if (nowMs <= Math.max(untilMs, goodbyeMs) + 2 * clientAliveMs) continue;
+      this.#clients.delete(clientId);
+      this.#usage.add(userOf(clientId), -1);
     }
   }
 

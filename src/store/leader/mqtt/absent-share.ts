@@ -82,7 +82,7 @@ async function firstWaiting(
     for (const { offset, storedMs, expirySeconds = Infinity } of read.value.records.flatMap(
       readMqttMessages,
     )) {
-      if (storedMs + expirySeconds * 1000 >= context.clock()) return { next: offset, expired };
+      if (storedMs + expirySeconds * 1000 >= context.time.storeMs()) return { next: offset, expired };
       expired += 1;
     }
     const reached = read.value.positions[0]?.queueOffset ?? next;

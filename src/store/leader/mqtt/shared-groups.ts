@@ -16,6 +16,8 @@ import type { SessionContext } from '../context.ts';
 import { noTopic, notLeader } from '../refusals.ts';
 import { beginQueueGroup } from '../retention/queue-group.ts';
 import { advanceShare, type AbsentShareParts } from './absent-share.ts';
+import type { ByUser } from '../../../model/quotas.ts';
+import { clientKey } from '../../../model/client-key.ts';
 
 interface Parts extends AbsentShareParts {
   readonly consumerGroups: ConsumerGroupProcessor;
@@ -72,19 +74,19 @@ export class SharedGroupProcessor {
   }
 
   /** Commits the start offsets of any consumer group that is new to the topic, so that retention keeps its messages. */
-  begin({ topic, group }: Pick<PeekRequest, 'topic' | 'group'>, reply: Reply<null>): void {
+  begin({ topic, group, user = '' }: ByUser<Pick<PeekRequest, 'topic' | 'group'>>, reply: Reply<null>): void {
     if (group === queueGroup(topic) && this.#context.format() >= dataFormats.retention)
-      return beginQueueGroup(this.#context, { name: topic, isDeclared: false }, reply);
+      return beginQueueGroup(this.#context, { name: topic, isDeclared: false, user }, reply);
     this.#inSequence(group, async () => {
-      const clientId = `begin/${group}`;
+      const clientId = clientKey(user, `begin/${group}`);
       const failure = await this.#begin({ topic, group, clientId, filter: { kind: 'tag', expression: '*' } });
       if (this.#context.clients.isAlive(clientId, this.#context.clock())) this.#parts.clientGone(clientId);
       this.#confirm(failure, reply);
     });
   }
 
-  declareQueue(name: string, reply: Reply<null>): void {
-    beginQueueGroup(this.#context, { name, isDeclared: true }, reply);
+  declareQueue(name: string, reply: Reply<null>, user = ''): void {
+    beginQueueGroup(this.#context, { name, isDeclared: true, user }, reply);
   }
 
   tick(): void {

@@ -97,15 +97,15 @@ export class PlacementProcessor {
 
   /** Redistributes the topic's slices as requested, and replies with the resulting topic configuration. */
   spread(request: SpreadRequest, reply: Reply<TopicConfig>): void {
-    const { state, reads, clock } = this.#context;
+    const { state, reads, time } = this.#context;
     const config = state.topics.get(request.topic)?.config;
     if (this.#context.closed) return reply(notLeader);
     if (config === undefined) return reads.read(reply, () => noTopic(request.topic));
     const now = config.placement ?? placed([this.#context.groupName], 0);
     const slices = slicesOf(config);
-    const next = changed(now, request, { slices, nowMs: clock() });
+    const next = changed(now, request, { slices, nowMs: time.storeMs() });
     if (next === undefined) return reads.read(reply, () => done(config));
-    const problem = this.#problem(config) ?? unfinished(config, next, clock());
+    const problem = this.#problem(config) ?? unfinished(config, next, time.storeMs());
     if (problem !== undefined) return reply(problem);
     const wanted = { ...config, placement: next };
     if (request.dryRun) return reads.read(reply, () => done(wanted));
@@ -124,7 +124,7 @@ export class PlacementProcessor {
    * topic configuration.
    */
   grow({ name, queues }: TopicGrowth, reply: Reply<TopicConfig>): void {
-    const { state, reads, clock } = this.#context;
+    const { state, reads, time } = this.#context;
     const config = state.topics.get(name)?.config;
     if (this.#context.closed) return reply(notLeader);
     // Callers send this request only for a FIFO topic that spans broker groups. If there is none, that topic has been deleted.
@@ -132,10 +132,10 @@ export class PlacementProcessor {
       return reads.read(reply, () => noTopic(name));
     if (config.queues === queues) return reads.read(reply, () => done(config));
     const { placement: now } = config;
-    const placement = spread(now, ownersOf(now), Math.max(clock(), now.version + 1), queues);
+    const placement = spread(now, ownersOf(now), Math.max(time.storeMs(), now.version + 1), queues);
     const wanted = { ...config, queues, placement };
     const problem =
-      topicProblem(wanted) ?? this.#growthRefusal(config, queues) ?? cooldownRefusal(config, clock());
+      topicProblem(wanted) ?? this.#growthRefusal(config, queues) ?? cooldownRefusal(config, time.storeMs());
     return problem === undefined ? this.#decide(wanted, now.version, reply) : reply(problem);
   }
 
@@ -149,11 +149,11 @@ export class PlacementProcessor {
 
   /** Yields the topics for which this broker group should now commit a new placement, because their slices or their home must move. */
   *due(situation: Situation): Iterable<TopicConfig> {
-    const { state, groupName, clock, format } = this.#context;
+    const { state, groupName, time, format } = this.#context;
     if (format() < dataFormats.moves) return;
     for (const config of state.topics.live.values())
       if (
-        nextPlacement(config, groupName, situation, clock()) !== undefined &&
+        nextPlacement(config, groupName, situation, time.storeMs()) !== undefined &&
         !state.sessions.isPinned(config.name)
       )
         yield config;
@@ -164,8 +164,8 @@ export class PlacementProcessor {
    * other broker groups, or with undefined if nothing changed.
    */
   rebalance(config: TopicConfig, situation: Situation, reply: Reply<PlacedTopic | undefined>): void {
-    const { groupName, clock, closed } = this.#context;
-    const placement = nextPlacement(config, groupName, situation, clock());
+    const { groupName, time, closed } = this.#context;
+    const placement = nextPlacement(config, groupName, situation, time.storeMs());
     if (closed || placement === undefined) return reply(closed ? notLeader : done(undefined));
     const replaces = versionOf(config);
     return this.#log({ ...config, placement }, { replaces }, (outcome) =>

@@ -208,12 +208,12 @@ export class SendWork implements Work {
       if (this.#takeDuplicate(topic, at, i)) {
         addPart(draft, records, runStart, at);
         runStart = end;
-      } else if (!mayWait || !this.#holdBack(at, draft.nowMs)) {
+      } else if (!mayWait || !this.#holdBack(at, draft)) {
         const queue = queueOf(type, tail.queues, records, at) ?? rotated;
         const queueId = tail.firstQueue + queue;
         const queueOffset = tail.next[queue] ?? topic.startOffset;
         tail.next[queue] = queueOffset + perRecord;
-        messageView.assign(records, at, { queueId, queueOffset, storeTimestampMs: draft.nowMs });
+        messageView.assign(records, at, { queueId, queueOffset, storeTimestampMs: draft.storeMs });
         this.#processor.inFlight.push(records, at + messageRecord.idHash, queueId, queueOffset);
         this.#queueIds.push(queueId);
         this.#queueOffsets.push(queueOffset);
@@ -228,18 +228,18 @@ export class SendWork implements Work {
   }
 
   /** Marks the record as a delayed or uncommitted message. Returns false if the message must enter a queue now. */
-  #holdBack(at: number, nowMs: number): boolean {
+  #holdBack(at: number, { nowMs, storeMs }: DraftBuilder): boolean {
     const { records } = this.#request;
     const type = pendingTypeOf(records, at);
     if (type === undefined) return false;
     const half = type === 'TRANSACTION';
     const { firstCheckMs } = this.#processor.context.limits;
     const dueMs = half ? nowMs + (recoveryMs(records, at) ?? firstCheckMs) : deliveryMs(records, at);
-    if (!half && dueMs <= nowMs) return false;
+    if (!half && dueMs <= Math.min(storeMs, this.#processor.context.time.wallMs())) return false;
     records.writeUInt8(half ? recordKind.half : recordKind.delayed, at + messageRecord.kind);
     // A pending record has no queue yet, so the field holds the producer's choice plus 1, or 0 if the leader may choose.
     const queueId = (this.#request.queue ?? -1) + 1;
-    messageView.assign(records, at, { queueId, queueOffset: dueMs, storeTimestampMs: nowMs });
+    messageView.assign(records, at, { queueId, queueOffset: dueMs, storeTimestampMs: storeMs });
     this.#processor.inFlight.push(records, at + messageRecord.idHash, notInQueue, 0);
     this.#queueIds.push(notInQueue);
     this.#queueOffsets.push(0);

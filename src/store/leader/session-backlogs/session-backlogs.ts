@@ -1,10 +1,10 @@
 import { dataFormats } from '../../../model/data-formats.ts';
-import { sessionLimits } from '../../../model/sessions/session.ts';
 import type { SessionRow } from '../../codecs/session-rows.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import type { TransactionDeps } from '../commits/transaction.ts';
 import { MatchIndex } from './match-index.ts';
 import { Sweep, type EndedSession } from './sweep.ts';
+import { defaultQuotas } from '../../../config/quotas.ts';
 
 const intervalMs = 1000;
 /** A sweep visits every session, so the interval grows with their number. */
@@ -47,7 +47,7 @@ export class SessionBacklogs {
     if (topic === undefined) return;
     const { ended } = this.#of(topic);
     const reason = old.expiryMs > 0 && old.closedMs + old.expiryMs <= clock() ? 'session-expired' : 'deleted';
-    if (ended.length < sessionLimits.sessions)
+    if (ended.length < defaultQuotas.sessions)
       ended.push({ row: old, end: topic.maxOffset(topic.firstQueue), reason });
   }
 
@@ -90,7 +90,7 @@ export class SessionBacklogs {
   async #sweepTopic(topic: TopicState): Promise<boolean> {
     const swept = this.#of(topic);
     const inputs = this.#inputsOf(topic, swept);
-    if (inputs === swept.inputs && this.#deps.context.clock() <= swept.nextExpiryMs) return false;
+    if (inputs === swept.inputs && this.#deps.context.time.storeMs() <= swept.nextExpiryMs) return false;
     const { index, stalledBelow } = swept;
     const ended = swept.ended.splice(0);
     swept.inputs = '';

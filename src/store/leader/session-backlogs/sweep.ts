@@ -173,7 +173,7 @@ export class Sweep {
   }
 
   async #expire(): Promise<void> {
-    const nowMs = this.#deps.context.clock();
+    const nowMs = this.#deps.context.time.storeMs();
     for (const list of this.#input.index.lists) {
       if (list.nextExpiryMs >= nowMs) continue;
       this.#count(

@@ -13,6 +13,8 @@ import type { Transaction } from '../commits/transaction.ts';
 
 /** The expiry of a row that lasts until it is deleted. */
 const thousandYearsMs = 1000 * 365 * 24 * 3_600_000;
+/** Matches the name of a subscription that has no client id. */
+const globalName = /^(durable|shared)\/\//;
 const noHolder = { user: '', holder: '', number: 0 };
 
 /** Field 0 stays empty, because it is read as a list of MQTT subscriptions. */
@@ -46,6 +48,11 @@ export class ClaimRows {
     return subscriptionOf(this.#transaction.session(this.#name));
   }
 
+  /** The user who last held the claim. It is '' if the name is global or authentication was disabled. */
+  get owner(): string {
+    return globalName.test(this.#name) ? '' : (this.#transaction.session(this.#name)?.user ?? '');
+  }
+
   holds(): SessionRow[] {
     const row = this.#transaction.session(this.#name);
     return (row === undefined ? [] : holdNames(row))
@@ -67,7 +74,7 @@ export class ClaimRows {
     const members = Buffer.from([...this.holds().map(({ name }) => name), member].join(' '));
     return (
       this.#open(member, change, 0) &&
-      this.#open(this.#name, noHolder, thousandYearsMs) &&
+      this.#open(this.#name, { ...noHolder, user: change.user }, thousandYearsMs) &&
       this.#setFields(definition, members)
     );
   }
@@ -77,7 +84,6 @@ export class ClaimRows {
     const { subscription } = this;
     this.#transaction.write({ kind: 'deleteSession', ...this.#transaction.keyOf(this.#name) });
     if (subscription === null) return;
-    // This row always fits, because it is smaller than the deleted one.
     this.#open(endedPrefix + subscription.group, noHolder, thousandYearsMs);
     this.ended.push(subscription.group);
   }
@@ -90,7 +96,12 @@ export class ClaimRows {
   #open(name: string, { user, holder, number }: typeof noHolder, expiryMs: number): boolean {
     const epoch = (this.#projection.lastEpoch += 1);
     const row = { ...this.#transaction.keyOf(name), user, holder, connection: number, epoch, expiryMs };
-    return this.#transaction.write({ kind: 'openSession', isResumed: false, will: undefined, ...row });
+    // The row of an ended subscription replaces a larger one, so it is stored even if the table exceeds a lowered quota.
+    const isBounded = !name.startsWith(endedPrefix);
+    return this.#transaction.write(
+      { kind: 'openSession', isResumed: false, will: undefined, ...row },
+      isBounded,
+    );
   }
 
   #setFields(...values: readonly Buffer[]): boolean {

@@ -10,7 +10,6 @@ import {
   type ClaimResult,
   type StoredSubscription,
 } from '../../../model/sessions/claims.ts';
-import { sessionLimits } from '../../../model/sessions/session.ts';
 import type { Reply } from '../../api.ts';
 import type { RowKey, SessionRow } from '../../codecs/session-rows.ts';
 import { ClaimRows, holdNames, subscriptionOf } from './claim-rows.ts';
@@ -25,14 +24,13 @@ const sweepMax = 256;
 /** An upper bound on the log bytes that listing or removing one member needs. */
 const memberBytes = 128;
 
-const tableFull = refused(
-  'LIMIT_EXCEEDED',
-  `a broker group holds at most ${sessionLimits.sessions} client ids, subscriptions, temporary destinations and MQTT sessions, ` +
-    `with ${sessionLimits.sessionBytes} bytes each and ${sessionLimits.sessionTableBytes} bytes in total; delete unused ones`,
-);
 const tooManyMembers = refused(
   'LIMIT_EXCEEDED',
   `a shared subscription has at most ${claimLimits.members} consumers`,
+);
+const foreignSubscription = refused(
+  'FORBIDDEN',
+  'the subscription belongs to another user; choose another client id or subscription name',
 );
 
 interface Attempt {
@@ -152,10 +150,19 @@ export class ClaimProcessor {
     const key = hash('md5', `${topic}\0claim\0${holder}\0${number}`, 'buffer');
     if (action === 'release' || own !== undefined || transaction.isKnown(key)) return done({ state: 'done' });
     if ((rows.subscription?.group ?? '') !== change.expectedGroup) return done({ state: 'changed' });
-    const verdict = action === 'hold' ? this.#hold(attempt) : this.#delete(attempt);
+    const verdict =
+      this.#checkOwner(attempt) ?? (action === 'hold' ? this.#hold(attempt) : this.#delete(attempt));
     if (verdict !== undefined) return verdict;
     transaction.remember(key);
     return done({ state: 'done' });
+  }
+
+  /** Refuses another user's subscription, unless that user has been deleted (S42). */
+  #checkOwner({ change: { user }, rows: { owner } }: Attempt): Verdict | undefined {
+    if (user === '' || owner === '' || owner === user) return undefined;
+    return this.#deps.context.state.access.records.get(owner)?.deleted === true
+      ? undefined
+      : foreignSubscription;
   }
 
   /** Returns undefined if the claim was granted. */
@@ -169,7 +176,7 @@ export class ClaimProcessor {
     if (obstacle !== undefined) return obstacle;
     if (!isKept) rows.delete();
     if (rows.holds().length >= claimLimits.members) return tooManyMembers;
-    return rows.hold(change, isKept ? stored : change.subscription) ? undefined : tableFull;
+    return rows.hold(change, isKept ? stored : change.subscription) ? undefined : transaction.refusal;
   }
 
   #delete(attempt: Attempt): Verdict | undefined {

@@ -1,15 +1,19 @@
-import { done, type Outcome } from '../../../errors/outcome.ts';
+import { done, refused, type Outcome } from '../../../errors/outcome.ts';
 import type { WatchSessionsRequest, WatchSessionsResult } from '../../../model/sessions/requests.ts';
-import { sessionLimits, sessionTimes } from '../../../model/sessions/session.ts';
+import { sessionTimes } from '../../../model/sessions/session.ts';
 import type { Reply } from '../../api.ts';
 import type { SessionRow } from '../../codecs/session-rows.ts';
 import type { SessionContext } from '../context.ts';
 import { noTopic, notLeader } from '../refusals.ts';
 import { textOf } from '../commits/projection.ts';
 import { ParkedRequests, type ParkedRequest } from '../parked-requests.ts';
+import { defaultQuotas } from '../../../config/quotas.ts';
 
 /** The longest time that a watch waits. Only its arrival proves that the holder is alive. */
 const pollMsMax = 3000;
+
+const lostHistory = refused('POSITION_INVALID', 'the broker group was restored or recovered; reconnect');
+const unverified = refused('OVERLOADED', 'the leader has not received a watch from this broker yet; retry');
 
 type Revocation = WatchSessionsResult['revoked'][number];
 type HolderKey = Pick<SessionRow, 'topic' | 'holder'>;
@@ -34,6 +38,8 @@ interface Holder {
   requests: number;
   /** When the holder's newest request arrived or its watch ended. */
   activeMs: number;
+  /** Whether a watch has shown that the holder started in the current history. */
+  isVerified: boolean;
 }
 
 /** Tracks which holders are alive, and tells them through their watches which connections they must close. */
@@ -50,11 +56,13 @@ export class Holders {
 
   /** Starts a watch, and returns a function that ends it early. */
   watch(request: WatchSessionsRequest, reply: Reply<WatchSessionsResult>): (() => void) | undefined {
-    if (this.#context.closed) {
-      reply(notLeader);
+    const isCurrent = request.cursor === '' || request.cursor.startsWith(this.#historyPrefix);
+    if (this.#context.closed || !isCurrent) {
+      reply(this.#context.closed ? notLeader : lostHistory);
       return undefined;
     }
     const holder = this.#holder(request);
+    holder.isVerified = true;
     this.#respond(holder);
     this.seen(request);
     const isInSync = request.cursor.startsWith(holder.prefix);
@@ -65,6 +73,12 @@ export class Holders {
     if (!this.#watches.park(watch)) return undefined;
     if (!isInSync || holder.revoked.length > 0 || request.pollMs === 0) this.#end(watch);
     return () => this.#end(watch);
+  }
+
+  /** Returns a refusal if the holder may have cached the offsets of a lost history, so that it must not open sessions (S48). */
+  openRefusal(key: HolderKey): Outcome<never> | undefined {
+    if (this.#context.closed) return notLeader;
+    return this.#historyPrefix === '' || this.#holder(key).isVerified ? undefined : unverified;
   }
 
   seen(key: HolderKey): void {
@@ -94,7 +108,7 @@ export class Holders {
   /** Tells a session's holder to close the connection. */
   revoke(row: SessionRow, cause: Revocation['cause']): void {
     const holder = this.#holder(row);
-    if (holder.revoked.length >= sessionLimits.sessions) return this.resync(row);
+    if (holder.revoked.length >= defaultQuotas.sessions) return this.resync(row);
     holder.revoked.push({ name: row.name, epoch: row.epoch, cause });
     return this.#respond(holder);
   }
@@ -139,14 +153,20 @@ export class Holders {
       seenMs: nowMs,
       requests: 0,
       activeMs: nowMs,
+      isVerified: false,
     };
     this.#holders.set(text, holder);
     return holder;
   }
 
+  get #historyPrefix(): string {
+    const { history } = this.#context.state.topics;
+    return history === undefined ? '' : `${history.id}:`;
+  }
+
   #newPrefix(): string {
     this.#prefixes += 1;
-    return `${this.#context.term}/${this.#prefixes}/`;
+    return `${this.#historyPrefix}${this.#context.term}/${this.#prefixes}/`;
   }
 
   #respond(holder: Holder): void {

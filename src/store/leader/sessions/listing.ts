@@ -61,7 +61,7 @@ export class SessionListing {
       user,
       broker: holder.replace(/\/[^/]*$/, ''),
       expiryMs,
-      expiresAtMs: holder === '' ? closedMs + expiryMs : undefined,
+      expiresAtMs: holder === '' ? this.#context.time.storeMs(closedMs + expiryMs) : undefined,
       position,
       lag: Math.max(0, end - (position ?? end)),
       hasWill: will !== undefined,

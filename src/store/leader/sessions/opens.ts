@@ -6,7 +6,6 @@ import type {
   OpenSessionsResult,
   SessionOpen,
 } from '../../../model/sessions/requests.ts';
-import { sessionLimits } from '../../../model/sessions/session.ts';
 import type { Reply } from '../../api.ts';
 import { willBytes, type RowKey, type SessionRow } from '../../codecs/session-rows.ts';
 import { resumableFrom } from '../../sessions/oldest-session.ts';
@@ -45,7 +44,10 @@ export class OpenProcessor {
   constructor(deps: TransactionDeps, holders: Holders) {
     this.#deps = deps;
     this.#holders = holders;
-    this.#takeovers = new ParkedRequests({ clock: deps.context.clock, limit: sessionLimits.sessions });
+    this.#takeovers = new ParkedRequests({
+      clock: deps.context.clock,
+      limit: deps.context.limits.quotas.sessions,
+    });
   }
 
   open({ topic, holder, opens }: OpenSessionsRequest, reply: Reply<OpenSessionsResult>): void {
@@ -119,7 +121,7 @@ export class OpenProcessor {
     const epoch = (this.#deps.projection.lastEpoch += 1);
     return transaction.write({ kind: 'openSession', ...opened, epoch, isResumed })
       ? undefined
-      : tooLarge(open.name);
+      : transaction.refusal;
   }
 
   #problem({ topic, nowMs }: Transaction, open: Open, old: SessionRow | undefined): Refusal | undefined {
@@ -182,13 +184,4 @@ export class OpenProcessor {
       ? { kind: 'opened', session: sessions.view(row), isResumed: row.isResumed }
       : refused('CLOSED', `session ${name} was closed or taken over by a newer connection; connect again`);
   }
-}
-
-function tooLarge(name: string): Refusal {
-  const { sessions, sessionBytes, sessionTableBytes } = sessionLimits;
-  return refused(
-    'LIMIT_EXCEEDED',
-    `session ${name} does not fit: a broker group holds at most ${sessions} sessions, with ${sessionBytes} bytes each ` +
-      `and ${sessionTableBytes} bytes in total; delete unused sessions or use a smaller will`,
-  );
 }

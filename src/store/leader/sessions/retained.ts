@@ -69,7 +69,11 @@ export class RetainedProcessor {
       if (state.topics.get(topic) === undefined) return noTopic(topic);
       const query = { topic, filter, after, rows: Math.min(limit, listedRowsMax), bytes: Infinity };
       const { rows, next } = this.#page(query, { ...responseBudget });
-      const retained = rows.map(({ name, record, expiresMs }) => ({ name, record, expiresAtMs: expiresMs }));
+      const retained = rows.map(({ name, record, expiresMs }) => ({
+        name,
+        record,
+        expiresAtMs: expiresMs === undefined ? undefined : this.#context.time.storeMs(expiresMs),
+      }));
       return done({ retained, next, total: state.retained.of(topic).size });
     });
   }

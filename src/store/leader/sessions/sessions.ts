@@ -25,6 +25,7 @@ import { OpenProcessor } from './opens.ts';
 import { Projection } from '../commits/projection.ts';
 import { RetainedProcessor } from './retained.ts';
 import { StepProcessor } from './steps.ts';
+import { deleteSessionsOfUser } from './user-sessions.ts';
 import { forAll, transact } from '../commits/transact.ts';
 import type { Transaction, TransactionDeps } from '../commits/transaction.ts';
 import type { Processor } from '../processor.ts';
@@ -56,7 +57,7 @@ export class SessionProcessors {
       if (row !== undefined) this.#expiry.changed(row);
       if (row === undefined || row.holder === '') this.#opens.released(key);
     };
-    this.#deps = { context, sends, projection: new Projection(context.state), onChanged };
+    this.#deps = { context, sends, projection: new Projection(context.state, context.quotas), onChanged };
     this.holders = new Holders(context);
     sends.onTopicDeleted = (topic) => this.holders.topicDeleted(topic);
     this.claims = new ClaimProcessor(this.#deps, this.holders);
@@ -72,7 +73,9 @@ export class SessionProcessors {
 
   open(request: OpenSessionsRequest, reply: Reply<OpenSessionsResult>): void {
     this.holders.seen(request);
-    this.#opens.open(request, reply);
+    const refusal = this.holders.openRefusal(request);
+    if (refusal === undefined) this.#opens.open(request, reply);
+    else reply(refusal);
   }
 
   step(request: StepRequest, reply: Reply<StepResult>): void {
@@ -125,6 +128,10 @@ export class SessionProcessors {
         );
       },
     );
+  }
+
+  deleteOfUser(user: string, reply: Reply<number>): void {
+    deleteSessionsOfUser(this.#deps, this.holders, user, reply);
   }
 
   #delete(key: RowKey, reply: Reply<boolean>): void {

@@ -8,6 +8,7 @@ import { addRecord } from '../command-work.ts';
 import type { SessionContext } from '../context.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
 import type { Beginner } from './first-ends.ts';
+import { QuotaAdmission } from '../quota-admission.ts';
 
 /** Whether a new consumer group skips the topic's existing messages. */
 export function beginsAtTheEnd(
@@ -85,4 +86,21 @@ export class BeginWork implements Work {
   failed(outcome: Outcome<never>): void {
     this.#end(outcome);
   }
+}
+
+/** Like `BeginWork`, but fails if the consumer group exceeds the quota of the broker group or of the user that starts it. */
+export function admittedBegin(
+  context: SessionContext,
+  beginner: Beginner,
+  user: string,
+  end: (refusal: Outcome<never> | undefined) => void,
+): Work {
+  const admission = new QuotaAdmission(context);
+  const work = new BeginWork(context, beginner, end);
+  return admission.around({
+    bytes: work.bytes,
+    emit: (draft) => !admission.admitsGroup(beginner.topic, beginner.group, user) || work.emit(draft),
+    applied: () => end(admission.refusal),
+    failed: end,
+  });
 }

@@ -1,3 +1,4 @@
+import { largeBytes } from '../../../bytes/shared-bytes.ts';
 import { cutPack } from '../../../model/message/pack/pack-reader.ts';
 import type { Delivery, ReceiveRequest } from '../../api.ts';
 import { isPack } from '../../../model/message/pack/layout.ts';
@@ -46,9 +47,14 @@ function addSingle(runs: Run[], pick: Pick, leases: Leases, request: ReceiveRequ
   if (lease === undefined || !isGranted(lease, pick, request)) return;
   const last = request.runBytes === undefined ? undefined : runs.at(-1);
   const follows = last !== undefined && last.offset + last.records.length === offset;
-  if (follows && isSameLease(last.lease, lease) && !isPack(record) && !isPack(last.records[0] ?? record))
+  if (follows && isSameLease(last.lease, lease) && mayJoin(record) && mayJoin(last.records[0] ?? record))
     last.records.push(record);
   else runs.push({ offset, lease, records: [record] });
+}
+
+/** Joining copies the records, so a large record stays separate and all consumer groups share it. */
+function mayJoin(record: Buffer): boolean {
+  return record.length < largeBytes && !isPack(record);
 }
 
 /** Whether two leases have the same generation and attempt number, so that their messages can share one receipt handle. */

@@ -17,12 +17,14 @@ import { Availability, choose, findingOf, isStuck, nothing, tooManyLeases } from
 import type { Peek } from './notified-receivers.ts';
 import { Picker } from './picker.ts';
 import { isDraining, Poll, PollTable, type PollQueue } from './waiting-receives.ts';
-import { BeginWork } from './begin-work.ts';
+import { admittedBegin } from './begin-work.ts';
 import { ReceiveJobs } from './receive-jobs.ts';
 import { noTopic, notLeader } from '../refusals.ts';
 import type { SubscriptionSide } from './subscriptions.ts';
 import type { Subscription } from '../../../model/groups.ts';
 import type { FilterExpression } from '../../../model/filter/message-filter.ts';
+import { newGroupRefusal } from '../quota-admission.ts';
+import { userOf } from '../../../model/client-key.ts';
 
 const idleMs = 60_000;
 /** How long a draining request may wait for locked queues or for a selector's search. */
@@ -166,7 +168,7 @@ export class ReceiveProcessor {
     }
     if (request.group === '') return refused('INVALID_ARGUMENT', 'the request must specify a consumer group');
     if (this.#table.hasRoom({ topic, group: request.group }, this.#context.limits.maxParkedPolls))
-      return undefined;
+      return newGroupRefusal(this.#context, topic, request.group, userOf(request.clientId));
     this.#context.refusals.count('polls');
     return refused(
       'OVERLOADED',
@@ -204,8 +206,7 @@ export class ReceiveProcessor {
   subscriptionsOf(group: string): Subscription[] {
     const isAlive = this.#isAlive();
     return this.#table
-      .all()
-      .filter((queue) => queue.group === group)
+      .ofGroup(group)
       .flatMap(({ topic, subscriptions }) =>
         subscriptions.sides(isAlive).map((side) => ({ topic: topic.config.name, ...side })),
       );
@@ -243,7 +244,7 @@ export class ReceiveProcessor {
       this.pump(queue);
       this.#endLate(queue);
     };
-    this.#context.workQueue.submit(new BeginWork(this.#context, queue, end));
+    this.#context.workQueue.submit(admittedBegin(this.#context, queue, userOf(queue.lastClientId), end));
   }
 
   /** Blocks a consumer group's receives on a queue until the returned function is called. Returns undefined if the queue is in use. */
@@ -330,7 +331,7 @@ export class ReceiveProcessor {
   /** Ends the waiting receives and peeks that have timed out, and redelivers messages whose leases have expired. */
   tick(): void {
     const nowMs = this.#context.clock();
-    for (const queue of this.#table.all()) {
+    for (const queue of this.#table.awaited()) {
       this.#endLate(queue);
       this.pump(queue);
     }
@@ -356,7 +357,7 @@ export class ReceiveProcessor {
   }
 
   clientGone(clientId: string): void {
-    for (const queue of this.#table.all()) {
+    for (const queue of this.#table.awaited()) {
       for (const poll of queue.polls) {
         if (poll.request.clientId === clientId && !poll.active) this.#table.finish(queue, poll, done([]));
       }

@@ -151,6 +151,8 @@ function partsOf({ config }: TopicState): number {
 /** All waiting receives and peeks of a leader session, in one `PollQueue` per topic and consumer group. */
 export class PollTable {
   readonly #queues = new Map<TopicState, Map<string, PollQueue>>();
+  /** The queues that may have waiting requests. */
+  readonly #awaited = new Set<PollQueue>();
   /** The number of waiting receives and peeks. */
   parked = 0;
 
@@ -176,6 +178,16 @@ export class PollTable {
     return [...(this.#queues.get(topic)?.values() ?? [])];
   }
 
+  ofGroup(group: string): PollQueue[] {
+    return [...this.#queues.values()].flatMap((byGroup) => byGroup.get(group) ?? []);
+  }
+
+  /** Returns the queues with waiting requests, without visiting those of idle consumer groups. */
+  awaited(): PollQueue[] {
+    for (const queue of this.#awaited) if (!queue.isAwaited) this.#awaited.delete(queue);
+    return [...this.#awaited];
+  }
+
   all(): PollQueue[] {
     return [...this.#queues.values()].flatMap((byGroup) => [...byGroup.values()]);
   }
@@ -192,6 +204,7 @@ export class PollTable {
 
   add(queue: PollQueue, poll: Poll): void {
     queue.polls.add(poll);
+    this.#awaited.add(queue);
     this.parked += 1;
   }
 
@@ -203,6 +216,7 @@ export class PollTable {
 
   addPeek(queue: PollQueue, peek: Peek): void {
     queue.peeks.add(peek);
+    this.#awaited.add(queue);
     this.parked += 1;
   }
 

@@ -51,6 +51,7 @@ export class RecordingLink implements Link {
   readonly remoteAddress = '127.0.0.1:1';
   readonly transport = 'tcp';
   readonly isFull = false;
+  readonly admit = (): boolean => true;
   readonly version: Link['version'];
   readonly sent: string[] = [];
   isPaused = false;

@@ -194,6 +194,7 @@ export class FakeClient {
       remoteAddress: '',
       transport: 'tcp',
       hasPendingDisconnect: false,
+      admit: () => true,
       get isFull() {
         return isFull();
       },

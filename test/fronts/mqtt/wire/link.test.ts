@@ -152,7 +152,8 @@ for (const version of [4, 5] as const)
         { protocolVersion: version },
       ),
     );
-    await memory.send();
+    // The link writes one slice per turn of the event loop.
+    for (let turn = 0; turn < 100; turn += 1) await memory.send();
     t.true(Buffer.concat(memory.written).equals(Buffer.concat(expected)));
   });
 

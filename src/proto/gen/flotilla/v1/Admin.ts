@@ -30,6 +30,10 @@ import type { DescribeLogResponse as _flotilla_v1_DescribeLogResponse, DescribeL
 import type { DescribeSessionResponse as _flotilla_v1_DescribeSessionResponse, DescribeSessionResponse__Output as _flotilla_v1_DescribeSessionResponse__Output } from '../../flotilla/v1/DescribeSessionResponse.ts';
 import type { DescribeTopicRequest as _flotilla_v1_DescribeTopicRequest, DescribeTopicRequest__Output as _flotilla_v1_DescribeTopicRequest__Output } from '../../flotilla/v1/DescribeTopicRequest.ts';
 import type { DescribeTopicResponse as _flotilla_v1_DescribeTopicResponse, DescribeTopicResponse__Output as _flotilla_v1_DescribeTopicResponse__Output } from '../../flotilla/v1/DescribeTopicResponse.ts';
+import type { DisconnectRequest as _flotilla_v1_DisconnectRequest, DisconnectRequest__Output as _flotilla_v1_DisconnectRequest__Output } from '../../flotilla/v1/DisconnectRequest.ts';
+import type { DisconnectResponse as _flotilla_v1_DisconnectResponse, DisconnectResponse__Output as _flotilla_v1_DisconnectResponse__Output } from '../../flotilla/v1/DisconnectResponse.ts';
+import type { EvictUserRequest as _flotilla_v1_EvictUserRequest, EvictUserRequest__Output as _flotilla_v1_EvictUserRequest__Output } from '../../flotilla/v1/EvictUserRequest.ts';
+import type { EvictUserResponse as _flotilla_v1_EvictUserResponse, EvictUserResponse__Output as _flotilla_v1_EvictUserResponse__Output } from '../../flotilla/v1/EvictUserResponse.ts';
 import type { FinalizeUpgradeRequest as _flotilla_v1_FinalizeUpgradeRequest, FinalizeUpgradeRequest__Output as _flotilla_v1_FinalizeUpgradeRequest__Output } from '../../flotilla/v1/FinalizeUpgradeRequest.ts';
 import type { ForgetBrokerGroupRequest as _flotilla_v1_ForgetBrokerGroupRequest, ForgetBrokerGroupRequest__Output as _flotilla_v1_ForgetBrokerGroupRequest__Output } from '../../flotilla/v1/ForgetBrokerGroupRequest.ts';
 import type { ForgetBrokerGroupResponse as _flotilla_v1_ForgetBrokerGroupResponse, ForgetBrokerGroupResponse__Output as _flotilla_v1_ForgetBrokerGroupResponse__Output } from '../../flotilla/v1/ForgetBrokerGroupResponse.ts';
@@ -330,6 +334,36 @@ export interface AdminClient extends grpc.Client {
   describeTopic(argument: _flotilla_v1_DescribeTopicRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_DescribeTopicResponse__Output>): grpc.ClientUnaryCall;
   describeTopic(argument: _flotilla_v1_DescribeTopicRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_DescribeTopicResponse__Output>): grpc.ClientUnaryCall;
   describeTopic(argument: _flotilla_v1_DescribeTopicRequest, callback: grpc.requestCallback<_flotilla_v1_DescribeTopicResponse__Output>): grpc.ClientUnaryCall;
+  
+  /**
+   * Closes one client connection of the responding broker or NameServer. Requires an administrator.
+   */
+  Disconnect(argument: _flotilla_v1_DisconnectRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_DisconnectResponse__Output>): grpc.ClientUnaryCall;
+  Disconnect(argument: _flotilla_v1_DisconnectRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_DisconnectResponse__Output>): grpc.ClientUnaryCall;
+  Disconnect(argument: _flotilla_v1_DisconnectRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_DisconnectResponse__Output>): grpc.ClientUnaryCall;
+  Disconnect(argument: _flotilla_v1_DisconnectRequest, callback: grpc.requestCallback<_flotilla_v1_DisconnectResponse__Output>): grpc.ClientUnaryCall;
+  /**
+   * Closes one client connection of the responding broker or NameServer. Requires an administrator.
+   */
+  disconnect(argument: _flotilla_v1_DisconnectRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_DisconnectResponse__Output>): grpc.ClientUnaryCall;
+  disconnect(argument: _flotilla_v1_DisconnectRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_DisconnectResponse__Output>): grpc.ClientUnaryCall;
+  disconnect(argument: _flotilla_v1_DisconnectRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_DisconnectResponse__Output>): grpc.ClientUnaryCall;
+  disconnect(argument: _flotilla_v1_DisconnectRequest, callback: grpc.requestCallback<_flotilla_v1_DisconnectResponse__Output>): grpc.ClientUnaryCall;
+  
+  /**
+   * Makes every server close the user's connections that authenticated with a secret key that has since been replaced.
+   */
+  EvictUser(argument: _flotilla_v1_EvictUserRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_EvictUserResponse__Output>): grpc.ClientUnaryCall;
+  EvictUser(argument: _flotilla_v1_EvictUserRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_EvictUserResponse__Output>): grpc.ClientUnaryCall;
+  EvictUser(argument: _flotilla_v1_EvictUserRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_EvictUserResponse__Output>): grpc.ClientUnaryCall;
+  EvictUser(argument: _flotilla_v1_EvictUserRequest, callback: grpc.requestCallback<_flotilla_v1_EvictUserResponse__Output>): grpc.ClientUnaryCall;
+  /**
+   * Makes every server close the user's connections that authenticated with a secret key that has since been replaced.
+   */
+  evictUser(argument: _flotilla_v1_EvictUserRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_EvictUserResponse__Output>): grpc.ClientUnaryCall;
+  evictUser(argument: _flotilla_v1_EvictUserRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_EvictUserResponse__Output>): grpc.ClientUnaryCall;
+  evictUser(argument: _flotilla_v1_EvictUserRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_EvictUserResponse__Output>): grpc.ClientUnaryCall;
+  evictUser(argument: _flotilla_v1_EvictUserRequest, callback: grpc.requestCallback<_flotilla_v1_EvictUserResponse__Output>): grpc.ClientUnaryCall;
   
   /**
    * The last step of an upgrade: permanently switches the group to a newer data format. Fails with CHANGE_REFUSED if a member
@@ -965,6 +999,16 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   DescribeTopic: grpc.handleUnaryCall<_flotilla_v1_DescribeTopicRequest__Output, _flotilla_v1_DescribeTopicResponse>;
   
   /**
+   * Closes one client connection of the responding broker or NameServer. Requires an administrator.
+   */
+  Disconnect: grpc.handleUnaryCall<_flotilla_v1_DisconnectRequest__Output, _flotilla_v1_DisconnectResponse>;
+  
+  /**
+   * Makes every server close the user's connections that authenticated with a secret key that has since been replaced.
+   */
+  EvictUser: grpc.handleUnaryCall<_flotilla_v1_EvictUserRequest__Output, _flotilla_v1_EvictUserResponse>;
+  
+  /**
    * The last step of an upgrade: permanently switches the group to a newer data format. Fails with CHANGE_REFUSED if a member
    * does not support the format or does not respond.
    */
@@ -1169,6 +1213,8 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   DescribeLog: MethodDefinition<_flotilla_v1_DescribeLogRequest, _flotilla_v1_DescribeLogResponse, _flotilla_v1_DescribeLogRequest__Output, _flotilla_v1_DescribeLogResponse__Output>
   DescribeSession: MethodDefinition<_flotilla_v1_MqttName, _flotilla_v1_DescribeSessionResponse, _flotilla_v1_MqttName__Output, _flotilla_v1_DescribeSessionResponse__Output>
   DescribeTopic: MethodDefinition<_flotilla_v1_DescribeTopicRequest, _flotilla_v1_DescribeTopicResponse, _flotilla_v1_DescribeTopicRequest__Output, _flotilla_v1_DescribeTopicResponse__Output>
+  Disconnect: MethodDefinition<_flotilla_v1_DisconnectRequest, _flotilla_v1_DisconnectResponse, _flotilla_v1_DisconnectRequest__Output, _flotilla_v1_DisconnectResponse__Output>
+  EvictUser: MethodDefinition<_flotilla_v1_EvictUserRequest, _flotilla_v1_EvictUserResponse, _flotilla_v1_EvictUserRequest__Output, _flotilla_v1_EvictUserResponse__Output>
   FinalizeUpgrade: MethodDefinition<_flotilla_v1_FinalizeUpgradeRequest, _flotilla_v1_GroupMembersResponse, _flotilla_v1_FinalizeUpgradeRequest__Output, _flotilla_v1_GroupMembersResponse__Output>
   ForgetBrokerGroup: MethodDefinition<_flotilla_v1_ForgetBrokerGroupRequest, _flotilla_v1_ForgetBrokerGroupResponse, _flotilla_v1_ForgetBrokerGroupRequest__Output, _flotilla_v1_ForgetBrokerGroupResponse__Output>
   GroupMembers: MethodDefinition<_flotilla_v1_GroupMembersRequest, _flotilla_v1_GroupMembersResponse, _flotilla_v1_GroupMembersRequest__Output, _flotilla_v1_GroupMembersResponse__Output>

@@ -84,6 +84,10 @@ export interface BrokerStatusResponse {
    * Absent in older releases.
    */
   'disk'?: (_flotilla_v1_DiskUsage | null);
+  /**
+   * How far the leader's store times are ahead of the clock, if the data format is too old to correct them. Otherwise 0.
+   */
+  'storeTimeLeadMs'?: (number | string | Long);
 }
 
 export interface BrokerStatusResponse__Output {
@@ -163,4 +167,8 @@ export interface BrokerStatusResponse__Output {
    * Absent in older releases.
    */
   'disk': (_flotilla_v1_DiskUsage__Output | null);
+  /**
+   * How far the leader's store times are ahead of the clock, if the data format is too old to correct them. Otherwise 0.
+   */
+  'storeTimeLeadMs': (number);
 }

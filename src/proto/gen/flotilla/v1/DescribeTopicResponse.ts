@@ -16,6 +16,10 @@ export interface DescribeTopicResponse {
    */
   'expired'?: (number | string | Long);
   'missing'?: (string)[];
+  /**
+   * For each queue, the offsets from the first message that was stored at or after since_ms. Older releases omit their queues.
+   */
+  'since'?: (_flotilla_v1_QueueRange)[];
 }
 
 export interface DescribeTopicResponse__Output {
@@ -30,4 +34,8 @@ export interface DescribeTopicResponse__Output {
    */
   'expired': (number);
   'missing': (string)[];
+  /**
+   * For each queue, the offsets from the first message that was stored at or after since_ms. Older releases omit their queues.
+   */
+  'since': (_flotilla_v1_QueueRange__Output)[];
 }

@@ -1,0 +1,29 @@
+import { spawn, spawnSync } from 'node:child_process';
+import { relaxHeapGrowth } from '../../src/cli/service/heap.ts';
+import { parseOptions } from './options.ts';
+import { run } from './run.ts';
+
+/**
+ * The arguments with which `unshare` runs a program on a private loopback interface with Ethernet's MTU. With the usual MTU of
+ * 64 KiB, the kernel buffers megabytes per connection, which hides slow readers from the broker and exhausts the host's TCP memory.
+ */
+const inNamespace = ['--net', 'sh', '-c', 'ip link set lo up mtu 1500 && exec "$@"', 'sh'];
+
+const options = parseOptions();
+const stop = new AbortController();
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => stop.abort('the run was interrupted'));
+
+if (process.platform !== 'linux') {
+  console.error('error: this command reads /proc, so it runs only on Linux');
+  process.exitCode = 1;
+} else if (options.namespace && spawnSync('unshare', [...inNamespace, 'true']).status === 0) {
+  const command = [process.execPath, ...process.execArgv, ...process.argv.slice(1), '--no-namespace'];
+  const child = spawn('unshare', [...inNamespace, ...command], { stdio: 'inherit' });
+  stop.signal.addEventListener('abort', () => child.kill());
+  child.once('exit', (code) => (process.exitCode = code ?? 1));
+} else {
+  if (options.namespace)
+    console.log("The run uses the host's loopback interface, because it cannot create a network namespace.");
+  relaxHeapGrowth();
+  await run(options, stop);
+}

@@ -1,0 +1,57 @@
+import { isSafeU64, readU64 } from '../../bytes/u64.ts';
+import { consumeQueueUnit as U } from '../format/layout.ts';
+
+/** The largest prime below 2^16. */
+const modulus = 65_521;
+
+/** Consecutive units of a queue. A unit is the index entry that locates one message in the CommitLog. */
+export class Units {
+  /** The queue offset of the message that the first unit (index entry) points to. */
+  readonly from: number;
+  readonly count: number;
+  readonly #bytes: Buffer;
+  readonly #isFromDisk: boolean;
+
+  constructor(from: number, bytes: Buffer, isFromDisk = false) {
+    this.#isFromDisk = isFromDisk;
+    this.from = from;
+    this.count = bytes.length / U.bytes;
+    this.#bytes = bytes;
+  }
+
+  /** Returns the CommitLog position of the record that the i-th unit (index entry) points to. */
+  recordOffset(i: number): number {
+    return readU64(this.#bytes, i * U.bytes + U.offset);
+  }
+  /** Unlike `recordOffset`, this check does not throw for a damaged unit. */
+  startsAtOrAbove(position: number): boolean {
+    return this.count > 0 && (!isSafeU64(this.#bytes, U.offset) || this.recordOffset(0) >= position);
+  }
+  recordBytes(i: number): number {
+    return this.#bytes.readUInt32LE(i * U.bytes + U.size);
+  }
+  /** Returns a view of the i-th message's tag hash, or undefined if the stored hash lacks a valid checksum (S49). */
+  tagHash(i: number): Buffer | undefined {
+    const at = i * U.bytes;
+    const isIntact =
+      !this.#isFromDisk ||
+      this.#bytes.readUInt16LE(at + U.tagChecksum) === tagChecksum(this.#bytes, at, this.from + i);
+    return isIntact ? this.#bytes.subarray(at + U.tagHash, at + U.tagChecksum) : undefined;
+  }
+}
+
+/** Writes the checksums of consecutive units, the first of which has the queue offset `from`. */
+export function addTagChecksums(units: Buffer, from: number): void {
+  for (let at = 0, offset = from; at < units.length; at += U.bytes, offset += 1)
+    units.writeUInt16LE(tagChecksum(units, at, offset), at + U.tagChecksum);
+}
+
+/** The result is never 0 and depends on the queue offset, so it also detects a zeroed or misplaced unit. */
+function tagChecksum(units: Buffer, at: number, queueOffset: number): number {
+  const hashAt = at + U.tagHash;
+  const sum =
+    3 * units.readUInt16LE(hashAt) +
+    61 * units.readUInt16LE(hashAt + 2) +
+    1021 * units.readUInt16LE(hashAt + 4);
+  return 1 + ((sum + (queueOffset & 0xff_ffff)) % modulus);
+}

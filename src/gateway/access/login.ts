@@ -1,0 +1,67 @@
+import { mayUser, type AccessRule, type Action, type ResourceKind } from '../../model/access.ts';
+import type { User } from '../../store/settings/access-codec.ts';
+import type { Rights } from './rights.ts';
+
+/** Returns the users of the cluster, or undefined while this process has not loaded them. */
+export type UserSource = () => ReadonlyMap<string, User> | undefined;
+
+export interface UserDirectory {
+  readonly users: UserSource;
+  readonly secretOf: (user: User) => Buffer;
+}
+
+/** One successful authentication of a stored user. It has the user's current rights until it is revoked, which is final (S44). */
+export class Login implements Rights {
+  readonly user: string;
+  readonly #directory: UserDirectory;
+  readonly #secret: Buffer;
+  /** The newest state of the user in which this login was valid, or undefined once it is revoked. */
+  #checked: User | undefined;
+
+  constructor(user: User, directory: UserDirectory) {
+    this.user = user.name;
+    this.#directory = directory;
+    this.#secret = directory.secretOf(user);
+    this.#checked = user;
+  }
+
+  get isRevoked(): boolean {
+    this.#current();
+    return this.#checked === undefined;
+  }
+
+  get administrator(): boolean {
+    return this.#current()?.administrator === true;
+  }
+
+  get rules(): readonly AccessRule[] | undefined {
+    return this.#current()?.rules;
+  }
+
+  may(action: Action, resource: ResourceKind, name: string): boolean {
+    const user = this.#current();
+    return user !== undefined && mayUser(user, action, resource, name);
+  }
+
+  #current(): User | undefined {
+    const users = this.#directory.users();
+    if (users === undefined || this.#checked === undefined) return undefined;
+    const user = users.get(this.user);
+    if (user !== this.#checked)
+      this.#checked = user?.enabled === true && this.#survives(this.#checked, user) ? user : undefined;
+    return this.#checked;
+  }
+
+  /** Compares versions, because this process may never have seen the user while it was deleted or disabled. */
+  #survives(checked: User, user: User): boolean {
+    const [before, after] = [checked.revocations, user.revocations];
+    if (after === undefined) return true;
+    const hasCurrentSecret = this.#directory.secretOf(user).equals(this.#secret);
+    // The versions also appear when the leader is upgraded, which must not disconnect everyone.
+    if (before === undefined)
+      return (
+        hasCurrentSecret || (after.replacedSecrets === 0 && user.sealedSecret.equals(checked.sealedSecret))
+      );
+    return after.all <= before.all && (hasCurrentSecret || after.replacedSecrets <= before.replacedSecrets);
+  }
+}

@@ -1,0 +1,97 @@
+import type { Refusal } from '../../errors/outcome.ts';
+import type { Rights } from './rights.ts';
+
+/** Ends a watch. Later calls have no effect. */
+export type Unwatch = () => void;
+
+/** Something that a client holds between its requests, such as a queue lock. */
+interface Holding {
+  /** How long after the client's last request the holding is forgotten. */
+  readonly forMs: number;
+  readonly authorize: () => Refusal | undefined;
+  readonly release: () => void;
+}
+
+interface Watch {
+  readonly rights: Rights;
+  readonly onChange: () => void;
+  rules: Rights['rules'];
+}
+
+const checkEveryMs = 250;
+/** Beyond this number, a holding is not watched, and only its own timeout releases it. */
+const holdingsMax = 100_000;
+const unwatched: Unwatch = () => undefined;
+
+/**
+ * Notifies connections, streams and waiting requests when their user changes, so that they can end and release what they hold. It
+ * is not needed to deny access, because every request and delivery is authorized separately.
+ */
+export class RightsWatcher {
+  readonly #watches = new Set<Watch>();
+  readonly #holdings = new Map<string, { readonly untilMs: number; readonly unwatch: Unwatch }>();
+  readonly #onInternalError: (error: unknown) => void;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(onInternalError: (error: unknown) => void) {
+    this.#onInternalError = onInternalError;
+  }
+
+  /** Calls `onChange` after changes of the user, and a last time when the login is revoked. The call is never synchronous. */
+  onChange(rights: Rights, onChange: () => void): Unwatch {
+    // The rights of anyone but a stored user never change.
+    if (rights.isRevoked === undefined) return unwatched;
+    const watch = { rights, onChange, rules: rights.rules };
+    this.#watches.add(watch);
+    this.#timer ??= setInterval(() => this.#check(), checkEveryMs).unref();
+    return () => void this.#watches.delete(watch);
+  }
+
+  /** Calls `end` once, when a change of the user makes `authorize` return a refusal. */
+  onRefused(rights: Rights, authorize: () => Refusal | undefined, end: (refusal: Refusal) => void): Unwatch {
+    const unwatch = this.onChange(rights, () => {
+      const refusal = authorize();
+      if (refusal === undefined) return;
+      unwatch();
+      end(refusal);
+    });
+    return unwatch;
+  }
+
+  /** Releases a holding when its user loses the right to it. It replaces the previous holding with the same key. */
+  hold(key: string, rights: Rights, { forMs, authorize, release }: Holding): void {
+    if (rights.isRevoked === undefined) return;
+    this.#forget(key);
+    if (rights.rules !== undefined && authorize() !== undefined) return release();
+    if (this.#holdings.size >= holdingsMax) return;
+    const unwatch = this.onRefused(rights, authorize, () => {
+      this.#forget(key);
+      release();
+    });
+    this.#holdings.set(key, { untilMs: performance.now() + forMs, unwatch });
+  }
+
+  #forget(key: string): void {
+    this.#holdings.get(key)?.unwatch();
+    this.#holdings.delete(key);
+  }
+
+  #check(): void {
+    const nowMs = performance.now();
+    for (const [key, { untilMs }] of this.#holdings) if (untilMs < nowMs) this.#forget(key);
+    for (const watch of this.#watches) {
+      const { rules } = watch.rights;
+      if (rules === undefined && watch.rights.isRevoked === true) this.#watches.delete(watch);
+      else if (rules === undefined || rules === watch.rules) continue;
+      watch.rules = rules;
+      try {
+        watch.onChange();
+      } catch (error) {
+        this.#onInternalError(error);
+      }
+    }
+    if (this.#watches.size > 0) return;
+    clearInterval(this.#timer);
+    this.#timer = undefined;
+  }
+}

@@ -1,0 +1,279 @@
+import { refused, type Refusal } from '../../errors/outcome.ts';
+import { memoryBudget, smallBytes, type MemoryBudget } from './budget.ts';
+import { readLimiter } from './read-limiter.ts';
+
+export const uploadLimits = {
+  smallBytes,
+  /** Requests up to this size, such as a producer's batches, have their own queue, so that larger ones cannot delay them. */
+  mediumBytes: (1 << 20) + (64 << 10),
+  /** While others wait, an upload with a reservation must receive `progressBytes` in every `stallMs`. */
+  progressBytes: 64 << 10,
+  stallMs: 5000,
+  /** Above this size of the sends in flight, uploads with a reservation are throttled once they exceed `mediumBytes`. */
+  inFlightBytes: 16 << 20,
+} as const;
+
+/** Node.js reads one more chunk from a paused socket. */
+export const socketReadAheadBytes: number = 64 << 10;
+/** Memory is short when unreserved uploads or sends in flight exceed these parts of the budget. */
+const shortShares = { uploads: 1 / 16, inFlight: 1 / 8 } as const;
+/** One throttled upload per interval may finish anyway, so that other sends cannot starve large ones. */
+const exemptEveryMs = 1000;
+const tickMs = 20;
+/** A late tick counts for at most this long, so that a stalled server does not disconnect its clients. */
+const tickMsMax = 250;
+
+const queueFull = refused(
+  'OVERLOADED',
+  'too many large requests are waiting for memory; retry later, or raise memory.budgetBytes',
+);
+const tooSlow = refused(
+  'OVERLOADED',
+  'the request arrived too slowly while others were waiting for memory; retry later, or raise memory.budgetBytes',
+);
+
+/** A connection or an HTTP/2 stream on which requests arrive. */
+export interface UploadSource {
+  /** How much more input the source can buffer after it has been paused. */
+  readonly readAheadBytes: number;
+  /** Whether the server has paused the source for its own reasons, so that the client is not to blame for a stall. */
+  isHeldBack?(): boolean;
+  /** The upload is no longer paused. */
+  proceed(): void;
+  /** The source must discard its unfinished request and close. */
+  refuse(refusal: Refusal): void;
+}
+
+/** The unfinished request of one source. Only `Uploads` changes it. */
+export class Upload {
+  readonly source: UploadSource;
+  state: 'unreserved' | 'waiting' | 'reserved' | 'closed' = 'unreserved';
+  throttle: 'off' | 'on' | 'exempt' = 'off';
+  bufferedBytes = 0;
+  /** The size of the reservation that the upload holds or waits for. */
+  size = 0;
+  /** The bytes that count as `uploads` in the budget. */
+  chargedBytes = 0;
+  /** The bytes received since the reservation began, and their number when `stalledMs` was last reset. */
+  receivedBytes = 0;
+  checkedBytes = 0;
+  stalledMs = 0;
+
+  constructor(source: UploadSource) {
+    this.source = source;
+  }
+
+  /** Whether the source must not read. */
+  get isPaused(): boolean {
+    return this.state === 'waiting' || this.state === 'closed' || this.throttle === 'on';
+  }
+}
+
+/** The uploads of one range of sizes. */
+class SizeClass {
+  /** The part of the limit for sends that this class may reserve. */
+  readonly share: number;
+  readonly waiting: Upload[] = [];
+  readonly reserved = new Set<Upload>();
+  reservedBytes = 0;
+  #takesOldest = false;
+
+  constructor(share: number) {
+    this.share = share;
+  }
+
+  /** Alternates between the oldest upload, so that none starves, and the newest, whose client has probably not timed out yet. */
+  takeNext(): Upload | undefined {
+    this.#takesOldest = !this.#takesOldest;
+    return this.#takesOldest ? this.waiting.shift() : this.waiting.pop();
+  }
+}
+
+/**
+ * Bounds the memory of unfinished requests (S46). Pausing all of them at the limit would deadlock, because only a complete request
+ * frees its memory. When memory is short, an upload therefore waits until its full size is reserved, and can then always finish.
+ */
+export class Uploads {
+  readonly #budget: MemoryBudget;
+  readonly #large = new SizeClass(3 / 4);
+  readonly #medium = new SizeClass(1 / 4);
+  readonly #throttled = new Set<Upload>();
+  #throttledMs = 0;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(budget: MemoryBudget) {
+    this.#budget = budget;
+  }
+
+  /**
+   * Records a source's input after its parser has consumed the complete requests. This can refuse any waiting upload.
+   * @param size the size of the unfinished request, or an upper bound if the size is unknown
+   * @param receivedBytes the number of bytes that have arrived since the last call
+   */
+  update(upload: Upload, bufferedBytes: number, size: number, receivedBytes: number): void {
+    if (upload.state === 'closed') return;
+    upload.receivedBytes += receivedBytes;
+    const isSmall = Math.min(bufferedBytes, size) <= smallBytes;
+    if (!isSmall && receivedBytes > 0) readLimiter.onRead();
+    // A reservation covers one request, so that a client that sends continuously does not keep it.
+    const isNextRequest = bufferedBytes < upload.bufferedBytes / 2 || upload.receivedBytes > 2 * upload.size;
+    if (isSmall || isNextRequest || size > upload.size) this.#release(upload);
+    upload.bufferedBytes = bufferedBytes;
+    this.#charge(upload);
+    if (!isSmall && upload.state === 'unreserved' && this.#isShort) this.#request(upload, size);
+    if (bufferedBytes > uploadLimits.mediumBytes) this.#throttle(upload);
+  }
+
+  close(upload: Upload): void {
+    this.#release(upload);
+    upload.state = 'closed';
+    upload.bufferedBytes = 0;
+    this.#charge(upload);
+  }
+
+  /** Passes free memory to the waiting uploads. A timer calls this method while any upload is paused. */
+  tick(elapsedMs: number): void {
+    for (const sizes of [this.#large, this.#medium]) {
+      while (sizes.waiting.length > 0 && this.#hasRoom(sizes)) {
+        const upload = sizes.takeNext();
+        if (upload === undefined) break;
+        this.#reserve(upload);
+        upload.source.proceed();
+      }
+      if (sizes.waiting.length > 0)
+        for (const upload of sizes.reserved) this.#checkProgress(upload, elapsedMs);
+    }
+    this.#unthrottle(elapsedMs);
+    this.#shed();
+  }
+
+  get #isShort(): boolean {
+    const { used, limitBytes } = this.#budget;
+    return (
+      used.uploads > limitBytes * shortShares.uploads ||
+      this.#inFlightBytes > limitBytes * shortShares.inFlight
+    );
+  }
+
+  get #inFlightBytes(): number {
+    return this.#budget.used.sends - this.#large.reservedBytes - this.#medium.reservedBytes;
+  }
+
+  #classOf({ size }: Upload): SizeClass {
+    return size > uploadLimits.mediumBytes ? this.#large : this.#medium;
+  }
+
+  /** The next request's size is ignored, so that even a request that exceeds the limit gets its turn. */
+  #hasRoom({ reservedBytes, share }: SizeClass): boolean {
+    const limit = this.#budget.limitOf('sends');
+    return reservedBytes < limit * share && reservedBytes + this.#inFlightBytes < limit;
+  }
+
+  #request(upload: Upload, size: number): void {
+    upload.size = size;
+    const sizes = this.#classOf(upload);
+    if (sizes.waiting.length === 0 && this.#hasRoom(sizes)) return this.#reserve(upload);
+    upload.state = 'waiting';
+    sizes.waiting.push(upload);
+    this.#budget.waits.uploads += 1;
+    this.#charge(upload);
+    this.#shed();
+    this.#schedule();
+  }
+
+  #reserve(upload: Upload): void {
+    const sizes = this.#classOf(upload);
+    upload.state = 'reserved';
+    sizes.reserved.add(upload);
+    sizes.reservedBytes += upload.size;
+    this.#budget.add('sends', upload.size);
+    this.#charge(upload);
+  }
+
+  /**
+   * Keeps the large uploads from finishing all at once. Their copies would multiply the memory, encoding them would delay Raft's
+   * heartbeats, and small messages would queue behind them for the log.
+   */
+  #throttle(upload: Upload): void {
+    if (upload.state !== 'reserved' || upload.throttle !== 'off') return;
+    if (this.#inFlightBytes <= uploadLimits.inFlightBytes) return;
+    upload.throttle = 'on';
+    this.#throttled.add(upload);
+    this.#schedule();
+  }
+
+  #unthrottle(elapsedMs: number): void {
+    const isBusy = this.#inFlightBytes > uploadLimits.inFlightBytes;
+    this.#throttledMs += elapsedMs;
+    if (isBusy && this.#throttledMs < exemptEveryMs) return;
+    this.#throttledMs = 0;
+    // Each resumed upload may finish with its next chunk, so only as many resume as fit.
+    let roomBytes = uploadLimits.inFlightBytes - this.#inFlightBytes;
+    for (const upload of this.#throttled) {
+      this.#throttled.delete(upload);
+      upload.throttle = isBusy ? 'exempt' : 'off';
+      roomBytes -= upload.size;
+      upload.source.proceed();
+      if (roomBytes <= 0) return;
+    }
+  }
+
+  /** Gives up an upload's reservation, or its place in the queue. */
+  #release(upload: Upload): void {
+    const sizes = this.#classOf(upload);
+    if (upload.state === 'waiting') sizes.waiting.splice(sizes.waiting.lastIndexOf(upload), 1);
+    else if (sizes.reserved.delete(upload)) {
+      this.#throttled.delete(upload);
+      upload.throttle = 'off';
+      sizes.reservedBytes -= upload.size;
+      this.#budget.add('sends', -upload.size);
+    }
+    upload.state = 'unreserved';
+    upload.size = upload.receivedBytes = upload.checkedBytes = upload.stalledMs = 0;
+  }
+
+  #charge(upload: Upload): void {
+    const { state, bufferedBytes, size, source } = upload;
+    const bytes =
+      state === 'waiting' ? bufferedBytes + source.readAheadBytes : Math.max(0, bufferedBytes - size);
+    this.#budget.add('uploads', bytes - upload.chargedBytes);
+    upload.chargedBytes = bytes;
+  }
+
+  #checkProgress(upload: Upload, elapsedMs: number): void {
+    if (upload.receivedBytes - upload.checkedBytes >= uploadLimits.progressBytes) {
+      upload.checkedBytes = upload.receivedBytes;
+      upload.stalledMs = 0;
+    } else if (!upload.isPaused && upload.source.isHeldBack?.() !== true) upload.stalledMs += elapsedMs;
+    if (upload.stalledMs > uploadLimits.stallMs) this.#refuse(upload, tooSlow);
+  }
+
+  /** Waiting uploads hold memory too, so the newest ones are refused if there are too many. */
+  #shed(): void {
+    while (this.#budget.isFull('uploads')) {
+      const newest = this.#large.waiting.at(-1) ?? this.#medium.waiting.at(-1);
+      if (newest === undefined) return;
+      this.#refuse(newest, queueFull);
+    }
+  }
+
+  #refuse(upload: Upload, refusal: Refusal): void {
+    this.close(upload);
+    this.#budget.refusals.uploads += 1;
+    upload.source.refuse(refusal);
+  }
+
+  #schedule(): void {
+    const paused = this.#large.waiting.length + this.#medium.waiting.length + this.#throttled.size;
+    if (this.#timer !== undefined || paused === 0) return;
+    const startMs = performance.now();
+    this.#timer = setTimeout(() => {
+      this.#timer = undefined;
+      this.tick(Math.min(performance.now() - startMs, tickMsMax));
+      this.#schedule();
+    }, tickMs).unref();
+  }
+}
+
+/** The uploads of this process. */
+export const uploads = new Uploads(memoryBudget);

@@ -1,0 +1,24 @@
+import { systemClock } from './clock.ts';
+
+/** How much of one request is processed in one turn of the event loop. A small message weighs about 1. */
+export const weightPerTurn = 4096;
+
+export function nextTurn(): Promise<void> {
+  return new Promise((resolve) => systemClock.soon(resolve));
+}
+
+/** Like `items.map`, but yields to the event loop during a long list. A short list is mapped synchronously. */
+export function mapInTurns<Item, Result>(
+  items: readonly Item[],
+  weightOf: (item: Item) => number,
+  convert: (item: Item) => Result,
+  results: Result[] = [],
+): Result[] | Promise<Result[]> {
+  let weight = 0;
+  for (let item = items[results.length]; item !== undefined; item = items[results.length]) {
+    if (weight >= weightPerTurn) return nextTurn().then(() => mapInTurns(items, weightOf, convert, results));
+    weight += weightOf(item);
+    results.push(convert(item));
+  }
+  return results;
+}

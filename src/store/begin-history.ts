@@ -1,0 +1,62 @@
+import { claimsTopic } from '../model/sessions/claims.ts';
+import { sessionField } from '../model/mqtt/session-fields.ts';
+import type { Random } from '../runtime/random.ts';
+import { encodeCommand } from './commands/commands.ts';
+import type { QueueProgress } from './consumers/progress.ts';
+import type { SessionTable } from './sessions/session-table.ts';
+import type { TopicTable } from './topics/topic-table.ts';
+import type { TopicState } from './topics/topics.ts';
+
+/*
+ * A history is the life of a log between two restores or forced recoveries. A new history continues from a prefix of the previous
+ * one, so it assigns the offsets of the lost messages again, while clients that kept running still remember them.
+ */
+
+interface HistoryState {
+  generation: number;
+  readonly lastTimestampMs: number;
+  readonly timeline: { readonly offsetMs: number };
+  readonly topics: TopicTable;
+  readonly sessions: SessionTable;
+  readonly dirtyTopics: Set<TopicState>;
+  readonly dirtyProgress: Set<QueueProgress>;
+}
+
+/** Exceeds the number of lease commands that a lost history can plausibly have had, and leaves room for 4,000 recoveries. */
+const lowestId = 2 ** 40;
+
+/** Encodes the command that begins a history. Its id is random, because two restores of one backup get the same Raft epoch. */
+export function newHistoryRecord(random: Random): Buffer {
+  return encodeCommand({ kind: 'beginHistory', id: lowestId + random.nextU32() * 256 });
+}
+
+/** Ensures that nothing that clients remember from the lost history affects a new message (S48). */
+export function beginHistory(state: HistoryState, id: number, writtenMs: number): void {
+  // No leader has written this entry, so its time may be far behind the log's.
+  const beganMs = Math.max(writtenMs, state.lastTimestampMs + state.timeline.offsetMs);
+  state.topics.history = { id, beganMs };
+  // With a fixed increment, two restores of one backup would issue the same receipt handles.
+  state.generation += id;
+  for (const topic of state.topics.all()) {
+    topic.beginHistory();
+    state.dirtyTopics.add(topic);
+    for (const progress of [...topic.groups.values()].flat()) {
+      if (progress === undefined) continue;
+      progress.beginHistory();
+      state.dirtyProgress.add(progress);
+    }
+  }
+  closeSessions(state.sessions, beganMs);
+}
+
+/** Disconnects all sessions, because their holders' positions and marks are offsets of the lost history. */
+function closeSessions(sessions: SessionTable, nowMs: number): void {
+  const rows = [...sessions.topics()].flatMap((topic) => [...sessions.of(topic).values()]);
+  for (const { topic, name, holder, fields } of rows) {
+    if (holder !== '') sessions.apply({ kind: 'closeSession', topic, name }, nowMs);
+    if (topic === claimsTopic || fields.length <= sessionField.incoming) continue;
+    // An MQTT client may have released its QoS 2 packet ids since. A new message with such an id must not count as a duplicate.
+    const cleared = fields.with(sessionField.incoming, Buffer.alloc(0));
+    sessions.apply({ kind: 'changeSession', topic, name, fields: cleared }, nowMs);
+  }
+}

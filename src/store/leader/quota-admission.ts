@@ -1,0 +1,95 @@
+import type { Refusal } from '../../errors/outcome.ts';
+import { dataFormats } from '../../model/data-formats.ts';
+import { type QuotaTable } from '../../config/quotas.ts';
+import { groupRows } from '../../model/quotas.ts';
+import { encodeCommand } from '../commands/commands.ts';
+import type { OwnerRow } from '../commands/owners.ts';
+import type { TopicState } from '../topics/topics.ts';
+import { addRecord } from './command-work.ts';
+import type { SessionContext } from './context.ts';
+import type { Work } from './work-queue.ts';
+
+/** Returns a refusal if a consumer group is new to the topic and exceeds a quota. It reserves nothing. */
+export function newGroupRefusal(
+  { quotas }: SessionContext,
+  topic: TopicState,
+  group: string,
+  user: string,
+): Refusal | undefined {
+  if (topic.groups.has(group) || quotas.creating.has(keyOf('consumerGroups', topic.config.name, group)))
+    return undefined;
+  return quotas.refusal('consumerGroups', user, { rows: groupRows(topic.config, group), bytes: 0 });
+}
+
+/**
+ * Reserves quota for what one request creates, until its log entry is applied. The request's work must be wrapped with `around`,
+ * and must ask for admission while the entry is built.
+ */
+export class QuotaAdmission {
+  /** The latest refusal. */
+  refusal: Refusal | undefined;
+  readonly #context: SessionContext;
+  readonly #reserved: (readonly [QuotaTable, OwnerRow])[] = [];
+
+  constructor(context: SessionContext) {
+    this.#context = context;
+  }
+
+  admitsGroup({ config, groups }: TopicState, name: string, user = ''): boolean {
+    return (
+      groups.has(name) ||
+      this.admits('consumerGroups', { topic: config.name, name, user, rows: groupRows(config, name) })
+    );
+  }
+
+  /** The row must not exist in the applied state. */
+  admits(table: QuotaTable, row: OwnerRow): boolean {
+    const { quotas } = this.#context;
+    const key = keyOf(table, row.topic, row.name);
+    if (quotas.creating.has(key)) return true;
+    const refusal = quotas.refusal(table, row.user, { rows: row.rows, bytes: 0 });
+    if (refusal !== undefined) {
+      this.refusal = refusal;
+      return false;
+    }
+    quotas.creating.add(key);
+    quotas.inFlight[table].add(row.user, row.rows);
+    this.#reserved.push([table, row]);
+    return true;
+  }
+
+  /** Returns work that also records the owners, and ends the reservations. */
+  around(work: Work): Work {
+    return {
+      ...work,
+      emit: (draft) => {
+        if (!work.emit(draft)) return false;
+        // A lock names its owner itself.
+        for (const [table, row] of this.#reserved)
+          if (table !== 'locks' && row.user !== '' && this.#context.format() >= dataFormats.retention)
+            addRecord(draft, encodeCommand({ kind: 'setOwner', ...row }));
+        return true;
+      },
+      applied: () => {
+        this.#release();
+        work.applied();
+      },
+      failed: (outcome) => {
+        this.#release();
+        work.failed(outcome);
+      },
+    };
+  }
+
+  #release(): void {
+    const { creating, inFlight } = this.#context.quotas;
+    for (const [table, { topic, name, user, rows }] of this.#reserved.splice(0)) {
+      creating.delete(keyOf(table, topic, name));
+      inFlight[table].add(user, -rows);
+    }
+  }
+}
+
+function keyOf(table: QuotaTable, topic: string, name: string): string {
+  return `${table} ${topic} ${name}`;
+}

@@ -1,0 +1,50 @@
+import { done, unknown, type Outcome } from '../../../errors/outcome.ts';
+import { claimsTopic } from '../../../model/sessions/claims.ts';
+import type { Reply } from '../../api.ts';
+import type { SessionRow } from '../../codecs/session-rows.ts';
+import { forAll, transact } from '../commits/transact.ts';
+import type { Transaction, TransactionDeps } from '../commits/transaction.ts';
+import type { Holders } from './holders.ts';
+import { endBytes } from './lifecycle.ts';
+
+/** How many sessions one request deletes, so that it does not block the event loop. */
+const roundMax = 1000;
+
+/**
+ * Deletes a user's MQTT sessions without publishing their wills, and replies with the number that it found. JMS durable
+ * subscriptions stay, like other consumer groups.
+ */
+export function deleteSessionsOfUser(
+  deps: TransactionDeps,
+  holders: Holders,
+  user: string,
+  reply: Reply<number>,
+): void {
+  const deleteOne = (row: SessionRow, then: Reply<boolean>): void => {
+    const run = (transaction: Transaction): Outcome<boolean> =>
+      done(
+        transaction.session(row.name)?.epoch === row.epoch &&
+          transaction.write({ kind: 'deleteSession', ...transaction.keyOf(row.name) }),
+      );
+    transact(deps, { topic: row.topic, bytes: endBytes(row), run }, (outcome) => {
+      if (outcome.kind === 'done' && outcome.value && row.holder !== '') holders.revoke(row, 'deleted');
+      then(outcome);
+    });
+  };
+  forAll(nextRound(deps, user), deleteOne, (outcomes) => {
+    const failure = outcomes.find((outcome) => outcome.kind !== 'done');
+    if (failure === undefined) deps.context.reads.read(reply, () => done(outcomes.length));
+    else reply(outcomes.every(({ kind }) => kind === 'refused') ? failure : unknown(failure.message));
+  });
+}
+
+function nextRound({ context }: TransactionDeps, user: string): readonly SessionRow[] {
+  const { sessions } = context.state;
+  const rows: SessionRow[] = [];
+  for (const topic of sessions.topics()) {
+    if (topic === claimsTopic) continue;
+    for (const row of sessions.of(topic).values())
+      if (row.user === user && rows.push(row) === roundMax) return rows;
+  }
+  return rows;
+}

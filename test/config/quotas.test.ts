@@ -1,0 +1,38 @@
+import test from 'ava';
+import { resolveBrokerConfig } from '../../src/config/broker-config.ts';
+
+test('each table has a key for the broker group and a key per user', (t) => {
+  const members = [{ name: 'a', clientAddress: '127.0.0.1:10911', peerAddress: '127.0.0.1:10912' }];
+  const flags = { cluster: 'test', group: 'g0', name: 'a', dataDir: 'data', members };
+  const sets = [
+    'limits.topics=20',
+    'limits.topicsPerUser=10',
+    'limits.consumerGroups=21',
+    'limits.consumerGroupsPerUser=11',
+    'limits.sessions=22',
+    'limits.sessionsPerUser=12',
+    'limits.claims=23',
+    'limits.claimsPerUser=13',
+    'limits.retained=24',
+    'limits.retainedPerUser=14',
+    'limits.locks=25',
+    'limits.locksPerUser=15',
+  ];
+  t.deepEqual(resolveBrokerConfig({ env: {}, flags, sets }).quotas, {
+    topics: 20,
+    topicsPerUser: 10,
+    consumerGroups: 21,
+    consumerGroupsPerUser: 11,
+    sessions: 22,
+    sessionsPerUser: 12,
+    claims: 23,
+    claimsPerUser: 13,
+    retained: 24,
+    retainedPerUser: 14,
+    locks: 25,
+    locksPerUser: 15,
+  });
+  t.throws(() => resolveBrokerConfig({ env: {}, flags, sets: ['limits.topics=0'] }), {
+    message: /limits.topics/,
+  });
+});
