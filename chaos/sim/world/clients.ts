@@ -45,6 +45,8 @@ export class SimClients {
   readonly producers: SimProducer[] = [];
   readonly consumers: SimConsumer[] = [];
   topicMade = false;
+  /** Brokers that the clients no longer call. */
+  removed: readonly string[] = [];
   readonly #cluster: SimCluster;
   readonly #options: SimOptions;
   readonly #deps: RpcDeps & { history: SimHistory };
@@ -162,6 +164,7 @@ export class SimClients {
   /** Returns the brokers that clients may call. With gateways, that includes other groups' brokers. */
   readonly #servers = (): readonly string[] => {
     const { world, nodes } = this.#cluster;
-    return this.#options.forwarding ? [...world.servers.keys()] : nodes.map(({ id }) => id);
+    const ids = this.#options.forwarding ? [...world.servers.keys()] : nodes.map(({ id }) => id);
+    return ids.filter((id) => !this.removed.includes(id));
   };
 }
