@@ -62,7 +62,12 @@ function lead({ idleMs = 0, logger = silentSink, hasQueueFiles = false }: Past =
       time: { appliedMs: () => clock.wallMs() },
       advanceFloor: ({ position }) => void floors.push(position),
       moveFloor: ({ position }) => void floors.push(position),
-      trims: { isEnabled: hasQueueFiles, force: () => undefined, release: () => undefined },
+      trims: {
+        isEnabled: hasQueueFiles,
+        force: () => undefined,
+        release: () => undefined,
+        remoteConsumers: { check: async () => new Set() },
+      },
       storePendingAgain: (_below, reply) => reply(true),
     }),
     space: { needsCleanup: false, roomBytes: 100 * segmentBytes, volumeBytes: 200 * segmentBytes },

@@ -198,14 +198,16 @@ export class Retention implements Disposable {
     const floor = await this.#nextMove(now, cutoffMs(maxAgeMs));
     await this.#sweepSessions(session, floor);
     if (floor === undefined && !this.#trimmer.isDue) return;
-    const isTrimmed = await this.#trimmer.trim(session.trims, {
+    const limits = {
       position: (floor ?? store.state.floor).position,
       maxAgeMs,
       noConsumerBytes: noConsumerBudget(space, maxBytes),
       nowMs: fence.trustedMs(now, Infinity),
       cutoffMs,
       timeline: this.#timeline,
-    });
+    };
+    const isUrgent = space.needsCleanup || this.#deps.spaceShort();
+    const isTrimmed = await this.#trimmer.trim(session.trims, limits, isUrgent);
     if (floor === undefined || !isTrimmed || !(await this.#trimmer.adoptFloor(session.trims))) return;
     if (!(await storePendingAgain(session, floor.position))) return;
     const segments = log.bytesBetween(log.floor.end, floor.position) / segmentBytes;

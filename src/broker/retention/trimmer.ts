@@ -8,7 +8,9 @@ import { minOffset } from '../../store/sources.ts';
 import type { Store } from '../../store/store.ts';
 import type { TopicState } from '../../store/topics/topics.ts';
 
-export type Trims = Pick<TrimProcessor, 'force' | 'isEnabled' | 'release'>;
+export interface Trims extends Pick<TrimProcessor, 'force' | 'isEnabled' | 'release'> {
+  readonly remoteConsumers: Pick<TrimProcessor['remoteConsumers'], 'check'>;
+}
 
 interface TrimmerDeps {
   readonly clock: Clock;
@@ -51,10 +53,18 @@ export class Trimmer {
     return clock.monotonicMs() - this.#passedMs >= pauseMs;
   }
 
-  /** Runs one pass, and returns whether all of its trims were committed. */
-  async trim(trims: Trims, limits: ReleaseLimits): Promise<boolean> {
+  /**
+   * Runs one pass, and returns whether the floor may move. While a trim is postponed, moving the floor would copy consumed messages.
+   * @param isUrgent whether the disk is filling up
+   */
+  async trim(trims: Trims, limits: ReleaseLimits, isUrgent: boolean): Promise<boolean> {
     this.#passedMs = this.#deps.clock.monotonicMs();
-    return submitAll(await this.#planner.plan(limits), (release, reply) => trims.release(release, reply));
+    const planned = await this.#planner.plan(limits);
+    const topics = planned.map(({ topic }) => topic);
+    const held = await trims.remoteConsumers.check(topics, isUrgent);
+    const releases = planned.filter(({ topic }) => !held.has(topic));
+    const isCommitted = await submitAll(releases, (release, reply) => trims.release(release, reply));
+    return isCommitted && (held.size === 0 || isUrgent);
   }
 
   /**

@@ -2,8 +2,9 @@ import { done } from '../../errors/outcome.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { GroupTopic } from '../../model/groups.ts';
 import type { OffsetDeletion } from '../../store/leader/idle/offset-deletions.ts';
-import { flag, nothing, struct, text } from './codecs.ts';
-import type { Operation } from './operation.ts';
+import type { ConsumersByTopic } from '../../store/leader/retention/remote-consumers.ts';
+import { flag, leaderGroup, listOf, nothing, struct, text, texts } from './codecs.ts';
+import type { Operation, Placed } from './operation.ts';
 
 export const deleteOffsets: Operation<OffsetDeletion, null> = {
   name: 'deleteOffsets',
@@ -46,4 +47,16 @@ export const expireSubscription: Operation<GroupTopic, boolean> = {
   request: struct({ group: text, topic: text }),
   result: flag,
   run: ({ sessions }, request, reply) => sessions.claims.expire(request, reply),
+};
+
+/** Returns the consumer groups that have offsets on each of the topics in one broker group. */
+export const listConsumers: Operation<Placed<{ readonly topics: readonly string[] }>, ConsumersByTopic> = {
+  name: 'listConsumers',
+  code: 173,
+  since: dataFormats.retention,
+  route: { to: 'broker group', brokerGroup: ({ brokerGroup }) => brokerGroup },
+  changes: false,
+  request: struct({ brokerGroup: leaderGroup, topics: texts }),
+  result: listOf(texts),
+  run: ({ trims }, { topics }, reply) => trims.remoteConsumers.list(topics, reply),
 };

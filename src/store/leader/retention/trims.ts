@@ -12,6 +12,7 @@ import { addRecord } from '../command-work.ts';
 import type { SessionContext } from '../context.ts';
 import type { DraftBuilder } from '../work-queue.ts';
 import { changesSettings, commandsInFlight, firstOffsetAhead, neededAfter } from './in-flight.ts';
+import { RemoteConsumers } from './remote-consumers.ts';
 
 interface Trim extends Pick<TopicRelease, 'topic' | 'config'> {
   /** Returns the new first offsets. It is called when the command is written. */
@@ -32,10 +33,12 @@ interface Overtaken {
  * settings have changed since it was requested, so callers check again later.
  */
 export class TrimProcessor {
+  readonly remoteConsumers: RemoteConsumers;
   readonly #context: SessionContext;
   readonly #onTrimmed: (topic: TopicState) => void;
 
   constructor(context: SessionContext, onTrimmed: (topic: TopicState) => void) {
+    this.remoteConsumers = new RemoteConsumers(context);
     this.#context = context;
     this.#onTrimmed = onTrimmed;
   }
