@@ -126,3 +126,24 @@ test('an idle durable subscription expires in every broker group, and a connecte
   present.send('SEND', { destination: '/topic/prices' }, 'new');
   t.deepEqual(await returned.bodies(1), ['new']);
 });
+
+test('S54 a consumer group that only one broker group knows keeps its messages in all of them', async (t) => {
+  const topics = ['invoices', 'unread'];
+  for (const name of topics) await admin.createTopic({ name, brokerGroups: 'all', retentionMs: 1000 });
+  await admin.updateGroup({ group: 'archive', idleExpiryMs: Infinity });
+  using raw = new AdminClient({ addresses: cluster.namesrvAddresses });
+  await raw.call('ResetGroup', {
+    group: 'archive',
+    topic: 'invoices',
+    positions: [{ queueId: 0, queueOffset: 0 }],
+  });
+  for (const topic of topics) for (let i = 0; i < 40; i++) await client.send(topic, `m${i}`);
+  const stored = async (topic: string): Promise<number> =>
+    (await admin.topic(topic)).queues.reduce((sum, queue) => sum + queue.maxOffset - queue.minOffset, 0);
+  await within(
+    60_000,
+    async () => (await stored('unread')) === 0,
+    'the newer messages of the other topic expire',
+  );
+  t.is(await stored('invoices'), 40);
+});
