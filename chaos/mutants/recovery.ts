@@ -4,6 +4,14 @@ import type { Mutant } from './mutant.ts';
 export const recoveryMutants: readonly Mutant[] = [
   {
     bug: '-',
+    name: 'restored MQTT session uses a packet id before its release is confirmed',
+    rule: 'S48',
+    file: 'src/fronts/mqtt/delivery/window.ts',
+    old: 'return !staleIds.awaitsPubcomp;',
+    new: 'return true;',
+  },
+  {
+    bug: '-',
     name: 'new history reuses lease generations',
     rule: 'S48',
     file: 'src/store/begin-history.ts',

@@ -1,5 +1,5 @@
 import { claimsTopic } from '../model/sessions/claims.ts';
-import { sessionField } from '../model/mqtt/session-fields.ts';
+import { encodeStaleIds, maxPacketId, sessionField } from '../model/mqtt/session-fields.ts';
 import type { Random } from '../runtime/random.ts';
 import { encodeCommand } from './commands/commands.ts';
 import type { QueueProgress } from './consumers/progress.ts';
@@ -52,11 +52,13 @@ export function beginHistory(state: HistoryState, id: number, writtenMs: number)
 /** Disconnects all sessions, because their holders' positions and marks are offsets of the lost history. */
 function closeSessions(sessions: SessionTable, nowMs: number): void {
   const rows = [...sessions.topics()].flatMap((topic) => [...sessions.of(topic).values()]);
-  for (const { topic, name, holder, fields } of rows) {
+  const fields: (Buffer | undefined)[] = [];
+  // An MQTT client may have released its QoS 2 packet ids since. A new message with such an id must not count as a duplicate.
+  fields[sessionField.incoming] = Buffer.alloc(0);
+  // The client may also hold any of the broker's packet ids.
+  fields[sessionField.staleIds] = encodeStaleIds(maxPacketId);
+  for (const { topic, name, holder } of rows) {
     if (holder !== '') sessions.apply({ kind: 'closeSession', topic, name }, nowMs);
-    if (topic === claimsTopic || fields.length <= sessionField.incoming) continue;
-    // An MQTT client may have released its QoS 2 packet ids since. A new message with such an id must not count as a duplicate.
-    const cleared = fields.with(sessionField.incoming, Buffer.alloc(0));
-    sessions.apply({ kind: 'changeSession', topic, name, fields: cleared }, nowMs);
+    if (topic !== claimsTopic) sessions.apply({ kind: 'changeSession', topic, name, fields }, nowMs);
   }
 }

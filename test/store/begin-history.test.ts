@@ -122,6 +122,7 @@ test('S48 a holder from a lost history cannot move or reopen its sessions', asyn
   const resumed = await sessions.open('device', { holder: 'b' });
   t.like(resumed, { isResumed: true, session: { position: 0 } });
   t.is(resumed.session.fields[sessionField.incoming]?.length, 0);
+  t.is(resumed.session.fields[sessionField.staleIds]?.toString('hex'), 'ffff');
 });
 
 test('checkpoints and state images keep the history and its fences', async (t) => {

@@ -79,7 +79,7 @@ export class SessionSubscriber implements Subscriber, WindowOwner, CursorOwner, 
     this.#savedPosition = session.position ?? null;
     const outgoing = decodeOutgoing(session.fields[sessionField.outgoing], session.position);
     const { next, deliveries, replayed } = outgoing;
-    this.window = new Window(this, outgoing);
+    this.window = new Window(this, outgoing, session.fields[sessionField.staleIds]);
     this.#cursor = new Cursor(this, next);
     const subscriptions = decodeSubscriptions(session.fields[sessionField.subscriptions]);
     if (subscriptions.length === 0 && deliveries.length === 0) return;
@@ -305,7 +305,9 @@ export class SessionSubscriber implements Subscriber, WindowOwner, CursorOwner, 
       replayed:
         progress === undefined ? [] : this.subscriptions.map(({ filter }) => progress.get(filter) ?? ''),
     });
-    return { position: this.#position(), fields: [subscriptions, outgoing] };
+    const fields = [subscriptions, outgoing];
+    if (this.window.staleIds !== undefined) fields.push(undefined, this.window.staleIds.field);
+    return { position: this.#position(), fields };
   }
 
   #saveSubscriptions(): Promise<boolean> {

@@ -4,6 +4,8 @@ import { type Acknowledgement, type Problem, reason } from '../wire/packets.ts';
 import type { DropCause, Recipient, SubscribersOptions } from './contracts.ts';
 import { deliveryLimits } from './limits.ts';
 import type { Outgoing, StoredDelivery } from '../../../model/mqtt/outgoing.ts';
+import { maxPacketId } from '../../../model/mqtt/session-fields.ts';
+import { StaleIds } from './stale-ids.ts';
 
 /** Where a message comes from: the queue, the retained table, or a shared subscription that wants to know the result. */
 export type Origin = 'queue' | 'retained' | ((isConsumed: boolean) => void);
@@ -28,6 +30,7 @@ export interface Delivery extends DeliveryOptions {
 export interface WindowOwner {
   readonly recipient: Recipient;
   readonly options: SubscribersOptions;
+  readonly subscriptions: readonly { readonly qos: Qos }[];
   /** Stores the session's progress, including `Window.stored()`, and calls `then` once it is committed. */
   saveProgress(then: () => void): void;
   /** Called when the window may have room again. */
@@ -35,11 +38,11 @@ export interface WindowOwner {
 }
 
 export const noIds: readonly number[] = [];
-const maxPacketId = 0xffff;
 const unknownId: Problem = { code: reason.packetIdNotFound, text: 'no delivery has this packet identifier' };
 
 /** One connection's unacknowledged deliveries. It sends messages in the order in which it accepts them. */
 export class Window {
+  readonly staleIds: StaleIds | undefined;
   readonly #owner: WindowOwner;
   readonly #limit: number;
   readonly #qos2Limit: number;
@@ -55,12 +58,13 @@ export class Window {
   #isSaving = false;
   #isClosed = false;
 
-  constructor(owner: WindowOwner, { deliveries, lastId }: Outgoing) {
+  constructor(owner: WindowOwner, { deliveries, lastId }: Outgoing, staleIds: Buffer | undefined) {
     const { recipient } = owner;
     this.#owner = owner;
     this.#limit = Math.min(recipient.receiveMaximum, deliveryLimits.inFlight);
     this.#qos2Limit = qos2LimitOf(recipient);
     this.#lastId = lastId;
+    this.staleIds = staleIds === undefined || staleIds.length === 0 ? undefined : new StaleIds(staleIds);
     for (const stored of deliveries) {
       const { id, offset, qos } = stored;
       const delivery: Delivery = {
@@ -81,10 +85,12 @@ export class Window {
     }
   }
 
+  /** After a restore, this also starts to release the packet ids that the next deliveries need. */
   hasRoom(qos: Qos): boolean {
     if (this.#isClosed || this.#owner.recipient.link.isFull) return false;
     if (qos === 0) return this.#outbox.length === 0;
     if (qos === 2 && this.#qos2Count >= this.#qos2Limit) return false;
+    if (this.staleIds !== undefined && !this.#releaseStaleIds(this.staleIds)) return false;
     return (
       this.#deliveries.size - this.#restoredCount < this.#limit &&
       this.#outboxBytes < deliveryLimits.outboxBytes
@@ -190,6 +196,7 @@ export class Window {
   acknowledge({ type, id, code }: Acknowledgement): void {
     if (this.#isClosed) return;
     const delivery = this.#deliveries.get(id);
+    if (type === 'pubcomp') this.staleIds?.confirm(id);
     if (type === 'pubrec') this.#onPubrec(id, delivery, code >= reason.unspecifiedError);
     else if (delivery !== undefined && type === finalAcknowledgement(delivery)) this.#finish(delivery, true);
   }
@@ -300,10 +307,25 @@ export class Window {
     });
   }
 
+  /** Returns whether the next packet id can be assigned. */
+  #releaseStaleIds(staleIds: StaleIds): boolean {
+    const { recipient, subscriptions } = this.#owner;
+    if (staleIds.needsBatch && subscriptions.some(({ qos }) => qos === 2))
+      for (const id of staleIds.nextBatch(this.#lastId, (last) => this.#freeIdAfter(last)))
+        recipient.link.acknowledge('pubrel', id);
+    return !staleIds.awaitsPubcomp;
+  }
+
   #freeId(): number {
-    do this.#lastId = (this.#lastId % maxPacketId) + 1;
-    while (this.#deliveries.has(this.#lastId));
+    this.#lastId = this.staleIds?.take() ?? this.#freeIdAfter(this.#lastId);
     return this.#lastId;
+  }
+
+  #freeIdAfter(lastId: number): number {
+    let id = lastId;
+    do id = (id % maxPacketId) + 1;
+    while (this.#deliveries.has(id));
+    return id;
   }
 }
 
