@@ -1,4 +1,6 @@
+import { userShare } from '../../config/quotas.ts';
 import type { Refusal } from '../../errors/outcome.ts';
+import { Usage } from '../../model/quotas.ts';
 import type { Rights } from './rights.ts';
 
 /** Ends a watch. Later calls have no effect. */
@@ -19,8 +21,8 @@ interface Watch {
 }
 
 const checkEveryMs = 250;
-/** Beyond this number, a holding is not watched, and only its own timeout releases it. */
-const holdingsMax = 100_000;
+/** Beyond this number, or its user's share of it, a holding is not watched, and only its own timeout releases it. */
+const holdingsMax = 125_000;
 const unwatched: Unwatch = () => undefined;
 
 /**
@@ -29,7 +31,11 @@ const unwatched: Unwatch = () => undefined;
  */
 export class RightsWatcher {
   readonly #watches = new Set<Watch>();
-  readonly #holdings = new Map<string, { readonly untilMs: number; readonly unwatch: Unwatch }>();
+  readonly #holdings = new Map<
+    string,
+    { readonly user: string; readonly untilMs: number; readonly unwatch: Unwatch }
+  >();
+  readonly #usage = new Usage();
   readonly #onInternalError: (error: unknown) => void;
   #timer: NodeJS.Timeout | undefined;
 
@@ -63,16 +69,21 @@ export class RightsWatcher {
     if (rights.isRevoked === undefined) return;
     this.#forget(key);
     if (rights.rules !== undefined && authorize() !== undefined) return release();
-    if (this.#holdings.size >= holdingsMax) return;
+    const { user } = rights;
+    if (this.#holdings.size >= holdingsMax || this.#usage.of(user).rows >= holdingsMax * userShare) return;
     const unwatch = this.onRefused(rights, authorize, () => {
       this.#forget(key);
       release();
     });
-    this.#holdings.set(key, { untilMs: performance.now() + forMs, unwatch });
+    this.#holdings.set(key, { user, untilMs: performance.now() + forMs, unwatch });
+    this.#usage.add(user, 1);
   }
 
   #forget(key: string): void {
-    this.#holdings.get(key)?.unwatch();
+    const holding = this.#holdings.get(key);
+    if (holding === undefined) return;
+    holding.unwatch();
+    this.#usage.add(holding.user, -1);
     this.#holdings.delete(key);
   }
 

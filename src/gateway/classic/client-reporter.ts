@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { refused, type Refusal } from '../../errors/outcome.ts';
 import {
+  clientLimits,
   consumerIn,
   type ClassicClient,
   type ClientCall,
@@ -93,6 +94,11 @@ export class ClientReporter {
         'LIMIT_EXCEEDED',
         `the classic clients of user ${rights.user} have too many subscriptions on this server; stop unused clients`,
       );
+    if (old?.rights.user !== rights.user && this.#chars.of(rights.user).rows >= this.#connectionsPerUser())
+      return refused(
+        'LIMIT_EXCEEDED',
+        `user ${rights.user} has too many classic connections to this server; stop unused clients`,
+      );
     if (old !== undefined) this.#chars.add(old.rights.user, -1, -old.text.length);
     this.#chars.add(rights.user, 1, text.length);
     const registration = {
@@ -107,6 +113,12 @@ export class ClientReporter {
     if (!this.#isPolling) this.#poll().catch(this.#onFailed);
     await this.#flusher.flush();
     return undefined;
+  }
+
+  /** Divides a user's share of the leader's table among the brokers, because the leader can only refuse a report as a whole. */
+  #connectionsPerUser(): number {
+    const group = this.#backend.view.groups.find(({ name }) => name === this.#brokerGroup);
+    return Math.floor((clientLimits.connections * userShare) / Math.max(1, group?.brokers.length ?? 0));
   }
 
   remove(peer: ClientPeer): void {

@@ -1,13 +1,15 @@
+import { userShare } from '../../config/quotas.ts';
 import type { ClientIdentity, ClientRecord, ConsumedTopic } from '../../model/clients.ts';
+import { Usage } from '../../model/quotas.ts';
 import type { Rights } from '../access/rights.ts';
 
 export const registryLimits = {
   /** The number of records. A client has one for each of its streams and connections. */
-  records: 20_000,
+  records: 25_000,
   /** The number of topics in one record. */
   topicsPerRecord: 1000,
   /** The number of topics in all records together. */
-  topics: 100_000,
+  topics: 125_000,
   /** The length to which a text from a client is truncated. */
   textChars: 512,
   /** How long a client without a stream stays listed after its last request. It exceeds the longest long poll. */
@@ -36,7 +38,13 @@ interface Table {
   readonly listed: Set<Entry>;
   /** The number of open entries that did not fit into `listed`. */
   unlisted: number;
-  topics: number;
+  readonly records: Usage;
+  readonly topics: Usage;
+}
+
+function hasRoom(table: Table, kind: 'records' | 'topics', { user }: Rights): boolean {
+  const limit = registryLimits[kind];
+  return table[kind].total.rows < limit && table[kind].of(user).rows < limit * userShare;
 }
 
 /**
@@ -44,7 +52,7 @@ interface Table {
  * operators, so a full registry never refuses a client.
  */
 export class ClientRegistry {
-  readonly #table: Table = { listed: new Set(), unlisted: 0, topics: 0 };
+  readonly #table: Table = { listed: new Set(), unlisted: 0, records: new Usage(), topics: new Usage() };
   /** The entries that expire, by user and then by client id. */
   readonly #expiring = new Map<string, Map<string, Entry>>();
   /** The client ids of the entries that expire, by the address of the connection that created them. */
@@ -148,9 +156,11 @@ class Entry implements TrackedClient {
     this.rights = rights;
     this.address = identity.address;
     this.#identity = truncated(identity);
-    this.#state = table.listed.size < registryLimits.records ? 'listed' : 'unlisted';
-    if (this.#state === 'listed') table.listed.add(this);
-    else table.unlisted += 1;
+    this.#state = hasRoom(table, 'records', rights) ? 'listed' : 'unlisted';
+    if (this.#state === 'listed') {
+      table.listed.add(this);
+      table.records.add(rights.user, 1);
+    } else table.unlisted += 1;
   }
 
   produces(topic: string): void {
@@ -176,7 +186,7 @@ class Entry implements TrackedClient {
   close(): void {
     if (this.#state === 'unlisted') this.#table.unlisted -= 1;
     this.#state = 'closed';
-    this.#table.listed.delete(this);
+    if (this.#table.listed.delete(this)) this.#table.records.add(this.rights.user, -1);
     this.#produces.clear();
     this.#consumes.clear();
     this.#release(this.#topics);
@@ -199,18 +209,18 @@ class Entry implements TrackedClient {
   /** Counts one more topic against the limits. Returns false if the topic must not be recorded. */
   #reserve(topic: string, overflow: 'producesMore' | 'consumesMore'): boolean {
     if (this.#state !== 'listed' || topic.length > registryLimits.textChars) return false;
-    if (this.#topics >= registryLimits.topicsPerRecord || this.#table.topics >= registryLimits.topics) {
+    if (this.#topics >= registryLimits.topicsPerRecord || !hasRoom(this.#table, 'topics', this.rights)) {
       this.#more[overflow] = true;
       return false;
     }
     this.#topics += 1;
-    this.#table.topics += 1;
+    this.#table.topics.add(this.rights.user, 1);
     return true;
   }
 
   #release(topics: number): void {
     this.#topics -= topics;
-    this.#table.topics -= topics;
+    this.#table.topics.add(this.rights.user, -topics);
   }
 }
 
