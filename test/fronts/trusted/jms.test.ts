@@ -1,6 +1,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { within } from '../../support/wait.ts';
 import { conditionOf, Inbox, open } from '../amqp/rhea-client.ts';
+import { StompClient } from '../stomp/client.ts';
 import { amqp, stomp, type JmsClient, type JmsProtocol } from './jms-clients.ts';
 import { password, startWithGuest, type GuestBroker } from './users.ts';
 
@@ -93,13 +94,27 @@ test.serial('AMQP stops serving a temporary destination to a deleted user', asyn
   t.is(await root.send(link.source.address), amqp.errors.notFound);
 });
 
-test.serial("a deleted user's durable subscription passes to the next user", async (t) => {
-  const { guest, root, allow, flotilla } = await start(t, stomp);
+test.serial("a deleted user's durable subscription passes to the next user with its backlog", async (t) => {
+  const { guest, root, allow, flotilla, stompAddress } = await start(t, stomp);
   for (const resource of ['topic', 'group'] as const) await allow('sub', resource, '*');
   t.is(await guest.subscribe('/topic/news', 'daily'), 'accepted');
-  t.is(await root.subscribe('/topic/news', 'daily'), stomp.errors.forbidden);
+  t.is(await root.send('/topic/news'), 'accepted');
+  const resume = async (): Promise<StompClient> => {
+    const client = await StompClient.connect(t, stompAddress, {
+      login: 'root',
+      passcode: password,
+      'client-id': 'app',
+    });
+    client.send('SUBSCRIBE', { destination: '/topic/news', id: 1, 'durable-subscription-name': 'daily' });
+    await within(60_000, () => client.frames.length > 0, 'a message or an error arrives');
+    return client;
+  };
+  const { frames, stream } = await resume();
+  t.is(frames[0]?.['error-code'], stomp.errors.forbidden);
+  t.regex(JSON.stringify(frames), /delete that user to resume it/);
+  await within(60_000, () => stream.destroyed, 'the connection closes');
   await flotilla.admin.users.delete('guest');
-  t.is(await root.subscribe('/topic/news', 'daily'), 'accepted');
+  t.like((await resume()).frames, [{ command: 'MESSAGE' }]);
 });
 
 // STOMP clients cannot look up a subscription by its name.

@@ -30,7 +30,7 @@ const tooManyMembers = refused(
 );
 const foreignSubscription = refused(
   'FORBIDDEN',
-  'the subscription belongs to another user; choose another client id or subscription name',
+  'the subscription belongs to another user; connect as that user, or have an administrator delete that user to resume it with its backlog; another client id or subscription name starts an empty subscription',
 );
 
 interface Attempt {
