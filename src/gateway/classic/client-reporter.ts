@@ -86,19 +86,8 @@ export class ClientReporter {
   async register(peer: ClientPeer, client: ClassicClient, rights: Rights): Promise<Refusal | undefined> {
     const old = this.#registered.get(peer);
     const text = JSON.stringify(client);
-    const growth = text.length - (old?.text.length ?? 0);
-    if (this.#chars.total.bytes + growth > charsMax)
-      return refused('OVERLOADED', 'the subscriptions of the classic clients of this server exceed 80 MiB');
-    if (this.#chars.of(rights.user).bytes + growth > charsMax * userShare)
-      return refused(
-        'LIMIT_EXCEEDED',
-        `the classic clients of user ${rights.user} have too many subscriptions on this server; stop unused clients`,
-      );
-    if (old?.rights.user !== rights.user && this.#chars.of(rights.user).rows >= this.#connectionsPerUser())
-      return refused(
-        'LIMIT_EXCEEDED',
-        `user ${rights.user} has too many classic connections to this server; stop unused clients`,
-      );
+    const refusal = this.#checkLimits(old, text, rights);
+    if (refusal !== undefined) return refusal;
     if (old !== undefined) this.#chars.add(old.rights.user, -1, -old.text.length);
     this.#chars.add(rights.user, 1, text.length);
     const registration = {
@@ -112,6 +101,23 @@ export class ClientReporter {
     if (old?.text !== text) this.#changed.set(registration.connection, registration);
     if (!this.#isPolling) this.#poll().catch(this.#onFailed);
     await this.#flusher.flush();
+    return undefined;
+  }
+
+  #checkLimits(old: Registration | undefined, text: string, rights: Rights): Refusal | undefined {
+    const growth = text.length - (old?.text.length ?? 0);
+    if (this.#chars.total.bytes + growth > charsMax)
+      return refused('OVERLOADED', 'the subscriptions of the classic clients of this server exceed 80 MiB');
+    if (this.#chars.of(rights.user).bytes + growth > charsMax * userShare)
+      return refused(
+        'LIMIT_EXCEEDED',
+        `the classic clients of user ${rights.user} have too many subscriptions on this server; stop unused clients`,
+      );
+    if (old?.rights.user !== rights.user && this.#chars.of(rights.user).rows >= this.#connectionsPerUser())
+      return refused(
+        'LIMIT_EXCEEDED',
+        `user ${rights.user} has too many classic connections to this server; stop unused clients`,
+      );
     return undefined;
   }
 
