@@ -25,7 +25,7 @@ test('S48 clients miss no new message if one backup is restored twice', async (t
   const classic = new ClassicClient({ timeoutMs: 30_000 });
   t.teardown(() => classic.close());
   await cluster.createTopic({ name: topic, queues: 1 });
-  await (await connectClient(t, mqttAddress, session)).mqtt.subscribeAsync('news', { qos: 1 });
+  await (await connectClient(t, mqttAddress, session)).mqtt.subscribeAsync('news', { qos: 2 });
   await classic.call(clientAddress, updateOffset('classic', queue, 0));
   const dir = tempDir(t);
   await backup('create', dir);
@@ -48,7 +48,7 @@ test('S48 clients miss no new message if one backup is restored twice', async (t
     const reset = { group: 'classic', topic, to: [{ queueId: 0, offset: 1, history: 1 }] };
     await t.throwsAsync(sdk.admin.resetGroup(reset), { code: 'POSITION_INVALID' });
     const device = await connectClient(t, mqttAddress, session);
-    await device.mqtt.publishAsync('news', body, { qos: 1 });
+    await device.mqtt.publishAsync('news', body, { qos: body === 'first' ? 1 : 2 });
     t.regex((await device.take(1)).join(), new RegExp(`${body}$`));
   }
 });
