@@ -13,11 +13,12 @@ class Sender {
   refusal = '';
   isHeldBack = false;
 
-  constructor(uploads: Uploads, size: number) {
+  constructor(uploads: Uploads, size: number, concurrentUploads = 1) {
     this.#uploads = uploads;
     this.#size = size;
     this.upload = new Upload({
       readAheadBytes: chunkBytes,
+      concurrentUploads,
       isHeldBack: () => this.isHeldBack,
       proceed: () => undefined,
       refuse: ({ message }) => void (this.refusal = message),
@@ -95,6 +96,16 @@ test('S46: a stalled upload loses its reservation, unless the server has paused 
   }
   t.regex(stalled?.refusal ?? '', /too slowly/);
   for (const sender of [slow, paused, latest]) t.is(sender?.upload.state, 'reserved');
+});
+
+test('uploads that share a connection have more time to progress, up to a minute', (t) => {
+  const { budget, uploads } = crowd(0);
+  budget.add('sends', 28 * MiB);
+  const [first] = [new Sender(uploads, 4 * MiB, 100), new Sender(uploads, 4 * MiB, 100)];
+  uploads.tick(60_000);
+  t.is(first.upload.state, 'reserved');
+  uploads.tick(1);
+  t.regex(first.refusal, /too slowly/);
 });
 
 test('an upload waits for sends in flight, and may then stall while no other upload waits', (t) => {

@@ -5,7 +5,7 @@ import { readLimiter } from '../../net/memory/read-limiter.ts';
 import { ignoreStreamDeadlines } from '../../net/stream-deadlines.ts';
 import type { Front } from '../front.ts';
 import { decompressInTurn } from './request-buffers.ts';
-import { limitUpload, requestBytesMax } from './stream-upload.ts';
+import { limitUpload, requestBytesMax, type SendMethod } from './stream-upload.ts';
 
 export interface FrontService extends GrpcService {
   /** Ends the service's streams and timers. The front calls this method once, when the server stops. */
@@ -17,6 +17,8 @@ export interface FrontService extends GrpcService {
   codeOf?(response: unknown): string;
   /** The names of the methods to leave out of the general RPC latency metric, because they have their own metric. */
   readonly untimed?: readonly string[];
+  /** Lets the front refuse an unfinished send for lack of memory as the service would refuse a complete one. */
+  readonly sendMethod?: SendMethod;
 }
 
 /** The server pings a connection that has been idle for `timeMs`, and closes it if there is no reply within `timeoutMs`. */
@@ -53,7 +55,8 @@ export class GrpcFront implements Front {
     this.#services = services;
     const methods = services.flatMap(({ definition }) => Object.values(definition));
     const streaming = new Set(methods.filter(({ requestStream }) => requestStream).map(({ path }) => path));
-    this.#endpoint.onStream((stream, path) => limitUpload(stream, streaming.has(path)));
+    const sends = new Map(services.map(({ sendMethod }) => [sendMethod?.path, sendMethod]));
+    this.#endpoint.onStream((stream, path) => limitUpload(stream, streaming.has(path), sends.get(path)));
   }
 
   recognizes(): boolean {

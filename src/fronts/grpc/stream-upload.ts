@@ -1,8 +1,8 @@
-import { constants, type ServerHttp2Stream } from 'node:http2';
+import { constants, type Http2Session, type ServerHttp2Stream } from 'node:http2';
 import { status } from '@grpc/grpc-js';
 import type { Refusal } from '../../errors/outcome.ts';
 import { channelOptions } from '../../net/channel.ts';
-import { prefixBytes } from '../../net/joined-messages.ts';
+import { join, prefixBytes } from '../../net/joined-messages.ts';
 import { smallBytes } from '../../net/memory/budget.ts';
 import { Upload, uploads, type UploadSource } from '../../net/memory/uploads.ts';
 import { errorCodeTrailer } from '../../proto/error-trailer.ts';
@@ -10,33 +10,58 @@ import { errorCodeTrailer } from '../../proto/error-trailer.ts';
 /** This limit exceeds the largest legal request, so that an oversized request gets a status code instead of a transport error. */
 export const requestBytesMax: number = 32 * 1024 * 1024;
 
+/** The first bytes of a send request, which are enough for its topic and namespace. */
+const headBytes = 512;
+
+/** A unary method that sends messages and reports failures in its response. */
+export interface SendMethod {
+  readonly path: string;
+  /** Returns a key for the topic of the request that starts with these bytes, if they contain it. */
+  topicOf(head: Buffer): string | undefined;
+  encodeRefusal(refusal: Refusal): Buffer;
+}
+
+const uploadsBySession = new WeakMap<Http2Session, Set<Upload>>();
+
 /**
  * Counts a gRPC call's unfinished request against the memory budget. It must be called after the stream's reader, which buffers
  * the request, has been attached.
  */
-export function limitUpload(stream: ServerHttp2Stream, hasManyRequests: boolean): void {
-  const source = new StreamUpload(stream, hasManyRequests);
+export function limitUpload(stream: ServerHttp2Stream, hasManyRequests: boolean, send?: SendMethod): void {
+  const source = new StreamUpload(stream, hasManyRequests, send);
   stream.on('data', (chunk: Buffer) => source.receive(chunk));
 }
 
 /** Follows the message boundaries of an HTTP/2 stream. Pausing the stream does not affect the connection's other calls. */
 class StreamUpload implements UploadSource {
   readonly readAheadBytes = channelOptions['grpc-node.flow_control_window'];
+  topic: string | undefined;
   readonly #stream: ServerHttp2Stream;
   readonly #hasManyRequests: boolean;
+  readonly #send: SendMethod | undefined;
+  #head: Buffer | undefined;
   #upload: Upload | undefined;
+  #sessionUploads: Set<Upload> | undefined;
   /** The received bytes of the current message including its prefix, and the length in that prefix. */
   #bufferedBytes = 0;
   #length = 0;
 
-  constructor(stream: ServerHttp2Stream, hasManyRequests: boolean) {
+  constructor(stream: ServerHttp2Stream, hasManyRequests: boolean, send: SendMethod | undefined) {
     this.#stream = stream;
     this.#hasManyRequests = hasManyRequests;
+    this.#send = send;
+  }
+
+  get concurrentUploads(): number {
+    return this.#sessionUploads?.size ?? 1;
   }
 
   receive(chunk: Buffer): void {
     const stream = this.#stream;
+    const offset = this.#bufferedBytes;
     this.#scan(chunk);
+    if (this.#send !== undefined && this.#length > smallBytes && offset < headBytes)
+      chunk.copy((this.#head ??= Buffer.alloc(headBytes)), offset);
     if (this.#upload === undefined && (this.#bufferedBytes <= smallBytes || stream.destroyed)) return;
     const upload = (this.#upload ??= this.#open());
     // The reader discards the input of a call that has ended.
@@ -49,25 +74,15 @@ class StreamUpload implements UploadSource {
     this.#stream.resume();
   }
 
-  refuse({ code, message }: Refusal): void {
+  refuse(refusal: Refusal): void {
     const stream = this.#stream;
     // The rest of the request may already be buffered, and the reader must not execute a refused request.
     stream.removeAllListeners('data').removeAllListeners('end').resume();
     if (stream.closed || stream.destroyed) return;
     // A call that has started can have requests in flight, whose outcome is unknown. It is reset without an error code.
-    const hasStarted = stream.headersSent || this.#hasManyRequests;
-    if (!hasStarted) {
-      const trailers = {
-        'grpc-status': status.RESOURCE_EXHAUSTED,
-        'grpc-message': encodeURI(`${code}: ${message}`),
-        [errorCodeTrailer]: code,
-      };
-      stream.respond({ 'content-type': 'application/grpc+proto', ...trailers }, { endStream: true });
-    }
-    // An immediate reset would overtake the status.
-    setImmediate(() =>
-      stream.close(hasStarted ? constants.NGHTTP2_ENHANCE_YOUR_CALM : constants.NGHTTP2_NO_ERROR),
-    );
+    if (stream.headersSent || this.#hasManyRequests) reset(stream, constants.NGHTTP2_ENHANCE_YOUR_CALM);
+    else if (this.#send === undefined) failEarly(stream, refusal);
+    else respondEarly(stream, this.#send.encodeRefusal(refusal));
   }
 
   /** The reader buffers up to the maximum size, even if a call's only request is longer than its prefix says. */
@@ -78,7 +93,16 @@ class StreamUpload implements UploadSource {
 
   #open(): Upload {
     const upload = new Upload(this);
-    const close = (): void => uploads.close(upload);
+    if (this.#head !== undefined) this.topic = this.#send?.topicOf(this.#head.subarray(prefixBytes));
+    const { session } = this.#stream;
+    if (session !== undefined) {
+      this.#sessionUploads = (uploadsBySession.get(session) ?? new Set<Upload>()).add(upload);
+      uploadsBySession.set(session, this.#sessionUploads);
+    }
+    const close = (): void => {
+      this.#sessionUploads?.delete(upload);
+      uploads.close(upload);
+    };
     this.#stream.on('end', close).on('close', close).on('error', close);
     return upload;
   }
@@ -98,4 +122,31 @@ class StreamUpload implements UploadSource {
         this.#bufferedBytes = 0;
     }
   }
+}
+
+const responseHeaders = { 'content-type': 'application/grpc+proto' } as const;
+
+function failEarly(stream: ServerHttp2Stream, { code, message }: Refusal): void {
+  const trailers = {
+    'grpc-status': status.RESOURCE_EXHAUSTED,
+    'grpc-message': encodeURI(`${code}: ${message}`),
+    [errorCodeTrailer]: code,
+  };
+  stream.respond({ ...responseHeaders, ...trailers }, { endStream: true });
+  reset(stream, constants.NGHTTP2_NO_ERROR);
+}
+
+function respondEarly(stream: ServerHttp2Stream, response: Buffer): void {
+  stream.respond(responseHeaders, { waitForTrailers: true });
+  stream.once('wantTrailers', () => {
+    stream.sendTrailers({ 'grpc-status': status.OK });
+    // Node.js submits the trailers in the next turn.
+    setImmediate(() => reset(stream, constants.NGHTTP2_NO_ERROR));
+  });
+  stream.end(join([response], prefixBytes + response.length));
+}
+
+/** Stops the client's upload. An immediate reset would overtake the status. */
+function reset(stream: ServerHttp2Stream, code: number): void {
+  setImmediate(() => stream.close(code));
 }

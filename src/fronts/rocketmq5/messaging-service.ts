@@ -23,6 +23,7 @@ import { recallMessage } from './send/recall.ts';
 import { emptyResponse, receiveMessage } from './receive/receive.ts';
 import { queryAssignment, queryRoute } from './clients/route.ts';
 import { emptyMessageIds, encodeSendResponse } from './send/send-response.ts';
+import { sendMethod } from './send/send-method.ts';
 import { sendMessage } from './send/send.ts';
 import type { FrontService } from '../grpc/grpc-front.ts';
 import { statusCode, StatusError, thrownStatus, codeInBody, type BodyStatus } from './status.ts';
@@ -92,6 +93,7 @@ export function createMessagingService(
     streaming: { ReceiveMessage: receive },
     codeOf: codeInBody,
     untimed: ['SendMessage'],
+    sendMethod,
   };
 }
 

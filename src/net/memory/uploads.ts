@@ -19,6 +19,10 @@ export const socketReadAheadBytes: number = 64 << 10;
 const shortShares = { uploads: 1 / 16, inFlight: 1 / 8 } as const;
 /** One throttled upload per interval may finish anyway, so that other sends cannot starve large ones. */
 const exemptEveryMs = 1000;
+/** A topic whose waiting uploads hold more than this part of the memory for uploads is refused first. */
+const floodShare = 1 / 4;
+/** The uploads of one connection share its bandwidth, so their number multiplies `stallMs`, up to this factor. */
+const stallFactorMax = 12;
 const tickMs = 20;
 /** A late tick counts for at most this long, so that a stalled server does not disconnect its clients. */
 const tickMsMax = 250;
@@ -36,6 +40,10 @@ const tooSlow = refused(
 export interface UploadSource {
   /** How much more input the source can buffer after it has been paused. */
   readonly readAheadBytes: number;
+  /** The topic to which the request sends, if it is already known. */
+  readonly topic?: string | undefined;
+  /** The number of uploads on the source's connection, including its own. @default 1 */
+  readonly concurrentUploads?: number;
   /** Whether the server has paused the source for its own reasons, so that the client is not to blame for a stall. */
   isHeldBack?(): boolean;
   /** The upload is no longer paused. */
@@ -245,16 +253,32 @@ export class Uploads {
       upload.checkedBytes = upload.receivedBytes;
       upload.stalledMs = 0;
     } else if (!upload.isPaused && upload.source.isHeldBack?.() !== true) upload.stalledMs += elapsedMs;
-    if (upload.stalledMs > uploadLimits.stallMs) this.#refuse(upload, tooSlow);
+    const factor = Math.min(upload.source.concurrentUploads ?? 1, stallFactorMax);
+    if (upload.stalledMs > factor * uploadLimits.stallMs) this.#refuse(upload, tooSlow);
   }
 
   /** Waiting uploads hold memory too, so the newest ones are refused if there are too many. */
   #shed(): void {
     while (this.#budget.isFull('uploads')) {
-      const newest = this.#large.waiting.at(-1) ?? this.#medium.waiting.at(-1);
+      const newest = this.#newestOfFlood() ?? this.#large.waiting.at(-1) ?? this.#medium.waiting.at(-1);
       if (newest === undefined) return;
       this.#refuse(newest, queueFull);
     }
+  }
+
+  /** Returns the newest waiting upload of a topic that exceeds `floodShare`, so that one topic cannot crowd out the others. */
+  #newestOfFlood(): Upload | undefined {
+    const waiting = this.#medium.waiting.concat(this.#large.waiting);
+    const bytesByTopic = new Map<string, number>();
+    for (const { source, chargedBytes } of waiting) {
+      const { topic } = source;
+      if (topic === undefined) continue;
+      const bytes = (bytesByTopic.get(topic) ?? 0) + chargedBytes;
+      if (bytes > floodShare * this.#budget.used.uploads)
+        return waiting.findLast((upload) => upload.source.topic === topic);
+      bytesByTopic.set(topic, bytes);
+    }
+    return undefined;
   }
 
   #refuse(upload: Upload, refusal: Refusal): void {
