@@ -138,27 +138,33 @@ for (const [name, { send, refusal }] of Object.entries(protocols)) {
   });
 }
 
-test.serial('gRPC: a topic that fills the queue is refused before a later send to another topic', async (t) => {
-  using client = new RawClient((await broker()).clientAddress);
-  const [free, before] = [fill(t, 'sends'), waits.uploads];
-  const send = async (topic: string): Promise<unknown> =>
-    (await client.call('SendMessage', { messages: [message(topic, { body: Buffer.alloc(100_000) })] })).status?.code;
-  const flood = Array.from({ length: 20 }, () => send('flood'));
-  await within(timeoutMs, () => waits.uploads === before + 20, 'the queue is full');
-  const calm = send('ready');
-  await within(timeoutMs, () => waits.uploads > before + 20, 'the later send arrives');
-  free();
-  t.is(await calm, 'OK');
-  t.true((await Promise.all(flood)).includes('TOO_MANY_REQUESTS'));
-  await released();
-});
+test.serial(
+  'gRPC: a topic that fills the queue is refused before a later send to another topic',
+  async (t) => {
+    using client = new RawClient((await broker()).clientAddress);
+    const [free, before] = [fill(t, 'sends'), waits.uploads];
+    const send = async (topic: string): Promise<unknown> =>
+      (await client.call('SendMessage', { messages: [message(topic, { body: Buffer.alloc(100_000) })] }))
+        .status?.code;
+    const flood = Array.from({ length: 20 }, () => send('flood'));
+    await within(timeoutMs, () => waits.uploads === before + 20, 'the queue is full');
+    const calm = send('ready');
+    await within(timeoutMs, () => waits.uploads > before + 20, 'the later send arrives');
+    free();
+    t.is(await calm, 'OK');
+    t.true((await Promise.all(flood)).includes('TOO_MANY_REQUESTS'));
+    await released();
+  },
+);
 
 test.serial('gRPC: a call other than SendMessage is refused with a gRPC status', async (t) => {
   using raw = new RawClient((await broker()).clientAddress);
   fill(t, 'sends');
   fill(t, 'uploads');
   const request = encodeRequestCall({ message: Buffer.from(large), timeoutMs });
-  await t.throwsAsync(raw.callPath(requestMethod.path, request), { message: /RESOURCE_EXHAUSTED: OVERLOADED: too many large/ });
+  await t.throwsAsync(raw.callPath(requestMethod.path, request), {
+    message: /RESOURCE_EXHAUSTED: OVERLOADED: too many large/,
+  });
 });
 
 test.serial('a gRPC request counts until the client ends it, and while it is decompressed', async (t) => {

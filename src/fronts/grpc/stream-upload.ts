@@ -1,11 +1,10 @@
 import { constants, type Http2Session, type ServerHttp2Stream } from 'node:http2';
-import { status } from '@grpc/grpc-js';
 import type { Refusal } from '../../errors/outcome.ts';
 import { channelOptions } from '../../net/channel.ts';
-import { join, prefixBytes } from '../../net/joined-messages.ts';
+import { prefixBytes } from '../../net/joined-messages.ts';
 import { smallBytes } from '../../net/memory/budget.ts';
 import { Upload, uploads, type UploadSource } from '../../net/memory/uploads.ts';
-import { errorCodeTrailer } from '../../proto/error-trailer.ts';
+import { failEarly, respondEarly } from './early-response.ts';
 
 /** This limit exceeds the largest legal request, so that an oversized request gets a status code instead of a transport error. */
 export const requestBytesMax: number = 32 * 1024 * 1024;
@@ -80,7 +79,8 @@ class StreamUpload implements UploadSource {
     stream.removeAllListeners('data').removeAllListeners('end').resume();
     if (stream.closed || stream.destroyed) return;
     // A call that has started can have requests in flight, whose outcome is unknown. It is reset without an error code.
-    if (stream.headersSent || this.#hasManyRequests) reset(stream, constants.NGHTTP2_ENHANCE_YOUR_CALM);
+    if (stream.headersSent || this.#hasManyRequests)
+      setImmediate(() => stream.close(constants.NGHTTP2_ENHANCE_YOUR_CALM));
     else if (this.#send === undefined) failEarly(stream, refusal);
     else respondEarly(stream, this.#send.encodeRefusal(refusal));
   }
@@ -122,31 +122,4 @@ class StreamUpload implements UploadSource {
         this.#bufferedBytes = 0;
     }
   }
-}
-
-const responseHeaders = { 'content-type': 'application/grpc+proto' } as const;
-
-function failEarly(stream: ServerHttp2Stream, { code, message }: Refusal): void {
-  const trailers = {
-    'grpc-status': status.RESOURCE_EXHAUSTED,
-    'grpc-message': encodeURI(`${code}: ${message}`),
-    [errorCodeTrailer]: code,
-  };
-  stream.respond({ ...responseHeaders, ...trailers }, { endStream: true });
-  reset(stream, constants.NGHTTP2_NO_ERROR);
-}
-
-function respondEarly(stream: ServerHttp2Stream, response: Buffer): void {
-  stream.respond(responseHeaders, { waitForTrailers: true });
-  stream.once('wantTrailers', () => {
-    stream.sendTrailers({ 'grpc-status': status.OK });
-    // Node.js submits the trailers in the next turn.
-    setImmediate(() => reset(stream, constants.NGHTTP2_NO_ERROR));
-  });
-  stream.end(join([response], prefixBytes + response.length));
-}
-
-/** Stops the client's upload. An immediate reset would overtake the status. */
-function reset(stream: ServerHttp2Stream, code: number): void {
-  setImmediate(() => stream.close(code));
 }
