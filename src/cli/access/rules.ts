@@ -1,6 +1,6 @@
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
-import { print, printList, type OutputOptions } from '../shared/format.ts';
+import { note, print, printList, type OutputOptions } from '../shared/format.ts';
 import type { ClusterOptions } from '../shared/options.ts';
 import { requireUser } from './users.ts';
 import {
@@ -78,8 +78,15 @@ export const deny = setRule('deny');
 /** Deletes both the allow rule and the deny rule for the resource. */
 export async function revoke(user: string, resource: string, options: ClusterOptions): Promise<void> {
   const key = parseResource(resource);
+  const pattern = patternOf({ effect: 'allow', ...key });
   await withAdmin(options, async (admin) => {
+    // The list only adds a warning, so a failed lookup must not prevent the revocation.
+    const before = (await admin.listUsers().catch(() => [])).find(({ name }) => name === user);
     for (const effect of ['allow', 'deny'] as const) await admin.deleteRule(user, { effect, ...key });
+    if (before?.rules.some((rule) => patternOf(rule) === pattern) === false)
+      note(
+        `warning: nothing was revoked, because "${user}" has no rule for exactly ${pattern}; see \`flotilla acl ls ${user}\``,
+      );
   });
-  print(`${user}  ${patternOf({ effect: 'allow', ...key })}`);
+  print(`${user}  ${pattern}`);
 }

@@ -53,14 +53,20 @@ export async function listUsers(options: ClusterOptions & OutputOptions): Promis
   });
 }
 
-function secretFrom(path: string): string {
+function secretFrom(path: string | undefined, name: string): string | undefined {
+  if (path === undefined) return undefined;
   let bytes: Buffer;
   try {
     bytes = readFileSync(path);
   } catch (error) {
     throw new FlotillaError('USAGE', `cannot read ${path}`, { cause: error });
   }
-  return decodeText(bytes, path).trim();
+  const secret = decodeText(bytes, path).trim();
+  if (secret.startsWith(`${name}:`))
+    note(
+      `warning: ${path} looks like a credentials file, so "${name}:" becomes part of the secret key; pass a file with only the secret key`,
+    );
+  return secret;
 }
 
 /**
@@ -69,7 +75,7 @@ function secretFrom(path: string): string {
  */
 export async function setUser(name: string, options: SetUserOptions): Promise<void> {
   const enable = enablement(options);
-  const given = options.secretFile === undefined ? undefined : secretFrom(options.secretFile);
+  const given = secretFrom(options.secretFile, name);
   const known = (await userOf(name, options)) ?? newUser;
   const made =
     given === undefined && (known === newUser || options.newSecret)
@@ -83,13 +89,22 @@ export async function setUser(name: string, options: SetUserOptions): Promise<vo
     throw made !== undefined && isUnknown ? secretLost(name, error) : error;
   });
   note(`${administrator ? 'administrator' : 'user'} "${name}" is ${enabled ? 'enabled' : 'disabled'}`);
-  noteOpenConnections(user, known !== newUser);
+  if (known === newUser) noteUnexpectedCreation(name, options);
+  else noteOpenConnections(user);
   if (made === undefined) print(name);
   else showSecret(name, made);
 }
 
-function noteOpenConnections({ name, enabled, secretKey }: UserChange, existed: boolean): void {
-  if (existed && enabled === true && secretKey !== undefined)
+/** With a mistyped name, the operator would otherwise believe that an existing user has lost access. */
+function noteUnexpectedCreation(name: string, { disable, newSecret, admin }: SetUserOptions): void {
+  if (disable === true || newSecret || admin === false)
+    note(
+      `warning: created user "${name}", which did not exist; if you meant an existing user, see \`flotilla user ls\``,
+    );
+}
+
+function noteOpenConnections({ name, enabled, secretKey }: UserChange): void {
+  if (enabled === true && secretKey !== undefined)
     note(
       `connections that used the old secret key stay open; to close them, run: flotilla user evict ${name}`,
     );
@@ -125,6 +140,9 @@ function enablement({ enable = false, disable = false }: SetUserOptions): boolea
 export async function evictUser(name: string, options: ClusterOptions): Promise<void> {
   await withAdmin(options, (admin) => admin.evictUser(name));
   note(`the servers are closing the connections that "${name}" opened with a replaced secret key`);
+  note(
+    `the current secret key stays valid; to close all connections, run: flotilla user set ${name} --disable`,
+  );
   print(name);
 }
 

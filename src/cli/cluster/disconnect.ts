@@ -3,6 +3,7 @@ import { disconnect } from '../../client/admin/disconnect.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import type { ConnectedClient, ConnectionName } from '../../model/clients.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
+import { escapeLine } from '../shared/escape.ts';
 import { printList, type OutputOptions } from '../shared/format.ts';
 import { demandComplete } from '../shared/missing-parts.ts';
 import type { ClusterOptions } from '../shared/options.ts';
@@ -16,7 +17,9 @@ export async function disconnectClient(client: string, options: DisconnectOption
   const ask = askerOf(options);
   const { groups } = await withAdmin(options, (admin) => admin.clusterStatus());
   const { clients, missing } = await listClients(groups, ask, {});
-  const wanted = connectionsOf(clients, client).filter(({ server }) => server === (options.server ?? server));
+  const isSelected = ({ server }: ConnectionName): boolean => server === (options.server ?? server);
+  const candidates = clients.filter(({ connections }) => connections.some(isSelected));
+  const wanted = connectionsOf(candidates, client).filter(isSelected);
   // A server can also close a connection that it does not list.
   if (wanted.length === 0 && options.server !== undefined)
     wanted.push({ server: options.server, address: client });
@@ -45,11 +48,12 @@ function connectionsOf(clients: readonly ConnectedClient[], name: string): reado
     .flatMap(({ connections }) => connections)
     .filter(({ address }) => address === name);
   if (fromAddress.length > 0) return [...new Map(fromAddress.map((one) => [one.server, one])).values()];
-  const named = clients.filter(({ id }) => id === name);
+  // `cluster clients -o name` prints ids in their escaped form.
+  const named = clients.filter(({ id }) => id === name || escapeLine(id) === name);
   if (named.length > 1)
     throw new FlotillaError(
       'INVALID_ARGUMENT',
-      `${named.length} clients of different users or protocols have the id "${name}"; specify an address`,
+      `${named.length} clients of different users or protocols have the id "${name}"; specify an address from flotilla cluster clients`,
     );
   return named[0]?.connections ?? [];
 }

@@ -18,7 +18,7 @@ import {
   type GroupSummary,
 } from '../../model/groups.ts';
 import { countsAsLag } from '../../model/resource-key.ts';
-import { prune, type PruneOptions } from '../shared/prune.ts';
+import { noteLiteralStar, prune, type PruneOptions } from '../shared/prune.ts';
 
 interface SetGroupOptions extends ClusterOptions, OutputOptions {
   /**
@@ -238,6 +238,7 @@ export async function deleteGroup(
 export async function pruneGroups(prefix: string, options: ClusterOptions & PruneOptions): Promise<void> {
   if (prefix === '')
     throw new FlotillaError('USAGE', 'an empty prefix would select every consumer group; pass a longer one');
+  noteLiteralStar(prefix);
   await withAdmin(options, async (admin) => {
     const groups = (await admin.listGroups()).filter(({ group }) => group.startsWith(prefix));
     const lag = groups.reduce((sum, group) => sum + group.lag, 0);
@@ -246,7 +247,10 @@ export async function pruneGroups(prefix: string, options: ClusterOptions & Prun
       'consumer group',
       groups.map(({ group }) => group),
       options,
-      (group) => admin.deleteGroup(group),
+      {
+        remove: (group) => admin.deleteGroup(group),
+        isInUse: async (group) => (await admin.describeGroup(group)).subscriptions.length > 0,
+      },
     );
   });
 }

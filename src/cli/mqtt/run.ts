@@ -10,7 +10,7 @@ import { escapeLine } from '../shared/escape.ts';
 import { formatOf, note, print, printList, printObject, type OutputOptions } from '../shared/format.ts';
 import type { ClusterOptions } from '../shared/options.ts';
 import type { Column } from '../shared/table.ts';
-import { prune, type PruneOptions } from '../shared/prune.ts';
+import { noteLiteralStar, prune, type PruneOptions } from '../shared/prune.ts';
 
 interface MqttOptions extends ClusterOptions, OutputOptions {
   readonly topic: string;
@@ -141,6 +141,7 @@ export async function pruneSessions(
   options: MqttOptions & PruneOptions & { readonly user?: string },
 ): Promise<void> {
   const { topic, user } = options;
+  noteLiteralStar(prefix);
   const ids = await readRows({ ...options, limit: Infinity }, async (mqtt, page) => {
     const { sessions, next } = await mqtt.sessions({ ...page, prefix, state: 'disconnected' });
     return [
@@ -149,7 +150,7 @@ export async function pruneSessions(
     ];
   });
   await withMqtt(options, (mqtt) =>
-    prune('session', ids, options, (id) => mqtt.deleteSession(id, { topic })),
+    prune('session', ids, options, { remove: (id) => mqtt.deleteSession(id, { topic }) }),
   );
 }
 
@@ -160,6 +161,6 @@ export async function pruneRetained(filter: string, options: MqttOptions & Prune
     return [messages.map(({ name }) => name), next];
   });
   await withMqtt(options, (mqtt) =>
-    prune('retained message', names, options, (name) => mqtt.deleteRetained(name, { topic })),
+    prune('retained message', names, options, { remove: (name) => mqtt.deleteRetained(name, { topic }) }),
   );
 }

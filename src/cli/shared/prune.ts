@@ -9,22 +9,35 @@ export interface PruneOptions {
   readonly dryRun: boolean;
 }
 
+interface PruneActions {
+  readonly remove: (name: string) => Promise<unknown>;
+  /** Predicts, for a dry run, whether the broker would refuse `remove`. */
+  readonly isInUse?: (name: string) => Promise<boolean>;
+}
+
 const concurrency = 32;
+
+/** Access rules write a prefix with a trailing `*`, so operators expect the same here. */
+export function noteLiteralStar(prefix = ''): void {
+  if (prefix.endsWith('*')) note('warning: * is not a wildcard here; pass the prefix without it');
+}
 
 /** Deletes many things after one confirmation, and prints their names. It skips those in use, and stops at any other failure. */
 export async function prune(
   noun: string,
   names: readonly string[],
   { yes, dryRun }: PruneOptions,
-  remove: (name: string) => Promise<unknown>,
+  { remove, isInUse }: PruneActions,
 ): Promise<void> {
   const what = several(names.length, noun);
-  note(`${dryRun ? 'would delete' : 'deleting'} ${what}`);
+  const exception = isInUse === undefined || names.length === 0 ? '' : ', except those in use';
+  note(`${dryRun ? 'would delete' : 'deleting'} ${what}${exception}`);
   if (!yes && !dryRun && names.length > 0) await confirm(`delete ${what}`, 'prune');
   const removeOne = async (name: string): Promise<void> => {
     try {
       if (!dryRun) await remove(name);
-      print(name);
+      if (dryRun && (await isInUse?.(name)) === true) note(`would skip ${name}, which is in use`);
+      else print(name);
     } catch (error) {
       if (!FlotillaError.is(error, 'CHANGE_REFUSED')) throw error;
       note(escapeLine(`skipped ${name}: ${error.message}`));

@@ -98,7 +98,12 @@ function claimName(
 }
 
 function authorize({ caller }: ClientScope, { topic, group }: StoredSubscription): Refusal | undefined {
-  return caller.authorize('sub', 'topic', topic) ?? caller.authorize('sub', 'group', group);
+  const onTopic = caller.authorize('sub', 'topic', topic);
+  if (onTopic !== undefined) return onTopic;
+  const onGroup = caller.authorize('sub', 'group', group);
+  if (onGroup?.code !== 'FORBIDDEN') return onGroup;
+  const prefix = group.slice(0, group.lastIndexOf('-') + 1);
+  return refused('FORBIDDEN', `${onGroup.message}; the name ends in a random id, so allow group:${prefix}*`);
 }
 
 /** The refusal does not name the topic, because another user may have created the subscription. */

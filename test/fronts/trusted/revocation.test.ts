@@ -226,3 +226,63 @@ test('an SDK client that renews its credentials continues after an eviction', as
   await flotilla.admin.users.evict(name);
   await exchange();
 });
+
+test('the CLI warns about mistakes that leave access unchanged', async (t) => {
+  await start('typo');
+  const keyFile = join(tempDir(t), 'tpyo.key');
+  writeFileSync(keyFile, `tpyo:${password}`);
+  const [created, missed, revoked] = await Promise.all([
+    run(t, 'user', 'set', 'tpyo', '--disable', '--secret-file', keyFile),
+    run(t, 'acl', 'revoke', 'typo', 'topic:typo'),
+    run(t, 'acl', 'revoke', 'typo', 'group:*'),
+  ]);
+  t.regex(created.stderr, /looks like a credentials file.*created user "tpyo", which did not exist/s);
+  t.regex(missed.stderr, /nothing was revoked/);
+  t.notRegex(revoked.stderr, /nothing was revoked/);
+  t.like([created, missed, revoked], [{ code: 0 }, { code: 0 }, { code: 0 }]);
+});
+
+test('`cluster disconnect` accepts an escaped id, and applies --server before it checks for ambiguity', async (t) => {
+  const { stompAddress } = await start('twin');
+  const open = (login: string, id: string): Promise<StompClient> =>
+    StompClient.connect(t, stompAddress, { login, passcode: password, 'client-id': id });
+  const [odd] = await Promise.all([open('twin', 'a\tb'), open('twin', 'twin'), open('root', 'twin')]);
+  const [escaped, elsewhere] = await Promise.all([
+    run(t, 'cluster', 'disconnect', String.raw`a\u0009b`),
+    run(t, 'cluster', 'disconnect', 'twin', '--server', 'b'),
+  ]);
+  t.like(escaped, { code: 0 });
+  t.regex(elsewhere.stderr, /server "b" is unknown/);
+  await within(waitMs, () => odd.stream.destroyed, 'the connection closes');
+});
+
+test('a refused durable subscription names the rule that would allow it', async (t) => {
+  const { flotilla, stompAddress } = await start('news');
+  await flotilla.admin.users.setRule('news', { ...ruleFor('group'), actions: ['admin'] });
+  const client = await StompClient.connect(t, stompAddress, {
+    login: 'news',
+    passcode: password,
+    'client-id': 'news',
+  });
+  client.send('SUBSCRIBE', { id: 1, destination: '/topic/news', 'durable-subscription-name': 'my-feed' });
+  t.regex((await client.next('ERROR')).body, /allow group:jms-my-feed-\*/);
+});
+
+test('a dry run of `group prune` omits the consumer groups that have consumers', async (t) => {
+  const { flotilla } = await start('pruned');
+  await flotilla.admin.updateGroup({ name: 'pruned-idle', maxAttempts: 2 });
+  await flotilla.send('pruned', 'job');
+  await using consumer = flotilla.consumer('pruned', { group: 'pruned-busy' });
+  let isConsuming = false;
+  void consumer.run(() => {
+    isConsuming = true;
+  });
+  await within(waitMs, () => isConsuming, 'the consumer receives the message');
+  const [preview, starred] = await Promise.all([
+    run(t, 'group', 'prune', 'pruned-', '--dry-run'),
+    run(t, 'group', 'prune', 'pruned-*', '--dry-run'),
+  ]);
+  t.is(preview.stdout, 'pruned-idle\n');
+  t.regex(preview.stderr, /would skip pruned-busy/);
+  t.regex(starred.stderr, /not a wildcard/);
+});
