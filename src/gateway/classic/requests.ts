@@ -28,14 +28,20 @@ export class Requests {
   /**
    * Stores a request, and resolves to its first reply, or to undefined if no reply arrives before the deadline. A refusal means that
    * the request was not stored. Requires the right `pub` on the topic.
+   * @param onTopic is called with the topic before the request is sent
    */
-  async request(message: Buffer, limits: CallLimits): Promise<Outcome<Buffer | undefined>> {
+  async request(
+    message: Buffer,
+    limits: CallLimits,
+    onTopic: (topic: string) => void,
+  ): Promise<Outcome<Buffer | undefined>> {
     const { requests } = this.#state.classic;
     const prepared = this.#prepare(message);
     if (prepared.kind !== 'done') return prepared;
     const groups =
       authorize(this.#rights, 'pub', 'topic', prepared.value.topic) ?? (await this.#brokerGroups(limits));
     if (groups.kind !== 'done') return groups;
+    onTopic(prepared.value.topic);
     const opened = (await requests.register(groups.value)) ?? requests.open(limits);
     if (opened.kind !== 'done') return opened;
     using pending = opened.value;

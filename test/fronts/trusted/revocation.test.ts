@@ -184,7 +184,8 @@ test('`user evict` closes only the connections of a replaced secret key', async 
   await t.throwsAsync(admin.users.evict('nobody'), { code: 'USER_NOT_FOUND' });
 });
 
-test('`cluster disconnect` closes one connection, for administrators only', async (t) => {
+// A list of clients omits a broker that responds slowly, so the tests that need the list have the broker to themselves.
+test.serial('`cluster disconnect` closes one connection, for administrators only', async (t) => {
   const {
     flotilla: { admin },
     clientAddress,
@@ -242,19 +243,22 @@ test('the CLI warns about mistakes that leave access unchanged', async (t) => {
   t.like([created, missed, revoked], [{ code: 0 }, { code: 0 }, { code: 0 }]);
 });
 
-test('`cluster disconnect` accepts an escaped id, and applies --server before it checks for ambiguity', async (t) => {
-  const { stompAddress } = await start('twin');
-  const open = (login: string, id: string): Promise<StompClient> =>
-    StompClient.connect(t, stompAddress, { login, passcode: password, 'client-id': id });
-  const [odd] = await Promise.all([open('twin', 'a\tb'), open('twin', 'twin'), open('root', 'twin')]);
-  const [escaped, elsewhere] = await Promise.all([
-    run(t, 'cluster', 'disconnect', String.raw`a\u0009b`),
-    run(t, 'cluster', 'disconnect', 'twin', '--server', 'b'),
-  ]);
-  t.like(escaped, { code: 0 });
-  t.regex(elsewhere.stderr, /server "b" is unknown/);
-  await within(waitMs, () => odd.stream.destroyed, 'the connection closes');
-});
+test.serial(
+  '`cluster disconnect` accepts an escaped id, and applies --server before it checks for ambiguity',
+  async (t) => {
+    const { stompAddress } = await start('twin');
+    const open = (login: string, id: string): Promise<StompClient> =>
+      StompClient.connect(t, stompAddress, { login, passcode: password, 'client-id': id });
+    const [odd] = await Promise.all([open('twin', 'a\tb'), open('twin', 'twin'), open('root', 'twin')]);
+    const [escaped, elsewhere] = await Promise.all([
+      run(t, 'cluster', 'disconnect', String.raw`a\u0009b`),
+      run(t, 'cluster', 'disconnect', 'twin', '--server', 'b'),
+    ]);
+    t.like(escaped, { code: 0 });
+    t.regex(elsewhere.stderr, /server "b" is unknown/);
+    await within(waitMs, () => odd.stream.destroyed, 'the connection closes');
+  },
+);
 
 test('a refused durable subscription names the rule that would allow it', async (t) => {
   const { flotilla, stompAddress } = await start('news');
@@ -286,3 +290,25 @@ test('a dry run of `group prune` omits the consumer groups that have consumers',
   t.regex(preview.stderr, /would skip pruned-busy/);
   t.regex(starred.stderr, /not a wildcard/);
 });
+
+test.serial(
+  'an SDK client that only sends requests is listed, so that an operator can find its connection',
+  async (t) => {
+    const name = 'asking';
+    const { flotilla, clientAddress } = await start(name);
+    await using client = await connect({
+      addresses: clientAddress,
+      credentials: { accessKey: name, secretKey: password },
+    });
+    await using responder = flotilla.consumer(name, { group: name });
+    void responder.run(async (message) => {
+      await message.reply('pong');
+    });
+    await client.request(name, 'ping', { timeoutMs: waitMs });
+    const { clients } = await flotilla.admin.clients();
+    t.like(
+      clients.find(({ user }) => user === name),
+      { protocol: 'flotilla', produces: [name] },
+    );
+  },
+);

@@ -15,6 +15,8 @@ import {
   type RequestCall,
 } from '../../../proto/request-wire.ts';
 import type { FrontService } from '../../grpc/grpc-front.ts';
+import { nativeIdentity } from '../../grpc/client-identity.ts';
+import { headersOf } from '../../grpc/headers.ts';
 import { unaryMethod } from '../unary-method.ts';
 
 /** The longest delay that a Node.js timer supports. */
@@ -37,12 +39,18 @@ export function createRequestService(gateway: Gateway): FrontService {
       const { unread } = caller.clients;
       if (timeoutMs < 1 || timeoutMs > timeoutMsMax) return badTimeout;
       if (unread.isFull(connection)) return notReading;
+      const source = { ...headersOf(call.metadata), connection };
+      const client = caller.trackRequest(
+        source.header('x-mq-client-id') || connection,
+        source,
+        nativeIdentity,
+      );
       const deadlineMs = Math.min(limits.deadlineMs, performance.now() + timeoutMs);
       // The message and its record stay in memory until the reply arrives.
       const bytes = message.length > smallBytes ? 2 * message.length : 0;
       if (bytes > 0 && !memoryBudget.tryAdd('transactions', bytes)) return noMemory;
       const reply = await caller.classic.requests
-        .request(message, { deadlineMs, signal: limits.signal })
+        .request(message, { deadlineMs, signal: limits.signal }, (topic) => client.produces(topic))
         .finally(() => memoryBudget.add('transactions', -bytes));
       const outcome = mapDone(reply, encodeRequestResponse);
       // grpc-js emits `cancelled` at the end of every call, even a successful one.
