@@ -3,6 +3,8 @@ import type { IncomingMessage } from 'node:http';
 import type { KeyPair } from '../../net/signature.ts';
 
 const sessionsMax = 100;
+/** This limit applies only while the table is full. */
+const sessionsPerUser = 10;
 /** A session expires after `idleMs` without a request, and after `ageMs` regardless of activity. */
 const idleMs = 60 * 60_000;
 const ageMs = 24 * 60 * 60_000;
@@ -37,8 +39,7 @@ export class Sessions {
     const id = randomBytes(32).toString('hex');
     const nowMs = this.#now();
     this.#sessions.set(id, { keys, login, begunMs: nowMs, usedMs: nowMs });
-    const [oldest] = this.#sessions.keys();
-    if (this.#sessions.size > sessionsMax && oldest !== undefined) this.#sessions.delete(oldest);
+    if (this.#sessions.size > sessionsMax) this.#evict(keys.accessKey);
     // Decide whether the cookie is `Secure` from the login request's `Origin` header. Behind a reverse proxy, only that header
     // shows whether the browser uses HTTPS.
     const isHttps = request.headers.origin?.startsWith('https:') ?? isEncrypted(request);
@@ -63,6 +64,13 @@ export class Sessions {
   end(request: IncomingMessage): string {
     this.#sessions.delete(cookieOf(request));
     return `${cookieName(request)}=; Max-Age=0; ${this.#cookieRules}`;
+  }
+
+  /** A user with many sessions loses one of its own, so that its repeated logins cannot log out everyone else. */
+  #evict(user: string): void {
+    const own = [...this.#sessions].filter(([, { keys }]) => keys.accessKey === user);
+    const [oldest] = own.length > sessionsPerUser ? own : this.#sessions;
+    if (oldest !== undefined) this.#sessions.delete(oldest[0]);
   }
 }
 

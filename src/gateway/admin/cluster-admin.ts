@@ -86,6 +86,11 @@ export class ClusterAdmin {
 
   /** Revokes the user's logins that used another secret key than the current one. */
   async evictUser(user: string, limits: CallLimits): Promise<Outcome<unknown>> {
+    if (user === this.#state.fileAdministrator)
+      return refused(
+        'CHANGE_REFUSED',
+        `user ${user} comes from auth.adminFile; change that file and restart the servers to close its connections`,
+      );
     const ready = await onceReady(() => everyGroupHas(dataFormats.spread, this.#state.backend.view), limits);
     return ready.kind === 'done' ? this.#revoke(user, 'replacedSecrets', limits) : ready;
   }

@@ -182,6 +182,7 @@ test('`user evict` closes only the connections of a replaced secret key', async 
   t.like(await old.closed(), [{ reasonCode: notAuthorized }]);
   await publish(current, 'a');
   await t.throwsAsync(admin.users.evict('nobody'), { code: 'USER_NOT_FOUND' });
+  await t.throwsAsync(admin.users.evict('root'), { code: 'CHANGE_REFUSED', message: /auth\.adminFile/ });
 });
 
 // A list of clients omits a broker that responds slowly, so the tests that need the list have the broker to themselves.
