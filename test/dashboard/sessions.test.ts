@@ -7,7 +7,7 @@ test("a user's repeated logins end only its own sessions", (t) => {
   const sessions = new Sessions(() => 0);
   const logIn = (accessKey: string): IncomingMessage => {
     const request = new IncomingMessage(new Socket());
-    request.headers.cookie = sessions.begin({ accessKey, secretKey: 'secret' }, request, {});
+    request.headers.cookie = sessions.begin({ accessKey, secretKey: Buffer.from('secret') }, request, {});
     return request;
   };
   const operator = logIn('operator');
