@@ -53,11 +53,14 @@ export class RemoteConsumers {
     const compare = async ([brokerGroup, shared]: [string, readonly TopicState[]]): Promise<void> => {
       const names = shared.map(({ config }) => config.name);
       const consumers = await this.fetch(brokerGroup, names);
-      if (consumers === undefined && (hasWaited(brokerGroup) || isUrgent)) return;
+      if (consumers === undefined) {
+        if (!hasWaited(brokerGroup) && !isUrgent) for (const topic of shared) held.add(topic);
+        return;
+      }
       for (const [at, topic] of shared.entries()) {
-        const missing = consumers?.[at]?.filter((group) => !topic.groups.has(group));
-        if (missing?.length !== 0) held.add(topic);
-        for (const group of missing ?? []) {
+        for (const group of consumers[at] ?? []) {
+          if (topic.groups.has(group)) continue;
+          held.add(topic);
           const reason = `${topic.config.name} ${group}`;
           if (!waits.has(reason) && hasWaited(reason)) await this.#start(topic, group);
         }
