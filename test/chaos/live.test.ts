@@ -1,4 +1,5 @@
-import test from 'ava';
+import { mock } from 'node:test';
+import test, { type ExecutionContext } from 'ava';
 import { FailoverMeter, summarize } from '../../chaos/live/watch/failover.ts';
 import { RunLedger, type Ack } from '../../chaos/live/watch/ledger.ts';
 import { OpenLoop } from '../../chaos/live/workloads/common/open-loop.ts';
@@ -88,26 +89,34 @@ test('a group misses only messages that it wants and that were not withdrawn', (
   t.is(ledger.missing(), 0);
 });
 
-test('an open loop makes up for short stalls, and a burst multiplies its rate', async (t) => {
-  let started = 0;
-  using loop = new OpenLoop(100, () => started++);
-  const blockedUntil = performance.now() + 100;
-  while (performance.now() < blockedUntil);
-  await waitFor('what was due meanwhile', async () => started >= 10, { timeoutMs: 5_000 });
-  const before = started;
-  const beganAt = performance.now();
+/** Starts an open loop on a manual clock. `startedAfter` advances the clock, and returns how many operations the next tick starts. */
+function manualLoop(t: ExecutionContext, rate: number): { loop: OpenLoop; startedAfter: (ms: number) => Promise<number> } {
+  t.timeout(60_000);
+  let [nowMs, started] = [Math.floor(performance.now()), 0];
+  const now = mock.method(performance, 'now', () => nowMs);
+  const loop = new OpenLoop(rate, () => started++);
+  t.teardown(() => {
+    loop[Symbol.dispose]();
+    now.mock.restore();
+  });
+  const startedAfter = async (ms: number): Promise<number> => {
+    started = 0;
+    nowMs += ms;
+    await waitFor('the next tick', async () => started > 0, { timeoutMs: 5_000 });
+    return started;
+  };
+  return { loop, startedAfter };
+}
+
+test.serial('an open loop makes up for short stalls, and a burst multiplies its rate', async (t) => {
+  const { loop, startedAfter } = manualLoop(t, 100);
+  t.is(await startedAfter(100), 10);
   loop.burst(60_000);
-  await waitFor('a burst', async () => started >= before + 60, { timeoutMs: 5_000 });
-  // 600 ms at the plain rate.
-  t.true(performance.now() - beganAt < 500);
+  t.is(await startedAfter(100), 60);
 });
 
-test('an open loop makes up for at most one second of a stall', async (t) => {
-  let started = 0;
-  using _loop = new OpenLoop(1_000, () => started++);
-  standStill(3_000);
-  await waitFor('the first tick', async () => started > 0, { timeoutMs: 5_000 });
-  t.true(started >= 1_000 && started < 2_500, String(started));
+test.serial('an open loop makes up for at most one second of a stall', async (t) => {
+  t.is(await manualLoop(t, 1_000).startedAfter(3_000), 1_000);
 });
 
 test('the history records stalls of the harness itself', async (t) => {

@@ -140,11 +140,11 @@ test('simple/invisible: a message comes back after its changed duration, and the
   const receive = async (): Promise<Seen | undefined> => (await official().receive(consumer, 1, 30_000))[0];
   const first = await receive();
   if (first === undefined) return t.fail('no message');
-  await official().call('change', { client: consumer, token: first.token, invisibleMs: 2000 });
   const began = performance.now();
+  await official().call('change', { client: consumer, token: first.token, invisibleMs: 2000 });
   const second = await receive();
   if (second === undefined) return t.fail('it was not redelivered');
-  t.true(performance.now() - began >= 1500 && performance.now() - began < 8000);
+  t.true(performance.now() - began >= 1900 && performance.now() - began < 8000);
   t.is(second.attempt, 2);
   await t.throwsAsync(official().ack(consumer, first), { message: /INVALID_RECEIPT_HANDLE|40013/ });
   await official().call('change', { client: consumer, token: second.token, invisibleMs: 20_000 });

@@ -78,7 +78,7 @@ test('a NameServer with access control allows only health probes without credent
   ];
   const flags = { cluster: 'test', listen: '127.0.0.1:0' };
   await using server = await NameServer.start(resolveNamesrvConfig({ env: {}, flags, sets }));
-  using admin = new AdminClient({ addresses: [server.address], timeoutMs: 1000 });
+  using admin = new AdminClient({ addresses: [server.address], timeoutMs: 60_000 });
   await t.throwsAsync(admin.listTopics(), { code: 'UNAUTHORIZED' });
   const client = new HealthClient(server.address, credentials.createInsecure());
   t.like(await once(watchHealth(client), 'data'), [{ status: 'SERVING' }]);

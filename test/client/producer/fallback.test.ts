@@ -7,6 +7,7 @@ import { isPack } from '../../../src/model/message/pack/layout.ts';
 import { until } from '../../gateway/forward/harness.ts';
 import { clientOf, fakeServer } from './fake-server.ts';
 import { listenLocally } from '../../support/listen-locally.ts';
+import { freezeTime } from '../../support/frozen-time.ts';
 
 test('a server that takes no packs gets the messages one by one', async (t) => {
   const server = await fakeServer(t, { takesPacks: false });
@@ -34,13 +35,15 @@ test('a server that takes no packs gets the messages one by one', async (t) => {
   t.true(receipts.every(({ messageId }) => stored.includes(messageId)));
 });
 
-test('a pack with an unknown outcome is never retried as single messages', async (t) => {
+test.serial('a pack with an unknown outcome is never retried as single messages', async (t) => {
   const [packs, singles] = [await fakeServer(t), await fakeServer(t, { takesPacks: false })];
   const client = await clientOf(t, [packs, singles]);
   packs.leader.held = true;
+  const resumeTime = freezeTime(t);
   const sent = client.send('t', 'hello', { timeoutMs: 800 });
   await until(() => packs.leader.sends.length === 1, 'the pack arrived');
   packs.stop();
+  resumeTime();
   await t.throwsAsync(sent, { code: 'OUTCOME_UNKNOWN' });
   t.is(singles.leader.sends.length, 0);
   t.like(await client.send('t', 'next'), { place: { offset: 100 } });

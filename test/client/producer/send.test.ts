@@ -3,6 +3,7 @@ import { outcomeOf } from '../../../src/client/index.ts';
 import { isPack } from '../../../src/model/message/pack/layout.ts';
 import { until } from '../../gateway/forward/harness.ts';
 import { clientOf, fakeServer } from './fake-server.ts';
+import { freezeTime } from '../../support/frozen-time.ts';
 
 test('sends in one event loop turn form one pack, and each gets its own position', async (t) => {
   const server = await fakeServer(t);
@@ -124,13 +125,16 @@ test('frames go directly to the reported leader, and through other brokers if it
   t.is(gateway.leader.sends.length, before + 1);
 });
 
-test('the outcome of a send is available as a value', async (t) => {
+test.serial('the outcome of a send is available as a value', async (t) => {
   const server = await fakeServer(t);
   const client = await clientOf(t, [server]);
   t.like(await outcomeOf(client.send('t', 'hello')), { kind: 'done', value: { topic: 't' } });
   t.like(await outcomeOf(client.send('t', '')), { kind: 'refused', error: { code: 'INVALID_ARGUMENT' } });
   server.leader.held = true;
+  const resumeTime = freezeTime(t);
   const pending = client.send('t', 'hello', { id: 'order-42', timeoutMs: 100 });
+  await until(() => server.leader.sends.length === 2, 'the message arrived');
+  resumeTime();
   t.like(await outcomeOf(pending), { kind: 'unknown', error: { messageId: 'order-42' } });
   await t.throwsAsync(outcomeOf(Promise.reject(new Error('other'))), { message: 'other' });
 });

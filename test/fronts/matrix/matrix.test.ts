@@ -11,6 +11,9 @@ import { sharedBroker } from '../broker.ts';
 import { waitMs, type Driver } from './drivers/driver.ts';
 import { Fixture } from './fixture.ts';
 import { drivers, rows } from './rows.ts';
+import { extendLockTimeout } from '../../support/lock-timeout.ts';
+
+extendLockTimeout();
 
 type Case = (t: ExecutionContext, fixture: Fixture, driver: Driver) => Promise<void>;
 
@@ -20,10 +23,18 @@ const forbidden = Buffer.from('forbidden');
 /** Matches every error except the timeout of a wait. */
 const refusal = { message: /^(?!not within)/u };
 
+/** The latest test of each lane. Only one test per lane runs at a time, because requests time out if all tests share the thread at once. */
+const lanes: Promise<unknown>[] = Array.from({ length: 2 * rows.length }, () => Promise.resolve());
+
+function inNextLane(run: () => Promise<void>): Promise<void> {
+  const result = Promise.resolve(lanes.shift()).then(run);
+  lanes.push(Promise.allSettled([result]));
+  return result;
+}
+
 function testEachFront(title: string, run: Case, declare: typeof test | typeof test.serial = test): void {
   for (const row of rows)
-    declare(`${row.name}: ${title}`, async (t) =>
-      run(t, await Fixture.create(t, await broker(), row), row.driver),
+    declare(`${row.name}: ${title}`, (t) => inNextLane(async () => run(t, await Fixture.create(t, await broker(), row), row.driver)),
     );
 }
 

@@ -12,6 +12,7 @@ import { HeldPorts } from '../../../src/local-cluster/ports.ts';
 import type { DecodedMessage } from '../../../src/proto/remoting/message.ts';
 import { decodeProperties } from '../../../src/proto/remoting/properties.ts';
 import { testAuthority, writeIdentity } from '../../support/certificates.ts';
+import { extendLockTimeout } from '../../support/lock-timeout.ts';
 
 export const secretKey = 'a-secret-of-enough-characters';
 export const authority = testAuthority();
@@ -56,7 +57,9 @@ export async function startBroker(options: BrokerOptions = {}, t?: ExecutionCont
     await cleanUp();
     throw error;
   });
-  if (t === undefined) test.after.always(cleanUp);
+  if (t === undefined) {
+extendLockTimeout();
+  test.after.always(cleanUp);}
   else t.teardown(cleanUp);
   return started;
 }

@@ -14,6 +14,9 @@ import { sharedBroker, type TestBroker } from '../broker.ts';
 import { RawClient } from '../mqtt/raw-client.ts';
 import { StompClient } from '../stomp/client.ts';
 import { password } from './users.ts';
+import { extendLockTimeout } from '../../support/lock-timeout.ts';
+
+extendLockTimeout();
 
 /** Shorter than the 60 s after which locks and leases expire by themselves. */
 const waitMs = 40_000;
@@ -86,12 +89,7 @@ for (const name of ['deleted', 'disabled', 'denied'] as const) {
         queues: [{ brokerName: 'g0', topic, queueId: 0 }],
       });
       return {
-        // A lock request times out after 900 ms, and consumers repeat it.
-        locks: () =>
-          client.call(clientAddress, lock).then(
-            ({ length }) => length === 1,
-            () => false,
-          ),
+locks: async () => (await client.call(clientAddress, lock)).length === 1,
         members: () => client.call(clientAddress, listConsumers(topic)),
       };
     };

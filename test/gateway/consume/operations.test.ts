@@ -6,10 +6,10 @@ import type { Channel } from '../../../src/gateway/forward/streams.ts';
 import { ack, giveBackLeases, receive } from '../../../src/gateway/operations/receive.ts';
 import { DecodeError, Reader, Writer } from '../../../src/bytes/bytes.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';
-import { systemClock } from '../../../src/runtime/clock.ts';
 import type { AckRequest, ReceiveRequest } from '../../../src/store/api.ts';
 import { message } from '../../store/support.ts';
 import { replyOfFirstRelease } from '../forward/first-release.ts';
+import { clockWithoutIntervals } from '../../support/without-intervals.ts';
 
 const entries = [
   { handle: '1.g0.0.z.1.z', messageId: '', count: 3 },
@@ -102,7 +102,7 @@ test('a leader of the first release gets no requests that it does not support', 
     },
     close: () => undefined,
   };
-  const link = new ForwardLink(channel, { group: 'g0', limits: defaultForwardLimits, clock: systemClock });
+  const link = new ForwardLink(channel, { group: 'g0', limits: defaultForwardLimits, clock: clockWithoutIntervals });
   const run = { group: 'workers', topic: 'orders', handle: '1.g0.0.z.1.z', count: 2, invisibleMs: 0 };
   const outcome = await new Promise((resolve) => {
     link.request(giveBackLeases, run, resolve);

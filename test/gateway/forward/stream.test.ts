@@ -12,7 +12,7 @@ import { operationsByCode } from '../../../src/gateway/operations/by-code.ts';
 import { defaultForwardLimits, type ForwardLimits } from '../../../src/gateway/forward/service-deps.ts';
 import { createForwardService } from '../../../src/gateway/forward/service.ts';
 import { DecodeError } from '../../../src/bytes/bytes.ts';
-import { systemClock } from '../../../src/runtime/clock.ts';
+import { systemClock, type Clock } from '../../../src/runtime/clock.ts';
 import { encodeFrame } from '../../../src/proto/frame.ts';
 import { Proxy } from '../../support/proxy.ts';
 import { FakeLeader } from './fake-leader.ts';
@@ -20,6 +20,7 @@ import { FakeBroker, receiveOf, sendOf, until } from './harness.ts';
 import { receive } from '../../../src/gateway/operations/receive.ts';
 import { send } from '../../../src/gateway/operations/send.ts';
 import { createTopic, updateTopic } from '../../../src/gateway/operations/topics.ts';
+import { clockWithoutIntervals } from '../../support/without-intervals.ts';
 
 interface Pair {
   readonly broker: FakeBroker;
@@ -29,8 +30,9 @@ interface Pair {
 
 const platform = systemPlatform(credentials.createInsecure());
 
-function linkTo(address: string, options: { group: string; limits: ForwardLimits }): ForwardLink {
-  return new ForwardLink(platform.dial(address), { ...options, clock: systemClock });
+/** By default, the link sends no pings, which would count as frames and against the request limits. */
+function linkTo(address: string, options: { group: string; limits: ForwardLimits; clock?: Clock }): ForwardLink {
+  return new ForwardLink(platform.dial(address), { clock: clockWithoutIntervals, ...options });
 }
 
 async function pair(
@@ -86,7 +88,7 @@ test('requests of one event loop turn share a frame, and so do their responses',
     });
   const link = new ForwardLink(
     { open, close: () => channel.close() },
-    { group: 'g0', limits: defaultForwardLimits, clock: systemClock },
+    { group: 'g0', limits: defaultForwardLimits, clock: clockWithoutIntervals },
   );
   t.teardown(() => {
     link.close();
@@ -300,7 +302,7 @@ test('random bytes are refused with DecodeError by every decoder', (t) => {
 test('a request is retried if a corrupted length leaves the leader waiting for more bytes', async (t) => {
   const { broker } = await pair(t);
   const proxy = await Proxy.listen(broker.address);
-  const link = linkTo(proxy.address, { group: 'g0', limits: defaultForwardLimits });
+  const link = linkTo(proxy.address, { group: 'g0', limits: defaultForwardLimits, clock: systemClock });
   t.teardown(async () => {
     link.close();
     await proxy[Symbol.asyncDispose]();
