@@ -90,7 +90,10 @@ test('a group misses only messages that it wants and that were not withdrawn', (
 });
 
 /** Starts an open loop on a manual clock. `startedAfter` advances the clock, and returns how many operations the next tick starts. */
-function manualLoop(t: ExecutionContext, rate: number): { loop: OpenLoop; startedAfter: (ms: number) => Promise<number> } {
+function manualLoop(
+  t: ExecutionContext,
+  rate: number,
+): { loop: OpenLoop; startedAfter: (ms: number) => Promise<number> } {
   t.timeout(60_000);
   let [nowMs, started] = [Math.floor(performance.now()), 0];
   const now = mock.method(performance, 'now', () => nowMs);

@@ -7,6 +7,7 @@ import type { ForwardMessageToDeadLetterQueueRequest } from '../../src/proto/gen
 import type { ReceiveMessageRequest } from '../../src/proto/gen/apache/rocketmq/v2/ReceiveMessageRequest.ts';
 import { message } from '../support/messages.ts';
 import { call, headers, messagesOf, receive, startGateway, type TestGateway } from './harness.ts';
+import { serverDeadlines } from '../support/server-deadline.ts';
 
 /** The gateway's response, followed by the code in the RocketMQ 5 proxy's source if that differs. */
 type Row<Request> = readonly [what: string, change: Request, code: Code__Output, reference?: Code__Output];
@@ -148,20 +149,26 @@ async function hold(gateway: TestGateway): Promise<string> {
   return held?.systemProperties?.receiptHandle ?? '';
 }
 
-test('ReceiveMessage: every parameter matches the RocketMQ proxy, or differs for a reason', async (t) => {
-  await using gateway = await startWithTopics();
-  for (const [what, change, code] of receives) {
-    const [response] = await receive(gateway, { ...good.receive, ...good.noWait, ...change });
-    t.is(response?.status?.code, code, what);
-  }
-  // The RocketMQ proxy refuses a deadline within 5 s with ILLEGAL_POLLING_TIME.
-  const waits = { longPollingTimeout: { seconds: 20 } };
-  const [shortDeadline] = await receive(gateway, { ...good.receive, ...waits }, { deadlineMs: 1000 });
-  t.is(shortDeadline?.status?.code, nothing);
-  const [anonymous] = await receive(gateway, good.receive, { metadata: headers({ 'x-mq-client-id': '' }) });
-  t.is(anonymous?.status?.code, 'CLIENT_ID_REQUIRED');
-  t.deepEqual(gateway.errors, []);
-});
+test.serial(
+  'ReceiveMessage: every parameter matches the RocketMQ proxy, or differs for a reason',
+  async (t) => {
+    const withServerDeadline = serverDeadlines(t);
+    await using gateway = await startWithTopics();
+    for (const [what, change, code] of receives) {
+      const [response] = await receive(gateway, { ...good.receive, ...good.noWait, ...change });
+      t.is(response?.status?.code, code, what);
+    }
+    // The RocketMQ proxy refuses a deadline within 5 s with ILLEGAL_POLLING_TIME.
+    const waits = { longPollingTimeout: { seconds: 20 } };
+    const [shortDeadline] = await withServerDeadline(1000, () =>
+      receive(gateway, { ...good.receive, ...waits }, { deadlineMs: 15_000 }),
+    );
+    t.is(shortDeadline?.status?.code, nothing);
+    const [anonymous] = await receive(gateway, good.receive, { metadata: headers({ 'x-mq-client-id': '' }) });
+    t.is(anonymous?.status?.code, 'CLIENT_ID_REQUIRED');
+    t.deepEqual(gateway.errors, []);
+  },
+);
 
 test('AckMessage: every parameter matches the RocketMQ proxy, or differs for a reason', async (t) => {
   await using gateway = await startWithTopics();

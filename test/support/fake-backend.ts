@@ -301,6 +301,7 @@ export class FakeBackend implements ClusterBackend {
     return Promise.resolve(done([...this.topics.values()]));
   }
   topicTotals = (): Promise<Outcome<readonly object[]>> => Promise.resolve(done([]));
+  readonly describeQueues = (): Promise<unknown> => Promise.resolve(done([]));
   describeGroup(group: string): Promise<Outcome<GroupStatus>> {
     return Promise.resolve(
       done({ group, settings: this.groups.settings(group), queues: [], subscriptions: [] }),

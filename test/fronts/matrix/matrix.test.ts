@@ -34,7 +34,8 @@ function inNextLane(run: () => Promise<void>): Promise<void> {
 
 function testEachFront(title: string, run: Case, declare: typeof test | typeof test.serial = test): void {
   for (const row of rows)
-    declare(`${row.name}: ${title}`, (t) => inNextLane(async () => run(t, await Fixture.create(t, await broker(), row), row.driver)),
+    declare(`${row.name}: ${title}`, (t) =>
+      inNextLane(async () => run(t, await Fixture.create(t, await broker(), row), row.driver)),
     );
 }
 

@@ -58,9 +58,9 @@ export async function startBroker(options: BrokerOptions = {}, t?: ExecutionCont
     throw error;
   });
   if (t === undefined) {
-extendLockTimeout();
-  test.after.always(cleanUp);}
-  else t.teardown(cleanUp);
+    extendLockTimeout();
+    test.after.always(cleanUp);
+  } else t.teardown(cleanUp);
   return started;
 }
 

@@ -89,7 +89,7 @@ for (const name of ['deleted', 'disabled', 'denied'] as const) {
         queues: [{ brokerName: 'g0', topic, queueId: 0 }],
       });
       return {
-locks: async () => (await client.call(clientAddress, lock)).length === 1,
+        locks: async () => (await client.call(clientAddress, lock)).length === 1,
         members: () => client.call(clientAddress, listConsumers(topic)),
       };
     };

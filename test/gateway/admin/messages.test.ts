@@ -9,6 +9,7 @@ import { FakeLeader, record } from '../forward/fake-leader.ts';
 import { FakeView, groupInfo, topic } from '../forward/harness.ts';
 import { listenLocally } from '../../support/listen-locally.ts';
 import { Gateway } from '../../../src/gateway/gateway.ts';
+import { serverDeadlines } from '../../support/server-deadline.ts';
 
 const names = ['g0', 'g1'];
 const bothWithTopic = names.map((name) => groupInfo([], undefined, { name }));
@@ -66,6 +67,7 @@ test('messages are searched for in all broker groups, by time and page by page',
 });
 
 test.serial('a broker group that is down is named when it may have messages of the topic', async (t) => {
+  const withServerDeadline = serverDeadlines(t);
   const shared = { ...topic('t'), placement: placed(names, 1) };
   const view = [
     { ...groupInfo([], undefined), topics: new Map([['t', shared]]) },
@@ -74,7 +76,7 @@ test.serial('a broker group that is down is named when it may have messages of t
   const { admin, leaders } = await twoGroups(t, { view, led: ['g0'] });
   leaders[0]?.found.push({ position: 1, record: stored('a', 1) });
   const wanted = { messageId: 'a', key: '', tag: '', fromMs: 0, toMs: 0, max: 2, after: '' };
-  const found = await admin.within({ timeoutMs: 2000 }).searchMessages({ ...wanted, topic: 't' });
+  const found = await withServerDeadline(2000, () => admin.searchMessages({ ...wanted, topic: 't' }));
   t.like(found, { messages: [{ brokerGroup: 'g0' }], missing: ['g1'] });
 });
 

@@ -3,8 +3,10 @@ import { connect } from '../../../src/client/index.ts';
 import { dataFormats } from '../../../src/model/data-formats.ts';
 import { topicMessage } from '../../../src/proto/admin-wire.ts';
 import { startGateway } from '../harness.ts';
+import { serverDeadlines } from '../../support/server-deadline.ts';
 
-test('no topic becomes MIXED while any broker group uses an older data format', async (t) => {
+test.serial('no topic becomes MIXED while any broker group uses an older data format', async (t) => {
+  const withServerDeadline = serverDeadlines(t);
   await using gateway = await startGateway();
   const { backend } = gateway;
   backend.addTopic('orders');
@@ -16,11 +18,13 @@ test('no topic becomes MIXED while any broker group uses an older data format', 
   Object.defineProperty(backend, 'view', { value: { ...view, groups } });
   await using flotilla = await connect({ addresses: gateway.address });
   const refusal = { code: 'CHANGE_PENDING', message: /finalize-upgrade --group old/ };
-  const limits = { timeoutMs: 2000 };
-  await Promise.all([
-    t.throwsAsync(flotilla.admin.createTopic({ name: 'new', type: 'MIXED' }, limits), refusal),
-    t.throwsAsync(flotilla.admin.updateTopic({ name: 'orders', type: 'MIXED' }, limits), refusal),
-  ]);
+  const limits = { timeoutMs: 60_000 };
+  await withServerDeadline(1000, () =>
+    Promise.all([
+      t.throwsAsync(flotilla.admin.createTopic({ name: 'new', type: 'MIXED' }, limits), refusal),
+      t.throwsAsync(flotilla.admin.updateTopic({ name: 'orders', type: 'MIXED' }, limits), refusal),
+    ]),
+  );
 });
 
 test('a response reports a MIXED topic with a type that older clients know', (t) => {

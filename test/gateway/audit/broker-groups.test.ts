@@ -21,6 +21,7 @@ import { repoRoot } from '../../../src/proto/loader.ts';
 import { wordsOf } from '../../dashboard/support.ts';
 import { within } from '../../support/wait.ts';
 import { keys } from '../access/support.ts';
+import { serverDeadlines } from '../../support/server-deadline.ts';
 
 const root = { accessKey: 'root', secretKey: 'secret-of-the-root-user' };
 const wrong = { accessKey: 'root', secretKey: 'a-mistyped-secret-of-root' };
@@ -112,6 +113,7 @@ function logIn(origin: string, form: Record<string, string>): Promise<Response> 
 test.serial(
   'changes are recorded while a broker group has no majority, and reach it afterwards',
   async (t) => {
+    const withServerDeadline = serverDeadlines(t);
     const { admin, address, run, stop, leaders, stored } = await start(t, [['a'], ['b', 'c', 'd']]);
     await admin.createTopic({ name: 'before' }, patient);
     t.deepEqual(await stored('topic'), ['topic:before done'], 'the copies are listed once');
@@ -119,7 +121,13 @@ test.serial(
     await stop('c', 'd');
     await leaders(1);
     await admin.users.set({ name: 'during', secretKey: root.secretKey }, patient);
-    await t.throwsAsync(admin.auditLog({}, { timeoutMs: 2000 }), { code: 'NO_LEADER' });
+    // Unlike the SDK, this client does not retry until its timeout.
+    const dialer = signingDialer(plainDialer, keys(root.accessKey, root.secretKey));
+    using native = new AdminClient({ addresses: [address('namesrv')], dialer, ...patient });
+    await t.throwsAsync(
+      withServerDeadline(800, () => readAuditLog(native, {})),
+      { code: 'NO_LEADER' },
+    );
     const missing: string[] = [];
     const onMissing = (names: readonly string[]): void => void missing.push(...names);
     t.like((await admin.auditLog({ action: 'user' }, { ...patient, onMissing })).records, [

@@ -102,7 +102,11 @@ test('a leader of the first release gets no requests that it does not support', 
     },
     close: () => undefined,
   };
-  const link = new ForwardLink(channel, { group: 'g0', limits: defaultForwardLimits, clock: clockWithoutIntervals });
+  const link = new ForwardLink(channel, {
+    group: 'g0',
+    limits: defaultForwardLimits,
+    clock: clockWithoutIntervals,
+  });
   const run = { group: 'workers', topic: 'orders', handle: '1.g0.0.z.1.z', count: 2, invisibleMs: 0 };
   const outcome = await new Promise((resolve) => {
     link.request(giveBackLeases, run, resolve);

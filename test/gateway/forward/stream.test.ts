@@ -31,7 +31,10 @@ interface Pair {
 const platform = systemPlatform(credentials.createInsecure());
 
 /** By default, the link sends no pings, which would count as frames and against the request limits. */
-function linkTo(address: string, options: { group: string; limits: ForwardLimits; clock?: Clock }): ForwardLink {
+function linkTo(
+  address: string,
+  options: { group: string; limits: ForwardLimits; clock?: Clock },
+): ForwardLink {
   return new ForwardLink(platform.dial(address), { clock: clockWithoutIntervals, ...options });
 }
 

@@ -7,7 +7,7 @@ import { CommitLog } from '../../../src/commitlog/commit-log.ts';
 import { silentSink } from '../../../src/commitlog/log-sink.ts';
 import { DirLock } from '../../../src/commitlog/open/dir-lock.ts';
 import { threadWriter } from '../../../src/commitlog/write/log-writer.ts';
-import { systemClock } from '../../../src/runtime/clock.ts';
+import { systemClock, type Clock } from '../../../src/runtime/clock.ts';
 import { systemDisk } from '../../../src/runtime/disk.ts';
 import { systemRandom } from '../../../src/runtime/random.ts';
 import { toIndex } from '../../../src/raft/core/types.ts';
@@ -63,6 +63,21 @@ interface Replica {
   close(): Promise<void>;
 }
 
+/** Advances only with the node's ticks, so that a stall of this thread does not start an election. */
+function tickingClock(): Clock {
+  let nowMs = 0;
+  return {
+    ...systemClock,
+    monotonicMs: () => nowMs,
+    bootMs: () => nowMs,
+    every: (ms, run) =>
+      systemClock.every(ms, () => {
+        nowMs += ms;
+        run();
+      }),
+  };
+}
+
 async function open(
   t: ExecutionContext,
   dir: string,
@@ -115,7 +130,7 @@ async function open(
       log,
       transport,
       state,
-      clock: systemClock,
+      clock: tickingClock(),
       random: systemRandom,
       logger: silentSink,
       onSeed: () => undefined,
@@ -139,9 +154,9 @@ async function open(
 }
 
 async function until(t: ExecutionContext, condition: () => boolean, what: string): Promise<void> {
-  const deadline = performance.now() + 20_000;
+  const deadline = performance.now() + 60_000;
   while (!condition()) {
-    if (performance.now() > deadline) throw new Error(`not within 20 s: ${what}`);
+    if (performance.now() > deadline) throw new Error(`not within 60 s: ${what}`);
     await new Promise((resolve) => setTimeout(resolve, 5));
   }
   t.pass();
