@@ -10,7 +10,7 @@ import type { CallLimits } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
 import { openSessions, readSessionMessages, step, watchSessions } from '../operations/sessions.ts';
 import { readRetained } from '../operations/session-rows.ts';
-import { createTopic } from '../operations/topics.ts';
+import { createTopic, describeTopic } from '../operations/topics.ts';
 import { prepareEncoded } from '../validate/prepare-encoded.ts';
 import { validated } from '../validate/rejected.ts';
 import { formatGap } from '../view/formats.ts';
@@ -40,8 +40,10 @@ export class TopicSessions implements SessionStore {
 
   async ensureTopic(limits: CallLimits, settings = mqttSettings): Promise<Outcome<null>> {
     const { backend } = this.#state;
-    const found = await backend.lookupTopic(this.topic, limits);
-    if (found.kind !== 'done') return found;
+    // Ask the leader, because the cluster view may still show a topic that has just been deleted.
+    const found = await backend.call(describeTopic, this.topic, limits);
+    if (found.kind === 'unknown') return refused('NO_LEADER', found.message);
+    if (found.kind === 'refused' && found.code !== 'TOPIC_NOT_FOUND') return found;
     const ready = await onceReady(() => this.#checkFormat(), limits);
     if (ready.kind !== 'done') return ready;
     const wanted: TopicConfig = {
@@ -51,7 +53,7 @@ export class TopicSessions implements SessionStore {
       ...settings,
     };
     const topic =
-      found.value === undefined ? await backend.call(createTopic, wanted, limits) : done(found.value);
+      found.kind === 'done' ? done(found.value.config) : await backend.call(createTopic, wanted, limits);
     return topic.kind === 'done' ? (sessionTopicProblem(topic.value) ?? done(null)) : topic;
   }
 
