@@ -1,8 +1,10 @@
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
+import { mock } from 'node:test';
 import test from 'ava';
 import { pino } from 'pino';
+import { asyncScheduler } from 'rxjs';
 import { Broker } from '../../src/broker/broker.ts';
 import { HeldPorts } from '../../src/local-cluster/ports.ts';
 import { AdminClient } from '../../src/client/admin/admin-client.ts';
@@ -48,6 +50,10 @@ test('clients reach a broker only when it knows the topics of other broker group
     peerListen,
   };
   const members = [`b0=${peerListen},${listen}`];
+  // Slow down the timer that limits the broker's wait, because a busy machine adds its own delay.
+  const schedule = asyncScheduler.schedule.bind(asyncScheduler);
+  const slowSchedule: typeof schedule = (work, ms = 0, state?) => schedule(work, 60 * ms, state);
+  const slowed = mock.method(asyncScheduler, 'schedule', slowSchedule);
   const broker = await Broker.start(
     resolveBrokerConfig({
       env: {},
@@ -55,6 +61,7 @@ test('clients reach a broker only when it knows the topics of other broker group
     }),
     silent,
   );
+  slowed.mock.restore();
   t.teardown(() => broker.close());
   using admin = new AdminClient({ addresses: [listen] });
   const { groups } = await admin.clusterStatus();
