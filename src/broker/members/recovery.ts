@@ -8,12 +8,11 @@ import type { Member, NodeId } from '../../raft/core/types.ts';
 import type { RaftLog } from '../../raft/driver/raft-log.ts';
 import type { RaftNode } from '../../raft/driver/raft-node.ts';
 import type { Transport } from '../../raft/driver/transport/transport.ts';
-import { delay, type Clock } from '../../runtime/clock.ts';
+import type { Clock } from '../../runtime/clock.ts';
 import type { Random } from '../../runtime/random.ts';
 import { newHistoryRecord } from '../../store/begin-history.ts';
 
 const pollMs = 20;
-const never = new AbortController().signal;
 
 export interface RecoveryDeps {
   readonly node: Pick<RaftNode, 'soft' | 'status' | 'leaderCommit' | 'recover'>;
@@ -85,7 +84,7 @@ export async function recoverAlone(
       return unknown(
         `"${self.id}" is now the only member but has not become leader yet; see \`flotilla cluster members\``,
       );
-    await delay(clock, pollMs, never);
+    await new Promise<void>((resolve) => clock.after(pollMs, resolve));
   }
   return done(await survivorOf(deps));
 }
