@@ -203,3 +203,13 @@ test('a send that only this broker group can take is accepted, however slow the 
   const records = sendGroup({ id: 'c', topic: 'fifo', type: 2, messageGroup: 'm' });
   t.like(await sendRedirectable(world, 'c', records), { kind: 'done' });
 });
+
+test('a deposed leader redirects neither a send nor its retry', async (t) => {
+  await using world = await open();
+  commitIn(world, 550);
+  world.confirm = (reply) => reply(false);
+  t.like(await sendRedirectable(world, 'a'), { code: 'NOT_LEADER' });
+  world.nowMs += 2000;
+  world.session.tick();
+  t.like(await sendRedirectable(world, 'a'), { code: 'NOT_LEADER' });
+});

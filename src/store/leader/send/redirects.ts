@@ -19,7 +19,8 @@ export class RedirectProcessor {
       this.#redirect(request, 'overloaded') ? sendElsewhere : writeQueueFull(request.topic);
   }
 
-  sendOrRedirect(request: SendRequest, reply: Reply<SendResult>): void {
+  sendOrRedirect(request: SendRequest, onOutcome: Reply<SendResult>): void {
+    const reply = request.isRedirectable === true ? this.#confirmingRedirects(onOutcome) : onOutcome;
     const reason = this.#reason(request);
     if (reason !== undefined && this.#redirect(request, reason)) reply(sendElsewhere);
     else this.#sends.send(request, reply);
@@ -29,6 +30,12 @@ export class RedirectProcessor {
   tick(): void {
     this.#sends.context.avoidance.tick();
     this.#sends.redirected.tick();
+  }
+
+  /** A deposed leader must not redirect a send, because its successor may have stored another attempt (R42). */
+  #confirmingRedirects(reply: Reply<SendResult>): Reply<SendResult> {
+    return (outcome) =>
+      outcome === sendElsewhere ? this.#sends.context.reads.read(reply, () => outcome) : reply(outcome);
   }
 
   #reason(request: SendRequest): ElsewhereReason | undefined {
