@@ -113,8 +113,11 @@ export class TopicAdmin {
   async since(topic: string, atMs: number, limits: CallLimits): Promise<Outcome<TopicStatus['queues']>> {
     const refusal = authorize(this.#rights, 'sub', 'topic', topic);
     if (refusal !== undefined) return refusal;
+    const { groups } = this.#backend.view;
+    const hosts = groupsWith(topic, groups);
+    // The cluster view may not show a new topic yet.
     const outcomes = await Promise.all(
-      groupsWith(topic, this.#backend.view.groups).map(({ name: brokerGroup }) =>
+      (hosts.length > 0 ? hosts : groups).map(({ name: brokerGroup }) =>
         this.#backend.call(describeQueues, { brokerGroup, topic, atMs }, limits),
       ),
     );
