@@ -217,7 +217,7 @@ test('bad values are refused with key, value and reason', (t) => {
   const bad: [string, RegExp][] = [
     ['raft.electionTimeout=1000', /raft\.electionTimeout = "1000": expected a number with a unit/],
     ['raft.electionTimeout=1ms', /out of range/],
-    ['commitLog.segmentBytes=1GB', /with a unit, for example 1GiB/],
+    ['commitLog.segmentBytes=1Gb', /with a unit, for example 1GiB/],
     ['commitLog.durability=async', /commitLog\.durability/],
     ['commitLog.retention.maxBytes=some', /commitLog\.retention\.maxBytes/],
     ['commitLog.disk.cleanupLimit=90%', /not below commitLog\.disk\.softLimit/],

@@ -13,11 +13,40 @@ test('durations and sizes have a unit', (t) => {
   t.is(parseBytes('512B'), 512);
 });
 
+test('the units of Kubernetes, Go and plain English are accepted', (t) => {
+  const durations = {
+    '1h30m': 5_400_000,
+    '1h 30min': 5_400_000,
+    '1m500ms': 60_500,
+    '1w': 604_800_000,
+    '2 days': 172_800_000,
+  };
+  for (const [text, value] of Object.entries(durations)) t.is(parseDuration(text), value, text);
+  const sizes = { '150Gi': 150 * 2 ** 30, '40GB': 40e9, '1.5G': 1.5e9, '16 mib': 2 ** 24, '500kb': 500_000 };
+  for (const [text, value] of Object.entries(sizes)) t.is(parseBytes(text), value, text);
+});
+
 test('other durations and sizes are malformed', (t) => {
-  for (const text of ['', '5', 's', '-1s', '1 week', '1e3s', '0.5ms', 'NaNs', '99999999999d']) {
+  for (const text of [
+    '',
+    '5',
+    's',
+    '-1s',
+    '1 month',
+    '1M',
+    '1h30',
+    '1s 5s',
+    '30s1m',
+    '1,5h',
+    '1e3s',
+    '0.5ms',
+    'NaNs',
+    '99999999999d',
+  ]) {
     t.is(parseDuration(text), undefined, text);
   }
-  for (const text of ['1GB', '1Gb', '0.1B', '16 mib', '1e9B']) t.is(parseBytes(text), undefined, text);
+  for (const text of ['512m', '1Gb', '0.1B', '1GiB1MiB', '1,5GB', '1e9B'])
+    t.is(parseBytes(text), undefined, text);
 });
 
 test('a formatted value parses back', (t) => {

@@ -10,9 +10,7 @@ const permissions = ['READ_WRITE', 'READ', 'WRITE', 'NONE'];
 function byteQuota(text: string): number {
   const bytes = /^\d+$/.test(text) ? Number(text) : parseBytes(text);
   if (bytes !== undefined && Number.isSafeInteger(bytes)) return bytes;
-  throw new InvalidArgumentError(
-    'expected a size in binary units, such as 500KiB, 16MiB or 10GiB, or 0 for no limit',
-  );
+  throw new InvalidArgumentError('expected a size such as 500KiB, 16MiB or 10GB, or 0 for no limit');
 }
 
 /** Creates an option whose choices are upper case, but may be typed in any case. */
