@@ -100,6 +100,14 @@ export const consumptionMutants: readonly Mutant[] = [
   },
   {
     bug: '-',
+    name: 'the offsets of a paused consumer group expire',
+    rule: 'S57',
+    file: 'src/store/leader/idle/idle-expiry.ts',
+    old: ' || state.groups.isPaused(group)',
+    new: '',
+  },
+  {
+    bug: '-',
     name: 'offsets expire although a consumer has returned',
     rule: 'S24',
     file: 'src/store/leader/idle/idle-expiry.ts',

@@ -30,6 +30,8 @@ export interface GroupSettings {
    * @default the broker's setting
    */
   readonly idleExpiryMs?: number;
+  /** If true, the consumers stay connected but receive no messages. @default false */
+  readonly paused?: boolean;
 }
 
 export const defaultDeadLetterRetentionMs = 30 * 24 * 60 * 60_000;
@@ -41,6 +43,8 @@ export interface GroupSummary {
   readonly group: string;
   /** False if the consumer group uses the default settings. */
   readonly configured: boolean;
+  /** Present only while the consumer group is paused. */
+  readonly paused?: boolean | undefined;
   readonly topics: number;
   /**
    * The number of messages that the consumer group has not acknowledged, summed over all queues that it consumes. The count
@@ -163,18 +167,24 @@ export const defaultGroupSettings: GroupSettings = {
 export function changedSettings(settings: GroupSettings, change: GroupSettingsChange): GroupSettings {
   const deadLetterRetentionMs = change.deadLetterRetentionMs ?? settings.deadLetterRetentionMs ?? 0;
   const idleExpiryMs = change.idleExpiryMs ?? settings.idleExpiryMs ?? 0;
+  const paused = change.paused ?? settings.paused;
   return {
     maxAttempts: change.maxAttempts ?? settings.maxAttempts,
     retry: change.retry ?? settings.retry,
     consumeFrom: change.consumeFrom ?? settings.consumeFrom,
     ...(deadLetterRetentionMs === 0 ? {} : { deadLetterRetentionMs }),
     ...(idleExpiryMs === 0 ? {} : { idleExpiryMs }),
+    ...(paused === true && { paused }),
   };
 }
 
-/** Whether the settings include a dead-letter retention or an idle expiry, which require data format 7. */
-export function hasPeriods({ deadLetterRetentionMs = 0, idleExpiryMs = 0 }: GroupSettings): boolean {
-  return deadLetterRetentionMs !== 0 || idleExpiryMs !== 0;
+/** Whether the settings include a dead-letter retention, an idle expiry or a pause, which require data format 7. */
+export function needsRetentionFormat({
+  deadLetterRetentionMs = 0,
+  idleExpiryMs = 0,
+  paused = false,
+}: GroupSettings): boolean {
+  return deadLetterRetentionMs !== 0 || idleExpiryMs !== 0 || paused;
 }
 
 /** The upper limits of consumer group settings. */

@@ -173,8 +173,14 @@ export function queueFrom(message: GroupQueue__Output): GroupStatus['queues'][nu
 }
 
 export function settingsMessage(settings: GroupSettings): GroupSettingsMessage {
-  const { maxAttempts, retry, consumeFrom, deadLetterRetentionMs = 0, idleExpiryMs = 0 } = settings;
-  const message = { maxAttempts, consumeFrom, deadLetterRetentionMs, idleExpiryMs };
+  const { maxAttempts, retry, consumeFrom, deadLetterRetentionMs = 0, idleExpiryMs = 0, paused } = settings;
+  const message = {
+    maxAttempts,
+    consumeFrom,
+    deadLetterRetentionMs,
+    idleExpiryMs,
+    ...(paused !== undefined && { paused }),
+  };
   if (retry.kind === 'list') return { ...message, retryDelaysMs: [...retry.delaysMs] };
   const { initialMs, maxMs, multiplier } = retry;
   return { ...message, exponentialRetry: { initialMs, maxMs, multiplier } };
@@ -183,12 +189,12 @@ export function settingsMessage(settings: GroupSettings): GroupSettingsMessage {
 /** Parses consumer group settings from a protobuf message. Throws INVALID_ARGUMENT with the reason. */
 export function settingsFrom(message: GroupSettings__Output | null): GroupSettings {
   if (message === null) throw new FlotillaError('INVALID_ARGUMENT', 'the settings are missing');
-  const { maxAttempts, consumeFrom, deadLetterRetentionMs, idleExpiryMs } = message;
+  const { maxAttempts, consumeFrom, deadLetterRetentionMs, idleExpiryMs, paused } = message;
   if (consumeFrom !== 'earliest' && consumeFrom !== 'latest')
     throw new FlotillaError('INVALID_ARGUMENT', 'consume_from must be earliest or latest');
   const settings = changedSettings(
     { maxAttempts, consumeFrom, retry: retryFrom(message) },
-    { deadLetterRetentionMs, idleExpiryMs },
+    { deadLetterRetentionMs, idleExpiryMs, paused },
   );
   const fault = settingsFault(settings);
   if (fault !== undefined) throw new FlotillaError('INVALID_ARGUMENT', fault);

@@ -49,7 +49,7 @@ export function addGroupCommands(program: CliCommand): void {
       "delete the group's offsets on a topic after this long without a consumer: a duration such as 7d, never, or default (the broker's setting)",
       period('never'),
     )
-    .option('--defaults', 'reset all other settings to their defaults', false)
+    .option('--defaults', 'reset all other settings to their defaults; a paused group stays paused', false)
     .examples(
       'flotilla group set billing --max-attempts 5 --retry 1s,10s,1m',
       'flotilla group set billing --dead-letter-retention 90d',
@@ -57,6 +57,17 @@ export function addGroupCommands(program: CliCommand): void {
       'flotilla group set billing --defaults',
     )
     .runs(async () => (await import('./run.ts')).setGroup);
+  withOutput(withCluster(group.command('pause <name>')))
+    .description(
+      "stop delivering messages to a consumer group's consumers, which stay connected (modifies state)",
+    )
+    .option('--create', 'create the consumer group if it does not exist', false)
+    .examples('flotilla group pause billing', 'flotilla group pause audit --create')
+    .runs(async () => (await import('./run.ts')).pauseGroup);
+  withOutput(withCluster(group.command('resume <name>')))
+    .description('resume delivering messages to a paused consumer group (modifies state)')
+    .examples('flotilla group resume billing', 'flotilla group resume billing --json')
+    .runs(async () => (await import('./run.ts')).resumeGroup);
   withOutput(withCluster(group.command('reset <name>')))
     .description(
       "reset a consumer group's offsets in a topic, even while its consumers are connected (modifies state)",

@@ -62,7 +62,10 @@ export async function listGroups(
         align: 'right',
       },
       { header: 'in hand', cell: ({ leased }) => missing.atLeast(count(leased)), align: 'right' },
-      { header: 'settings', cell: ({ configured }) => (configured ? 'own' : 'default') },
+      {
+        header: 'settings',
+        cell: ({ configured, paused = false }) => (paused ? 'paused' : configured ? 'own' : 'default'),
+      },
     ],
     name: ({ group }) => group,
   });
@@ -77,10 +80,15 @@ function shown(settings: GroupSettings): Readonly<Record<string, unknown>> {
     consumeFrom,
     ...(deadLetterRetentionMs !== undefined && { deadLetterRetention: formatPeriod(deadLetterRetentionMs) }),
     ...(idleExpiryMs !== undefined && { idleExpiry: formatPeriod(idleExpiryMs, 'never') }),
+    ...(settings.paused === true && { paused: true }),
   };
 }
 
-function printPeriods({ deadLetterRetentionMs, idleExpiryMs }: GroupSettings): void {
+function printOptionalSettings(
+  group: string,
+  { deadLetterRetentionMs, idleExpiryMs, paused }: GroupSettings,
+): void {
+  if (paused === true) print(`paused; to resume: flotilla group resume ${group}`);
   if (deadLetterRetentionMs !== undefined)
     print(`dead-letter retention ${formatPeriod(deadLetterRetentionMs)}`);
   if (idleExpiryMs !== undefined) print(`idle expiry ${formatPeriod(idleExpiryMs, 'never')}`);
@@ -137,13 +145,13 @@ export async function describeGroup(group: string, options: ClusterOptions & Out
     print(
       `max attempts ${maxAttempts}, starts at the ${consumeFrom} message of a new topic, retries after ${formatRetryPolicy(retry)}`,
     );
-    printPeriods(settings);
+    printOptionalSettings(group, settings);
     const notice = classicNotice(subscriptions);
     if (notice !== undefined) print(notice);
     for (const { topic, filter, clientId } of subscriptions)
       print(`client ${clientId} subscribes to ${topic}, filter ${filter}`);
     if (stalls === undefined && lag > 0) note(stallsUnknown);
-    noteCauses({ group, queues, subscriptions, stalls: stalls ?? [] });
+    noteCauses({ group, settings, queues, subscriptions, stalls: stalls ?? [] });
   }
   printList(options, {
     // Scripts read the number of pending dead letters from the dead-letter topic's row, so only the table omits it.
@@ -203,6 +211,32 @@ export async function setGroup(group: string, options: SetGroupOptions): Promise
     return updated;
   });
   printObject(options, { group, ...shown(settings) }, group);
+}
+
+export async function pauseGroup(
+  group: string,
+  options: ClusterOptions & OutputOptions & { create: boolean },
+): Promise<void> {
+  await withAdmin(options, async (admin) => {
+    // After a typo, the operator would otherwise believe that the intended consumer group is paused.
+    if (!options.create && (await isUnknown(admin, group)))
+      throw new FlotillaError(
+        'GROUP_NOT_FOUND',
+        `consumer group ${group} does not exist; check the name, or add --create to pause it before its first consumer starts`,
+      );
+    await admin.updateGroup(group, { paused: true });
+  });
+  note('consumers may still process the messages that they have already received');
+  printObject(options, { group, paused: true }, group);
+}
+
+export async function resumeGroup(group: string, options: ClusterOptions & OutputOptions): Promise<void> {
+  await withAdmin(options, async (admin) => {
+    const { settings } = await admin.describeGroup(group, () => undefined);
+    if (settings.paused === true) await admin.updateGroup(group, { paused: false });
+    else note(`consumer group "${group}" is not paused`);
+  });
+  printObject(options, { group, paused: false }, group);
 }
 
 export async function deleteGroup(

@@ -137,7 +137,7 @@ export class AdminClient implements Disposable {
   /** Changes the given settings of a consumer group, and returns all settings. A new consumer group starts from the defaults. */
   async updateGroup(group: string, change: GroupSettingsChange): Promise<GroupSettings> {
     const settings = changedSettings(await this.#settingsOf(group), change);
-    await this.setGroup(group, settings);
+    await this.setGroup(group, change.paused === false ? { ...settings, paused: false } : settings);
     return settings;
   }
 

@@ -57,7 +57,7 @@ export interface Admin extends Inventory {
   groups(options?: PartialOptions): Promise<readonly GroupSummary[]>;
   /**
    * Changes the given settings of a consumer group and keeps the others. A new consumer group starts from the defaults. Returns
-   * all settings.
+   * all settings. Pass `paused` to pause or resume the consumer group.
    */
   updateGroup(change: GroupUpdate, options?: CallOptions): Promise<GroupSettings>;
   /**

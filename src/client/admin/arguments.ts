@@ -118,6 +118,7 @@ const settings = {
   consumeFrom: optional(oneOf(...consumeStarts)),
   deadLetterRetentionMs: period,
   idleExpiryMs: period,
+  paused: optional(flag),
 };
 const changeByName = options<GroupSettingsChange & { readonly name: string }>('updateGroup', {
   name: named('a consumer group'),

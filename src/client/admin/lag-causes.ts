@@ -4,7 +4,7 @@ import { countsAsLag, groupOfRetries } from '../../model/resource-key.ts';
 
 /** One reason why a consumer group is behind on a topic. */
 export interface LagCause {
-  readonly kind: 'noConsumer' | 'blocked' | 'retries' | 'overdue' | 'slow';
+  readonly kind: 'paused' | 'noConsumer' | 'blocked' | 'retries' | 'overdue' | 'slow';
   readonly topic: string;
   /** What is wrong, as one or more sentences. */
   readonly what: string;
@@ -38,7 +38,7 @@ const toleratedSeconds = 5;
  * @param ratesOf returns a topic's current rates. Without them, slow consumers cannot be detected.
  */
 export function lagCauses(
-  { group, queues, subscriptions, stalls }: Omit<GroupStatus, 'settings'>,
+  { group, queues, subscriptions, stalls, settings }: Omit<GroupStatus, 'settings'> & Partial<GroupStatus>,
   ratesOf: (topic: string) => TopicRates | undefined = () => undefined,
 ): readonly LagCause[] {
   const backlogs = new Map<string, Backlog>();
@@ -50,6 +50,7 @@ export function lagCauses(
   return behind
     .toSorted((a, b) => b.lag - a.lag)
     .flatMap(({ topic, lag, leased }) => {
+      if (settings?.paused === true) return [paused(topic, lag)];
       const own = (stalls ?? []).filter((stall) => stall.topic === topic);
       const isConsumed = subscriptions.some((subscription) => subscription.topic === topic);
       // A consumer that holds leases may not have contacted a new leader yet.
@@ -70,6 +71,15 @@ export function lagCauses(
 
 function sum<Key extends string>(rows: readonly Readonly<Record<Key, number>>[], key: Key): number {
   return rows.reduce((total, row) => total + row[key], 0);
+}
+
+function paused(topic: string, lag: number): LagCause {
+  return {
+    kind: 'paused',
+    topic,
+    what: `The consumer group is paused, and has a backlog of ${several(lag, 'message')} on ${topic}.`,
+    next: 'resume the group when its consumers are ready',
+  };
 }
 
 function noConsumer(topic: string, lag: number): LagCause {

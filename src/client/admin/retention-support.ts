@@ -1,6 +1,6 @@
 // A server of an older release ignores the fields that it does not know. These checks keep that from passing as a success.
 import { FlotillaError } from '../../errors/flotilla-error.ts';
-import { hasPeriods, type GroupSettings } from '../../model/groups.ts';
+import { needsRetentionFormat, type GroupSettings } from '../../model/groups.ts';
 import {
   namesRetention,
   retentionOf,
@@ -15,7 +15,8 @@ export function checkRetention(wanted: TopicRetentionChange, stored: TopicConfig
 }
 
 export function checkPeriods(wanted: GroupSettings, response: { readonly knowsPeriods: boolean }): void {
-  if (hasPeriods(wanted) && !response.knowsPeriods) throw ignored('dead-letter retention and idle expiry');
+  if (needsRetentionFormat(wanted) && !response.knowsPeriods)
+    throw ignored('dead-letter retention, idle expiry and pausing');
 }
 
 function ignored(settings: string): FlotillaError {

@@ -6,6 +6,7 @@ import { messageLink } from './message-links.ts';
 import { atLeast, moment } from './words.ts';
 
 const headings: Readonly<Record<ShownCause['kind'], string>> = {
+  paused: 'Paused',
   noConsumer: 'No consumer',
   blocked: 'Blocked message group',
   retries: 'Failing handler',
@@ -66,7 +67,7 @@ function remedyLink(kind: ShownCause['kind'], { group, mayChange }: Context): Co
   const name = encodeURIComponent(group);
   if (kind === 'slow' || kind === 'overdue')
     return markup`<a href="/clients?group=${name}">Show the consumers</a>`;
-  if (!mayChange) return undefined;
+  if (!mayChange || kind === 'paused') return undefined;
   return kind === 'noConsumer'
     ? markup`<a href="#reset">Reset offsets</a>`
     : markup`<a href="/groups/${name}/change">Change the retry settings</a>`;

@@ -9,7 +9,7 @@ import type {
   RedriveResult,
 } from '../../model/dead-letters.ts';
 import {
-  hasPeriods,
+  needsRetentionFormat,
   type GroupReset,
   type GroupSettings,
   type GroupStatus,
@@ -101,7 +101,7 @@ export class GroupAdmin {
   async set(group: string, settings: GroupSettings, limits: CallLimits): Promise<Outcome<unknown>> {
     const key = this.#authorize(group) ?? validated(() => groupKey(writtenName(group), ''));
     if (key.kind !== 'done') return key;
-    const ready = hasPeriods(settings) ? await this.#awaitRetentionFormat(limits) : key;
+    const ready = needsRetentionFormat(settings) ? await this.#awaitRetentionFormat(limits) : key;
     return ready.kind === 'done'
       ? this.#backend.call(changeGroup, { kind: 'set', group: key.value, settings }, limits)
       : ready;

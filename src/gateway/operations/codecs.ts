@@ -156,14 +156,16 @@ export function optional<T>(codec: Codec<T>): Codec<T | undefined> {
 /**
  * Returns a codec for an optional value at the end of a request or result, such as a field that older brokers do not send. It
  * writes nothing for null or undefined, and reads `absent` if no bytes remain.
+ * @param since the data format below which a request omits the value
  */
 export function optionalTail<T, Absent extends T | null | undefined>(
   codec: Codec<T>,
   absent: Absent,
+  since = 0,
 ): Codec<T | Absent> {
   return {
-    write(writer, value: T | null | undefined) {
-      if (value !== null && value !== undefined) codec.write(writer, value);
+    write(writer, value: T | null | undefined, format = since) {
+      if (value !== null && value !== undefined && format >= since) codec.write(writer, value);
     },
     read: (reader, brokerGroup) => (reader.remaining === 0 ? absent : codec.read(reader, brokerGroup)),
   };

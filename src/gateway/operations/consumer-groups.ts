@@ -8,6 +8,7 @@ import {
 } from '../../store/settings/group-settings.ts';
 import {
   asLogged,
+  enumOf,
   flag,
   listOf,
   maybeNumber,
@@ -128,9 +129,24 @@ export const describeGroup: Operation<string, GroupStatus> = {
   run: ({ consumerGroups }, group, reply) => consumerGroups.describe(group, reply),
 };
 
-const groupParts = listOf<Omit<GroupPart, 'shared' | 'lagMs'>>(
-  struct({ group: text, configured: flag, topics: varint, lag: varint, leased: varint }),
-);
+const settingsState = enumOf(['default', 'configured', 'paused']);
+const groupCounts = struct<Pick<GroupPart, 'topics' | 'lag' | 'leased'>>({
+  topics: varint,
+  lag: varint,
+  leased: varint,
+});
+const groupParts = listOf<Omit<GroupPart, 'shared' | 'lagMs'>>({
+  write(writer, { group, configured, paused = false, ...counts }) {
+    settingsState.write(writer.string(group), paused ? 'paused' : configured ? 'configured' : 'default');
+    groupCounts.write(writer, counts);
+  },
+  read(reader, brokerGroup) {
+    const group = reader.string();
+    const state = settingsState.read(reader, brokerGroup);
+    const counts = groupCounts.read(reader, brokerGroup);
+    return { group, configured: state !== 'default', ...(state === 'paused' && { paused: true }), ...counts };
+  },
+});
 
 export const listGroups: Operation<null, readonly GroupPart[]> = {
   name: 'listGroups',

@@ -282,6 +282,7 @@ export const adminMessages = {
     { name: 'consumeFrom', number: 4, type: 'string', label: 'single' },
     { name: 'deadLetterRetentionMs', number: 5, type: 'double', label: 'optional' },
     { name: 'idleExpiryMs', number: 6, type: 'double', label: 'optional' },
+    { name: 'paused', number: 7, type: 'bool', label: 'optional' },
   ],
   ExponentialRetry: [
     { name: 'initialMs', number: 1, type: 'uint64', label: 'single' },
@@ -302,6 +303,7 @@ export const adminMessages = {
     { name: 'lag', number: 4, type: 'uint64', label: 'single' },
     { name: 'leased', number: 5, type: 'uint64', label: 'single' },
     { name: 'lagMs', number: 6, type: 'uint64', label: 'optional' },
+    { name: 'paused', number: 7, type: 'bool', label: 'optional' },
   ],
   SetGroupRequest: [
     { name: 'group', number: 1, type: 'string', label: 'single' },

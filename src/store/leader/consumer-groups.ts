@@ -5,7 +5,7 @@ import type { Reply } from '../api.ts';
 import { encodeCommand } from '../commands/commands.ts';
 import { lagMs } from '../queues/backlog.ts';
 import { dataFormats } from '../../model/data-formats.ts';
-import { setsPeriods, type GroupChange } from '../settings/group-settings.ts';
+import { changeNeedsRetentionFormat, type GroupChange } from '../settings/group-settings.ts';
 import { changeOf, recordOf } from '../settings/groups.ts';
 import type { Discard } from '../retention/discards.ts';
 import { commandWork } from './command-work.ts';
@@ -115,7 +115,7 @@ export class ConsumerGroupProcessor {
 
   #log<T>(change: GroupChange, reply: Reply<T>, result: () => T): void {
     const { settingsSync, deleting, state, workQueue } = this.#context;
-    if (setsPeriods(change) && !settingsSync.hasPeriods)
+    if (changeNeedsRetentionFormat(change) && !settingsSync.hasPeriods)
       return reply(noFormat(this.#context.groupName, dataFormats.retention));
     const { groups } = deleting;
     let first = false;
@@ -230,6 +230,7 @@ export class ConsumerGroupProcessor {
     return {
       group,
       configured: groups.configured.has(group),
+      ...(groups.isPaused(group) && { paused: true }),
       topics: consumed.length,
       lag,
       leased,

@@ -6,7 +6,7 @@ import { partCount } from '../settings/record-sums.ts';
 import { adoptionOf, withoutMqttRules } from '../settings/user-record.ts';
 import type { RecordVersion } from '../settings/version.ts';
 import type { Reply } from '../api.ts';
-import { setsPeriods, type GroupChange } from '../settings/group-settings.ts';
+import { changeNeedsRetentionFormat, type GroupChange } from '../settings/group-settings.ts';
 import { changeOf } from '../settings/groups.ts';
 import type { ReplicatedState } from '../state.ts';
 import type { ReadProcessor } from './reads.ts';
@@ -22,7 +22,7 @@ export interface RecordQuery extends RecordSumsOfGroup {
   readonly part: number;
   /** Whether the requester's broker group can store `mqtt` rules. @default false */
   readonly hasMqttRules?: boolean;
-  /** Whether the requester's broker group can store a dead-letter retention and an idle expiry. @default false */
+  /** Whether the requester's broker group can store a dead-letter retention, an idle expiry and a pause. @default false */
   readonly hasPeriods?: boolean;
 }
 /** The response to a comparison of settings between two broker groups. It holds the records that the requester may lack. */
@@ -83,7 +83,7 @@ export class SettingsSync {
     return this.#context.format() >= dataFormats.sessions;
   }
 
-  /** Whether the broker group's data format can store a consumer group's dead-letter retention and idle expiry. */
+  /** Whether the broker group's data format can store a consumer group's dead-letter retention, idle expiry and pause. */
   get hasPeriods(): boolean {
     return this.#context.format() >= dataFormats.retention;
   }
@@ -172,8 +172,8 @@ export class SettingsSync {
         }
         for (const group of groups.records.differing(part, request.groups)) {
           const change = changeOf(group);
-          // A copy without the periods would have the same version, and could later replace the complete record.
-          if (request.hasPeriods === true || !setsPeriods(change)) settings.push(change);
+          // A copy without these settings would have the same version, and could later replace the complete record.
+          if (request.hasPeriods === true || !changeNeedsRetentionFormat(change)) settings.push(change);
           bytes += settingsBytes;
         }
         for (const group of brokerGroups.records.differing(part, request.brokerGroups)) {

@@ -4,6 +4,7 @@ import { Allowance } from './allowance.ts';
 import type { QueueProgress } from '../consumers/progress.ts';
 import { QueueReader } from './queue-reader.ts';
 import { minOffset, type QueueIndex, type QueueUnits, type RecordReader } from '../sources.ts';
+import type { ReplicatedState } from '../state.ts';
 import type { TopicState } from '../topics/topics.ts';
 
 interface Sources {
@@ -79,10 +80,11 @@ export class QueueScan {
  * that must wait or that may move the consumer's offset, and all pulls from FIFO topics, which may have ordering barriers.
  */
 export function pullFromFollower(
-  store: Sources & { readonly state: { readonly topics: { get(name: string): TopicState | undefined } } },
+  store: Sources & { readonly state: Pick<ReplicatedState, 'topics' | 'groups'> },
   request: PullRequest,
   filter: MessageFilter | undefined,
 ): Promise<PullResult> | undefined {
+  if (store.state.groups.isPaused(request.broadcastGroup ?? request.group)) return undefined;
   const topic = store.state.topics.get(request.topic);
   if (topic === undefined || topic.config.type === 'FIFO' || !topic.config.permission.startsWith('READ'))
     return undefined;

@@ -4,7 +4,7 @@ import { readPeriod, writePeriod } from '../codecs/periods.ts';
 import {
   changedSettings,
   consumeStarts,
-  hasPeriods,
+  needsRetentionFormat,
   type GroupSettings,
   type RetryPolicy,
 } from '../../model/groups.ts';
@@ -26,14 +26,16 @@ export type GroupChange = (
   readonly stamp?: RecordVersion;
 };
 
-/** Whether the change sets a dead-letter retention or an idle expiry, which require data format 7. */
-export function setsPeriods(change: GroupChange): boolean {
-  return change.kind === 'set' && hasPeriods(change.settings);
+/** Whether the change sets a dead-letter retention, an idle expiry or a pause, which require data format 7. */
+export function changeNeedsRetentionFormat(change: GroupChange): boolean {
+  return change.kind === 'set' && needsRetentionFormat(change.settings);
 }
 
 const settingsVersion = 1;
 /** The encoding version of settings that include a dead-letter retention or an idle expiry. */
 const periodsVersion = 2;
+/** The encoding version of a paused consumer group's settings. The fields are those of `periodsVersion`. */
+const pausedVersion = 3;
 const policyKinds = ['list', 'exponential'] as const;
 
 /**
@@ -42,8 +44,9 @@ const policyKinds = ['list', 'exponential'] as const;
  */
 export function writeSettings(writer: Writer, settings: GroupSettings): void {
   const { maxAttempts, retry, consumeFrom } = settings;
-  if (hasPeriods(settings)) {
-    writePeriod(writer.u8(periodsVersion), settings.deadLetterRetentionMs);
+  if (needsRetentionFormat(settings)) {
+    writer.u8(settings.paused === true ? pausedVersion : periodsVersion);
+    writePeriod(writer, settings.deadLetterRetentionMs);
     writePeriod(writer, settings.idleExpiryMs);
   } else writer.u8(settingsVersion);
   writer.varint(maxAttempts).u8(consumeStarts.indexOf(consumeFrom));
@@ -60,15 +63,18 @@ export function writeSettings(writer: Writer, settings: GroupSettings): void {
 }
 
 export function readSettings(reader: Reader, version: number = reader.u8()): GroupSettings {
-  if (version !== settingsVersion && version !== periodsVersion)
+  if (version < settingsVersion || version > pausedVersion)
     throw new DecodeError(`unknown consumer group settings version ${version}`);
   const periods =
-    version === periodsVersion
+    version >= periodsVersion
       ? { deadLetterRetentionMs: readPeriod(reader), idleExpiryMs: readPeriod(reader) }
       : {};
   const maxAttempts = reader.varint();
   const consumeFrom = pick(consumeStarts, reader.u8());
-  return changedSettings({ maxAttempts, retry: readPolicy(reader), consumeFrom }, periods);
+  return changedSettings(
+    { maxAttempts, retry: readPolicy(reader), consumeFrom },
+    { ...periods, paused: version === pausedVersion },
+  );
 }
 
 function readPolicy(reader: Reader): RetryPolicy {

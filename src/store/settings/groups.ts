@@ -27,6 +27,11 @@ export class GroupTable {
     return this.#configured.get(group) ?? defaultGroupSettings;
   }
 
+  /** Whether the consumer group must not be given any more messages (S57). */
+  isPaused(group: string): boolean {
+    return this.#configured.get(group)?.paused === true;
+  }
+
   /** Applies a change and returns the names of the consumer groups whose records changed. An outdated change has no effect. */
   apply(change: GroupChange): readonly string[] {
     const { group, stamp } = change;

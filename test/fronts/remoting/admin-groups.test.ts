@@ -73,12 +73,7 @@ test('a list of consumer groups sets their retry policies', async (t) => {
 });
 
 test('consumer group settings that Flotilla cannot honor are refused', async (t) => {
-  for (const setting of [
-    { consumeEnable: false },
-    { retryQueueNums: 2 },
-    { retryMaxTimes: 1000 },
-    { attributes: { '+x': '1' } },
-  ])
+  for (const setting of [{ retryQueueNums: 2 }, { retryMaxTimes: 1000 }, { attributes: { '+x': '1' } }])
     t.regex(
       await peer.call(status(groupRequest({ groupName: 'refused', ...setting }))),
       /^1 (UNSUPPORTED|INVALID_ARGUMENT)/,

@@ -49,7 +49,7 @@ export function groupMethods(gateway: Gateway): UntypedServiceImplementation {
       mapDone(await groups.list(partial, limits), ({ value, missing }) => ({ groups: value, missing })),
     ),
     SetGroup: unaryMethod(gateway, ({ change }, { group, settings }: SetGroupRequest__Output, limits) => {
-      const { maxAttempts, retryDelaysMs, exponentialRetry, consumeFrom } = settings ?? {};
+      const { maxAttempts, retryDelaysMs, exponentialRetry, consumeFrom, paused } = settings ?? {};
       const [deadLetterRetentionMs, idleExpiryMs] = [
         settings?.deadLetterRetentionMs,
         settings?.idleExpiryMs,
@@ -61,6 +61,7 @@ export function groupMethods(gateway: Gateway): UntypedServiceImplementation {
         consumeFrom,
         deadLetterRetentionMs,
         idleExpiryMs,
+        paused,
       };
       return change.group({ action: 'group.set', name: group, details }, limits, async (groups) =>
         mapDone(await setGroup(groups, { group, settings }, limits), () => ({ knowsPeriods: true })),
@@ -100,18 +101,16 @@ export function groupMethods(gateway: Gateway): UntypedServiceImplementation {
   };
 }
 
-/** Keeps the periods that the request omits, so that an older client cannot shorten a retention that it does not know. */
+/** Keeps the optional settings that the request omits, so that an older client cannot shorten a retention or end a pause. */
 async function setGroup(
   groups: GroupAdmin,
   request: SetGroupRequest__Output,
   limits: CallLimits,
 ): Promise<Outcome<unknown>> {
   const settings = settingsFrom(request.settings);
-  const { deadLetterRetentionMs, idleExpiryMs } = request.settings ?? {};
-  if (deadLetterRetentionMs !== undefined && idleExpiryMs !== undefined)
-    return groups.set(request.group, settings, limits);
+  const { deadLetterRetentionMs, idleExpiryMs, paused } = request.settings ?? {};
   const current = await groups.settings(request.group, limits);
   if (current.kind !== 'done') return current;
-  const change = { ...settings, deadLetterRetentionMs, idleExpiryMs };
+  const change = { ...settings, deadLetterRetentionMs, idleExpiryMs, paused };
   return groups.set(request.group, changedSettings(current.value, change), limits);
 }

@@ -15,7 +15,6 @@ import { dataVersion, mapBounded, outcomeOf, unsupported } from './requests.ts';
 
 /** The settings whose value Flotilla cannot change. The values are the defaults of RocketMQ and its tools. */
 const fixedSettings = {
-  consumeEnable: true,
   retryQueueNums: 1,
   brokerId: 0,
   notifyConsumerIdsChangedEnable: true,
@@ -31,6 +30,7 @@ const retryPolicy = z.object({
 
 const groupConfig = z.looseObject({
   groupName: z.string(),
+  consumeEnable: z.boolean().optional(),
   retryMaxTimes: z
     .int()
     .min(0)
@@ -55,21 +55,25 @@ export async function updateGroups({ command, caller }: BrokerCall): Promise<Res
 
 async function apply({ change }: Caller, config: z.infer<typeof groupConfig>): Promise<void> {
   const { groupName, retryMaxTimes, groupRetryPolicy } = config;
-  const details = { retryMaxTimes, retry: groupRetryPolicy && retryOf(groupRetryPolicy) };
+  const details = {
+    retryMaxTimes,
+    retry: groupRetryPolicy && retryOf(groupRetryPolicy),
+    paused: pausedOf(config),
+  };
   const limits = callLimits();
   unwrap(
     await change.group({ action: 'group.set', name: classicGroupKey(groupName), details }, limits, (groups) =>
-      outcomeOf(setRetries(groups, config, limits)),
+      outcomeOf(setSettings(groups, config, limits)),
     ),
   );
 }
 
 /**
- * Sets the retry limit and the retry policy, and keeps the other settings. Four settings may have any value, because the defaults
+ * Sets the retry limit, the retry policy and the pause, and keeps the rest. Four settings may have any value, because the defaults
  * of the tools differ: `consumeBroadcastEnable`, `consumeFromMinEnable`, `consumeMessageOrderly` and
  * `whichBrokerWhenConsumeSlowly`. In Flotilla, the client, the topic's type or the leader decides what they describe.
  */
-async function setRetries(
+async function setSettings(
   groups: GroupAdmin,
   config: z.infer<typeof groupConfig>,
   limits: CallLimits,
@@ -87,8 +91,13 @@ async function setRetries(
   const settings = changedSettings(unwrap(await groups.settings(group, limits)), {
     maxAttempts: retryMaxTimes === undefined ? undefined : retryMaxTimes + 1,
     retry: groupRetryPolicy ? retryOf(groupRetryPolicy) : undefined,
+    paused: pausedOf(config),
   });
   unwrap(await groups.set(group, settings, limits));
+}
+
+function pausedOf({ consumeEnable }: z.infer<typeof groupConfig>): boolean | undefined {
+  return consumeEnable === undefined ? undefined : !consumeEnable;
 }
 
 /** Returns undefined for the empty policy that tools send if the user has not specified one. */
@@ -138,10 +147,11 @@ export async function getGroupConfigs({ caller }: BrokerCall): Promise<Response>
   return jsonResponse({ dataVersion, subscriptionGroupTable: Object.fromEntries(entries) });
 }
 
-function classicConfig(groupName: string, { maxAttempts, retry }: GroupSettings): object {
+function classicConfig(groupName: string, { maxAttempts, retry, paused = false }: GroupSettings): object {
   return {
     ...fixedSettings,
     consumeBroadcastEnable: true,
+    consumeEnable: !paused,
     consumeFromMinEnable: true,
     consumeMessageOrderly: false,
     groupName,

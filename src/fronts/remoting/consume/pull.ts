@@ -72,8 +72,10 @@ function readPull(
   const { fields } = call.command;
   const within = (name: string, least: number, most: number): number =>
     Math.min(Math.max(optionalLong(fields, name) ?? most, least), most);
+  const isBroadcasting = call.session.consumer(group)?.isBroadcasting === true;
   return {
-    group: call.session.consumer(group)?.isBroadcasting === true ? '' : group,
+    group: isBroadcasting ? '' : group,
+    broadcastGroup: isBroadcasting ? group : undefined,
     topic,
     queue,
     offset: requiredLong(fields, 'queueOffset'),

@@ -14,7 +14,7 @@ import type { OffsetProcessor } from './offsets.ts';
 import { classicRefusal } from './write-commands.ts';
 import { ParkedRequests, type ParkedRequest } from '../parked-requests.ts';
 
-/** How often parked pulls are checked for timeouts, resets, ordering barriers and deleted topics. New messages wake them at once. */
+/** How often parked pulls are checked for timeouts, resets, resumed consumer groups, ordering barriers and deleted topics. */
 const sweepMs = 250;
 
 interface Pull extends ParkedRequest {
@@ -109,7 +109,8 @@ export class PullProcessor {
   }
 
   /** Returns the offset below which the consumer may read. Ordering barriers apply only to consumer groups that store offsets. */
-  #end(topic: TopicState, { group, queue }: PullRequest): number {
+  #end(topic: TopicState, { group, broadcastGroup, queue }: PullRequest): number {
+    if (this.#context.state.groups.isPaused(broadcastGroup ?? group)) return 0;
     const queueId = topic.firstQueue + queue;
     if (topic.config.type !== 'FIFO' || !topic.groups.has(group)) return topic.maxOffset(queueId);
     return this.#context.barriers.openEnd({ topic, group }, queueId, growthAhead(topic, group));

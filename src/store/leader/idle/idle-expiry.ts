@@ -106,7 +106,7 @@ export class IdleExpiry {
   #expiryOf({ config: { name } }: TopicState, group: string): number {
     const { state, limits } = this.#context;
     const { idleExpiryMs } = state.groups.settings(group);
-    if ((idleExpiryMs ?? limits.idleExpiryMs) === Infinity) return Infinity;
+    if ((idleExpiryMs ?? limits.idleExpiryMs) === Infinity || state.groups.isPaused(group)) return Infinity;
     // An MQTT shared subscription ends with its sessions. The other two kinds of offsets track dead letters.
     if (isSharedGroup(name, group) || groupOfDeadLetters(name) === group || group === migrationGroup)
       return Infinity;

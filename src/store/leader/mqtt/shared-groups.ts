@@ -164,6 +164,8 @@ export class SharedGroupProcessor {
   /** If the deletion fails, the next sweep retries it. */
   async #deleteIfAbandoned(topic: TopicState, group: string): Promise<void> {
     if (this.#consumers.has(group) || !topic.groups.has(group)) return;
+    // A deletion would end the pause as soon as the only subscriber reconnects.
+    if (this.#context.state.groups.isPaused(group)) return;
     if (this.#storedFilters(topic, [group]).size > 0) return;
     await new Promise((resolve) => this.#parts.consumerGroups.change({ kind: 'delete', group }, resolve));
   }

@@ -8,6 +8,7 @@ import type { TopicState } from '../../topics/topics.ts';
 import { Allowance } from '../../queues/allowance.ts';
 import type { SessionContext } from '../context.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
+import { isWithheld } from './availability.ts';
 import { growthAhead } from './growth-ahead.ts';
 import { hasSkipped } from './leases-ahead.ts';
 import type { Picked } from './picked.ts';
@@ -110,7 +111,7 @@ export class ArrivalLeases {
         ({ group, polls, beginning }) =>
           !beginning &&
           topic.groups.has(group) &&
-          !this.#context.classicActivity.isActive(topic, group) &&
+          !isWithheld(this.#context, topic, group) &&
           growthAhead(topic, group) === undefined &&
           [...polls].some(isIdle),
       );

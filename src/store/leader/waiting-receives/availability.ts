@@ -12,6 +12,15 @@ import type { Poll, PollQueue } from './waiting-receives.ts';
 
 export const nothing: PeekResult = { has: 'nothing', queueId: 0 };
 
+/** Whether the consumer group's receives must wait, because the group is paused or its classic consumers are running. */
+export function isWithheld(
+  { state, classicActivity }: SessionContext,
+  topic: TopicState,
+  group: string,
+): boolean {
+  return state.groups.isPaused(group) || classicActivity.isActive(topic, group);
+}
+
 /** Finds the queues from which a consumer group's ordinary receives can get messages. */
 export class Availability {
   readonly #context: SessionContext;
@@ -30,7 +39,7 @@ export class Availability {
     const open = new Set<number>();
     const full = new Set<number>();
     const { topic, group } = queue;
-    if (this.#context.classicActivity.isActive(topic, group)) return { open, full };
+    if (isWithheld(this.#context, topic, group)) return { open, full };
     const growth = growthAhead(topic, group);
     for (let i = 0; i < topic.config.queues; i++) {
       const queueId = queueInTurn(queue, i);

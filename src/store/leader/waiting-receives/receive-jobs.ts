@@ -22,6 +22,8 @@ interface Job {
   readonly held: Set<number>;
   /** The picked messages whose lease commands are in flight. */
   found: readonly Picked[];
+  /** Whether the picked messages are the original batch of a retried receive. */
+  isRetry?: boolean;
 }
 
 interface JobParts {
@@ -104,7 +106,9 @@ export class ReceiveJobs {
   async #serve(job: Job, picking: Promise<Picked[]>): Promise<void> {
     const { queue, poll } = job;
     const found = await picking;
-    const nothing = found.length === 0;
+    // The consumer group may have been paused during the pick. A retry still gets the messages that are already leased to it.
+    const nothing =
+      found.length === 0 || (this.#context.state.groups.isPaused(queue.group) && job.isRetry !== true);
     if (this.#context.closed || poll.hasReplied || nothing) {
       release(job);
       this.#continue(queue, poll, nothing);
@@ -142,8 +146,9 @@ export class ReceiveJobs {
       const picked = await this.#parts.picker.pickRetry(poll, { topic, queueId, allowance: whole, ahead });
       if (picked.picks.length > 0) found.push(picked);
     }
+    job.isRetry = found.length > 0;
     // A selective receive gets here only as a retry. The ordinary pick would consume the messages that it does not match.
-    if (found.length > 0 || poll.selector !== undefined) return found;
+    if (job.isRetry || poll.selector !== undefined) return found;
     const allowance = new Allowance(poll.request);
     const take = async (queueId: number): Promise<void> => {
       const ahead = queue.ahead.of(queueId);

@@ -19,15 +19,20 @@ export interface GroupSettings {
   'consumeFrom'?: (string);
   /**
    * How long pending dead letters are kept. 0 selects the default, and infinity keeps them forever.
-   * SetGroup keeps the current value of this field and the next if they are absent.
+   * SetGroup keeps the current value of this field and the next two if they are absent.
    */
   'deadLetterRetentionMs'?: (number | string);
   /**
    * How long the group may have no consumer on a topic before it loses its offsets there. 0 selects the default, and infinity means never.
    */
   'idleExpiryMs'?: (number | string);
+  /**
+   * If true, the group's consumers receive no messages.
+   */
+  'paused'?: (boolean);
   '_deadLetterRetentionMs'?: "deadLetterRetentionMs";
   '_idleExpiryMs'?: "idleExpiryMs";
+  '_paused'?: "paused";
 }
 
 export interface GroupSettings__Output {
@@ -46,13 +51,18 @@ export interface GroupSettings__Output {
   'consumeFrom': (string);
   /**
    * How long pending dead letters are kept. 0 selects the default, and infinity keeps them forever.
-   * SetGroup keeps the current value of this field and the next if they are absent.
+   * SetGroup keeps the current value of this field and the next two if they are absent.
    */
   'deadLetterRetentionMs'?: (number);
   /**
    * How long the group may have no consumer on a topic before it loses its offsets there. 0 selects the default, and infinity means never.
    */
   'idleExpiryMs'?: (number);
+  /**
+   * If true, the group's consumers receive no messages.
+   */
+  'paused'?: (boolean);
   '_deadLetterRetentionMs'?: "deadLetterRetentionMs";
   '_idleExpiryMs'?: "idleExpiryMs";
+  '_paused'?: "paused";
 }

@@ -19,7 +19,12 @@ export interface GroupSummary {
    * cannot determine it.
    */
   'lagMs'?: (number | string | Long);
+  /**
+   * Present only while the group is paused.
+   */
+  'paused'?: (boolean);
   '_lagMs'?: "lagMs";
+  '_paused'?: "paused";
 }
 
 export interface GroupSummary__Output {
@@ -39,5 +44,10 @@ export interface GroupSummary__Output {
    * cannot determine it.
    */
   'lagMs'?: (number);
+  /**
+   * Present only while the group is paused.
+   */
+  'paused'?: (boolean);
   '_lagMs'?: "lagMs";
+  '_paused'?: "paused";
 }

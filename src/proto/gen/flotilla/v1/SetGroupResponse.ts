@@ -3,14 +3,14 @@
 
 export interface SetGroupResponse {
   /**
-   * False if the server's release ignores dead_letter_retention_ms and idle_expiry_ms.
+   * False if the server's release ignores dead_letter_retention_ms, idle_expiry_ms and paused.
    */
   'knowsPeriods'?: (boolean);
 }
 
 export interface SetGroupResponse__Output {
   /**
-   * False if the server's release ignores dead_letter_retention_ms and idle_expiry_ms.
+   * False if the server's release ignores dead_letter_retention_ms, idle_expiry_ms and paused.
    */
   'knowsPeriods': (boolean);
 }

@@ -3,7 +3,7 @@ import { dataFormats } from '../../../../model/data-formats.ts';
 import type { ReceiveRequest } from '../../../api.ts';
 import type { TopicState } from '../../../topics/topics.ts';
 import type { SessionContext } from '../../context.ts';
-import { findingOf, nothing, queueInTurn } from '../availability.ts';
+import { findingOf, isWithheld, nothing, queueInTurn } from '../availability.ts';
 import type { Peek } from '../notified-receivers.ts';
 import type { ReceiveJobs } from '../receive-jobs.ts';
 import type { Poll, PollQueue, PollTable } from '../waiting-receives.ts';
@@ -92,7 +92,7 @@ export class SelectiveReceives {
   /** Searches the queues in serving order. One queue's failure is reported only if no other queue can have a match. */
   #find(queue: PollQueue, wanted: Wanted, nowMs: number): Finding {
     const { topic, group } = queue;
-    if (this.#context.classicActivity.isActive(topic, group)) return none;
+    if (isWithheld(this.#context, topic, group)) return none;
     let result = none;
     for (let i = 0; i < topic.config.queues; i++) {
       const finding = this.#selectorOf(queue, queueInTurn(queue, i)).find(wanted, nowMs);
