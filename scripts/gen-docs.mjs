@@ -156,7 +156,7 @@ function limitsPage() {
       'reserved for the log and the stored state, so clients cannot stop a broker by exhausting them. When the process reaches the number of ' +
       'open files shown in the table, it immediately closes new connections to that port, and the client tries another broker.',
     table(['open file limit', 'client port', 'peer port', 'admin port'], openFileRows()),
-    'A process needs about 50 open files for itself. A NameServer has one port for clients and brokers, so its limit must cover the connections of both. ' +
+    'A process needs about 50 open files for itself, and up to 300 while Node.js loads its code. A NameServer has one port for clients and brokers, so its limit must cover the connections of both. ' +
       `A process logs a warning at startup if the limit is below ${openFilesWanted.toLocaleString('en-US')}, and when it refuses ` +
       'connections. Refused connections are counted in `flotilla_connections_turned_away_total{port}`; `process_open_fds` and ' +
       '`process_max_fds` report the current usage and the limit.',

@@ -4,7 +4,6 @@ import { FlotillaError } from '../errors/flotilla-error.ts';
 import { exitCodes } from './shared/exit-codes.ts';
 import { reportFailure } from './shared/fail.ts';
 import { outputFailure, ReaderLeft } from './shared/stdout.ts';
-import { buildProgram } from './program.ts';
 import { outliveTerminal } from './shared/terminal.ts';
 
 outliveTerminal();
@@ -38,16 +37,18 @@ function commandOf(program: Command, args: readonly string[]): string {
   return path;
 }
 
-const program = buildProgram();
+let program: Command | undefined;
 let running: Command | undefined;
-program.hook('preAction', (_program, command) => {
-  running = command;
-});
 try {
+  // The import is dynamic so that a failure to load the program, as under a low open file limit, is reported like any other error.
+  const { buildProgram } = await import('./program.ts');
+  program = buildProgram().hook('preAction', (_program, command) => {
+    running = command;
+  });
   await program.parseAsync(process.argv);
 } catch (error) {
-  const { debug } = program.opts<{ debug: boolean }>();
-  process.exitCode = reportFailure(await explained(error), debug, commandOf(program, process.argv.slice(2)));
+  const debug = program?.opts<{ debug: boolean }>().debug ?? false;
+  process.exitCode = reportFailure(await explained(error), debug, program && commandOf(program, process.argv.slice(2)));
 }
 // After Ctrl-C, exit without waiting for the remaining output, because stdout may be blocked.
 // oxlint-disable-next-line unicorn/no-process-exit -- pending output would keep the process alive

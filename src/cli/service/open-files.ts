@@ -1,9 +1,8 @@
 import type { Logger } from 'pino';
 import { openFiles, openFilesWanted } from '../../runtime/open-files.ts';
+import { raiseLimitAdvice } from '../shared/open-file-limit.ts';
 
 const checkIntervalMs = 10_000;
-const raise =
-  'raise the hard limit with LimitNOFILE= in systemd, --ulimit nofile= in Docker, or ulimit -n in a shell';
 
 /**
  * Logs a warning at startup if the open file limit is low. Afterwards, logs a warning whenever the process has refused
@@ -14,7 +13,7 @@ export function watchOpenFiles(logger: Logger): void {
   if (limit < openFilesWanted) {
     logger.warn(
       { limit, wanted: openFilesWanted },
-      `the open file limit is low, so only a few clients can connect: ${raise}`,
+      `the open file limit is low, so only a few clients can connect: ${raiseLimitAdvice}`,
     );
   }
   let before = 0;
@@ -25,7 +24,7 @@ export function watchOpenFiles(logger: Logger): void {
       const connections = now - before;
       logger.warn(
         { connections, limit: openFiles.limit },
-        `connections were refused because too many files are open: ${raise}`,
+        `connections were refused because too many files are open: ${raiseLimitAdvice}`,
       );
     }
     before = now;

@@ -3,6 +3,7 @@ import { logVerbosity, setLogVerbosity } from '@grpc/grpc-js';
 import type { Logger } from 'pino';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { exitCodeOf, exitCodes } from '../shared/exit-codes.ts';
+import { explainOpenFileLimit } from '../shared/open-file-limit.ts';
 import { leaveStopsToService, stopSignals } from './early-stop.ts';
 import { collectStartGarbage, disablePretenuring, relaxHeapGrowth } from './heap.ts';
 import { leave } from './leave.ts';
@@ -103,7 +104,7 @@ export async function serve(options: Serve): Promise<void> {
     fatal(logger, `${what} failed`, error);
   });
   const stop = stopRequested(options);
-  const started = options.start().catch((error: unknown) => fatal(logger, `${what} could not start`, error));
+  const started = options.start().catch((error: unknown) => fatal(logger, `${what} could not start`, explainOpenFileLimit(error)));
   const service = await Promise.race([started, stop.then(() => undefined)]);
   if (service === undefined) {
     // Exit without waiting for the startup to finish. Log recovery can take a long time, and it is safe to interrupt at any

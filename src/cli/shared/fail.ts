@@ -3,6 +3,7 @@ import { errorCodes, type ErrorCode } from '../../errors/codes.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { safeFor } from './escape.ts';
 import { exitCodeOf, exitCodes } from './exit-codes.ts';
+import { explainOpenFileLimit } from './open-file-limit.ts';
 import { ReaderLeft } from './stdout.ts';
 
 interface Failure {
@@ -64,7 +65,7 @@ function isHelp(error: unknown): boolean {
  * @param command the name of the failed command; a usage error refers the user to that command's --help
  */
 export function reportFailure(error: unknown, debug: boolean, command = 'flotilla'): number {
-  const first = original(error);
+  const first = explainOpenFileLimit(original(error));
   if (isDone(first)) return exitCodes.done;
   if (isHelp(first)) return exitCodes.usage;
   const { code, message, why, next } = failureOf(first);
