@@ -1,6 +1,6 @@
 import { pullFromFollower } from '../store/queues/queue-scan.ts';
 import { type Logger, pino } from 'pino';
-import { filter, firstValueFrom, of, timeout, timer } from 'rxjs';
+import { BehaviorSubject, filter, firstValueFrom, of, timeout, timer } from 'rxjs';
 import { DirLock } from '../commitlog/open/dir-lock.ts';
 import { threadWriter } from '../commitlog/write/log-writer.ts';
 import type { BrokerConfig } from '../config/types.ts';
@@ -91,6 +91,8 @@ interface Parts {
 
 interface BrokerParts {
   readonly clock?: Clock;
+  /** The running configuration. The broker follows changes of `namesrv`. @default no changes */
+  readonly config$?: BehaviorSubject<BrokerConfig>;
   /** The wire protocols to serve on the client port. @default all */
   readonly fronts?: readonly OpenFront[];
   /** Returns the most recent log lines of this process, which the dashboard displays. @default none */
@@ -119,8 +121,9 @@ export class Broker {
     logger: Logger = pino({ level: config.logLevel }),
     parts: BrokerParts = {},
   ): Promise<Broker> {
-    const { clock, logLines, fronts, auditLogger } = {
+    const { clock, config$, logLines, fronts, auditLogger } = {
       clock: systemClock,
+      config$: new BehaviorSubject(config),
       fronts: allFronts,
       auditLogger: logger,
       ...parts,
@@ -188,7 +191,7 @@ export class Broker {
       }),
     );
     const shared = { clock: systemClock, group: config.group, backend: router };
-    const knowsOthers = (): boolean => config.namesrv.length === 0 || directory.knowsGroups;
+    const knowsOthers = (): boolean => config$.value.namesrv.length === 0 || directory.knowsGroups;
     reconcilers.push(
       stack.use(new SettingsReconciler({ ...shared, knowsOthers })),
       stack.use(new PlacementReconciler(shared)),
@@ -237,7 +240,7 @@ export class Broker {
           recordHistory(config.name, { replica, readiness, directory, sendTimes, clock, logger }),
         ),
         pull: (...pull) => (isFollowing(replica) ? pullFromFollower(replica.store, ...pull) : undefined),
-        ...localInventory(config, { replica, security, logger, stack }),
+        ...localInventory(config$, { replica, security, logger, stack }),
         members: new MemberAdmin(config, {
           ...memberAdminDeps(replica),
           configuredVoters: config.raft.join ? 0 : config.members.length,
@@ -263,7 +266,7 @@ export class Broker {
       hasTls: tls !== undefined,
       addresses: {
         listen: () => config.listen,
-        servers: [...config.namesrv, ...config.members.map((member) => member.clientAddress)],
+        servers: () => [...config$.value.namesrv, ...config.members.map((member) => member.clientAddress)],
         configured: config.internalAddresses,
       },
       dialer: security.dialerOf(undefined),
@@ -286,7 +289,7 @@ export class Broker {
       store: replica.store,
     });
     stack.use(optionalFronts);
-    startDiscovery(config, { logger, replica, watch, security, stack });
+    startDiscovery(config$, { logger, replica, watch, security, stack });
     const otherQueues = (): QueueDepths => leaderQueues(replica);
     observeGateway(metrics, { refusals, sendTimes, rpcTimes, router, gateway, otherQueues });
     const clients = (): GatewayStats => gateway.stats();
@@ -298,7 +301,7 @@ export class Broker {
       process: {
         name: config.name,
         checks: startup.checks,
-        settings: config.settings ?? [],
+        settings: () => config$.value.settings ?? [],
         metrics: () => metrics.render(),
         logLines,
       },

@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import { filter, firstValueFrom, timeout } from 'rxjs';
+import { filter, firstValueFrom, timeout, type BehaviorSubject } from 'rxjs';
 import type { BrokerConfig, MemberAddress } from '../config/types.ts';
 import type { Security } from '../gateway/access/security.ts';
 import { WatchClient } from '../gateway/view/watch-client.ts';
@@ -35,7 +35,7 @@ export async function watchNameServers(
 }
 
 export function startDiscovery(
-  config: BrokerConfig,
+  config$: BehaviorSubject<BrokerConfig>,
   parts: {
     logger: Logger;
     replica: Replica<GrpcTransport>;
@@ -45,6 +45,7 @@ export function startDiscovery(
   },
 ): void {
   const { replica, watch, security, stack, logger } = parts;
+  const config = config$.value;
   const dialer = security.namesrvDialer;
   const { node, store, transport } = replica;
   const own = ownAddresses(config);
@@ -79,5 +80,11 @@ export function startDiscovery(
     }),
   );
   const changes = node.soft$.subscribe(() => registrar.changed());
+  changes.add(
+    config$.subscribe(({ namesrv }) => {
+      registrar.setAddresses(namesrv);
+      watch.setAddresses(namesrv);
+    }),
+  );
   stack.defer(() => changes.unsubscribe());
 }

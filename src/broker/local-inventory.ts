@@ -1,4 +1,5 @@
 import type { Logger } from 'pino';
+import type { BehaviorSubject } from 'rxjs';
 import type { BrokerConfig } from '../config/types.ts';
 import type { Security } from '../gateway/access/security.ts';
 import type { LocalProcess } from '../gateway/gateway-state.ts';
@@ -17,7 +18,7 @@ interface InventoryParts {
 
 /** Creates the sources from which a broker reports its topic sizes, its configuration and its NameServers' clients. */
 export function localInventory(
-  { settings = [], namesrv }: BrokerConfig,
+  config$: BehaviorSubject<BrokerConfig>,
   { replica, security, logger, stack }: InventoryParts,
 ): Pick<LocalProcess, 'topicSizes' | 'settings' | 'nameServers'> {
   const { store, queueFiles } = replica;
@@ -36,7 +37,7 @@ export function localInventory(
       const held = new Map(replica.usage?.heldTopics()?.map((one) => [one.topic, { held: one }]));
       return { topics: topics.map((size) => ({ ...size, ...held.get(size.name) })), isCounting };
     },
-    settings,
-    nameServers: stack.use(new NameServerClientLists(namesrv, security.namesrvDialer)),
+    settings: () => config$.value.settings ?? [],
+    nameServers: stack.use(new NameServerClientLists(() => config$.value.namesrv, security.namesrvDialer)),
   };
 }

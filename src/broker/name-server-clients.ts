@@ -16,14 +16,18 @@ const reconnects = { 'grpc.initial_reconnect_backoff_ms': 50, 'grpc.max_reconnec
  * cluster's network cannot connect to the NameServers.
  */
 export class NameServerClientLists implements NameServerClients, Disposable {
-  readonly addresses: readonly string[];
+  readonly #addresses: () => readonly string[];
   readonly #dialer: Dialer;
   readonly #clients = new Map<string, Client>();
 
   /** @param dialer signs the calls as an administrator */
-  constructor(addresses: readonly string[], dialer: Dialer) {
-    this.addresses = addresses;
+  constructor(addresses: () => readonly string[], dialer: Dialer) {
+    this.#addresses = addresses;
     this.#dialer = dialer;
+  }
+
+  get addresses(): readonly string[] {
+    return this.#addresses();
   }
 
   async list(address: string, limits: CallLimits): Promise<Outcome<ClientListing>> {
@@ -45,6 +49,7 @@ export class NameServerClientLists implements NameServerClients, Disposable {
     const method = adminMethod<Res>(name);
     if (!this.addresses.includes(address))
       return refused('INVALID_ARGUMENT', 'the address is not one of the NameServers of this broker');
+    this.#closeExcept(this.addresses);
     const deadline = Date.now() + deadlineMs - performance.now();
     const client = this.#clients.get(address) ?? openClient(address, this.#dialer.credentials, reconnects);
     this.#clients.set(address, client);
@@ -68,6 +73,14 @@ export class NameServerClientLists implements NameServerClients, Disposable {
   }
 
   [Symbol.dispose](): void {
-    for (const client of this.#clients.values()) client.close();
+    this.#closeExcept([]);
+  }
+
+  #closeExcept(kept: readonly string[]): void {
+    for (const [address, client] of this.#clients) {
+      if (kept.includes(address)) continue;
+      client.close();
+      this.#clients.delete(address);
+    }
   }
 }

@@ -48,7 +48,11 @@ try {
   await program.parseAsync(process.argv);
 } catch (error) {
   const debug = program?.opts<{ debug: boolean }>().debug ?? false;
-  process.exitCode = reportFailure(await explained(error), debug, program && commandOf(program, process.argv.slice(2)));
+  process.exitCode = reportFailure(
+    await explained(error),
+    debug,
+    program && commandOf(program, process.argv.slice(2)),
+  );
 }
 // After Ctrl-C, exit without waiting for the remaining output, because stdout may be blocked.
 // oxlint-disable-next-line unicorn/no-process-exit -- pending output would keep the process alive

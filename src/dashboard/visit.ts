@@ -21,7 +21,7 @@ export interface OwnProcess {
   /** The name under which the dashboard shows this process. */
   readonly name: string;
   readonly checks: HealthChecks;
-  readonly settings: readonly Setting[];
+  readonly settings: () => readonly Setting[];
   /** Renders the metrics in the Prometheus text format. */
   readonly metrics: () => string | Promise<string>;
   /** Returns the most recent log lines as JSON, oldest first. Undefined if the process does not retain them. */

@@ -29,7 +29,7 @@ export interface OwnAddresses {
   /** Returns the address that this process listens on for clients. The host may be a wildcard. */
   readonly listen: () => string;
   /** The client addresses of the brokers and NameServers in this process's configuration. */
-  readonly servers: readonly string[];
+  readonly servers: () => readonly string[];
   /** The value of `internalAddresses`. */
   readonly configured: readonly string[] | undefined;
 }

@@ -41,7 +41,7 @@ export interface LocalProcess {
   readonly pull?: LocalPull;
   readonly topicSizes?: () => Promise<StoredSizes>;
   /** A broker's effective configuration, with secrets hidden. */
-  readonly settings?: readonly Setting[];
+  readonly settings?: () => readonly Setting[];
   readonly nameServers?: NameServerClients;
 }
 

@@ -123,7 +123,7 @@ export class NameServer implements AsyncDisposable {
     const host = {
       classic: config.classic,
       hasTls: tls !== undefined,
-      addresses: { listen: listening, servers: [], configured: config.internalAddresses },
+      addresses: { listen: listening, servers: () => [], configured: config.internalAddresses },
       dialer: security.dialerOf(undefined),
       isReady: () => !service.closed,
       rpcTimes,
@@ -145,7 +145,7 @@ export class NameServer implements AsyncDisposable {
       process: {
         name: `NameServer ${address}`,
         checks: admin?.checks ?? { live: [], ready: [], startup: [] },
-        settings: config.settings ?? [],
+        settings: () => config.settings ?? [],
         metrics: () => metrics.render(),
         logLines,
       },

@@ -116,7 +116,7 @@ test('only administrators see the metrics that have labels', async (t) => {
   const process = {
     name: 'a',
     checks: { live: [], ready: [], startup: [] },
-    settings: [],
+    settings: () => [],
     metrics: () => 'process_open_fds 9\nlag{topic="salaries"} 1\n',
     logLines: undefined,
   };

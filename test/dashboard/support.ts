@@ -33,7 +33,7 @@ export async function startDashboard(
     process: {
       name: 'broker-0',
       checks: { ...checks, ready: [{ name: 'replica', failure: () => 'no leader is known' }] },
-      settings: [{ key: 'listen', value: '127.0.0.1:1', origin: 'flag', scope: 'broker' }],
+      settings: () => [{ key: 'listen', value: '127.0.0.1:1', origin: 'flag', scope: 'broker' }],
       metrics: () => {
         syncs += 2;
         const syncTime = 'flotilla_log_fsync_duration_seconds';

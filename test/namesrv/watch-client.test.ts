@@ -172,3 +172,15 @@ test('two groups discover each other, and notice when a broker leaves', async (t
   t.is(directory.view.groups[1]?.topics.size, 1, 'the topics of a group that restarts stay');
   t.like(directory.view.groups[0], { leader: 'b0', brokers: [{ name: 'b0', live: true }] });
 });
+
+test('a watcher follows changes of its NameServer list', async (t) => {
+  await using first = await startNameServer();
+  await using second = await startNameServer();
+  await using client = watch();
+  for (const [term, server] of [first, second].entries()) {
+    server.registry.join(b0, report(term + 1, 'b0', { role: 'LEADER' }));
+    client.setAddresses([server.address]);
+    await until('the view of the listed NameServer', () => client.state.view.groups[0]?.term === term + 1);
+  }
+  t.true(client.state.reachable);
+});

@@ -62,9 +62,9 @@ interface RegistrarOptions {
 export class Registrar implements AsyncDisposable {
   readonly #state: () => RegistrarState;
   readonly #openLink: (address: string) => RegistrarLink;
-  readonly #addresses: ReadonlySet<string>;
-  #links: readonly RegistrarLink[] = [];
-  readonly #timer: Scheduled | undefined;
+  #addresses: readonly string[];
+  readonly #links = new Map<string, RegistrarLink>();
+  readonly #timer: Scheduled;
   #report: BrokerReport;
   #topicsVersion: number;
   #publishedAtMs = 0;
@@ -89,15 +89,19 @@ export class Registrar implements AsyncDisposable {
       },
     };
     this.#openLink = (address) => new RegistrarLink(address, self, { first: this.#report, events, dialer });
-    this.#addresses = new Set(addresses);
-    if (addresses.length === 0) return;
+    this.#addresses = addresses;
     this.#timer = systemClock.every(tickMs, () => this.#tick());
     this.#tick();
   }
 
   /** The number of NameServers with which the broker is currently registered. */
   get registered(): number {
-    return this.#links.filter((link) => link.registered).length;
+    return [...this.#links.values()].filter((link) => link.registered).length;
+  }
+
+  /** Registers with the new NameServers and deregisters from those that are no longer listed. The other registrations continue. */
+  setAddresses(addresses: readonly string[]): void {
+    this.#addresses = addresses;
   }
 
   /**
@@ -107,7 +111,7 @@ export class Registrar implements AsyncDisposable {
   changed(): void {
     const now = performance.now();
     const current = this.#state();
-    this.#follow(current.member);
+    this.#follow(current.member ? this.#addresses : []);
     const before = this.#report;
     const state = replicaState(before.state, current, this.#sharedFormat(current.format));
     if (state === before.state && now - this.#publishedAtMs < topicsPauseMs) return;
@@ -115,27 +119,27 @@ export class Registrar implements AsyncDisposable {
     if (state === before.state && topics === before.topics) return;
     this.#publishedAtMs = now;
     this.#report = { version: before.version + 1, state, topics };
-    for (const link of this.#links) link.offer(this.#report);
+    for (const link of this.#links.values()) link.offer(this.#report);
   }
 
   /** Deregisters from all NameServers, waiting at most half a second. */
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#timer?.[Symbol.dispose]();
-    await this.#closeLinks();
+    this.#timer[Symbol.dispose]();
+    await Promise.all(Array.from(this.#links.keys(), (address) => this.#closeLink(address)));
   }
 
-  #follow(member: boolean): void {
-    if (member === this.#links.length > 0) return;
-    if (member) this.#links = Array.from(this.#addresses, this.#openLink);
+  #follow(addresses: readonly string[]): void {
+    for (const address of addresses)
+      if (!this.#links.has(address)) this.#links.set(address, this.#openLink(address));
     // There is no need to await the close: it never fails and has its own timeout. If the process exits first, the streams end
     // anyway.
-    else void this.#closeLinks();
+    for (const address of this.#links.keys()) if (!addresses.includes(address)) void this.#closeLink(address);
   }
 
-  async #closeLinks(): Promise<void> {
-    const links = this.#links;
-    this.#links = [];
-    await Promise.all(links.map((link) => link.close(closeLimitMs)));
+  async #closeLink(address: string): Promise<void> {
+    const link = this.#links.get(address);
+    this.#links.delete(address);
+    await link?.close(closeLimitMs);
   }
 
   /**
@@ -143,7 +147,7 @@ export class Registrar implements AsyncDisposable {
    * that every NameServer supports, because a NameServer cannot relay data in an unsupported format.
    */
   #sharedFormat(format: number): number {
-    return Math.min(format, ...this.#links.map(({ knownFormat = format }) => knownFormat));
+    return Math.min(format, ...Array.from(this.#links.values(), ({ knownFormat = format }) => knownFormat));
   }
 
   /** Returns a copy of the broker's topic map. If the topics have not changed since the last report, returns that report's copy. */
@@ -159,7 +163,7 @@ export class Registrar implements AsyncDisposable {
     const stalledMs = Math.max(0, now - this.#tickedAtMs - 2 * tickMs);
     this.#tickedAtMs = now;
     this.changed();
-    for (const link of this.#links) link.tick(now, stalledMs);
+    for (const link of this.#links.values()) link.tick(now, stalledMs);
   }
 }
 

@@ -4,6 +4,7 @@ import { auditLoggerOf, createLogger } from '../service/logger.ts';
 import { LogTail } from '../service/log-tail.ts';
 import { serve } from '../service/serve.ts';
 import { serviceSources } from '../service/sources.ts';
+import { watchConfig } from './reload.ts';
 
 export async function startBroker(options: Record<string, unknown>): Promise<void> {
   const { sources, untilStdinEnds, warnings } = serviceSources(options);
@@ -27,6 +28,7 @@ export async function startBroker(options: Record<string, unknown>): Promise<voi
     stopTimeoutMs: config.stopTimeoutMs,
     start: async () => {
       const broker = await Broker.start(config, logger, {
+        config$: watchConfig(config, sources, logger),
         logLines: () => tail.lines,
         auditLogger: auditLoggerOf(logger),
       });

@@ -104,7 +104,9 @@ export async function serve(options: Serve): Promise<void> {
     fatal(logger, `${what} failed`, error);
   });
   const stop = stopRequested(options);
-  const started = options.start().catch((error: unknown) => fatal(logger, `${what} could not start`, explainOpenFileLimit(error)));
+  const started = options
+    .start()
+    .catch((error: unknown) => fatal(logger, `${what} could not start`, explainOpenFileLimit(error)));
   const service = await Promise.race([started, stop.then(() => undefined)]);
   if (service === undefined) {
     // Exit without waiting for the startup to finish. Log recovery can take a long time, and it is safe to interrupt at any

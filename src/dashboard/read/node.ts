@@ -15,7 +15,7 @@ export async function readNode(
     name,
     checks: runChecks([...live, ...startup, ...ready]).checks,
     readings,
-    settings: isAdministrator ? settings : undefined,
+    settings: isAdministrator ? settings() : undefined,
     logLines: isAdministrator
       ? logLines?.()
           .map((one) => readLogLine(one, name))

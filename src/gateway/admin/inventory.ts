@@ -79,7 +79,7 @@ export class Inventory {
   /** Returns the broker's configuration, in which secrets are already hidden. Requires an administrator. */
   settings(): Outcome<readonly Setting[]> {
     const { settings } = this.#state.local;
-    return authorizeAdministrator(this.#rights) ?? (settings === undefined ? notBroker : done(settings));
+    return authorizeAdministrator(this.#rights) ?? (settings === undefined ? notBroker : done(settings()));
   }
 }
 

@@ -19,7 +19,7 @@ const longestPauseMs = 2000;
 const tickMs = 100;
 
 interface WatchClientOptions {
-  /** The NameServer addresses, as host:port. If the list is empty, the client watches nothing and its state never changes. */
+  /** The NameServer addresses, as host:port. While the list is empty, the client watches nothing. */
   readonly addresses: readonly string[];
   readonly clusterName: string;
   /** How to connect and authenticate to NameServers. @default plaintext, unsigned */
@@ -89,9 +89,9 @@ function complete(received: ClusterView, kept: ClusterView): ClusterView {
  * times out.
  */
 export class WatchClient implements AsyncDisposable {
-  readonly #options: WatchClientOptions;
+  #options: WatchClientOptions;
   readonly #state$: BehaviorSubject<WatchState>;
-  readonly #timer: Scheduled | undefined;
+  readonly #timer: Scheduled;
   #next: number;
   #watch: Watch | undefined;
   #failures = 0;
@@ -108,7 +108,6 @@ export class WatchClient implements AsyncDisposable {
       isConnecting,
     });
     this.#next = Math.floor((options.random ?? Math.random)() * addresses.length);
-    if (!isConnecting) return;
     this.#timer = systemClock.every(tickMs, () => this.#tick());
     this.#tick();
   }
@@ -122,8 +121,19 @@ export class WatchClient implements AsyncDisposable {
     return this.#state$;
   }
 
+  /** Replaces the list of NameServers. The current watch continues if its NameServer is still listed. */
+  setAddresses(addresses: readonly string[]): void {
+    for (const address of this.#options.addresses) {
+      if (addresses.includes(address)) continue;
+      this.#options.dialer?.connections?.cleared({ kind: 'watch', address });
+      if (address === this.#watch?.address) this.#drop();
+    }
+    this.#options = { ...this.#options, addresses };
+    if (this.#watch !== undefined) this.#next = addresses.indexOf(this.#watch.address);
+  }
+
   [Symbol.asyncDispose](): Promise<void> {
-    this.#timer?.[Symbol.dispose]();
+    this.#timer[Symbol.dispose]();
     this.#drop();
     this.#state$.complete();
     return Promise.resolve();
@@ -137,7 +147,7 @@ export class WatchClient implements AsyncDisposable {
     const watch = this.#watch;
     if (watch !== undefined) watch.receivedAtMs += stalledMs;
     if (watch === undefined) {
-      if (now >= this.#retryAtMs) this.#open(now);
+      if (now >= this.#retryAtMs && this.#options.addresses.length > 0) this.#open(now);
     } else if (now - watch.receivedAtMs > watch.silentMsMax)
       this.#failed(watch, 'the NameServer did not respond in time');
   }

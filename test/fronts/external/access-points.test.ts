@@ -30,14 +30,14 @@ function classifier(
   own: Partial<OwnAddresses> = {},
   { lookup = fakeDns, machine = 'laptop' } = {},
 ) {
-  const addresses = { listen: () => '0.0.0.0:9876', servers: [], configured: [], ...own };
+  const addresses = { listen: () => '0.0.0.0:9876', servers: () => [], configured: [], ...own };
   const accessPoints = new AccessPoints(addresses, new HostLookups(lookup));
   return (...reported: string[]) =>
     accessPoints.external(reported.map(splitAddress), `${machine}@4711@0@x`, viewOf(broker));
 }
 
 test("a client that uses a server's own address, under any name, is internal", async (t) => {
-  const external = classifier('broker.example:10911', { servers: ['192.0.2.7:9876'] });
+  const external = classifier('broker.example:10911', { servers: () => ['192.0.2.7:9876'] });
   const own = [
     'BROKER.example:10911',
     'alias.example:10911',
@@ -70,7 +70,7 @@ test('a loopback address is internal if the client runs on the machine of a serv
   t.deepEqual(await local('localhost:9876'), []);
   t.deepEqual(await local('localhost:19876'), ['localhost:19876']);
   // A push consumer reports the NameServer's address to a broker, when it asks for its assignment.
-  const atBroker = { listen: () => '0.0.0.0:10911', servers: ['192.0.2.7:9876'] };
+  const atBroker = { listen: () => '0.0.0.0:10911', servers: () => ['192.0.2.7:9876'] };
   t.deepEqual(await from('namesrv-host', atBroker)('127.0.0.1:9876'), []);
   for (const machine of ['lb.example', 'localhost', 'localhost.localdomain', 'a b', ''])
     t.deepEqual(await from(machine)('127.0.0.1:9876'), ['127.0.0.1:9876'], machine);

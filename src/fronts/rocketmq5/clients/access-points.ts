@@ -67,7 +67,7 @@ export class AccessPoints {
       if (isLocal || !isLoopback(address)) return address;
       return machine === undefined ? [] : joinAddress({ ...splitAddress(address), host: machine });
     });
-    const known = [...listenAddresses(listen()), ...configured, ...servers, ...brokers].map(normalized);
+    const known = [...listenAddresses(listen()), ...configured, ...servers(), ...brokers].map(normalized);
     if (dialed.some((address) => known.includes(address))) return true;
     for (const address of dialed) if (await this.#resolvesToOneOf(splitAddress(address), known)) return true;
     return false;
