@@ -1,6 +1,7 @@
 // Defines the Helm chart's values.schema.json. The `config` values accept exactly the configuration keys of the code.
 import { z } from 'zod';
 import { brokerKeys, namesrvKeys } from '../dist/src/config/keys.js';
+import { bytesPattern, durationPattern } from '../dist/src/config/units.js';
 import { optionalProtocols } from '../dist/src/net/optional-ports.js';
 
 /** The chart derives these keys from other values, so the `config` values must not set them. */
@@ -21,12 +22,39 @@ function configSection(keys) {
   return section(Object.fromEntries(fields));
 }
 
-function configValue({ schema, type }) {
-  if (schema instanceof z.ZodEnum) return z.enum(schema.options);
+const matching = (pattern) => z.string().regex(new RegExp(`^(${pattern})$`));
+const addresses = matching(String.raw`[,;\s]*(\S+:\d+[,;\s]*)*`);
+const avoidStep = String.raw`\s*${durationPattern}=\s*${durationPattern}`;
+
+/** The syntax of the types that the code parses with a function, which zod cannot convert to JSON Schema. */
+const parsedTypes = {
+  duration: matching(durationPattern).meta({ id: 'duration' }),
+  size: matching(bytesPattern).meta({ id: 'size' }),
+  'list of host:port': z.union([addresses, z.array(addresses)]),
+  'list of LATENCY=TIME': matching(`${avoidStep}(,${avoidStep})*`),
+};
+
+/** An empty value selects the key's default. */
+const empty = z.literal(['', null]).meta({ id: 'empty' });
+
+function configValue({ schema: declared, type }) {
+  const schema = declared instanceof z.ZodOptional ? declared.unwrap() : declared;
   if (type === 'true|false') return z.boolean();
-  // Durations and sizes require a unit.
-  if (type === 'duration' || type === 'size') return z.string().regex(/^[\d.]+ ?[A-Za-z]/);
-  return z.unknown().describe(type);
+  if (schema instanceof z.ZodEnum) return schema;
+  if (type === 'duration' || type === 'size') return parsedTypes[type];
+  return z.union([...alternatives(schema, type), empty]);
+}
+
+function alternatives(schema, type) {
+  if (schema instanceof z.ZodNumber) return [schema, matching(String.raw`\d+`)];
+  // An enumeration with a preprocessor, such as log.level, ignores case.
+  if (schema.out instanceof z.ZodEnum) {
+    const anyCase = type.replaceAll(/[a-z]/g, (letter) => `[${letter}${letter.toUpperCase()}]`);
+    return [schema.out, matching(anyCase)];
+  }
+  const types = type.split('|');
+  if (!types.some((name) => name in parsedTypes)) return [schema];
+  return types.map((name) => parsedTypes[name] ?? z.literal(name));
 }
 
 function config(keys, isWanted = () => true) {
@@ -44,18 +72,34 @@ const nodePort = z.int32().min(0).max(65_535);
 const directory = text.regex(/^(\w[\w.-]*(\/\w[\w.-]*)*)?$/);
 const spread = z.enum(['required', 'preferred', 'none']);
 const quantities = z.record(text, z.union([text, z.number(), z.null()]));
+const objects = z.array(z.looseObject({}));
+const named = (fields = {}) => z.array(z.looseObject({ name: text, ...fields }));
+const nameOverride = text.regex(/^([a-z]([a-z0-9-]*[a-z0-9])?)?$/);
 
 const pod = {
   resources: section({ requests: quantities, limits: quantities }),
   nodeSelector: textMap,
-  tolerations: z.array(z.looseObject({})),
+  tolerations: objects,
   priorityClassName: text,
   podAnnotations: textMap,
   podLabels: textMap,
+  affinity: section({
+    nodeAffinity: z.looseObject({}),
+    podAffinity: z.looseObject({}),
+    podAntiAffinity: z.looseObject({}),
+  }),
+  extraEnv: named({ value: text.optional() }),
+  extraEnvFrom: objects,
+  extraVolumes: named(),
+  extraVolumeMounts: named({ mountPath: text }),
+  extraInitContainers: named(),
 };
 
 const server = {
   ...pod,
+  extraContainers: named(),
+  topologySpreadConstraints: objects,
+  preStopSeconds: z.int32().min(0),
   spread: section({ nodes: spread, zones: spread }),
   disruptionBudget: section({ enabled: flag, maxUnavailable: z.int32().min(0) }),
   terminationGracePeriodSeconds: positive,
@@ -72,7 +116,9 @@ const brokerGroup = section({
 }).meta({ id: 'brokerGroup' });
 
 /** A group's name becomes part of object names, so it must not collide with the chart's other objects. */
-const groupName = text.regex(/^[a-z]([a-z0-9-]*[a-z0-9])?$/).meta({ not: { enum: ['namesrv', 'grafana'] } });
+const groupName = text
+  .regex(/^[a-z]([a-z0-9-]*[a-z0-9])?$/)
+  .meta({ not: { enum: ['namesrv', 'grafana', 'apply-file'] } });
 
 const certificate = {
   secretName: text,
@@ -85,10 +131,22 @@ const values = section({
   image: section({
     repository: text,
     tag: text,
+    digest: text.regex(/^(sha256:[0-9a-f]{64}|sha512:[0-9a-f]{128})?$/),
     pullPolicy: z.enum(['Always', 'IfNotPresent', 'Never']),
     pullSecrets: texts,
   }),
   cluster: text.regex(/^([A-Za-z0-9][\w.-]*)?$/),
+  nameOverride,
+  fullnameOverride: nameOverride,
+  commonLabels: textMap,
+  serviceAccount: section({
+    create: flag,
+    name: text,
+    annotations: textMap,
+    automountServiceAccountToken: flag,
+  }),
+  extraObjects: z.array(z.union([text, z.looseObject({})])),
+  classicRoutes: z.enum(['service', 'pods']),
   brokerGroups: z.record(groupName, brokerGroup).meta({ minProperties: 1 }),
   broker: brokerGroup,
   namesrv: section({ ...server, replicas: positive, config: config(namesrvKeys) }),
@@ -128,6 +186,15 @@ const values = section({
     }),
     grafana: section({ enabled: flag, labels: textMap }),
   }),
+  apply: section({
+    topics: z.looseObject({}),
+    consumerGroups: z.looseObject({}),
+    users: z.looseObject({}),
+    secrets: texts,
+    prune: z.array(z.enum(['topics', 'consumerGroups', 'users'])),
+    allowDataLoss: flag,
+    timeoutSeconds: positive,
+  }),
   backup: section({
     enabled: flag,
     claimName: text,
@@ -140,5 +207,5 @@ const values = section({
 }).required({ brokerGroups: true });
 
 export function chartSchema() {
-  return JSON.stringify(z.toJSONSchema(values, { target: 'draft-7' }));
+  return JSON.stringify(z.toJSONSchema(values, { target: 'draft-7', io: 'input' }));
 }

@@ -13,6 +13,8 @@ const rendered = renderText({ cluster: 'kubernetes', broker: { spread: { nodes: 
   // kustomization.yaml combines both configuration files in one ConfigMap, and sets the image's tag.
   .replaceAll(/configMap: \{ name: \S+ \}/g, 'configMap: { name: config }')
   .replaceAll(/image: .*/g, 'image: flotilla')
+  // Servers resolve this name for their clients, so the short form works in any namespace.
+  .replaceAll('flotilla-{group}-client.flotilla.svc', 'g0=broker-client')
   .replaceAll('flotilla-g0', 'broker')
   .replaceAll(/\bflotilla-/g, '');
 

@@ -1,6 +1,9 @@
 # Generated from deploy/helm/flotilla by `npm run gen:manifests`.
 # Configuration shared by the brokers of one group. Each broker's name is its pod name (FLOTILLA_NAME).
 adminListen: 0.0.0.0:10913
+classic:
+  address: g0=broker-client:10911
+  vipPort: true
 cluster: kubernetes
 dataDir: /var/lib/flotilla
 group: g0

@@ -20,8 +20,10 @@ spec:
   publishNotReadyAddresses: true
   selector:
     app.kubernetes.io/name: broker
+  # A service mesh infers the protocol from the name or appProtocol, and the client port carries more than gRPC.
   ports:
-    - { name: grpc, port: 10911 }
+    - { name: tcp-client, port: 10911, appProtocol: tcp }
+    - { name: tcp-vip, port: 10909, appProtocol: tcp }
     - { name: peer, port: 10912 }
     - { name: admin, port: 10913 }
 ---
@@ -33,7 +35,20 @@ metadata:
 spec:
   selector:
     app.kubernetes.io/name: broker
-  ports: [{ name: grpc, port: 10911 }]
+  ports: [{ name: tcp-client, port: 10911, appProtocol: tcp }]
+---
+# The broker group's address in classic routes. Unlike a pod's address, it stays valid when a broker stops.
+apiVersion: v1
+kind: Service
+metadata:
+  name: broker-client
+spec:
+  selector:
+    app.kubernetes.io/name: broker
+  ports:
+    - { name: tcp-client, port: 10911, appProtocol: tcp }
+    # rocketmq-dashboard and old Java clients connect to the client port minus 2.
+    - { name: tcp-vip, port: 10909, appProtocol: tcp }
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -52,6 +67,8 @@ spec:
       labels:
         app.kubernetes.io/name: broker
     spec:
+      # Must cover the preStop hook and the shutdown, in which a broker moves its leadership and clients away.
+      terminationGracePeriodSeconds: 60
       enableServiceLinks: false
       automountServiceAccountToken: false
       securityContext:
@@ -63,33 +80,48 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       topologySpreadConstraints:
-        - maxSkew: 1
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: broker
+          maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
+        - labelSelector:
             matchLabels:
               app.kubernetes.io/name: broker
-        - maxSkew: 1
+          maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels:
-              app.kubernetes.io/name: broker
-      # Must be longer than stopTimeout, during which a broker transfers leadership and finishes its requests.
-      terminationGracePeriodSeconds: 60
       containers:
         - name: broker
           args: [broker, start, -c, /etc/flotilla/broker.yaml]
+          ports:
+            - { name: tcp-client, containerPort: 10911 }
+            - { name: tcp-vip, containerPort: 10909 }
+            - { name: peer, containerPort: 10912 }
+            - { name: admin, containerPort: 10913 }
+          startupProbe:
+            httpGet: { path: /startupz, port: admin }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
+          livenessProbe:
+            httpGet: { path: /livez, port: admin }
+            timeoutSeconds: 5
+          readinessProbe:
+            httpGet: { path: '/readyz', port: admin }
+            periodSeconds: 5
+            timeoutSeconds: 5
+          # The pod must leave its Services before SIGTERM makes it drain, or its clients could reconnect to it.
+          lifecycle:
+            preStop: { sleep: { seconds: 5 } }
+          image: flotilla
+          imagePullPolicy: IfNotPresent
           env:
             - name: FLOTILLA_NAME
               valueFrom:
-                fieldRef: { fieldPath: metadata.name }
-          ports:
-            - { name: grpc, containerPort: 10911 }
-            - { name: peer, containerPort: 10912 }
-            - { name: admin, containerPort: 10913 }
-          image: flotilla
-          imagePullPolicy: IfNotPresent
+                fieldRef:
+                  fieldPath: metadata.name
           resources:
             limits:
               memory: 2Gi
@@ -100,18 +132,6 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
-          startupProbe:
-            httpGet: { path: /startupz, port: admin }
-            periodSeconds: 2
-            timeoutSeconds: 5
-            failureThreshold: 300
-          livenessProbe:
-            httpGet: { path: /livez, port: admin }
-            timeoutSeconds: 5
-          readinessProbe:
-            httpGet: { path: /readyz, port: admin }
-            periodSeconds: 5
-            timeoutSeconds: 5
           volumeMounts:
             - { name: config, mountPath: /etc/flotilla, readOnly: true }
             - { name: data, mountPath: /var/lib/flotilla }

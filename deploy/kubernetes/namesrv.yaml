@@ -20,7 +20,7 @@ spec:
   selector:
     app.kubernetes.io/name: namesrv
   ports:
-    - { name: grpc, port: 9876 }
+    - { name: tcp-client, port: 9876, appProtocol: tcp }
     - { name: admin, port: 9877 }
 ---
 # Clients inside Kubernetes connect to this Service at flotilla.flotilla.svc:9876
@@ -31,7 +31,7 @@ metadata:
 spec:
   selector:
     app.kubernetes.io/name: namesrv
-  ports: [{ name: grpc, port: 9876 }]
+  ports: [{ name: tcp-client, port: 9876, appProtocol: tcp }]
 ---
 # The dashboard. A login is valid on one NameServer only, so each client stays on one pod.
 apiVersion: v1
@@ -72,25 +72,40 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       topologySpreadConstraints:
-        - maxSkew: 1
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: namesrv
+          maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
+        - labelSelector:
             matchLabels:
               app.kubernetes.io/name: namesrv
-        - maxSkew: 1
+          maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels:
-              app.kubernetes.io/name: namesrv
       terminationGracePeriodSeconds: 30
       containers:
         - name: namesrv
           args: [namesrv, start, -c, /etc/flotilla/namesrv.yaml]
           ports:
-            - { name: grpc, containerPort: 9876 }
+            - { name: tcp-client, containerPort: 9876 }
             - { name: admin, containerPort: 9877 }
+          startupProbe:
+            httpGet: { path: /startupz, port: admin }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 30
+          livenessProbe:
+            httpGet: { path: /livez, port: admin }
+            timeoutSeconds: 5
+          readinessProbe:
+            httpGet: { path: '/readyz?routed', port: admin }
+            periodSeconds: 5
+            timeoutSeconds: 5
+          # The pod must leave its Services before SIGTERM makes it drain, or its clients could reconnect to it.
+          lifecycle:
+            preStop: { sleep: { seconds: 5 } }
           image: flotilla
           imagePullPolicy: IfNotPresent
           resources:
@@ -103,18 +118,6 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
-          startupProbe:
-            httpGet: { path: /startupz, port: admin }
-            periodSeconds: 2
-            timeoutSeconds: 5
-            failureThreshold: 30
-          livenessProbe:
-            httpGet: { path: /livez, port: admin }
-            timeoutSeconds: 5
-          readinessProbe:
-            httpGet: { path: /readyz, port: admin }
-            periodSeconds: 5
-            timeoutSeconds: 5
           volumeMounts:
             - { name: config, mountPath: /etc/flotilla, readOnly: true }
       volumes:

@@ -11,7 +11,8 @@ spec:
       app.kubernetes.io/name: broker
   policyTypes: [Ingress]
   ingress:
-    - ports: [{ port: grpc }, { port: admin }]
+    # The client port is given by number, because the pods of earlier releases have another name for it.
+    - ports: [{ port: 10911 }, { port: 10909 }, { port: admin }]
     - ports: [{ port: peer }]
       from:
         - podSelector:

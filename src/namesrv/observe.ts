@@ -6,8 +6,10 @@ import { observeProcess } from '../metrics/process-metrics.ts';
 import type { ResourceStack } from '../lifecycle/resource-stack.ts';
 import type { Security } from '../gateway/access/security.ts';
 import { openFiles } from '../runtime/open-files.ts';
+import { systemClock } from '../runtime/clock.ts';
 import type { NameService } from './name-service.ts';
 import type { Registry } from './registry.ts';
+import { routesCheck } from './routes-check.ts';
 
 function observeRegistry(metrics: Metrics, registry: Registry, service: NameService): void {
   metrics.observe('flotilla_namesrv_brokers', () => registry.brokers);
@@ -24,7 +26,7 @@ function observeRegistry(metrics: Metrics, registry: Registry, service: NameServ
 
 /**
  * Serves the health probes and metrics over HTTP. A NameServer is ready as soon as it listens. Readiness must not depend on
- * brokers, because brokers wait for the NameServer.
+ * brokers, because brokers wait for the NameServer. Only `/readyz?routed`, which selects NameServers for clients, waits for them.
  */
 export async function serveAdmin(
   address: string,
@@ -48,7 +50,8 @@ export async function serveAdmin(
     name: 'serving',
     failure: () => (service.closed ? 'the process is stopping' : listening.failure()),
   };
-  const checks = { live: [], ready: [serving], startup: [listening] };
+  const routed = [routesCheck(() => registry.view, systemClock)];
+  const checks = { live: [], ready: [serving], routed, startup: [listening] };
   const http = resources.use(
     await AdminHttp.listen(address, {
       nameServers: () =>

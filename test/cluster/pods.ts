@@ -27,7 +27,7 @@ const volumeSpec = z.union([
   z.object({ name: z.string(), configMap: z.object({ name: z.string() }) }),
   z.object({
     name: z.string(),
-    secret: z.object({ secretName: z.string(), defaultMode: z.number(), items }),
+    secret: z.object({ secretName: z.string(), defaultMode: z.number(), items: items.optional() }),
   }),
   z.object({ name: z.string(), persistentVolumeClaim: z.object({ claimName: z.string() }) }),
 ]);
@@ -195,7 +195,7 @@ export class Pods {
         ...pods
           .filter((pod) => pod.serviceName === name)
           .map((pod) => line(pod, `${pod.name}.${name}.flotilla.svc`)),
-        ...pods.slice(0, 1).map((pod) => line(pod, [`${name}.flotilla.svc`, ...aliases].join(' '))),
+        ...pods.slice(0, 1).map((pod) => line(pod, [`${name}.flotilla.svc`, name, ...aliases].join(' '))),
       ];
     });
     return services.join('');
@@ -231,9 +231,11 @@ export class Pods {
       return volumes.project(found(configMap, `ConfigMap ${name}`).data, 0o644, fsGroup);
     }
     const { secret } = volume;
-    const files = secret.items.map(({ key, path }): [string, string] => [
+    const stored = found(volumes.secrets.get(secret.secretName), `Secret ${secret.secretName}`);
+    const selected = secret.items ?? Object.keys(stored).map((key) => ({ key, path: key }));
+    const files = selected.map(({ key, path }): [string, string] => [
       path,
-      found(volumes.secrets.get(secret.secretName)?.[key], `${key} in the Secret ${secret.secretName}`),
+      found(stored[key], `${key} in the Secret ${secret.secretName}`),
     ]);
     return volumes.project(Object.fromEntries(files), secret.defaultMode, fsGroup);
   }

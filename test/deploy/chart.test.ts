@@ -1,10 +1,12 @@
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { parse, parseAllDocuments } from 'yaml';
 import { z } from 'zod';
+import { resolveBrokerConfig } from '../../src/config/broker-config.ts';
 import { sections } from '../../src/dashboard/sections.ts';
+import { tempDir } from '../support/temp-dir.ts';
 import { hasHelm, renderText, root } from './helm.ts';
 
 const helmTest = hasHelm ? test : test.skip;
@@ -65,19 +67,23 @@ helmTest('one value adds a broker group, and changes no existing object', (t) =>
   t.deepEqual([...after.keys()].filter((name) => !before.has(name)).sort(), [
     'ConfigMap/flotilla-g1',
     'PodDisruptionBudget/flotilla-g1',
+    'Service/flotilla-g1-client',
     'StatefulSet/flotilla-g1',
   ]);
   t.like(after.get('StatefulSet/flotilla-g1'), { spec: { replicas: 5 } });
 });
 
-helmTest('a configuration change restarts the brokers, but a change of size or join does not', (t) => {
-  const pod = (g0: object): unknown =>
-    z
-      .object({ spec: z.object({ template: z.unknown() }) })
-      .parse(render({ brokerGroups: { g0 } }).get('StatefulSet/flotilla-g0'));
-  t.deepEqual(pod({ join: true, size: 5 }), pod({}));
-  t.notDeepEqual(pod({ config: { log: { level: 'debug' } } }), pod({}));
-});
+helmTest(
+  'a configuration change restarts the brokers, but a change of size, join or NameServers does not',
+  (t) => {
+    const pod = (g0: object, namesrv = {}): unknown =>
+      z
+        .object({ spec: z.object({ template: z.unknown() }) })
+        .parse(render({ brokerGroups: { g0 }, namesrv }).get('StatefulSet/flotilla-g0'));
+    t.deepEqual(pod({ join: true, size: 5 }, { replicas: 3 }), pod({}));
+    t.notDeepEqual(pod({ config: { log: { level: 'debug' } } }), pod({}));
+  },
+);
 
 helmTest('Prometheus receives the alert rules and the job name that they select', (t) => {
   const objects = render({ monitoring: { serviceMonitor: { enabled: true }, grafana: { enabled: true } } });
@@ -98,10 +104,13 @@ helmTest('each external address has a Service and is covered by the certificate'
     external: { enabled: true, hosts: ['mq.example.com', '192.0.2.1'] },
   });
   t.like(objects.get('Service/flotilla-external'), {
-    spec: { ports: [{ port: 10_911, targetPort: 'grpc' }] },
+    spec: { ports: [{ port: 10_911, targetPort: 10_911 }] },
   });
   t.like(objects.get('Service/flotilla-g1-classic'), {
-    spec: { selector: { 'flotilla/broker-group': 'g1' }, ports: [{ port: 9000 }] },
+    spec: {
+      selector: { 'flotilla/broker-group': 'g1' },
+      ports: [{ port: 9000 }, { port: 8998, targetPort: 10_909 }],
+    },
   });
   t.regex(
     JSON.stringify(objects.get('ConfigMap/flotilla-g0')),
@@ -114,6 +123,118 @@ helmTest('each external address has a Service and is covered by the certificate'
   t.deepEqual(spec.ipAddresses, ['127.0.0.1', '192.0.2.1']);
   for (const name of ['mq.example.com', 'g1.example.com', 'localhost', 'flotilla.flotilla.svc'])
     t.true(spec.dnsNames.includes(name), name);
+});
+
+helmTest('a broker accepts the configuration that the chart renders', (t) => {
+  const config = {
+    commitLog: {
+      cacheBytes: '1GB',
+      retention: { maxBytes: '150Gi', maxAge: '1w', minSegments: '3' },
+      disk: { softLimit: '85%' },
+    },
+    transactions: { maxAge: '1h30m' },
+    consumerGroups: { idleExpiry: 'never' },
+    limits: { retained: 2_000_000 },
+    sends: { avoid: '1s=2s, 3s=1m' },
+    log: { level: 'INFO' },
+    dashboardUrl: '',
+  };
+  const objects = render({
+    external: { enabled: true, allowUnauthenticated: true },
+    brokerGroups: { g1: {} },
+    broker: { config, classic: { address: '{group}.example.com:9000' } },
+  });
+  const data = z.object({ 'broker.yaml': z.string() }).parse(objects.get('ConfigMap/flotilla-g0')?.['data']);
+  const file = join(tempDir(t), 'broker.yaml');
+  writeFileSync(file, data['broker.yaml']);
+  t.like(resolveBrokerConfig({ file, env: { FLOTILLA_NAME: 'flotilla-g0-0' } }), {
+    classic: { address: ['g0=g0.example.com:9000', 'g1=g1.example.com:9000'], vipPort: true },
+  });
+});
+
+helmTest('the chart names each setting whose value has the wrong syntax', (t) => {
+  const config = {
+    commitLog: {
+      cacheBytes: '1Gig',
+      retention: { maxBytes: 150, maxAge: '1y', minSegments: 0 },
+      disk: { softLimit: '0.9' },
+    },
+    consumerGroups: { idleExpiry: 'soon' },
+    sends: { avoid: 'slow' },
+    log: { level: 'verbose' },
+    dashboardUrl: 'example.com',
+    internalAddresses: ['example.com'],
+  };
+  const { message } = t.throws(() => renderText({ brokerGroups: { g1: { config } } }));
+  for (const [, key = ''] of JSON.stringify(config).matchAll(/"(\w+)":/g)) t.true(message.includes(key), key);
+});
+
+helmTest('classic routes list a Service, which a broker leaves before it stops', (t) => {
+  const objects = render({});
+  for (const name of ['g0', 'namesrv']) {
+    t.regex(
+      JSON.stringify(objects.get(`ConfigMap/flotilla-${name}`)),
+      /address: flotilla-\{group\}-client.flotilla.svc:10911/,
+    );
+    t.regex(
+      JSON.stringify(objects.get(`StatefulSet/flotilla-${name}`)),
+      /"preStop":\{"sleep":\{"seconds":5\}/,
+    );
+  }
+  t.like(objects.get('Service/flotilla-g0-client')?.['spec'], {
+    selector: { 'flotilla/broker-group': 'g0' },
+    publishNotReadyAddresses: undefined,
+    ports: [{ name: 'tcp-client', port: 10_911 }, { port: 10_909 }],
+  });
+  t.notRegex(JSON.stringify([...objects]), /"grpc/);
+  const off = { preStopSeconds: 0 };
+  t.notRegex(
+    renderText({ classicRoutes: 'pods', brokerGroups: { g0: off }, namesrv: off }),
+    /\{group\}|preStop:/,
+  );
+});
+
+helmTest('the extension points reach every object and pod', (t) => {
+  const values = z.looseObject({}).parse(parse(read('../test/deploy/machine/values/extensions.yaml')));
+  const restore = { enabled: true, claimName: 'backup', directory: 'old' };
+  const objects = new Map([
+    ...render({ ...values, restore, brokerGroups: { g0: { join: true } } }),
+    ...render({
+      ...values,
+      security,
+      external: { enabled: true },
+      monitoring: { serviceMonitor: { enabled: true } },
+    }),
+  ]);
+  for (const name of [
+    'ServiceAccount/mq',
+    'ConfigMap/mq-text',
+    'ConfigMap/mq-mapping',
+    'Job/mq-apply',
+    'Job/mq-g0-restore',
+  ])
+    t.true(objects.has(name), name);
+  const inEveryPod = [
+    '"serviceAccountName":"mq"',
+    '@sha256:',
+    '"TZ"',
+    '"envFrom"',
+    '"emptyDir"',
+    '"/scratch"',
+    '"prepare"',
+    '"nodeAffinity"',
+  ];
+  for (const [name, object] of objects) {
+    const text = JSON.stringify(object);
+    t.regex(name, /\/(data-)?mq\b/);
+    t.like(object.metadata, { labels: { team: 'payments' } }, name);
+    t.notRegex(text, /flotilla-(g0|namesrv|brokers)|"(selector|matchLabels)":\{[^}]*"team"/);
+    if (/Job|Pod$|StatefulSet/.test(object.kind))
+      for (const part of inEveryPod) t.true(text.includes(part), `${name} has ${part}`);
+  }
+  const brokers = JSON.stringify(objects.get('StatefulSet/mq-g0'));
+  t.regex(brokers, /"topologyKey":"rack".*"topologyKey":"kubernetes.io\/hostname"/);
+  t.regex(brokers, /FLOTILLA_NAME.*"sidecar"/);
 });
 
 const mistakes: readonly (readonly [values: object, message: RegExp])[] = [
@@ -132,6 +253,10 @@ const mistakes: readonly (readonly [values: object, message: RegExp])[] = [
   [{ ingress: { enabled: true, host: 'mq.example.com' } }, /only over TLS/],
   [{ broker: { classic: { address: 'mq.example.com:1' } } }, /requires external.enabled/],
   [{ security: { tls: { ...certManager, secretName: 'tls' } } }, /not both/],
+  [{ image: { repository: 'flotilla', digest: 'latest' } }, /digest/],
+  [{ serviceAccount: { annotations: { role: 'mq' } } }, /serviceAccount.create/],
+  [{ apply: { prune: ['topics'], allowDataLoss: true } }, /would delete all topics/],
+  [{ apply: { prune: ['topics'], topics: { orders: {} } } }, /allowDataLoss/],
   [{ backup: { enabled: true } }, /backup.claimName/],
   [{ restore: { enabled: true, claimName: 'backup', directory: 'old' } }, /g0.join=true/],
 ];

@@ -44,6 +44,7 @@ test('a NameServer serves the view and the health of its process', async (t) => 
     maxDelayMs: 1000,
     logLevel: 'silent',
   });
+  t.is((await fetch(`http://${server.adminAddress ?? ''}/readyz?routed`)).status, 503);
   server.registry.join(
     identity('b0'),
     report(3, 'b0', { role: 'LEADER', topics: new Map([['x', topic('x')]]) }),

@@ -5,12 +5,35 @@ image:
   repository: ''
   # Default: the chart's appVersion.
   tag: ''
+  # Pins the image, for example sha256:0123... It takes precedence over the tag.
+  digest: ''
   pullPolicy: IfNotPresent
   # Names of Secrets with registry credentials.
   pullSecrets: []
 
 # The cluster's name, which is stored on every volume and must never change. Default: the release name.
 cluster: ''
+
+# Replaces flotilla in the app.kubernetes.io/name label, and is appended to the release name in object names. Must never change.
+nameOverride: ''
+# The prefix of all object names. Must never change. Default: the release name.
+fullnameOverride: ''
+# Labels for the chart's objects and pods. They never become part of a selector.
+commonLabels: {}
+
+# The service account of all pods. Flotilla itself does not use the Kubernetes API.
+serviceAccount:
+  create: false
+  # Default: the prefix of the object names if create is true, and otherwise the namespace's default account.
+  name: ''
+  annotations: {}
+  automountServiceAccountToken: false
+
+# Additional Kubernetes objects, as mappings or strings. Helm renders each one as a template.
+extraObjects: []
+
+# What the routes of classic RocketMQ clients list: one Service per broker group (service), or each broker's pod (pods).
+classicRoutes: service
 
 # One entry per broker group. An entry can override any value under `broker`, for example `g1: { size: 5 }`.
 brokerGroups:
@@ -41,7 +64,9 @@ broker:
     enabled: true
     # Must leave a majority: 1, or 2 in a group of five.
     maxUnavailable: 1
-  # Must be longer than the stopTimeout configuration key (15 s by default).
+  # How long a terminating pod keeps serving, so that Services and load balancers can remove it before it drains.
+  preStopSeconds: 5
+  # Must be longer than preStopSeconds plus the configuration keys drainTimeout and stopTimeout.
   terminationGracePeriodSeconds: 60
   # The startup probe allows this much time for recovery from disk.
   startupTimeoutSeconds: 600
@@ -60,6 +85,17 @@ broker:
   priorityClassName: ''
   podAnnotations: {}
   podLabels: {}
+  # Added to the anti-affinity rule of spread.nodes.
+  affinity: {}
+  # Replaces the constraints that `spread` generates. labelSelector defaults to the group's pods.
+  topologySpreadConstraints: []
+  # These lists have the format of the Kubernetes fields, and are added to the chart's own entries.
+  extraEnv: []
+  extraEnvFrom: []
+  extraVolumes: []
+  extraVolumeMounts: []
+  extraInitContainers: []
+  extraContainers: []
 
 # Values with the same name as under `broker` have the same meaning.
 namesrv:
@@ -73,6 +109,7 @@ namesrv:
   disruptionBudget:
     enabled: true
     maxUnavailable: 1
+  preStopSeconds: 5
   terminationGracePeriodSeconds: 30
   startupTimeoutSeconds: 60
   config: {}
@@ -81,6 +118,14 @@ namesrv:
   priorityClassName: ''
   podAnnotations: {}
   podLabels: {}
+  affinity: {}
+  topologySpreadConstraints: []
+  extraEnv: []
+  extraEnvFrom: []
+  extraVolumes: []
+  extraVolumeMounts: []
+  extraInitContainers: []
+  extraContainers: []
 
 # Configuration keys for both brokers and NameServers, for example `dashboard: read` or `log: { level: debug }`.
 config: {}
@@ -190,6 +235,21 @@ monitoring:
     enabled: false
     labels: { grafana_dashboard: '1' }
 
+# Topics, consumer groups and users, in the format of docs/operations/apply.md. If any are declared, a Job runs `flotilla apply`
+# after every installation and upgrade.
+apply:
+  # For example `orders: { type: FIFO, retention: 1w }`.
+  topics: {}
+  consumerGroups: {}
+  users: {}
+  # Names of Secrets with the users' secret keys. A user's secretFile is /etc/flotilla-secrets/SECRET/KEY.
+  secrets: []
+  # The kinds whose undeclared objects are deleted: topics, consumerGroups or users. Requires allowDataLoss.
+  prune: []
+  # Confirms pruning, and changes that delete stored messages, such as a shorter retention.
+  allowDataLoss: false
+  timeoutSeconds: 600
+
 # A CronJob that backs up every broker group incrementally.
 backup:
   enabled: false
@@ -210,7 +270,7 @@ restore:
   # Confirms that the new cluster has the original cluster's name. The original brokers must then never run again.
   reuseClusterName: false
 
-# The pods that run CLI commands: backup, restore and `helm test`.
+# The pods that run CLI commands: apply, backup, restore and `helm test`.
 jobs:
   resources:
     requests: { cpu: 100m, memory: 256Mi }
@@ -220,3 +280,9 @@ jobs:
   priorityClassName: ''
   podAnnotations: {}
   podLabels: {}
+  affinity: {}
+  extraEnv: []
+  extraEnvFrom: []
+  extraVolumes: []
+  extraVolumeMounts: []
+  extraInitContainers: []

@@ -52,6 +52,13 @@ report_ready() {
     k patch pod "$pod" --subresource status --patch '{"status":{"phase":"Running","conditions":[{"type":"Ready","status":"True"}]}}' >/dev/null
   done
 }
+# Usage: report_success JOB
+# Waits for the Job's pod and reports that it succeeded, as a kubelet would.
+report_success() {
+  eventually 1 k get job "$1" --ignore-not-found --output 'jsonpath={.status.active}'
+  k patch pod "$(names pods --selector "job-name=$1" --field-selector status.phase=Pending)" --subresource status \
+    --patch '{"status":{"phase":"Succeeded"}}' >/dev/null
+}
 
 echo 'the pod policy and strict validation are in force'
 namespace=default
@@ -62,15 +69,17 @@ echo 'the default values install, and the pods are admitted'
 install plain
 eventually 'flotilla-g0-0 flotilla-g0-1 flotilla-g0-2 flotilla-namesrv-0 flotilla-namesrv-1' names pods
 
-echo 'one value adds a broker group and restarts no pod'
+echo 'adding a broker group or a NameServer restarts no pod'
 before=$(revisions)
-release --set-json 'brokerGroups.g1={}' >/dev/null
+release --set-json 'brokerGroups.g1={}' --set namesrv.replicas=3 >/dev/null
 eventually 'flotilla-g1-0 flotilla-g1-1 flotilla-g1-2' names pods --selector flotilla/broker-group=g1
 [ "$(revisions)" = "$before" ] || fail 'adding a broker group changed the existing pods'
 
 echo 'upgrades that endanger data are refused'
 refused 'cannot be renamed' release --reuse-values --set cluster=other
 refused 'requires brokerGroups.g0.join=true' release --reuse-values --set brokerGroups.g0.size=5
+refused 'cannot change, because' release --reuse-values --set fullnameOverride=other
+refused 'cannot change, because' release --reuse-values --set fullnameOverride=flotilla,nameOverride=other
 refused 'omit the broker group g1' release --reset-values
 refused 'cannot change the storage' release --reuse-values --set broker.storage.size=100Gi
 refused 'cannot change the storage' release --reuse-values --set broker.storage.className=fast
@@ -151,15 +160,37 @@ eventually '' names pods --selector app.kubernetes.io/component=broker
 volume() { k get persistentvolumeclaim data-flotilla-g0-0 --output 'jsonpath={.metadata.uid}{.metadata.deletionTimestamp}'; }
 restored=$(volume)
 refused 'has not completed' release --reuse-values --set restore.enabled=false
-# Reports that the restore pod succeeded, as a kubelet would.
-k patch pod "$(names pods --selector app.kubernetes.io/component=restore)" --subresource status --patch '{"status":{"phase":"Succeeded"}}' >/dev/null
+report_success flotilla-g0-restore
 k wait --for=condition=complete --timeout=2m job --selector app.kubernetes.io/instance=flotilla >/dev/null
 release --reuse-values --set restore.enabled=false >/dev/null
 eventually "$(echo flotilla-g0-{0..2})" names pods --selector app.kubernetes.io/component=broker
 [ "$(volume)" = "$restored" ] || fail 'the restored volume was deleted'
 
-echo 'the plain manifests apply'
+echo 'the extension points install, and Helm waits for the apply Job after an installation and an upgrade'
+namespace=extensions
+# The API server admits a pod only if its service account exists, so a dry run is possible only after the installation.
+release --create-namespace --values "$here/values/extensions.yaml" >/dev/null &
+report_success mq-apply
+wait $!
+render --values "$here/values/extensions.yaml" | k apply --server-side --force-conflicts --dry-run=server --validate=strict --warnings-as-errors --filename - >/dev/null
+eventually "$(echo mq-g0-{0..2} mq-namesrv-{0,1})" names pods
+refused 'post-upgrade hooks failed' release --reuse-values --set apply.timeoutSeconds=1
+
+echo 'the released chart upgrades, with its own values or the new defaults, and rolls back'
+released=$cache/control-plane/released
+mkdir "$released"
+git archive 0fa02600 deploy | tar -x -C "$released"
+chart=$released/$chart install released --values "$here/values/operators.yaml"
+release --reuse-values >/dev/null
+reused=$(helm --namespace "$namespace" get manifest flotilla)
+release --values "$here/values/operators.yaml" >/dev/null
+[ "$(helm --namespace "$namespace" get manifest flotilla)" = "$reused" ] || fail '--reuse-values does not apply the new defaults'
+eventually 'tcp-client' k get service flotilla --output 'jsonpath={.spec.ports[*].name}'
+helm --namespace "$namespace" rollback flotilla 1 >/dev/null
+
+echo 'the plain manifests apply over those of the last release'
 namespace=flotilla
+kubectl apply --kustomize "$released/deploy/kubernetes" >/dev/null
 kubectl apply --validate=strict --warnings-as-errors --kustomize deploy/kubernetes >/dev/null
 eventually "$(echo broker-{0..2} namesrv-{0,1})" names pods
 

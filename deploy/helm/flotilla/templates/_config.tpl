@@ -1,6 +1,10 @@
 {{/* The configuration keys that brokers and NameServers share. */}}
 {{- define "flotilla.sharedConfig" -}}
 cluster: {{ include "flotilla.cluster" . | quote }}
+{{- if ne (.Values.classicRoutes | default "service") "pods" }}
+classic:
+  address: {{ include "flotilla.fullname" . }}-{group}-client.{{ .Release.Namespace }}.svc:10911
+{{- end }}
 {{- if .Values.security.auth.secretName }}
 auth:
   enabled: true
@@ -35,7 +39,6 @@ peerTls:
 {{/* The keys of a broker group whose change requires a restart. Takes (list ROOT GROUP_NAME GROUP_VALUES). */}}
 {{- define "flotilla.brokerConfig" -}}
 {{- $root := first . }}
-{{- $release := $root.Release }}
 {{- $config := include "flotilla.sharedConfig" $root | fromYaml }}
 {{- $_ := set $config "group" (index . 1) }}
 {{- $_ = set $config "dataDir" "/var/lib/flotilla" }}
@@ -45,30 +48,34 @@ peerTls:
 {{- range $protocol, $port := include "flotilla.protocolPorts" $root | fromYaml }}
   {{- $_ = set $config $protocol (dict "listen" (print "0.0.0.0:" $port)) }}
 {{- end }}
-{{- $namesrv := list }}
-{{- range until (int $root.Values.namesrv.replicas) }}
-  {{- $namesrv = append $namesrv (printf "%s-namesrv-%d.%s-namesrvs.%s.svc:9876" $release.Name . $release.Name $release.Namespace) }}
-{{- end }}
-{{- $_ = set $config "namesrv" $namesrv }}
 {{- $classic := list }}
 {{- range $name, $address := include "flotilla.classicAddresses" $root | fromYaml }}
   {{- $classic = append $classic (print $name "=" $address) }}
 {{- end }}
-{{- with $classic }}{{ $_ = set $config "classic" (dict "address" .) }}{{ end }}
+{{- $config = merge $config (dict "classic" (dict "vipPort" true)) }}
+{{- with $classic }}{{ $_ = set $config.classic "address" (join " " .) }}{{ end }}
 {{- mergeOverwrite $config (deepCopy $root.Values.config) (last .).config | toYaml }}
 {{- end }}
 
-{{/* The keys that only a broker with an empty volume needs. Takes (list ROOT GROUP_NAME GROUP_VALUES). */}}
-{{- define "flotilla.bootstrapConfig" -}}
-{{- $release := (first .).Release }}
+{{/*
+The keys whose change needs no restart: a broker reloads namesrv, and uses the others only if its volume is empty.
+Takes (list ROOT GROUP_NAME GROUP_VALUES).
+*/}}
+{{- define "flotilla.topologyConfig" -}}
+{{- $fullname := include "flotilla.fullname" (first .) }}
+{{- $namespace := (first .).Release.Namespace }}
+namesrv:
+{{- range until (int (first .).Values.namesrv.replicas) }}
+  - {{ $fullname }}-namesrv-{{ . }}.{{ $fullname }}-namesrvs.{{ $namespace }}.svc:9876
+{{- end }}
 {{- if (last .).join }}
 raft: { join: true }
 {{- end }}
 members:
 {{- range until (int (last .).size) }}
-  {{- $pod := printf "%s-%s-%d" $release.Name (index $ 1) . }}
+  {{- $pod := printf "%s-%s-%d" $fullname (index $ 1) . }}
   - name: {{ $pod }}
-    peerAddress: {{ $pod }}.{{ $release.Name }}-brokers.{{ $release.Namespace }}.svc:10912
-    clientAddress: {{ $pod }}.{{ $release.Name }}-brokers.{{ $release.Namespace }}.svc:10911
+    peerAddress: {{ $pod }}.{{ $fullname }}-brokers.{{ $namespace }}.svc:10912
+    clientAddress: {{ $pod }}.{{ $fullname }}-brokers.{{ $namespace }}.svc:10911
 {{- end }}
 {{- end }}

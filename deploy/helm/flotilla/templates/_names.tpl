@@ -1,4 +1,26 @@
-{{/* Names, labels and values that several templates derive. A template takes the root context unless it says otherwise. */}}
+{{/*
+Names, labels and values that several templates derive. A template takes the root context unless it says otherwise.
+
+`helm upgrade --reuse-values` keeps the defaults of the installed chart, so all templates must work without the values that
+an earlier chart did not have.
+*/}}
+
+{{- define "flotilla.name" -}}
+{{ .Values.nameOverride | default "flotilla" }}
+{{- end }}
+
+{{/* The prefix of all object names. */}}
+{{- define "flotilla.fullname" -}}
+{{- $name := .Values.nameOverride | default "" }}
+{{- .Values.fullnameOverride | default (contains $name .Release.Name | ternary .Release.Name (print .Release.Name "-" $name)) }}
+{{- end }}
+
+{{/* The name of the pods' service account, or nothing if they use the namespace's default. */}}
+{{- define "flotilla.serviceAccount" -}}
+{{- with .Values.serviceAccount }}
+{{- if .name }}{{ .name }}{{ else if .create }}{{ include "flotilla.fullname" $ }}{{ end }}
+{{- end }}
+{{- end }}
 
 {{- define "flotilla.cluster" -}}
 {{ .Values.cluster | default .Release.Name }}
@@ -6,11 +28,16 @@
 
 {{/* The address that clients inside Kubernetes use. */}}
 {{- define "flotilla.address" -}}
-{{ .Release.Name }}.{{ .Release.Namespace }}.svc:9876
+{{ include "flotilla.fullname" . }}.{{ .Release.Namespace }}.svc:9876
 {{- end }}
 
+{{/* The labels of an object. The chart's own labels take precedence over commonLabels. */}}
 {{- define "flotilla.labels" -}}
-app.kubernetes.io/name: flotilla
+{{ merge (include "flotilla.chartLabels" . | fromYaml) (.Values.commonLabels | default dict) | toYaml }}
+{{- end }}
+
+{{- define "flotilla.chartLabels" -}}
+app.kubernetes.io/name: {{ include "flotilla.name" . | quote }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version | replace "+" "_" }}
@@ -18,7 +45,7 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version | replace "+" "_" }}
 
 {{/* Selects the pods of a component, or of one broker group. Takes (list ROOT COMPONENT [GROUP]). */}}
 {{- define "flotilla.selector" -}}
-app.kubernetes.io/name: flotilla
+app.kubernetes.io/name: {{ include "flotilla.name" (first .) | quote }}
 app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}
 app.kubernetes.io/component: {{ index . 1 }}
 {{- range slice . 2 }}
@@ -47,7 +74,7 @@ flotilla/broker-group: {{ quote . }}
 {{/* The name of the Secret with a certificate, or nothing if that kind of TLS is off. Takes (list ROOT "tls"|"peerTls"). */}}
 {{- define "flotilla.tlsSecret" -}}
 {{- $tls := get (first .).Values.security (last .) }}
-{{- if $tls.certManager.enabled }}{{ (first .).Release.Name }}-{{ kebabcase (last .) }}{{ else }}{{ $tls.secretName }}{{ end }}
+{{- if $tls.certManager.enabled }}{{ include "flotilla.fullname" (first .) }}-{{ kebabcase (last .) }}{{ else }}{{ $tls.secretName }}{{ end }}
 {{- end }}
 
 {{/* Maps each enabled optional protocol to its port on the brokers. */}}

@@ -1,8 +1,25 @@
+{{/* Takes a dict, and renders its fields that are not empty, each on a new line. */}}
+{{- define "flotilla.fields" -}}
+{{- range $field, $value := . }}
+{{- if $value }}
+{{ dict $field $value | toYaml }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Takes a list, which may be empty, and renders its items, each on a new line. */}}
+{{- define "flotilla.items" -}}
+{{- with . }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}
+
 {{/* The fields that all pods have. Takes (list ROOT POD_VALUES). */}}
 {{- define "flotilla.podSpec" -}}
 {{- $values := (first .).Values -}}
 enableServiceLinks: false
-automountServiceAccountToken: false
+automountServiceAccountToken: {{ ($values.serviceAccount).automountServiceAccountToken | default false }}
+{{- include "flotilla.fields" (dict "serviceAccountName" (include "flotilla.serviceAccount" (first .))) }}
 securityContext: {{- toYaml $values.security.podSecurityContext | nindent 2 }}
 {{- with $values.image.pullSecrets }}
 imagePullSecrets:
@@ -10,77 +27,70 @@ imagePullSecrets:
   - name: {{ quote . }}
   {{- end }}
 {{- end }}
-{{- range $field, $value := pick (last .) "nodeSelector" "tolerations" "priorityClassName" }}
-{{- if $value }}
-{{ dict $field $value | toYaml }}
-{{- end }}
-{{- end }}
+{{- include "flotilla.fields" (pick (last .) "nodeSelector" "tolerations" "priorityClassName" "affinity" "topologySpreadConstraints") }}
 {{- end }}
 
-{{/* The fields that all containers have. Takes (list ROOT POD_VALUES). */}}
+{{/* The fields that all containers have. Takes (list ROOT POD_VALUES [ENV_VARIABLE...]). Ends with its volumeMounts. */}}
 {{- define "flotilla.container" -}}
 {{- $root := first . }}
+{{- $pod := index . 1 }}
 {{- $image := $root.Values.image }}
 {{- $repository := required "set image.repository to the image that you built from deploy/Dockerfile" $image.repository -}}
-image: {{ print $repository ":" ($image.tag | default $root.Chart.AppVersion) | quote }}
+image: {{ print $repository ":" ($image.tag | default $root.Chart.AppVersion) (empty $image.digest | ternary "" (print "@" $image.digest)) | quote }}
 imagePullPolicy: {{ $image.pullPolicy }}
-resources: {{- toYaml (last .).resources | nindent 2 }}
+{{- include "flotilla.fields" (dict "env" (concat (slice . 2) ($pod.extraEnv | default list)) "envFrom" $pod.extraEnvFrom) }}
+resources: {{- toYaml $pod.resources | nindent 2 }}
 securityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true
   capabilities: { drop: [ALL] }
+volumeMounts: {{- include "flotilla.items" $pod.extraVolumeMounts | indent 2 }}
 {{- end }}
 
-{{/* Takes the pod's values. */}}
-{{- define "flotilla.probes" -}}
+{{/* A server's probes and preStop hook. Takes (list POD_VALUES READINESS_PATH). */}}
+{{- define "flotilla.lifecycle" -}}
+{{- $pod := first . -}}
 startupProbe:
   httpGet: { path: /startupz, port: admin }
   periodSeconds: 2
   timeoutSeconds: 5
-  failureThreshold: {{ div (add1 .startupTimeoutSeconds) 2 }}
+  failureThreshold: {{ div (add1 $pod.startupTimeoutSeconds) 2 }}
 livenessProbe:
   httpGet: { path: /livez, port: admin }
   timeoutSeconds: 5
 readinessProbe:
-  httpGet: { path: /readyz, port: admin }
+  httpGet: { path: {{ last . | quote }}, port: admin }
   periodSeconds: 5
   timeoutSeconds: 5
+{{- with min (dig "preStopSeconds" 5 $pod) $pod.terminationGracePeriodSeconds }}
+# The pod must leave its Services before SIGTERM makes it drain, or its clients could reconnect to it.
+lifecycle:
+  preStop: { sleep: { seconds: {{ . }} } }
+{{- end }}
 {{- end }}
 
-{{/* Spreads the selected pods over nodes and zones. Takes (list SPREAD_VALUES SELECTOR). */}}
-{{- define "flotilla.spread" -}}
-{{- $spread := first . }}
-{{- $selector := index . 1 }}
-{{- if or (ne $spread.zones "none") (eq $spread.nodes "preferred") }}
-topologySpreadConstraints:
-  {{- if ne $spread.zones "none" }}
-  - maxSkew: 1
-    topologyKey: topology.kubernetes.io/zone
-    {{- if eq $spread.zones "required" }}
-    whenUnsatisfiable: DoNotSchedule
-    minDomains: 3
-    {{- else }}
-    whenUnsatisfiable: ScheduleAnyway
-    {{- end }}
-    labelSelector:
-      matchLabels: {{- $selector | nindent 8 }}
-  {{- end }}
-  {{- if eq $spread.nodes "preferred" }}
-  - maxSkew: 1
-    topologyKey: kubernetes.io/hostname
-    whenUnsatisfiable: ScheduleAnyway
-    labelSelector:
-      matchLabels: {{- $selector | nindent 8 }}
-  {{- end }}
+{{/* Returns a server's values with `spread` translated into Kubernetes fields. Takes (list POD_VALUES SELECTOR). */}}
+{{- define "flotilla.withSpread" -}}
+{{- $pod := deepCopy (first .) }}
+{{- $selector := dict "matchLabels" (fromYaml (last .)) }}
+{{- $constraints := list }}
+{{- if eq $pod.spread.zones "required" }}
+  {{- $constraints = append $constraints (dict "maxSkew" 1 "topologyKey" "topology.kubernetes.io/zone" "whenUnsatisfiable" "DoNotSchedule" "minDomains" 3) }}
+{{- else if eq $pod.spread.zones "preferred" }}
+  {{- $constraints = append $constraints (dict "maxSkew" 1 "topologyKey" "topology.kubernetes.io/zone" "whenUnsatisfiable" "ScheduleAnyway") }}
 {{- end }}
-{{- if eq $spread.nodes "required" }}
-affinity:
-  podAntiAffinity:
-    requiredDuringSchedulingIgnoredDuringExecution:
-      - topologyKey: kubernetes.io/hostname
-        labelSelector:
-          matchLabels: {{- $selector | nindent 12 }}
+{{- if eq $pod.spread.nodes "required" }}
+  {{- $field := "requiredDuringSchedulingIgnoredDuringExecution" }}
+  {{- $terms := append (dig "affinity" "podAntiAffinity" $field list $pod) (dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $selector) }}
+  {{- $pod = mergeOverwrite $pod (dict "affinity" (dict "podAntiAffinity" (dict $field $terms))) }}
+{{- else if eq $pod.spread.nodes "preferred" }}
+  {{- $constraints = append $constraints (dict "maxSkew" 1 "topologyKey" "kubernetes.io/hostname" "whenUnsatisfiable" "ScheduleAnyway") }}
 {{- end }}
+{{- $constraints = $pod.topologySpreadConstraints | default $constraints }}
+{{- range $constraints }}
+  {{- $_ := set . "labelSelector" (.labelSelector | default $selector) }}
+{{- end }}
+{{- set $pod "topologySpreadConstraints" $constraints | toYaml }}
 {{- end }}
 
 {{/*
@@ -135,12 +145,12 @@ peer-tls: { name: {{ quote . }}, files: [ca.crt, tls.crt, tls.key] }
 - name: {{ index . 1 | quote }}
   args: {{ print (last .) " --timeout 1m " (include "flotilla.connectionOptions" $root) | splitList " " | toJson }}
   {{- include "flotilla.container" (list $root $root.Values.jobs) | nindent 2 }}
-  volumeMounts: {{- include "flotilla.secretMounts" (list $root "client") | indent 4 }}
+    {{- include "flotilla.secretMounts" (list $root "client") | indent 4 }}
 {{- end }}
 
-{{/* The labels of a pod. The selector's labels take precedence. Takes (list SELECTOR POD_VALUES). */}}
+{{/* The labels of a pod. The selector's labels take precedence. Takes (list ROOT SELECTOR POD_VALUES). */}}
 {{- define "flotilla.podLabels" -}}
-{{ merge (fromYaml (first .)) (last .).podLabels | toYaml }}
+{{ merge (fromYaml (index . 1)) ((last .).podLabels | default dict) ((first .).Values.commonLabels | default dict) | toYaml }}
 {{- end }}
 
 {{/* The claim of a broker's volume. Takes the group's storage values. */}}

@@ -4,23 +4,26 @@
 apiVersion: batch/v1
 kind: CronJob
 metadata:
-  name: {{ $.Release.Name }}-backup
+  name: {{ include "flotilla.fullname" $ }}-backup
   labels: {{- include "flotilla.labels" $ | nindent 4 }}
 spec:
   schedule: {{ quote .schedule }}
   suspend: {{ $.Values.restore.enabled }}
   concurrencyPolicy: Forbid
   jobTemplate:
+    metadata:
+      labels: {{- include "flotilla.labels" $ | nindent 8 }}
     spec:
       backoffLimit: 2
       activeDeadlineSeconds: {{ int .timeoutSeconds }}
       template:
         metadata:
-          labels: {{- include "flotilla.podLabels" (list (include "flotilla.selector" (list $ "backup")) $.Values.jobs) | nindent 12 }}
+          labels: {{- include "flotilla.podLabels" (list $ (include "flotilla.selector" (list $ "backup")) $.Values.jobs) | nindent 12 }}
           annotations: {{- toYaml $.Values.jobs.podAnnotations | nindent 12 }}
         spec:
           restartPolicy: Never
           {{- include "flotilla.podSpec" (list $ $.Values.jobs) | nindent 10 }}
+          {{- include "flotilla.fields" (dict "initContainers" $.Values.jobs.extraInitContainers) | indent 10 }}
           # One pod backs up all broker groups, so a ReadWriteOnce volume is enough.
           containers:
             {{- range $name, $_ := $.Values.brokerGroups }}
@@ -28,6 +31,7 @@ spec:
                 - { name: backup, mountPath: /var/lib/flotilla-backup }
             {{- end }}
           volumes:
+            {{- include "flotilla.items" $.Values.jobs.extraVolumes | indent 12 }}
             - name: backup
               persistentVolumeClaim:
                 claimName: {{ required "backup.enabled requires backup.claimName, the name of an existing PersistentVolumeClaim" .claimName | quote }}

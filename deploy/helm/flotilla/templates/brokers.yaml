@@ -2,7 +2,7 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}-brokers
+  name: {{ include "flotilla.fullname" $ }}-brokers
   labels:
     {{- include "flotilla.labels" . | nindent 4 }}
     flotilla/metrics: 'true'
@@ -10,8 +10,10 @@ spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector: {{- include "flotilla.selector" (list . "broker") | nindent 4 }}
+  # A service mesh infers the protocol from the name or appProtocol, and the client port carries more than gRPC.
   ports:
-    - { name: grpc, port: 10911 }
+    - { name: tcp-client, port: 10911, appProtocol: tcp }
+    - { name: tcp-vip, port: 10909, appProtocol: tcp }
     - { name: peer, port: 10912 }
     - { name: admin, port: 10913 }
 ---
@@ -19,33 +21,47 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}-ready-brokers
+  name: {{ include "flotilla.fullname" $ }}-ready-brokers
   labels: {{- include "flotilla.labels" . | nindent 4 }}
 spec:
   selector: {{- include "flotilla.selector" (list . "broker") | nindent 4 }}
-  ports: [{ name: grpc, port: 10911 }{{ range $protocol, $port := include "flotilla.protocolPorts" $ | fromYaml }}, { name: {{ $protocol }}, port: {{ $port }} }{{ end }}]
+  ports: [{ name: tcp-client, port: 10911, appProtocol: tcp }{{ range $protocol, $port := include "flotilla.protocolPorts" $ | fromYaml }}, { name: {{ $protocol }}, port: {{ $port }} }{{ end }}]
+{{- $podName := fromYaml "{ name: FLOTILLA_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }" }}
 {{- range $name, $group := include "flotilla.groups" . | fromYaml }}
-{{- $fullName := print $.Release.Name "-" $name }}
+{{- $setName := print (include "flotilla.fullname" $) "-" $name }}
 {{- $selector := include "flotilla.selector" (list $ "broker" $name) }}
 {{- $config := include "flotilla.brokerConfig" (list $ $name $group) }}
-{{- $bootstrap := include "flotilla.bootstrapConfig" (list $ $name $group) }}
+{{- $topology := include "flotilla.topologyConfig" (list $ $name $group) }}
+---
+# The broker group's address in classic routes. Unlike a pod's address, it stays valid when a broker stops.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $setName }}-client
+  labels: {{- include "flotilla.labels" $ | nindent 4 }}
+spec:
+  selector: {{- $selector | nindent 4 }}
+  ports:
+    - { name: tcp-client, port: 10911, appProtocol: tcp }
+    # rocketmq-dashboard and old Java clients connect to the client port minus 2.
+    - { name: tcp-vip, port: 10909, appProtocol: tcp }
 ---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ $fullName }}
+  name: {{ $setName }}
   labels: {{- include "flotilla.labels" $ | nindent 4 }}
 data:
   broker.yaml: |
     # Configuration shared by the brokers of one group. Each broker's name is its pod name (FLOTILLA_NAME).
-    {{- mergeOverwrite (fromYaml $config) (fromYaml $bootstrap) | toYaml | nindent 4 }}
+    {{- mergeOverwrite (fromYaml $config) (fromYaml $topology) | toYaml | nindent 4 }}
 {{- if $group.disruptionBudget.enabled }}
 ---
 # Evictions must leave a majority of the broker group running.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ $fullName }}
+  name: {{ $setName }}
   labels: {{- include "flotilla.labels" $ | nindent 4 }}
 spec:
   maxUnavailable: {{ $group.disruptionBudget.maxUnavailable }}
@@ -56,50 +72,48 @@ spec:
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ $fullName }}
+  name: {{ $setName }}
   labels: {{- include "flotilla.labels" $ | nindent 4 }}
   annotations:
     flotilla/cluster: {{ include "flotilla.cluster" $ | quote }}
     flotilla/storage: {{ toJson $group.storage | quote }}
 spec:
   replicas: {{ ternary 0 $group.size $.Values.restore.enabled }}
-  serviceName: {{ $.Release.Name }}-brokers
+  serviceName: {{ include "flotilla.fullname" $ }}-brokers
   # Starting the pods in order would deadlock, because the first pod is not ready until the group has a leader.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {{- $selector | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "flotilla.podLabels" (list $selector $group) | nindent 8 }}
+      labels: {{- include "flotilla.podLabels" (list $ $selector $group) | nindent 8 }}
       annotations: {{- merge (dict "checksum/config" (sha256sum $config)) $group.podAnnotations | toYaml | nindent 8 }}
     spec:
-      {{- include "flotilla.podSpec" (list $ $group) | nindent 6 }}
-      {{- include "flotilla.spread" (list $group.spread $selector) | indent 6 }}
-      # Must be longer than stopTimeout, during which a broker transfers leadership and finishes its requests.
+      # Must cover the preStop hook and the shutdown, in which a broker moves its leadership and clients away.
       terminationGracePeriodSeconds: {{ int $group.terminationGracePeriodSeconds }}
+      {{- include "flotilla.podSpec" (list $ (include "flotilla.withSpread" (list $group $selector) | fromYaml)) | nindent 6 }}
+      {{- include "flotilla.fields" (dict "initContainers" $group.extraInitContainers) | indent 6 }}
       containers:
         - name: broker
           args: [broker, start, -c, /etc/flotilla/broker.yaml]
-          env:
-            - name: FLOTILLA_NAME
-              valueFrom:
-                fieldRef: { fieldPath: metadata.name }
           ports:
-            - { name: grpc, containerPort: 10911 }
+            - { name: tcp-client, containerPort: 10911 }
+            - { name: tcp-vip, containerPort: 10909 }
             - { name: peer, containerPort: 10912 }
             - { name: admin, containerPort: 10913 }
             {{- range $protocol, $port := include "flotilla.protocolPorts" $ | fromYaml }}
             - { name: {{ $protocol }}, containerPort: {{ $port }} }
             {{- end }}
-          {{- include "flotilla.container" (list $ $group) | nindent 10 }}
-          {{- include "flotilla.probes" $group | nindent 10 }}
-          volumeMounts:
+          {{- include "flotilla.lifecycle" (list $group "/readyz") | nindent 10 }}
+          {{- include "flotilla.container" (list $ $group $podName) | nindent 10 }}
             - { name: config, mountPath: /etc/flotilla, readOnly: true }
             - { name: data, mountPath: /var/lib/flotilla }
             {{- include "flotilla.secretMounts" (list $ "server") | indent 12 }}
+        {{- include "flotilla.items" $group.extraContainers | indent 8 }}
       volumes:
+        {{- include "flotilla.items" $group.extraVolumes | indent 8 }}
         - name: config
-          configMap: { name: {{ $fullName }} }
+          configMap: { name: {{ $setName }} }
         {{- include "flotilla.secretVolumes" (list $ "server") | indent 8 }}
   # The volumes are retained when the pods or the StatefulSet are deleted.
   persistentVolumeClaimRetentionPolicy: { whenDeleted: Retain, whenScaled: Retain }

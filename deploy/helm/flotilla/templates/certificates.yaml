@@ -1,11 +1,11 @@
-{{- $release := .Release.Name }}
+{{- $fullname := include "flotilla.fullname" $ }}
 {{- $domain := print .Release.Namespace ".svc" }}
 
 {{/* Wildcards cover all pods, so a certificate stays valid when a broker or a broker group is added. */}}
-{{- $pods := list (printf "*.%s-brokers.%s" $release $domain) (printf "*.%s-namesrvs.%s" $release $domain) }}
+{{- $pods := list (printf "*.%s-brokers.%s" $fullname $domain) (printf "*.%s-namesrvs.%s" $fullname $domain) }}
 {{- $hosts := concat $pods (list "localhost" "127.0.0.1") .Values.external.hosts }}
 {{- range list "" "-ready-brokers" "-dashboard" }}
-  {{- $service := print $release . }}
+  {{- $service := print $fullname . }}
   {{- $hosts = concat $hosts (list $service (print $service "." $.Release.Namespace) (print $service "." $domain) (print $service "." $domain "." $.Values.clusterDomain)) }}
 {{- end }}
 {{- range include "flotilla.classicAddresses" . | fromYaml }}
@@ -61,7 +61,7 @@ metadata:
   labels: {{- include "flotilla.labels" $ | nindent 4 }}
 spec:
   secretName: {{ $name }}
-  commonName: {{ $release | quote }}
+  commonName: {{ $fullname | quote }}
   dnsNames: {{- toYaml $dnsNames | nindent 4 }}
   ipAddresses: {{ toJson $ipAddresses }}
   usages: [digital signature, key encipherment, server auth{{ if eq $kind "peerTls" }}, client auth{{ end }}]

@@ -1,17 +1,21 @@
 {{- /* Rejects combinations of values that values.schema.json cannot express. This template renders nothing. */}}
+{{- $fullname := include "flotilla.fullname" . }}
 {{- $security := .Values.security }}
 {{- $groups := include "flotilla.groups" . | fromYaml }}
 {{- $classic := include "flotilla.classicAddresses" . | fromYaml }}
 
-{{- if not (regexMatch "^[a-z][a-z0-9-]*$" .Release.Name) }}
-  {{- fail "the release name becomes a Service name, so it must start with a letter and contain no dots" }}
+{{- if not (regexMatch "^[a-z][a-z0-9-]*$" $fullname) }}
+  {{- fail "the release name becomes a Service name, so it must start with a letter and contain no dots; choose another name, or set fullnameOverride" }}
 {{- end }}
 {{- range append (keys $groups) "namesrv" }}
-  {{- if gt (len (print $.Release.Name "-" .)) 52 }}
-    {{- fail (printf "the StatefulSet name %s-%s is longer than 52 characters; shorten the release name or the group name" $.Release.Name .) }}
+  {{- if gt (len (print $fullname "-" .)) 52 }}
+    {{- fail (printf "the StatefulSet name %s-%s is longer than 52 characters; shorten the release name, fullnameOverride or the group name" $fullname .) }}
   {{- end }}
 {{- end }}
 
+{{- if and (.Values.serviceAccount).annotations (not .Values.serviceAccount.create) }}
+  {{- fail "serviceAccount.annotations has no effect unless serviceAccount.create is true" }}
+{{- end }}
 {{- range $kind := list "tls" "peerTls" }}
   {{- $tls := get $security $kind }}
   {{- if and $tls.secretName $tls.certManager.enabled }}
@@ -60,7 +64,7 @@
   {{- end }}
 
   {{- /* These checks compare the values with the running release. `helm template` has no cluster, so it skips them. */}}
-  {{- with lookup "apps/v1" "StatefulSet" $.Release.Namespace (print $.Release.Name "-" $name) }}
+  {{- with lookup "apps/v1" "StatefulSet" $.Release.Namespace (print $fullname "-" $name) }}
     {{- $running := int .spec.replicas }}
     {{- $cluster := dig "annotations" "flotilla/cluster" (include "flotilla.cluster" $) .metadata }}
     {{- if ne $cluster (include "flotilla.cluster" $) }}
@@ -81,7 +85,7 @@
       {{- fail (printf "broker group %s would lose its majority; first remove the other brokers with `flotilla cluster remove`, and wait until their pods are not ready" $name) }}
     {{- end }}
   {{- end }}
-  {{- with and (not $.Values.restore.enabled) (lookup "batch/v1" "Job" $.Release.Namespace (printf "%s-%s-restore" $.Release.Name $name)) }}
+  {{- with and (not $.Values.restore.enabled) (lookup "batch/v1" "Job" $.Release.Namespace (printf "%s-%s-restore" $fullname $name)) }}
     {{- if not (dig "status" "succeeded" 0 .) }}
       {{- fail (printf "the Job %s has not completed, so the brokers would start from an incomplete volume; wait for it, or read its log if it failed" .metadata.name) }}
     {{- end }}
@@ -91,7 +95,11 @@
 {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
   {{- $labels := dig "selector" "matchLabels" (dict) .spec }}
   {{- $name := get $labels "flotilla/broker-group" }}
-  {{- if and $name (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) (not (hasKey $groups $name)) }}
+  {{- $isOwn := and $name (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) }}
+  {{- if and $isOwn (or (ne .metadata.name (print $fullname "-" $name)) (ne (get $labels "app.kubernetes.io/name") (include "flotilla.name" $))) }}
+    {{- fail (printf "nameOverride and fullnameOverride cannot change, because they identify the brokers and volumes of the StatefulSet %s; restore the previous values" .metadata.name) }}
+  {{- end }}
+  {{- if and $isOwn (not (hasKey $groups $name)) }}
     {{- fail (printf "the values omit the broker group %s, so the upgrade would stop it; add it to brokerGroups, or confirm by deleting the StatefulSet %s first" $name .metadata.name) }}
   {{- end }}
 {{- end }}

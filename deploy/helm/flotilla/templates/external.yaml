@@ -1,4 +1,4 @@
-{{/* A Service for clients outside Kubernetes. Takes a dict with root, name, selector, port, nodePort, annotations and optionally protocols. */}}
+{{/* A Service for clients outside Kubernetes. Takes a dict with root, name, selector, port, nodePort, annotations and optionally protocols and hasVipPort. */}}
 {{- define "flotilla.externalService" }}
 {{- $external := .root.Values.external }}
 ---
@@ -19,10 +19,13 @@ spec:
     # Some load balancers and service meshes infer the protocol from the name, and this port carries more than gRPC.
     - name: tcp-client
       port: {{ .port }}
-      targetPort: grpc
+      targetPort: 10911
       {{- with .nodePort }}
       nodePort: {{ . }}
       {{- end }}
+    {{- if and .hasVipPort (eq $external.type "LoadBalancer") }}
+    - { name: tcp-vip, port: {{ sub .port 2 }}, targetPort: 10909 }
+    {{- end }}
     {{- range $protocol, $_ := .protocols }}
     {{- $exposed := (index $.root.Values $protocol).external }}
     {{- if $exposed.enabled }}
@@ -39,12 +42,12 @@ spec:
 {{- with .Values.external }}
 {{- if .enabled }}
 {{- $selector := include "flotilla.selector" (list $ "broker") }}
-{{- include "flotilla.externalService" (dict "root" $ "name" (print $.Release.Name "-external") "selector" $selector "port" .port "nodePort" .nodePort "annotations" (dict) "protocols" (include "flotilla.protocolPorts" $ | fromYaml)) }}
+{{- include "flotilla.externalService" (dict "root" $ "name" (print (include "flotilla.fullname" $) "-external") "selector" $selector "port" .port "nodePort" .nodePort "annotations" (dict) "protocols" (include "flotilla.protocolPorts" $ | fromYaml)) }}
 {{- $groups := include "flotilla.groups" $ | fromYaml }}
 {{- range $name, $address := include "flotilla.classicAddresses" $ | fromYaml }}
 {{- $classic := (get $groups $name).classic }}
 {{- $selector := include "flotilla.selector" (list $ "broker" $name) }}
-{{- include "flotilla.externalService" (dict "root" $ "name" (print $.Release.Name "-" $name "-classic") "selector" $selector "port" (splitList ":" $address | last) "nodePort" $classic.nodePort "annotations" $classic.annotations) }}
+{{- include "flotilla.externalService" (dict "root" $ "name" (print (include "flotilla.fullname" $) "-" $name "-classic") "selector" $selector "port" (splitList ":" $address | last) "nodePort" $classic.nodePort "annotations" $classic.annotations "hasVipPort" true) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -3,7 +3,7 @@
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
-  name: {{ $.Release.Name }}-dashboard
+  name: {{ include "flotilla.fullname" $ }}-dashboard
   labels: {{- include "flotilla.labels" $ | nindent 4 }}
   annotations: {{- toYaml .annotations | nindent 4 }}
 spec:
@@ -25,7 +25,7 @@ spec:
             pathType: {{ if . }}Prefix{{ else }}Exact{{ end }}
             backend:
               service:
-                name: {{ $.Release.Name }}-dashboard
+                name: {{ include "flotilla.fullname" $ }}-dashboard
                 port: { name: admin }
           {{- end }}
 {{- end }}

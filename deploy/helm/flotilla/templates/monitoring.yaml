@@ -1,12 +1,12 @@
-{{- $labels := include "flotilla.labels" . }}
+{{- $labels := include "flotilla.chartLabels" . }}
 {{- with .Values.monitoring.serviceMonitor }}
 {{- if .enabled }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ $.Release.Name | quote }}
-  labels: {{- merge (fromYaml $labels) .labels | toYaml | nindent 4 }}
+  name: {{ include "flotilla.fullname" $ | quote }}
+  labels: {{- merge (fromYaml $labels) .labels ($.Values.commonLabels | default dict) | toYaml | nindent 4 }}
 spec:
   # The headless Services list every pod once, even while the pod is not ready.
   selector:
@@ -30,8 +30,8 @@ spec:
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ $.Release.Name | quote }}
-  labels: {{- merge (fromYaml $labels) .labels | toYaml | nindent 4 }}
+  name: {{ include "flotilla.fullname" $ | quote }}
+  labels: {{- merge (fromYaml $labels) .labels ($.Values.commonLabels | default dict) | toYaml | nindent 4 }}
 spec: {{- $.Files.Get "files/alerts.yml" | nindent 2 }}
 {{- end }}
 {{- end }}
@@ -42,8 +42,8 @@ spec: {{- $.Files.Get "files/alerts.yml" | nindent 2 }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ $.Release.Name }}-grafana
-  labels: {{- merge (fromYaml $labels) .labels | toYaml | nindent 4 }}
+  name: {{ include "flotilla.fullname" $ }}-grafana
+  labels: {{- merge (fromYaml $labels) .labels ($.Values.commonLabels | default dict) | toYaml | nindent 4 }}
 data:
   {{- range $path, $_ := $.Files.Glob "files/grafana/*.json" }}
   flotilla-{{ base $path }}: {{ $.Files.Get $path | toJson }}

@@ -4,14 +4,15 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ .Release.Name }}-broker
+  name: {{ include "flotilla.fullname" $ }}-broker
   labels: {{- include "flotilla.labels" . | nindent 4 }}
 spec:
   podSelector:
     matchLabels: {{- include "flotilla.selector" (list . "broker") | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
-    - ports: [{ port: grpc }, { port: admin }{{ range $protocol, $port := include "flotilla.protocolPorts" $ | fromYaml }}, { port: {{ $protocol }} }{{ end }}]
+    # The client port is given by number, because the pods of earlier releases have another name for it.
+    - ports: [{ port: 10911 }, { port: 10909 }, { port: admin }{{ range $protocol, $port := include "flotilla.protocolPorts" $ | fromYaml }}, { port: {{ $protocol }} }{{ end }}]
     - ports: [{ port: peer }]
       from:
         {{- range list "broker" "namesrv" }}
