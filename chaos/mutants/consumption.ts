@@ -79,8 +79,8 @@ export const consumptionMutants: readonly Mutant[] = [
     name: 'dead letter redriven to a TRANSACTION topic becomes a half message',
     rule: 'consumer-groups.md',
     file: 'src/store/leader/send/send-work.ts',
-    old: "const mayWait = this.#kind !== 'copy' && (",
-    new: 'const mayWait = (',
+    old: "this.#kind === 'copy' || !this.#holdBack(",
+    new: '!this.#holdBack(',
   },
   {
     bug: '-',

@@ -1,4 +1,4 @@
-import { namesRetention, type TopicRetentionChange, type TopicType } from './topics.ts';
+import { isOrdered, namesRetention, type TopicRetentionChange, type TopicType } from './topics.ts';
 
 /**
  * The data format versions, which determine what a broker group's log may contain. Each format adds to the previous one:
@@ -37,7 +37,7 @@ export const dataFormats = {
 
 /** Returns the data format that a broker group needs in order to share a topic of this type with other broker groups. */
 export function formatToShare(type: TopicType): number {
-  return type === 'FIFO' ? dataFormats.moves : dataFormats.spread;
+  return isOrdered(type) ? dataFormats.moves : dataFormats.spread;
 }
 
 /** Returns the data format that a broker group needs in order to store a topic's retention settings. */

@@ -123,7 +123,8 @@ export function ownerOf({ owners }: Pick<Placement, 'owners'>, slice: number): n
     end += owners[at + 1] ?? 0;
     if (slice < end) return owners[at] ?? 0;
   }
-  return 0;
+  // A FIFO topic has one slice per queue, but its messages without a message group get their slices from `sliceOf`.
+  return end === 0 ? 0 : ownerOf({ owners }, slice % end);
 }
 
 /**

@@ -11,11 +11,15 @@ export const topicTypes: readonly TopicType[] = [
   'TRANSACTION',
   'PRIORITY',
   'MIXED',
+  'MIXED_FIFO',
 ];
 export const permissions: readonly Permission[] = ['NONE', 'READ', 'WRITE', 'READ_WRITE'];
 
-/** A topic accepts only messages of its own type, except that a MIXED topic accepts normal, delayed and transactional messages. */
-export type TopicType = MessageType | 'MIXED';
+/**
+ * A topic accepts only messages of its own type, except from classic producers. A MIXED topic accepts normal, delayed and
+ * transactional messages. A MIXED_FIFO topic is a FIFO topic that also accepts those three types.
+ */
+export type TopicType = MessageType | 'MIXED' | 'MIXED_FIFO';
 export type Permission = 'NONE' | 'READ' | 'WRITE' | 'READ_WRITE';
 
 /** Whether retention keeps or drops messages that one of the topic's consumer groups has not acknowledged. */
@@ -173,20 +177,32 @@ function typeAfter(config: TopicConfig, change: TopicChange): TopicType {
 }
 
 const mixedTypes: readonly MessageType[] = ['NORMAL', 'DELAY', 'TRANSACTION'];
+const mixedFifoTypes: readonly MessageType[] = [...mixedTypes, 'FIFO'];
 
 /** Returns the types of message that a topic of this type accepts. */
 export function acceptedTypes(type: TopicType): readonly MessageType[] {
+  if (type === 'MIXED_FIFO') return mixedFifoTypes;
   return type === 'MIXED' ? mixedTypes : [type];
 }
 
 /** Whether a topic of this type accepts messages of the given type. */
-export function accepts(type: TopicType, message: TopicType): boolean {
-  return type === message || (type === 'MIXED' && mixedTypes.some((mixed) => mixed === message));
+export function accepts(type: TopicType, message: MessageType): boolean {
+  return acceptedTypes(type).includes(message);
+}
+
+/** Whether an update may set the type `wanted` on a topic of this type. */
+export function canBecome(type: TopicType, wanted: TopicType): boolean {
+  return type === wanted || (wanted === 'MIXED' && mixedTypes.some((mixed) => mixed === type));
+}
+
+/** Whether a topic of this type delivers each message group in order. Comments call every such topic a FIFO topic. */
+export function isOrdered(type: TopicType): boolean {
+  return type === 'FIFO' || type === 'MIXED_FIFO';
 }
 
 /** Returns the number of slices that the topic has when it is spread across broker groups. */
 export function slicesOf({ type, queues }: Pick<TopicConfig, 'type' | 'queues'>): number {
-  return type === 'FIFO' ? queues : sliceCount;
+  return isOrdered(type) ? queues : sliceCount;
 }
 
 /**
@@ -194,7 +210,7 @@ export function slicesOf({ type, queues }: Pick<TopicConfig, 'type' | 'queues'>)
  * broker group, and only the owner accepts new messages for it.
  */
 export function isSharedInOrder({ type, placement }: Pick<TopicConfig, 'type' | 'placement'>): boolean {
-  return type === 'FIFO' && placement !== undefined && placement.groups.length > 1;
+  return isOrdered(type) && placement !== undefined && placement.groups.length > 1;
 }
 
 /**

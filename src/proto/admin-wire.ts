@@ -100,17 +100,19 @@ export function topicFrom(message: TopicMessage | null): TopicConfig {
 
 function typeFrom({ type, mixed }: TopicMessage): TopicType {
   if (!isTopicType(type)) throw invalid(`type must be one of ${topicTypes.join(', ')}`);
-  return mixed ? 'MIXED' : type;
+  if (!mixed) return type;
+  return type === 'FIFO' ? 'MIXED_FIFO' : 'MIXED';
 }
 
 /**
  * Converts topic settings to a protobuf message for a response. Older clients throw if any listed topic has a type that they do
- * not know, so they see a MIXED topic as NORMAL. Likewise, they see the index `levels` as `on`.
+ * not know, so they see a MIXED topic as NORMAL, a MIXED_FIFO topic as FIFO, and the index `levels` as `on`.
  */
 export function topicMessage({ placement, ...settings }: TopicConfig): TopicSettings {
   const config = {
     ...settings,
     ...(settings.type === 'MIXED' && { type: 'NORMAL', mixed: true }),
+    ...(settings.type === 'MIXED_FIFO' && { type: 'FIFO', mixed: true }),
     ...(settings.index === 'levels' && { index: 'on', indexLevels: true }),
   };
   if (placement === undefined) return config;

@@ -30,6 +30,8 @@ export interface SendRequest {
   readonly checksIds?: boolean;
   /** The queue that the producer chose, as an index among the topic's queues in this broker group. @default the leader chooses */
   readonly queue?: number | undefined;
+  /** If true, the messages need not have a type that the topic accepts. Only the leader sets this field. */
+  readonly allowsAnyType?: boolean;
 }
 /**
  * The placeholder that the dedup window stores as the queue offset of an expired transaction's message. The leader uses the

@@ -36,6 +36,7 @@ import type { TopicCommand } from './commands/topics.ts';
 import { TopicTable } from './topics/topic-table.ts';
 import type { TopicState } from './topics/topics.ts';
 import { messageRecord, messageView } from '../model/message/message-record.ts';
+import { isOrdered } from '../model/topics.ts';
 import { Timeline } from './timeline.ts';
 import { OwnerTable } from './owner-table.ts';
 import type { OwnerCommand } from './commands/owners.ts';
@@ -343,7 +344,7 @@ export class ReplicatedState {
     this.generation += 1;
     if (topic === undefined || progress === undefined) return;
     // Wake waiting consumers, because changing a lease may unblock later messages of the same message group.
-    if (topic.config.type === 'FIFO') this.touched.add(topic);
+    if (isOrdered(topic.config.type)) this.touched.add(topic);
     if (command.kind === 'ack') progress.applyAck(command);
     else if (command.kind === 'doubtLeases') progress.applyDoubt(command);
     else progress.applyChangeInvisible(command, this.generation);

@@ -36,7 +36,7 @@ test('every topic type can be given to create and update', (t) => {
     )?.[1];
     return command?.options.find(({ long }) => long === '--type')?.argChoices;
   });
-  const all = ['NORMAL', 'FIFO', 'DELAY', 'TRANSACTION', 'PRIORITY', 'MIXED'];
+  const all = ['NORMAL', 'FIFO', 'DELAY', 'TRANSACTION', 'PRIORITY', 'MIXED', 'MIXED_FIFO'];
   t.deepEqual(types, [all, all]);
 });
 

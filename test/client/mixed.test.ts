@@ -45,6 +45,23 @@ test('a MIXED topic refuses FIFO and priority messages, and a batch of several t
   t.deepEqual(await valuesIn(flotilla, 'all'), []);
 });
 
+test('a MIXED_FIFO topic keeps a message group in order among other messages', async (t) => {
+  t.timeout(120_000);
+  const { flotilla } = await brokerWith(t, { name: 'all', type: 'MIXED_FIFO', queues: 1 });
+  await using consumer = flotilla.consumer('all', { group: 'g' });
+  await flotilla.send('all', 'first', { messageGroup: 'a' });
+  const [first] = await consumer.receive();
+  await flotilla.send('all', 'second', { messageGroup: 'a' });
+  await flotilla.send('all', 'later', { delayMs: 60_000 });
+  await flotilla.send('all', 'normal');
+  const received = async (): Promise<string> =>
+    (await consumer.receive()).map(({ value }) => value.toString()).join();
+  t.is(await received(), 'normal');
+  await first?.ack();
+  t.is(await received(), 'second');
+  t.like(await flotilla.admin.topic('all'), { config: { type: 'MIXED_FIFO' }, pending: 1 });
+});
+
 test('the error for a delayed message in a NORMAL topic recommends a conversion that works', async (t) => {
   const { flotilla } = await brokerWith(t, 'orders');
   await t.throwsAsync(flotilla.send('orders', 'a', { delayMs: 60_000 }), { message: /--type MIXED/ });

@@ -112,7 +112,7 @@ export function addTopicCommands(program: CliCommand): void {
     .addOption(
       upperCaseOption(
         '--type <type>',
-        'message type; MIXED accepts normal, delayed and transactional messages',
+        'message type; MIXED accepts normal, delayed and transactional messages, and MIXED_FIFO also FIFO messages',
         topicTypes,
       ).default('NORMAL'),
     )

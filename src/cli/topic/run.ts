@@ -22,8 +22,9 @@ import {
 import { spreadTopic } from './spread.ts';
 import { groupOfQueue, ownersOf } from '../../model/placement.ts';
 import {
-  accepts,
+  canBecome,
   changedTopic,
+  isOrdered,
   isSharedInOrder,
   retentionOf,
   type Permission,
@@ -61,7 +62,7 @@ function placeOf({ type, placement }: TopicConfig): string {
   if (placement === undefined) return '';
   const owners = ownersOf(placement).toSorted();
   if (owners.length === 1) return ` in ${owners.join()}`;
-  return ` ${type === 'FIFO' ? 'divided among' : 'in each of'} ${owners.join(', ')}`;
+  return ` ${isOrdered(type) ? 'divided among' : 'in each of'} ${owners.join(', ')}`;
 }
 
 interface UpdateOptions extends ClusterOptions, OutputOptions, RetentionOptions {
@@ -148,7 +149,7 @@ function checkType(config: TopicConfig, update: TopicUpdate, view: ClusterView):
   const { type } = update;
   const ready = readyForSettings(update, view);
   if (ready.kind === 'refused') throw new FlotillaError(ready.code, ready.message);
-  if (type !== undefined && !accepts(type, config.type))
+  if (type !== undefined && !canBecome(config.type, type))
     throw new FlotillaError(
       'INVALID_ARGUMENT',
       `topic ${config.name} has type ${config.type}, and a topic's type cannot be changed, except from NORMAL, DELAY or TRANSACTION to MIXED`,
@@ -199,7 +200,8 @@ function messagesOf(status: TopicStatus): number {
 function waitingText({ config: { type }, pending, expired }: TopicStatus): string {
   if (type === 'DELAY') return `  ${count(pending)} waiting for delivery`;
   if (type === 'TRANSACTION') return `  ${several(pending, 'open transaction')}  ${count(expired)} expired`;
-  if (type === 'MIXED') return `  ${count(pending)} delayed or uncommitted  ${count(expired)} expired`;
+  if (type === 'MIXED' || pending + expired > 0)
+    return `  ${count(pending)} delayed or uncommitted  ${count(expired)} expired`;
   return '';
 }
 

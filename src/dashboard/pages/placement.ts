@@ -1,5 +1,5 @@
 import { count, several } from '../../model/figures.ts';
-import type { TopicType } from '../../model/topics.ts';
+import { isOrdered, type TopicType } from '../../model/topics.ts';
 import type { PartPicture, PlacementPicture } from '../model.ts';
 import { markup, type Markup } from './markup.ts';
 import { table, type Column } from './table.ts';
@@ -25,7 +25,7 @@ export function placementSection(placement: PlacementPicture, type: TopicType): 
 ${factList([
   ['Home', home],
   ['Goal', goalOf(goal)],
-  ['Slices', `${count(slices)}, ${type === 'FIFO' ? 'one for each queue' : 'each an equal share'}`],
+  ['Slices', `${count(slices)}, ${isOrdered(type) ? 'one for each queue' : 'each an equal share'}`],
 ])}${table(parts, { id: ({ brokerGroup }) => `part-${brokerGroup}`, columns })}
 ${moving > 0 && markup`<p class="move"><span class="badge">moving</span> ${several(moving, 'slice is', 'slices are')} being reassigned. Stored messages stay where they are.</p>`}</section>`;
 }

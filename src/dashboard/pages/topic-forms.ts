@@ -3,6 +3,7 @@ import { count, several } from '../../model/figures.ts';
 import {
   accepts,
   backlogPolicies,
+  canBecome,
   permissions,
   topicIndexes,
   topicQueuesMax,
@@ -54,7 +55,7 @@ export function createPage({ name, type, queues }: NewTopic): Page {
 }
 
 function canBecomeMixed(type: TopicConfig['type']): boolean {
-  return type !== 'MIXED' && accepts('MIXED', type);
+  return type !== 'MIXED' && canBecome(type, 'MIXED');
 }
 
 function hidden(fields: Readonly<Record<string, string | number>>): Content {

@@ -1,8 +1,8 @@
 import { retentionEffect } from '../../client/admin/retention-effect.ts';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 import {
-  accepts,
   backlogPolicies,
+  canBecome,
   changedTopic,
   permissions,
   topicIndexes,
@@ -32,7 +32,7 @@ export async function planTopic(
   const change = changeFrom(name, fields);
   if ((change.queues ?? before.queues) < before.queues)
     throw invalid(`the topic has ${before.queues} queues, and queues cannot be removed`);
-  if (change.type !== undefined && !accepts(change.type, before.type))
+  if (change.type !== undefined && !canBecome(before.type, change.type))
     throw invalid(`a ${before.type} topic cannot be changed to ${change.type}`);
   const plan = { before, after: changedTopic(before, change) };
   return { ...plan, expiry: await retentionEffect(link.admin, plan, { timeoutMs }) };

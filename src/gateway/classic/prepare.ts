@@ -3,7 +3,7 @@ import { md5 } from '../../bytes/md5.ts';
 import { formatDuration } from '../../config/units.ts';
 import { systemNames, type ClassicContent } from '../../model/classic/content.ts';
 import { classicRecord, type Handling } from '../../model/classic/record.ts';
-import type { TopicType } from '../../model/topics.ts';
+import { isOrdered, type TopicType } from '../../model/topics.ts';
 import { limits } from '../validate/limits.ts';
 import { Rejected, asRefusal } from '../validate/rejected.ts';
 import { mapInTurns } from '../../runtime/map-in-turns.ts';
@@ -51,18 +51,14 @@ export function checkSend(
 
 /**
  * Returns how a topic of the given type stores the message. Classic producers do not declare FIFO and priority messages, so a
- * plain message takes the topic's type.
- * @throws Rejected if a FIFO topic gets a message without a valid sharding key
+ * plain message takes the topic's type. In a FIFO topic, it does so only if its sharding key is a valid message group.
  */
 export function handlingIn(type: TopicType, { content, handling }: ClassicSend): Handling {
-  if (handling.type !== 'NORMAL' || (type !== 'FIFO' && type !== 'PRIORITY')) return handling;
+  if (handling.type !== 'NORMAL') return handling;
+  if (type === 'PRIORITY') return { type };
+  if (!isOrdered(type)) return handling;
   const bytes = Buffer.byteLength(content.properties.get(systemNames.messageGroup) ?? '');
-  if (type === 'FIFO' && (bytes === 0 || bytes >= limits.messageGroupBytes))
-    throw new Rejected(
-      'messageGroup',
-      `topic ${content.topic} is a FIFO topic, so each message needs the property ${systemNames.messageGroup} with fewer than ${limits.messageGroupBytes} bytes; to order messages with a queue selector, use a MIXED topic`,
-    );
-  return { type };
+  return bytes > 0 && bytes < limits.messageGroupBytes ? { type: 'FIFO' } : handling;
 }
 
 const weightOf = ({ content }: ClassicSend): number => 1 + content.properties.size / 8;

@@ -4,7 +4,7 @@ import type { QueueSendResult } from '../../model/classic/queues.ts';
 import { messageView } from '../../model/message/message-record.ts';
 import { topicQueuesMax } from '../../model/placement.ts';
 import { isPerBrokerGroup } from '../../model/resource-key.ts';
-import type { TopicConfig } from '../../model/topics.ts';
+import { isOrdered, type TopicConfig } from '../../model/topics.ts';
 import type { Resolution } from '../../store/api.ts';
 import { authorize, type Rights } from '../access/rights.ts';
 import type { Origin } from '../audit/records.ts';
@@ -16,7 +16,7 @@ import { createTopic } from '../operations/topics.ts';
 import { endTransaction } from '../operations/transactions.ts';
 import { sendApart } from '../send/send-apart.ts';
 import { traceTopic } from './names.ts';
-import { prepareSend, type ClassicSend } from './prepare.ts';
+import { handlingIn, prepareSend, type ClassicSend } from './prepare.ts';
 import { holderOf, partsOf } from './routes.ts';
 import { byUser } from '../../model/quotas.ts';
 
@@ -122,9 +122,12 @@ export class ClassicProducer {
     limits: CallLimits,
   ): Promise<Outcome<QueueSent>> {
     const { backend, wallMs, delayMsMax } = this.#state;
+    // In a FIFO topic, sharding keys select the queue and the broker group, as they do for gRPC producers. If any message has no
+    // key, the whole send goes to the producer's queue as normal messages.
+    const isKeyed = isOrdered(type) && messages.every((message) => handlingIn(type, message).type === 'FIFO');
     const preparing = prepareSend(
       messages,
-      { type, user: this.#rights.user },
+      { type: isOrdered(type) && !isKeyed ? 'NORMAL' : type, user: this.#rights.user },
       { nowMs: wallMs(), delayMsMax },
     );
     const prepared = preparing instanceof Promise ? await preparing : preparing;
@@ -133,8 +136,7 @@ export class ClassicProducer {
     const records = first !== undefined && second === undefined ? first : Buffer.concat(prepared.value);
     const key = messageView.idHash(records, 0);
     const count = messages.length;
-    // In a FIFO topic, the sharding key selects the queue and the broker group, as it does for gRPC producers.
-    if (type === 'FIFO')
+    if (isKeyed)
       return mapDone(
         await sendApart(backend, { topic, records, count }, limits),
         ({ queueIds, queueOffsets }) => ({

@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib';
 import { done, type Outcome } from '../../errors/outcome.ts';
 import { topicQueuesMax } from '../../model/placement.ts';
-import type { TopicType } from '../../model/topics.ts';
+import { isOrdered, type TopicType } from '../../model/topics.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { Delivery, PeekRequest, PeekResult, ReceiveRequest } from '../../store/api.ts';
 import type { CallLimits } from '../call-limits.ts';
@@ -131,7 +131,7 @@ export class Peeker {
     const nowMs = this.#clock.monotonicMs();
     const led = groups.filter((group) => this.#calls.hasLeader(group));
     const begun = this.#begunOf(request, incarnation);
-    const peeksAll = type === 'FIFO' || type === 'PRIORITY';
+    const peeksAll = isOrdered(type) || type === 'PRIORITY';
     const asked =
       nowMs < recoverUntilMs ? groups : led.filter((group, at) => peeksAll || at === 0 || !begun.has(group));
     const waitMs = asked.every((group) => begun.has(group)) ? turnMs : responseMs;

@@ -11,6 +11,7 @@ const types: Partial<Record<string, TopicType>> = {
   TRANSACTION: 'TRANSACTION',
   PRIORITY: 'PRIORITY',
   MIXED: 'MIXED',
+  MIXED_FIFO: 'MIXED_FIFO',
 };
 const permissions: Partial<Record<string, Permission>> = {
   NONE: 'NONE',

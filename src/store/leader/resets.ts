@@ -1,6 +1,7 @@
 import { setOffset } from './classic/offsets.ts';
 import { done, refused, type Outcome } from '../../errors/outcome.ts';
 import type { GroupReset, ResetQueue } from '../../model/groups.ts';
+import { isOrdered } from '../../model/topics.ts';
 import type { Reply } from '../api.ts';
 import { encodeCommand } from '../commands/commands.ts';
 import { leaseLimits } from '../consumers/lease-limits.ts';
@@ -260,7 +261,7 @@ function addMove(
   const ref = { group, topic: topic.config.name, queueId };
   const entries = [...(progress?.leases ?? [])].flatMap(([offset, { generation }]) => [offset, generation]);
   if (entries.length > 0) addRecord(draft, encodeCommand({ kind: 'ack', ...ref, entries }));
-  const kind = topic.config.type === 'FIFO' ? 'leaseFifo' : 'lease';
+  const kind = isOrdered(topic.config.type) ? 'leaseFifo' : 'lease';
   const noClient = { autoRenew: false, clientId: '', attemptId: '' };
   const nothing = { fresh: [], again: [], deadlineMs: draft.nowMs };
   addRecord(

@@ -12,7 +12,8 @@ import type { SendProcessor } from './send/sends.ts';
 import type { Tail } from './send/tail.ts';
 import { versionOf } from '../../model/placement.ts';
 import {
-  accepts,
+  canBecome,
+  isOrdered,
   isSharedInOrder,
   retentionOf,
   type TopicConfig,
@@ -64,7 +65,7 @@ function indexProblem({ config }: TopicState, { name, index }: TopicUpdate): Out
 }
 
 function typeProblem({ config }: TopicState, { name, type }: TopicUpdate): Outcome<never> | undefined {
-  if (type === undefined || accepts(type, config.type)) return undefined;
+  if (type === undefined || canBecome(config.type, type)) return undefined;
   const text = `topic ${name} has type ${config.type}, and a topic's type cannot be changed, except from NORMAL, DELAY or TRANSACTION to MIXED; create a new topic instead`;
   return refused('INVALID_ARGUMENT', text);
 }
@@ -133,7 +134,7 @@ function queuesProblem(topic: TopicState, tail: Tail, wanted: number): Outcome<n
       `topic ${name} has ${now} queues, and the number of queues cannot be reduced`,
     );
   if (wanted > now && tail.isPinned) return pinnedTopic(name, 'have more queues');
-  if (wanted === now || type !== 'FIFO') return undefined;
+  if (wanted === now || !isOrdered(type)) return undefined;
   // Only gateways of older releases send this update for a FIFO topic that spans broker groups. Newer gateways request a
   // placement with more queues instead.
   if (isSharedInOrder(topic.config))

@@ -172,11 +172,9 @@ export class TopicProcessor {
     return { config, pending, expired: this.#expired(config), queues };
   }
 
-  /** Counts the retained messages of a TRANSACTION topic's expired transactions, which are stored in a separate topic. */
-  #expired({ name, type }: TopicConfig): number {
-    const kept = accepts(type, 'TRANSACTION')
-      ? this.#context.state.topics.get(resourceKey(expiredTopicOf(name)))
-      : undefined;
+  /** Counts the retained messages of a topic's expired transactions, which are stored in a separate topic. */
+  #expired({ name }: TopicConfig): number {
+    const kept = this.#context.state.topics.get(resourceKey(expiredTopicOf(name)));
     if (kept === undefined) return 0;
     let count = 0;
     for (const queueId of kept.queueIds)
@@ -240,7 +238,7 @@ export function formatProblem(
   settings: Omit<TopicChange, 'name'>,
 ): Outcome<never> | undefined {
   const { type, index } = settings;
-  if (namesRetention(settings) && format() < dataFormats.retention)
+  if ((namesRetention(settings) || type === 'MIXED_FIFO') && format() < dataFormats.retention)
     return noFormat(groupName, dataFormats.retention);
   if (index === 'levels' && format() < dataFormats.levels) return noFormat(groupName, dataFormats.levels);
   return type === 'MIXED' && format() < dataFormats.classic

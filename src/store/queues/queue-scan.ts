@@ -1,5 +1,6 @@
 import type { LocatedRecord, PullRequest, PullResult } from '../../model/classic/queues.ts';
 import type { MessageFilter } from '../../model/filter/message-filter.ts';
+import { isOrdered } from '../../model/topics.ts';
 import { Allowance } from './allowance.ts';
 import type { QueueProgress } from '../consumers/progress.ts';
 import { QueueReader } from './queue-reader.ts';
@@ -86,7 +87,7 @@ export function pullFromFollower(
 ): Promise<PullResult> | undefined {
   if (store.state.groups.isPaused(request.broadcastGroup ?? request.group)) return undefined;
   const topic = store.state.topics.get(request.topic);
-  if (topic === undefined || topic.config.type === 'FIFO' || !topic.config.permission.startsWith('READ'))
+  if (topic === undefined || isOrdered(topic.config.type) || !topic.config.permission.startsWith('READ'))
     return undefined;
   const queueId = topic.firstQueue + request.queue;
   if (!topic.has(queueId) || isUnsettled(topic.progress(request.group, queueId))) return undefined;

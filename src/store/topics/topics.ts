@@ -9,6 +9,7 @@ import { queueGroup } from '../../model/jms.ts';
 import { firstQueueOf, ownerOf, readPlacement, versionOf, writePlacement } from '../../model/placement.ts';
 import {
   changedTopic,
+  isOrdered,
   isSharedInOrder,
   placementOf,
   type TopicChange,
@@ -118,7 +119,7 @@ export class TopicState {
     const wasHome = this.#part === (this.config.placement?.home ?? 0);
     const takesAll = !wasHome && config.placement?.formerOwners.length !== 0;
     // A FIFO topic always adopts a higher queue count, because its placement assigns each queue to a broker group.
-    const queues = takesAll || config.type === 'FIFO' ? most : this.config.queues;
+    const queues = takesAll || isOrdered(config.type) ? most : this.config.queues;
     this.config = { ...(takesAll ? config : this.config), queues, ...placementOf(config) };
     this.cooldownElapsedMs = 0;
     this.#extend();
@@ -132,7 +133,7 @@ export class TopicState {
    */
   expectQueues(queuesBefore: number): void {
     const { type, placement } = this.config;
-    if (type !== 'FIFO' || placement === undefined || placement.formerOwners.length === 0) return;
+    if (!isOrdered(type) || placement === undefined || placement.formerOwners.length === 0) return;
     for (const [queue, queueId] of this.queueIds.entries()) {
       const former = ownerOf({ owners: placement.formerOwners }, queue);
       const comes = former !== this.#part || queue >= queuesBefore;
@@ -147,7 +148,7 @@ export class TopicState {
    */
   takes(queueId: number): boolean {
     const { type, placement } = this.config;
-    if (type !== 'FIFO' || placement === undefined) return true;
+    if (!isOrdered(type) || placement === undefined) return true;
     // An unknown queue id may belong to a newer placement that this broker group has not applied yet.
     if (isSharedInOrder(this.config) && !this.has(queueId)) return false;
     return (
@@ -162,7 +163,7 @@ export class TopicState {
   change(change: TopicChange, position: number): void {
     const { type, queues } = this.config;
     this.config = changedTopic(this.config, change);
-    if (type === 'FIFO' && this.config.queues > queues)
+    if (isOrdered(type) && this.config.queues > queues)
       this.growths.push({ position, ends: this.#max.slice(0, queues) });
     this.#extend();
   }

@@ -133,11 +133,7 @@ test.serial('a compressed body is stored uncompressed, within the body limit', a
 });
 
 test.serial('a message that can never be stored is refused with MESSAGE_ILLEGAL and a reason', async (t) => {
-  const [mixed, normal, fifo] = [
-    await create('illegal'),
-    await create('illegal-normal', 'NORMAL'),
-    await create('illegal-fifo', 'FIFO'),
-  ];
+  const mixed = await create('illegal');
   const refusals: readonly [ClassicRequest<unknown>, RegExp][] = [
     [send(mixed, ''), /body is empty/],
     [send(mixed, Buffer.alloc((4 << 20) + 1)), /the limit is 4194304/],
@@ -145,8 +141,6 @@ test.serial('a message that can never be stored is refused with MESSAGE_ILLEGAL 
     [send(mixed, 'x', { DELAY: 'soon' }), /DELAY must be an integer/],
     [send(mixed, 'x', { TIMER_DELAY_SEC: '99999999' }), /40d in the future/],
     [send('no/topic', 'x'), /topic name/],
-    [send(normal, 'x', { DELAY: '1' }), /--type MIXED/],
-    [send(fifo, 'x'), /__SHARDINGKEY/],
     [sendMessage({ producerGroup: 'p', topic: mixed, queueId: 2 }, { body: Buffer.from('x') }), /no queue 2/],
     [
       sendBatch({ producerGroup: 'p', topic: mixed, queueId: 1 }, [
@@ -170,6 +164,12 @@ test.serial('the sharding key selects the queue of a FIFO topic', async (t) => {
     queueId: sdk.place?.queueId,
     queueOffset: 1,
   });
+});
+
+test.serial('without a sharding key, the producer selects the queue of a FIFO topic', async (t) => {
+  const topic = await create('selected', 'FIFO');
+  for (const body of ['a', 'b']) t.like(await call(send(topic, body)), { queueId: 1 });
+  t.deepEqual((await stored(topic)).map(textOf), ['a', 'b']);
 });
 
 test.serial('the first send creates a MIXED topic, unless that is turned off', async (t) => {

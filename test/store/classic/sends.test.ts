@@ -1,6 +1,7 @@
 import test from 'ava';
 import { dataFormats } from '../../../src/model/data-formats.ts';
-import { placed } from '../../../src/model/placement.ts';
+import { ownerOf, placed } from '../../../src/model/placement.ts';
+import { topicTypes } from '../../../src/model/topics.ts';
 import type { Reply } from '../../../src/store/api.ts';
 import { groupWith } from '../migration/support.ts';
 import { plain, type World } from '../support.ts';
@@ -41,12 +42,41 @@ test('delayed and half messages enter the chosen queue, also after a copy and a 
   t.deepEqual(queues, ['z', '', 'nd', 'h']);
 });
 
-test('a send is refused for a missing queue, another type of message, or a topic that has moved away', async (t) => {
+for (const type of topicTypes)
+  test(`a ${type} topic stores normal, delayed and transactional classic messages once`, async (t) => {
+    await using world = await classicWorld({ ...orders, type });
+    const timeMs = world.nowMs + 5000;
+    const delay = (): Promise<unknown> => sendRecords(world, 1, recordOf('d', {}, { type: 'DELAY', timeMs }));
+    t.deepEqual(await delay(), await delay());
+    await sendRecords(world, 1, recordOf('h', {}, { type: 'TRANSACTION', timeMs: 60_000 }));
+    await fill(world, 1, 'n');
+    const queue = type === 'PRIORITY' ? 0 : 1;
+    t.is(pulled(await pull(world, { queue })), 'n');
+    const end = { topic: orders.name, idHash: keyOf('h'), resolution: 'commit' } as const;
+    await world.value((reply) => world.session.transactions.end(end, reply));
+    await pass(world, 5000);
+    t.is(pulled(await pull(world, { queue })), 'nhd');
+  });
+
+test('a multi-group FIFO topic stores a message without a message group in any selected queue', async (t) => {
+  const placement = { ...placed(['g0', 'g1'], 1), owners: [0, 1, 1, 1] };
+  await using world = await groupWith('g0', [{ ...orders, type: 'FIFO' }], placement);
+  t.like(await fill(world, 0, 'a'), { queue: 0 });
+  t.like(await fill(world, 1, 'b'), { queue: 1 });
+  t.deepEqual([ownerOf(placement, 118), ownerOf(placement, 119)], [0, 1]);
+});
+
+test('a MIXED_FIFO topic requires data format 7', async (t) => {
+  await using world = await classicWorld();
+  world.format = dataFormats.retention - 1;
+  const config = { ...orders, name: 'both', type: 'MIXED_FIFO' } as const;
+  t.like(await world.request((reply) => world.session.topics.create(config, reply)), { kind: 'refused' });
+});
+
+test('a send is refused for a missing queue or a topic that has moved away', async (t) => {
   await using world = await classicWorld();
   await using moved = await groupWith('g0', [orders]);
-  const fifo = recordOf('a', { properties: { __SHARDINGKEY: 'k' } }, { type: 'FIFO' });
   t.like(await world.request(sending(world, 2)), { code: 'INVALID_ARGUMENT' });
-  t.like(await world.request(sending(world, 0, fifo)), { code: 'TOPIC_TYPE_MISMATCH' });
   t.like(await moved.request(sending(moved, 0)), { code: 'SEND_ELSEWHERE' });
 });
 
@@ -64,12 +94,14 @@ test('a NORMAL topic can become MIXED once the data format allows it, and never 
   await using world = await classicWorld(plain);
   const change = (type: 'MIXED' | 'NORMAL'): Promise<unknown> =>
     world.request((reply) => world.session.topicUpdates.update({ name: plain.name, type }, reply));
-  const delayed = (): Buffer => recordOf('a', {}, { type: 'DELAY', timeMs: world.nowMs + 1 });
-  t.like(await world.request(sending(world, 0, delayed())), { code: 'TOPIC_TYPE_MISMATCH' });
+  const records = recordOf('a', {}, { type: 'DELAY', timeMs: world.nowMs + 1 });
+  const sendDelayed = (): Promise<unknown> =>
+    world.request((reply) => world.session.sends.send({ topic: plain.name, records, count: 1 }, reply));
+  t.like(await sendDelayed(), { code: 'TOPIC_TYPE_MISMATCH' });
   world.format = dataFormats.classic - 1;
   t.like(await change('MIXED'), { kind: 'refused' });
   world.format = dataFormats.classic;
   t.like(await change('MIXED'), { kind: 'done' });
-  t.like(await world.request(sending(world, 0, delayed())), { kind: 'done' });
+  t.like(await sendDelayed(), { kind: 'done' });
   t.like(await change('NORMAL'), { kind: 'refused' });
 });

@@ -3,7 +3,7 @@ import { writtenName } from '../../../gateway/api.ts';
 import type { FilterExpression } from '../../../model/filter/message-filter.ts';
 import { compileSelector } from '../../../model/filter/selector.ts';
 import { queueGroup } from '../../../model/jms.ts';
-import type { TopicConfig } from '../../../model/topics.ts';
+import { isOrdered, type TopicConfig } from '../../../model/topics.ts';
 import { isTemporary } from '../address.ts';
 import type { ConsumerListener, ConsumerOptions, NamedSubscription } from '../contracts.ts';
 import type { ClientScope, OpenedConsumer } from '../scope.ts';
@@ -89,7 +89,7 @@ async function openQueue(
     });
   }
   const isSelective = selector !== '';
-  if (isSelective && type === 'FIFO')
+  if (isSelective && isOrdered(type))
     return refused(
       'UNSUPPORTED',
       `a queue consumer of the FIFO topic ${name} cannot have a selector; use a temporary queue for replies`,

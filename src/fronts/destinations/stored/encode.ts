@@ -105,7 +105,7 @@ function typeProblem({ messageGroup, deliverAtMs }: MessageContent, target: Targ
     return mismatch(target, 'AMQP and STOMP clients need a topic of another type, such as MIXED');
   if (type === 'FIFO' && messageGroup === undefined)
     return mismatch(target, 'each message needs a JMSXGroupID');
-  if (type !== 'FIFO' && messageGroup !== undefined)
+  if (!accepts(type, 'FIFO') && messageGroup !== undefined)
     return mismatch(target, 'a message with a JMSXGroupID needs a FIFO topic');
   if (deliverAtMs !== undefined && !accepts(type, 'DELAY'))
     return mismatch(target, 'a delivery delay needs a MIXED or DELAY topic');

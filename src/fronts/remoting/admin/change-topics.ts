@@ -16,6 +16,7 @@ import { optionalInt, requiredInt, requiredText } from '../../../proto/remoting/
 import { callLimits, jsonList, jsonTexts, parseBody, type BrokerCall, type Call } from '../call.ts';
 import { failureResponse, success, unwrap, type Response } from '../response.ts';
 import { outcomeOf, unsupported, unwrapUnless } from './requests.ts';
+import { displayedType } from './topics.ts';
 
 const readWrite = permissions.read | permissions.write;
 
@@ -105,7 +106,10 @@ async function createOrUpdate(
     if (unwrapUnless(created, 'TOPIC_EXISTS') !== undefined) return undefined;
     known = unwrap(await topics.describe(name, false, limits));
   }
-  const type = wanted === undefined || wanted === known.value.config.type ? undefined : classicType(wanted);
+  const type =
+    wanted === undefined || wanted === displayedType(known.value.config.type)
+      ? undefined
+      : classicType(wanted);
   return void unwrap(await topics.update({ ...settings, type }, limits));
 }
 
@@ -134,7 +138,7 @@ function wantedType(attributes: Readonly<Record<string, string>>): TopicType | u
 
 /** RocketMQ's brokers accept every classic message whatever a topic's type is, so only the types that change delivery are kept. */
 function classicType(wanted: TopicType | undefined): TopicType {
-  return wanted === 'FIFO' || wanted === 'PRIORITY' ? wanted : 'MIXED';
+  return wanted === 'FIFO' || wanted === 'MIXED_FIFO' || wanted === 'PRIORITY' ? wanted : 'MIXED';
 }
 
 /**

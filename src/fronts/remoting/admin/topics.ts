@@ -1,7 +1,7 @@
 /** Lists topics, and reports their settings and offsets. */
 import { classicTopicKey, classicTopicName, traceTopic } from '../../../gateway/api.ts';
 import { groupOfRetries, retryKey } from '../../../model/resource-key.ts';
-import type { TopicConfig } from '../../../model/topics.ts';
+import type { TopicConfig, TopicType } from '../../../model/topics.ts';
 import { permissions } from '../../../proto/remoting/codes.ts';
 import { QueueMap } from '../../../proto/remoting/fastjson.ts';
 import { optionalText, requiredText } from '../../../proto/remoting/fields.ts';
@@ -62,10 +62,15 @@ export async function getTopicConfig({ command, caller, classic }: BrokerCall): 
   return jsonResponse(classicConfig(unwrap(await caller.topics.describe(name, true, limits)).value.config));
 }
 
+/** Tools create a MIXED topic by asking for NORMAL, and the RocketMQ dashboard has no filter that shows mixed topics. */
+export function displayedType(type: TopicType): TopicType {
+  if (type === 'MIXED_FIFO') return 'FIFO';
+  return type === 'MIXED' ? 'NORMAL' : type;
+}
+
 function classicConfig({ name, type, queues, permission }: TopicConfig): object {
   return {
-    // Tools create a MIXED topic by asking for NORMAL, and the RocketMQ dashboard has no filter that shows MIXED topics.
-    attributes: { 'message.type': type === 'MIXED' ? 'NORMAL' : type },
+    attributes: { 'message.type': displayedType(type) },
     order: false,
     perm:
       (permission.startsWith('READ') ? permissions.read : 0) |

@@ -36,9 +36,7 @@ export async function send(call: BrokerCall): Promise<Response> {
       ? Math.min(Math.max(1, header.defaultQueues), templateQueues)
       : undefined;
     const sent = await classic.producer.send({ topic, queue: header.queue, messages, createWith }, limits);
-    return sent.kind === 'done'
-      ? sentResponse(call, sent.value, header, messages[0])
-      : sendFailure(sent, header);
+    return sent.kind === 'done' ? sentResponse(call, sent.value, header, messages[0]) : sendFailure(sent);
   } catch (error) {
     return illegalMessage(error);
   }
@@ -59,7 +57,7 @@ export async function sendReply(call: BrokerCall): Promise<Response> {
     if (reply === undefined || clientId === undefined)
       throw new RemotingFormatError(`a reply needs the property ${propertyNames.replyToClient}`);
     const delivered = await classic.members.reply(clientId, reply.content, callLimits());
-    if (delivered.kind !== 'done') return sendFailure(delivered, header);
+    if (delivered.kind !== 'done') return sendFailure(delivered);
     if (delivered.value) return sentResponse(call, notQueued(call), header, undefined);
     return {
       code: responseCodes.systemError,
@@ -97,7 +95,7 @@ async function sendRetry(
   );
   return stored.kind === 'done'
     ? sentResponse(call, notQueued(call), header, undefined)
-    : sendFailure(stored, header);
+    : sendFailure(stored);
 }
 
 function notQueued({ brokerGroup }: BrokerCall): QueueSent {
@@ -134,14 +132,10 @@ function sentResponse(
 }
 
 /** A message that can never be stored gets MESSAGE_ILLEGAL, so that the producer does not retry it. */
-function sendFailure(failure: Failure, { topic }: SendHeader): Response {
+function sendFailure(failure: Failure): Response {
   const response = failureResponse(failure);
   if (failure.kind === 'unknown') return response;
-  if (failure.code === 'TOPIC_TYPE_MISMATCH') {
-    const remedy = `flotilla topic update ${topic} --type MIXED lets a NORMAL, DELAY or TRANSACTION topic accept all three types`;
-    return { code: responseCodes.messageIllegal, remark: `${response.remark}; ${remedy}` };
-  }
-  const isIllegal = failure.code === 'INVALID_ARGUMENT' || failure.code === 'LIMIT_EXCEEDED';
+  const isIllegal = ['INVALID_ARGUMENT', 'LIMIT_EXCEEDED', 'TOPIC_TYPE_MISMATCH'].includes(failure.code);
   return isIllegal ? { ...response, code: responseCodes.messageIllegal } : response;
 }
 

@@ -17,6 +17,7 @@ import { settingsResponse, checkSettings } from './settings.ts';
 import { okStatus, StatusError, thrownStatus } from '../status.ts';
 import { defaultGroupSettings, type GroupSettings } from '../../../model/groups.ts';
 import { messageView } from '../../../model/message/message-record.ts';
+import { isOrdered } from '../../../model/topics.ts';
 import { admit, type ClientCall } from '../client-call.ts';
 import { unwrap } from '../outcomes.ts';
 import { encodeTransactionCheck } from './transaction-check.ts';
@@ -173,7 +174,7 @@ async function readsFifo(
     const isLate = limits.signal.aborted || performance.now() > limits.deadlineMs;
     if (isLate && topicInView(caller.view, subscribed.topic) === undefined) continue;
     const found = await subscribed.lookUpTopic(limits);
-    if (found.kind === 'done' && found.value.type === 'FIFO') return true;
+    if (found.kind === 'done' && isOrdered(found.value.type)) return true;
   }
   return false;
 }

@@ -8,6 +8,7 @@ import type { SessionContext } from '../context.ts';
 import { noTopic } from '../refusals.ts';
 import { pendingTypeOf } from '../send/dedup.ts';
 import type { SendProcessor } from '../send/sends.ts';
+import { topicProblem } from '../topics.ts';
 import { classicRefusal } from './write-commands.ts';
 
 /** The messages of one classic send. `queue` is undefined if the producer lets the leader choose. */
@@ -31,7 +32,8 @@ export class QueueSends {
     const problem = this.#problem(topic, request);
     if (problem !== undefined) return reply(problem);
     const { placement } = this.#sends.tail(topic);
-    return this.#sends.send(placement === 0 ? request : { ...request, placement }, (outcome) => {
+    // RocketMQ's brokers store every classic message, whatever the topic's type is.
+    return this.#sends.send({ ...request, placement, allowsAnyType: true }, (outcome) => {
       if (outcome.kind === 'done') this.#locate(topic, request, outcome.value, reply);
       // The placement changed while the send waited in the write queue, so the new placement decides.
       else if (
@@ -44,7 +46,7 @@ export class QueueSends {
     });
   }
 
-  #problem({ config }: TopicState, { queue = 0 }: QueueSendRequest): Outcome<never> | undefined {
+  #problem({ config }: TopicState, { queue = 0, records }: QueueSendRequest): Outcome<never> | undefined {
     const { groupName } = this.#context;
     const { name, queues, placement } = config;
     if (queue >= queues)
@@ -52,6 +54,12 @@ export class QueueSends {
         'INVALID_ARGUMENT',
         `topic ${name} has no queue ${queue}; its queues are 0 to ${queues - 1}`,
       );
+    // Expired transactions move to a topic with a longer name, which the creation of this topic may not have validated.
+    const problem =
+      pendingTypeOf(records, 0) === 'TRANSACTION'
+        ? topicProblem({ ...config, type: 'TRANSACTION' })
+        : undefined;
+    if (problem !== undefined) return problem;
     // Producers refresh their routes every 30 s, so a former owner accepts sends until the 60-second cooldown ends.
     if (placement === undefined || placement.formerOwners.length > 0) return undefined;
     return shareOf(placement, placement.groups.indexOf(groupName)) > 0

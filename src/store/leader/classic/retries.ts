@@ -3,7 +3,7 @@ import { done, mapDone, type Outcome } from '../../../errors/outcome.ts';
 import { classicContent, type ClassicContent } from '../../../model/classic/content.ts';
 import { messageGroupHash } from '../../../model/message/record-fields.ts';
 import { deadLetterKey, groupOfRetries, retryKey } from '../../../model/resource-key.ts';
-import { acceptedTypes } from '../../../model/topics.ts';
+import { acceptedTypes, isOrdered } from '../../../model/topics.ts';
 import type { Reply } from '../../api.ts';
 import type { Command } from '../../commands/commands.ts';
 import { deadLetterReason, deadLetterTopicConfig } from '../../messages/dead-letter.ts';
@@ -212,7 +212,7 @@ export class RetryProcessor {
       original.position < this.#floor
     )
       return undefined;
-    const messageGroup = topic.config.type === 'FIFO' ? (messageGroupHash(original.record, 0) ?? 0) : -1;
+    const messageGroup = isOrdered(topic.config.type) ? (messageGroupHash(original.record, 0) ?? 0) : -1;
     return (draft) => {
       if (origin.queueOffset < firstOffsetAhead(this.#context, draft, topic, origin.queueId))
         return undefined;

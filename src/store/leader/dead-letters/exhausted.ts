@@ -5,6 +5,7 @@ import { commandWork } from '../command-work.ts';
 import type { SessionContext } from '../context.ts';
 import type { DeadLetterProcessor } from './dead-letters.ts';
 import { isAsSeen } from '../leases/seen-progress.ts';
+import { isOrdered } from '../../../model/topics.ts';
 
 /** The maximum number of messages that the leader dead-letters concurrently. Each message is held in memory until it is moved. */
 const inFlightMax = 16;
@@ -58,7 +59,7 @@ export class ExhaustedLeases {
 
   #take(topic: TopicState, progress: QueueProgress, offset: number, end: (isDone: boolean) => void): void {
     const { generation: replaced = 0, attempt = 1 } = progress.leases.get(offset) ?? {};
-    const kind = topic.config.type === 'FIFO' ? 'leaseFifo' : 'lease';
+    const kind = isOrdered(topic.config.type) ? 'leaseFifo' : 'lease';
     const work = commandWork({
       bytes: 256,
       mayProceed: () => {

@@ -23,6 +23,7 @@ import type {
   RedriveRequest,
   RedriveResult,
 } from '../../../model/dead-letters.ts';
+import { isOrdered } from '../../../model/topics.ts';
 
 /** The maximum number and total size of the dead letters that one request redrives. The batch must fit in one log entry. */
 const deadLettersMax = 64;
@@ -267,32 +268,35 @@ export class RedriveProcessor {
     if (target === undefined)
       return { ...deadLetter, problem: 'the dead letter does not record its original topic' };
     const copy = redrivenRecord(record, target);
-    const problem = this.#problem(target, copy);
+    // A classic producer can send a message of any type, so the original topic must take back any type.
+    const problem = this.#problem(target, copy, to === '');
     return problem === undefined
       ? { ...deadLetter, target, copy, place: this.#placeOf(target, copy) }
       : { ...deadLetter, problem };
   }
 
   /**
-   * Returns the broker group that must store a redriven message. The result is the local broker group, unless the target is a
-   * FIFO topic that spans several broker groups.
+   * Returns the broker group that must store a redriven message. The result is the local broker group, unless the message has a
+   * message group and the target is a FIFO topic that spans several broker groups.
    */
   #placeOf(target: string, copy: Buffer): QueueOwner {
     const { groupName } = this.#context;
     const config = this.#sends.topic(target)?.config;
     const placement = config?.placement;
-    if (config?.type !== 'FIFO' || placement === undefined) return { brokerGroup: groupName, placement: 0 };
-    const queue = (messageGroupHash(copy, 0) ?? 0) % config.queues;
+    const hash = messageGroupHash(copy, 0);
+    if (config === undefined || !isOrdered(config.type) || placement === undefined || hash === undefined)
+      return { brokerGroup: groupName, placement: 0 };
+    const queue = hash % config.queues;
     return {
       brokerGroup: placement.groups[ownerOf(placement, queue)] ?? groupName,
       placement: versionOf(config),
     };
   }
 
-  #problem(target: string, copy: Buffer): string | undefined {
+  #problem(target: string, copy: Buffer, allowsAnyType: boolean): string | undefined {
     const topic = this.#sends.topic(target);
     if (topic === undefined) return `topic ${target} does not exist in this broker group`;
-    const problem = checkMessages({ topic: target, records: copy, count: 1 }, topic);
+    const problem = checkMessages({ topic: target, records: copy, count: 1, allowsAnyType }, topic);
     return problem === undefined || problem.kind === 'done' ? undefined : problem.message;
   }
 }

@@ -5,6 +5,7 @@ import type { Delivery, SendRequest } from '../../api.ts';
 import { unacknowledged } from '../../queues/backlog.ts';
 import { originOf } from '../../messages/dead-letter.ts';
 import { messageGroupHash } from '../../../model/message/record-fields.ts';
+import { isOrdered } from '../../../model/topics.ts';
 import type { AckProcessor } from '../leases/acks.ts';
 import type { ReceiveProcessor } from '../waiting-receives/receive-processor.ts';
 import type { SessionContext } from '../context.ts';
@@ -123,10 +124,9 @@ export class DeadLetterMigrator {
     const topic = state.topics.get(origin);
     if (topic === undefined) return inOrderFor(origin, brokerGroups)[0];
     const { placement, type, queues } = topic.config;
-    const slice =
-      type === 'FIFO'
-        ? (messageGroupHash(deadLetter, 0) ?? 0) % queues
-        : sliceOf(deadLetter, messageRecord.idHash);
+    const slice = isOrdered(type)
+      ? (messageGroupHash(deadLetter, 0) ?? 0) % queues
+      : sliceOf(deadLetter, messageRecord.idHash);
     const owner = placement?.groups[ownerOf(placement, slice)] ?? groupName;
     return brokerGroups.includes(owner) ? owner : undefined;
   }

@@ -6,6 +6,7 @@ import { addRecord } from '../command-work.ts';
 import type { SessionContext } from '../context.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
 import type { SendProcessor } from '../send/sends.ts';
+import { queueOf } from '../send/tail.ts';
 import { messageRecord, messageView } from '../../../model/message/message-record.ts';
 
 /** Limits the number and total size of the delayed or uncommitted messages in one batch of `storeAgain`. */
@@ -157,7 +158,8 @@ export class Placement {
    */
   add(draft: DraftBuilder, topic: TopicState): void {
     const tail = this.#pending.sends.tail(topic);
-    const chosen = messageView.queueId(this.#record, 0) - 1;
+    const chosen =
+      queueOf(topic.config.type, tail.queues, this.#record, 0) ?? messageView.queueId(this.#record, 0) - 1;
     this.#queue = (chosen >= 0 ? chosen : tail.rotation++) % tail.queues;
     const queueOffset = tail.next[this.#queue] ?? topic.startOffset;
     tail.next[this.#queue] = queueOffset + 1;

@@ -3,6 +3,7 @@ import type { TopicState } from '../../topics/topics.ts';
 import type { SessionContext } from '../context.ts';
 import { maxAttemptsOf } from './attempt-limit.ts';
 import { expiredInOrder, recheckMs } from './message-order.ts';
+import { isOrdered } from '../../../model/topics.ts';
 
 interface Search {
   readonly topic: TopicState;
@@ -20,7 +21,7 @@ export function findExpiredLeases(context: SessionContext, { topic, progress, ma
   const { clients } = context;
   const maxAttempts = maxAttemptsOf(context.state, topic, progress.ref.group);
   const exhausted = (offset: number): void => context.onExhausted(topic, progress, offset);
-  if (topic.config.type === 'FIFO')
+  if (isOrdered(topic.config.type))
     return expiredInOrder(progress, { max, nowMs, clients, maxAttempts, exhausted });
   const offsets: number[] = [];
   let earliest = Number.POSITIVE_INFINITY;

@@ -1,5 +1,6 @@
 import { overdueMs, type QueueStall } from '../../../model/groups.ts';
 import { groupOfDeadLetters } from '../../../model/resource-key.ts';
+import { isOrdered } from '../../../model/topics.ts';
 import type { Lease, QueueProgress } from '../../consumers/progress.ts';
 import { minOffset } from '../../sources.ts';
 import type { TopicState } from '../../topics/topics.ts';
@@ -73,7 +74,7 @@ export class Stalls {
       if (heads.has(lease.messageGroup)) continue;
       const stalled = this.#ifStalled(offset, lease, nowMs);
       if (stalled !== undefined) found.push(stalled);
-      if (topic.config.type === 'FIFO') heads.set(lease.messageGroup, stalled);
+      if (isOrdered(topic.config.type)) heads.set(lease.messageGroup, stalled);
     }
     return found;
   }

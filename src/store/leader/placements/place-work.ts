@@ -1,5 +1,5 @@
 import { done, refused, type Outcome } from '../../../errors/outcome.ts';
-import type { TopicConfig } from '../../../model/topics.ts';
+import { isOrdered, type TopicConfig } from '../../../model/topics.ts';
 import type { Reply } from '../../api.ts';
 import { encodeCommand } from '../../commands/commands.ts';
 import { addRecord } from '../command-work.ts';
@@ -56,7 +56,7 @@ export class PlaceWork implements Work {
     this.#before = { placement: tail.placement, queues: tail.queues };
     tail.placement = placement.version;
     // In a FIFO topic each queue is a slice, so a placement with more slices also adds queues.
-    if (type === 'FIFO') tail.queues = Math.max(tail.queues, this.#config.queues);
+    if (isOrdered(type)) tail.queues = Math.max(tail.queues, this.#config.queues);
     const part = placement.groups.indexOf(this.#sends.context.groupName);
     addRecord(draft, encodeCommand({ kind: 'placeTopic', config: this.#config, part }));
     return true;
@@ -66,7 +66,7 @@ export class PlaceWork implements Work {
   #conflict(tail: Tail): Outcome<never> | undefined {
     const { name, type, queues } = this.#config;
     if (tail.isPinned) return pinnedTopic(name, 'be spread or moved');
-    const isOutgrown = type === 'FIFO' && queues < tail.queues;
+    const isOutgrown = isOrdered(type) && queues < tail.queues;
     return this.#replaces !== tail.placement || isOutgrown
       ? refused('CHANGE_PENDING', `another change to topic ${name} is in progress; retry later`)
       : undefined;

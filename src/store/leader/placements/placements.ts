@@ -12,7 +12,13 @@ import {
   versionOf,
   type Placement,
 } from '../../../model/placement.ts';
-import { growthProblem, isSharedInOrder, slicesOf, type TopicConfig } from '../../../model/topics.ts';
+import {
+  growthProblem,
+  isOrdered,
+  isSharedInOrder,
+  slicesOf,
+  type TopicConfig,
+} from '../../../model/topics.ts';
 import { dataFormats, formatForRetention, formatToShare } from '../../../model/data-formats.ts';
 import type { Reply } from '../../api.ts';
 import type { SessionContext } from '../context.ts';
@@ -383,7 +389,7 @@ function changed(
  * queues.
  */
 function unfinished(config: TopicConfig, next: Placement, nowMs: number): Outcome<never> | undefined {
-  const isSame = config.type !== 'FIFO' && config.placement?.owners.join() === next.owners.join();
+  const isSame = !isOrdered(config.type) && config.placement?.owners.join() === next.owners.join();
   return isSame ? undefined : cooldownRefusal(config, nowMs);
 }
 

@@ -1,6 +1,5 @@
 import { mark } from '../../../marks/marks.ts';
 import { messageType } from '../../../model/message/fields.ts';
-import { accepts } from '../../../model/topics.ts';
 import { messageRecord, messageView } from '../../../model/message/message-record.ts';
 import { notInQueue, type SendRequest } from '../../api.ts';
 import type { DedupWindow } from '../../messages/dedup-window.ts';
@@ -70,9 +69,10 @@ export function isKnown(dedup: DedupState, { topic: name, records }: SendRequest
 }
 
 function findById(dedup: DedupState, topic: TopicState, data: Buffer, at: number): Original | undefined {
-  const { type } = topic.config;
-  for (const kind of pendingTypes)
-    if (accepts(type, kind) && dedup.pendingOf(kind).find(data, at) >= 0) return pending;
+  for (const kind of pendingTypes) {
+    const messages = dedup.pendingOf(kind);
+    if (messages.size > 0 && messages.find(data, at) >= 0) return pending;
+  }
   const { ids } = dedup.context.state;
   const stored = findInIncarnation(ids, topic, { data, at });
   const window = stored >= 0 ? ids : dedup.inFlight;

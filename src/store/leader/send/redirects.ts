@@ -4,6 +4,7 @@ import type { Reply, SendRequest, SendResult } from '../../api.ts';
 import { sendElsewhere, writeQueueFull } from '../refusals.ts';
 import { isKnown } from './dedup.ts';
 import type { SendProcessor } from './sends.ts';
+import { isOrdered } from '../../../model/topics.ts';
 
 /**
  * Decides whether to store a send locally or to redirect it to another broker group that hosts the topic. Sends are redirected
@@ -52,7 +53,7 @@ export class RedirectProcessor {
     const { context } = this.#sends;
     const topic = this.#sends.topic(request.topic);
     const { isRedirectable = false, placement = 0 } = request;
-    if (!isRedirectable || context.closed || topic === undefined || topic.config.type === 'FIFO')
+    if (!isRedirectable || context.closed || topic === undefined || isOrdered(topic.config.type))
       return false;
     // Do not redirect a send with a stale placement, which must get SLICE_MOVED, or a duplicate, which must get the original
     // response.

@@ -8,7 +8,7 @@ import { groupOfDeadLetters } from '../../../model/resource-key.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { messageRecord } from '../../../model/message/message-record.ts';
 import type { PendingType } from './dedup.ts';
-import { acceptedTypes, accepts, type TopicConfig } from '../../../model/topics.ts';
+import { acceptedTypes, accepts, isOrdered, type TopicConfig } from '../../../model/topics.ts';
 
 /** Returns a refusal if the messages do not fit in one log entry. */
 export function tooLarge({ length }: Pick<Buffer, 'length'>, max: number): Outcome<never> | undefined {
@@ -21,7 +21,7 @@ export function tooLarge({ length }: Pick<Buffer, 'length'>, max: number): Outco
 
 /** Returns a refusal if the messages are malformed or the topic does not accept them. */
 export function checkMessages(request: SendRequest, topic: TopicState): Outcome<never> | undefined {
-  const { permission, type, name } = topic.config;
+  const { permission, name } = topic.config;
   if (permission === 'NONE' || permission === 'READ') {
     return refused('TOPIC_FORBIDDEN', `topic ${name} is not writable`);
   }
@@ -32,7 +32,11 @@ export function checkMessages(request: SendRequest, topic: TopicState): Outcome<
       'TOPIC_FORBIDDEN',
       `topic ${name} is a dead-letter topic; only the server can write to it`,
     );
-  if (isPack(request.records)) return packRefusal(request, topic);
+  return isPack(request.records) ? packRefusal(request, topic) : recordsRefusal(request, topic);
+}
+
+function recordsRefusal(request: SendRequest, topic: TopicState): Outcome<never> | undefined {
+  const { type, name } = topic.config;
   let at = 0;
   for (let i = 0; i < request.count; i++) {
     const end = messageEnd(request.records, at);
@@ -40,7 +44,7 @@ export function checkMessages(request: SendRequest, topic: TopicState): Outcome<
       return refused('INVALID_ARGUMENT', `message ${i} is malformed or does not belong to topic ${name}`);
     }
     const found = request.records.readUInt8(at + messageRecord.messageType);
-    if (!fits(found, type)) return wrongType(topic);
+    if (request.allowsAnyType !== true && !fits(found, type)) return wrongType(topic);
     at = end;
   }
   const whole = at === request.records.length && request.count > 0;
@@ -67,7 +71,8 @@ function packRefusal({ records, count }: SendRequest, topic: TopicState): Outcom
       'INVALID_ARGUMENT',
       `the pack is malformed or does not belong to topic ${topic.config.name}`,
     );
-  return accepts(topic.config.type, 'NORMAL') ? undefined : wrongType(topic);
+  const { type } = topic.config;
+  return accepts(type, 'NORMAL') && !isOrdered(type) ? undefined : wrongType(topic);
 }
 
 function wrongType({ config: { name, type } }: TopicState): Outcome<never> {

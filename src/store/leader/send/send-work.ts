@@ -1,6 +1,6 @@
 import { recordKind } from '../../../commitlog/format/layout.ts';
 import { done, unknown, type Outcome } from '../../../errors/outcome.ts';
-import { accepts } from '../../../model/topics.ts';
+import { isOrdered } from '../../../model/topics.ts';
 import { notInQueue, type Reply, type SendRequest, type SendResult } from '../../api.ts';
 import { deliveryMs, recoveryMs } from '../../../model/message/record-fields.ts';
 import { isPack } from '../../../model/message/pack/layout.ts';
@@ -86,6 +86,8 @@ export class SendWork implements Work {
   /** The indexes of the request's records that are already stored or in flight. */
   #duplicates: Set<number> | undefined;
   #duplicatesInFlight = false;
+  /** The queues that the message groups of the new records select in a FIFO topic. */
+  #orderedQueueIds: number[] | undefined;
   /** The refusal to reply with if a message reuses the id of a recalled message or of an ended transaction. */
   #endedId: Outcome<never> | undefined;
   /** How many of the request's messages are stored as delayed or uncommitted, and so do not enter a queue yet. */
@@ -185,13 +187,12 @@ export class SendWork implements Work {
    * is ignored if the first message is a duplicate, because this broker group has already stored the send.
    */
   #isElsewhere(topic: TopicState, tail: Tail): boolean {
-    // Any broker group may store a copied or migrated message, unless its topic is FIFO.
-    if (this.#kind !== undefined && topic.config.type !== 'FIFO') return false;
+    // Any broker group may store a copied or migrated message, unless its message group selects its queue.
+    if (this.#kind !== undefined && this.#orderedQueueIds === undefined) return false;
     const { placement = 0 } = this.#request;
-    const isNew = (i: number): boolean => this.#duplicates?.has(i) !== true;
-    if (placement < tail.placement && isNew(0)) return true;
-    // Only one broker group accepts messages for each queue of a FIFO topic.
-    return topic.config.type === 'FIFO' && this.#queueIds.some((id, i) => isNew(i) && !topic.takes(id));
+    if (placement < tail.placement && this.#duplicates?.has(0) !== true) return true;
+    // Only one broker group accepts the message groups of each queue of a FIFO topic.
+    return this.#orderedQueueIds?.some((id) => !topic.takes(id)) === true;
   }
 
   #place(topic: TopicState, tail: Tail, draft: DraftBuilder): void {
@@ -199,7 +200,6 @@ export class SendWork implements Work {
     const perRecord = count / this.#recordCount;
     const rotated = (this.#request.queue ?? tail.rotation) % tail.queues;
     const { type } = topic.config;
-    const mayWait = this.#kind !== 'copy' && (accepts(type, 'DELAY') || type === 'TRANSACTION');
     let runStart = 0;
     let at = 0;
     let placed = 0;
@@ -208,9 +208,11 @@ export class SendWork implements Work {
       if (this.#takeDuplicate(topic, at, i)) {
         addPart(draft, records, runStart, at);
         runStart = end;
-      } else if (!mayWait || !this.#holdBack(at, draft)) {
-        const queue = queueOf(type, tail.queues, records, at) ?? rotated;
+      } else if (this.#kind === 'copy' || !this.#holdBack(at, draft)) {
+        const required = queueOf(type, tail.queues, records, at);
+        const queue = required ?? rotated;
         const queueId = tail.firstQueue + queue;
+        if (required !== undefined && isOrdered(type)) (this.#orderedQueueIds ??= []).push(queueId);
         const queueOffset = tail.next[queue] ?? topic.startOffset;
         tail.next[queue] = queueOffset + perRecord;
         messageView.assign(records, at, { queueId, queueOffset, storeTimestampMs: draft.storeMs });

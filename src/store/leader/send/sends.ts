@@ -57,8 +57,7 @@ export class SendProcessor implements SendHost {
   }
 
   send(sent: SendRequest, onOutcome: Reply<SendResult>): void {
-    const request =
-      isPack(sent.records) && this.context.format() < dataFormats.packs ? asSingleMessages(sent) : sent;
+    const request = isPack(sent.records) && !this.#storesPacks(sent.topic) ? asSingleMessages(sent) : sent;
     const reply = (request.placement ?? 0) > 0 ? this.pending.track(request, onOutcome) : onOutcome;
     const isTurn = !this.#slowed.isWaiting(request.topic);
     const redirectedBefore = this.redirected.count;
@@ -67,6 +66,11 @@ export class SendProcessor implements SendHost {
       !this.#slowed.add({ request, reply, redirectedBefore })
     )
       this.#refuse(request, reply);
+  }
+
+  /** A MIXED_FIFO topic accepts packs, but stores single messages, because ordered delivery tracks each message separately. */
+  #storesPacks(topic: string): boolean {
+    return this.context.format() >= dataFormats.packs && this.topic(topic)?.config.type !== 'MIXED_FIFO';
   }
 
   /**

@@ -1,5 +1,5 @@
 import { versionOf } from '../../../model/placement.ts';
-import type { TopicType } from '../../../model/topics.ts';
+import { isOrdered, type TopicType } from '../../../model/topics.ts';
 import { messageGroupHash, priorityOf } from '../../../model/message/record-fields.ts';
 import type { Share } from '../../share.ts';
 import type { TopicState } from '../../topics/topics.ts';
@@ -46,6 +46,7 @@ export function tailOf(topic: TopicState, isPinned: boolean): Tail {
  * holds one priority, and the last queue also holds all higher priorities.
  */
 export function queueOf(type: TopicType, queues: number, records: Buffer, at: number): number | undefined {
-  if (type === 'FIFO') return (messageGroupHash(records, at) ?? 0) % queues;
+  const hash = isOrdered(type) ? messageGroupHash(records, at) : undefined;
+  if (hash !== undefined) return hash % queues;
   return type === 'PRIORITY' ? Math.min(priorityOf(records, at), queues - 1) : undefined;
 }

@@ -4,6 +4,7 @@ import { messageView } from '../../../model/message/message-record.ts';
 import { packRecord, isPack } from '../../../model/message/pack/layout.ts';
 import { hasTopic } from '../../../model/message/record-fields.ts';
 import { addNumber } from '../../../model/number-ranges.ts';
+import { isOrdered } from '../../../model/topics.ts';
 import type { TopicState } from '../../topics/topics.ts';
 import { Allowance } from '../../queues/allowance.ts';
 import type { SessionContext } from '../context.ts';
@@ -104,7 +105,7 @@ export class ArrivalLeases {
    */
   #waitingFor(topic: TopicState): readonly PollQueue[] {
     const { type } = topic.config;
-    if (type === 'FIFO' || type === 'PRIORITY') return [];
+    if (isOrdered(type) || type === 'PRIORITY') return [];
     return this.#table
       .of(topic)
       .filter(

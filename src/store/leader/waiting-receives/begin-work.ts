@@ -4,6 +4,7 @@ import { isNewPart } from '../../../model/placement.ts';
 import { isSubscriptionGroup } from '../../../model/generated-groups.ts';
 import { isSharedGroup } from '../../../model/mqtt/shared-groups.ts';
 import { groupOfDeadLetters } from '../../../model/resource-key.ts';
+import { isOrdered } from '../../../model/topics.ts';
 import { addRecord } from '../command-work.ts';
 import type { SessionContext } from '../context.ts';
 import type { DraftBuilder, Work } from '../work-queue.ts';
@@ -34,7 +35,7 @@ export function addBeginning(
   queueId: number,
   next: number,
 ): void {
-  const kind = topic.config.type === 'FIFO' ? 'leaseFifo' : 'lease';
+  const kind = isOrdered(topic.config.type) ? 'leaseFifo' : 'lease';
   const nothing = { fresh: [], again: [], autoRenew: false, clientId: '', attemptId: '' };
   const span = { fromNext: next, next, deadlineMs: draft.nowMs };
   const ref = { group, topic: topic.config.name, queueId };

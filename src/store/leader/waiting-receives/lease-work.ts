@@ -10,6 +10,7 @@ import type { DraftBuilder, Work } from '../work-queue.ts';
 import type { LeasesAhead } from './leases-ahead.ts';
 import type { Pick, Picked } from './picked.ts';
 import { isAsSeen } from '../leases/seen-progress.ts';
+import { isOrdered } from '../../../model/topics.ts';
 
 /*
  * Leases. A lease hides a delivered message from the rest of its consumer group until the message is acknowledged or the lease
@@ -106,7 +107,7 @@ export class LeaseWork implements Work {
 function encodeLease({ request, topic }: Wanted, picked: Picked, nowMs: number): Buffer {
   const { queueId, fromNext, next, fresh, again, skipped } = picked;
   const { group, autoRenew, clientId, attemptId } = request;
-  const kind = topic.config.type === 'FIFO' ? 'leaseFifo' : 'lease';
+  const kind = isOrdered(topic.config.type) ? 'leaseFifo' : 'lease';
   const deadlineMs = nowMs + invisibleMs(request);
   const ref = { group, topic: topic.config.name, queueId };
   const span = { fromNext, next, fresh, again, skipped, deadlineMs };

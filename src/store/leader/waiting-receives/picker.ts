@@ -1,6 +1,7 @@
 import type { MessageFilter } from '../../../model/filter/message-filter.ts';
 import { messageGroupHash } from '../../../model/message/record-fields.ts';
 import { addNumber, numbersOf } from '../../../model/number-ranges.ts';
+import { isOrdered } from '../../../model/topics.ts';
 import type { QueueProgress } from '../../consumers/progress.ts';
 import { QueueReader, type StoredRun } from '../../queues/queue-reader.ts';
 import { minOffset, type QueueUnits } from '../../sources.ts';
@@ -118,7 +119,7 @@ export class Picker {
       const lease = progress.leases.get(offset);
       return lease?.attemptId === attemptId && this.#context.clients.leaseEnd(lease) > nowMs;
     });
-    return topic.config.type === 'FIFO' && offsets.length > 0
+    return isOrdered(topic.config.type) && offsets.length > 0
       ? withoutOvertaking(progress, offsets)
       : offsets;
   }
@@ -136,7 +137,7 @@ export class Picker {
    * types.
    */
   #orderOf(topic: TopicState, progress: QueueProgress | undefined, picked: Picked): MessageOrder | undefined {
-    if (topic.config.type !== 'FIFO') return undefined;
+    if (!isOrdered(topic.config.type)) return undefined;
     const order = new MessageOrder(this.#context.limits.maxWaitingPerQueue - (progress?.waiting ?? 0));
     if (progress !== undefined) order.keep(progress, new Set(picked.picks.map(({ offset }) => offset)));
     return order;

@@ -9,6 +9,7 @@ import type { Picker } from './picker.ts';
 import type { Poll, PollQueue, PollTable } from './waiting-receives.ts';
 import { unreadable } from '../refusals.ts';
 import type { Traffic } from '../../../metrics/traffic.ts';
+import { isOrdered } from '../../../model/topics.ts';
 
 /** The maximum number of queues that the leader searches for messages to fill one receive response. */
 const visitsMax = 32;
@@ -252,7 +253,7 @@ function release({ queue, poll, held, found }: Job): void {
 }
 
 function inOrder({ topic }: PollQueue): boolean {
-  return topic.config.type === 'FIFO';
+  return isOrdered(topic.config.type);
 }
 
 /**

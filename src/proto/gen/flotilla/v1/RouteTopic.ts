@@ -37,6 +37,7 @@ export const _flotilla_v1_RouteTopic_Type = {
   TRANSACTION: 'TRANSACTION',
   PRIORITY: 'PRIORITY',
   MIXED: 'MIXED',
+  MIXED_FIFO: 'MIXED_FIFO',
 } as const;
 
 export type _flotilla_v1_RouteTopic_Type =
@@ -54,6 +55,8 @@ export type _flotilla_v1_RouteTopic_Type =
   | 5
   | 'MIXED'
   | 6
+  | 'MIXED_FIFO'
+  | 7
 
 export type _flotilla_v1_RouteTopic_Type__Output = typeof _flotilla_v1_RouteTopic_Type[keyof typeof _flotilla_v1_RouteTopic_Type]
 

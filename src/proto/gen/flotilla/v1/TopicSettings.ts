@@ -6,7 +6,7 @@ import type { Long } from '@grpc/proto-loader';
 export interface TopicSettings {
   'name'?: (string);
   /**
-   * NORMAL, FIFO, DELAY, TRANSACTION, PRIORITY or MIXED. A response reports a MIXED topic as NORMAL, and sets `mixed`.
+   * NORMAL, FIFO, DELAY, TRANSACTION, PRIORITY, MIXED or MIXED_FIFO. A response reports the last two as NORMAL and FIFO, and sets `mixed`.
    */
   'type'?: (string);
   'queues'?: (number);
@@ -35,7 +35,7 @@ export interface TopicSettings {
    */
   'placement'?: (_flotilla_v1_TopicPlacement | null);
   /**
-   * If true, the type is MIXED. Responses use this field because older clients fail on a type that they do not know.
+   * If true, the type is MIXED or MIXED_FIFO. Responses use this field because older clients fail on a type that they do not know.
    */
   'mixed'?: (boolean);
   /**
@@ -64,7 +64,7 @@ export interface TopicSettings {
 export interface TopicSettings__Output {
   'name': (string);
   /**
-   * NORMAL, FIFO, DELAY, TRANSACTION, PRIORITY or MIXED. A response reports a MIXED topic as NORMAL, and sets `mixed`.
+   * NORMAL, FIFO, DELAY, TRANSACTION, PRIORITY, MIXED or MIXED_FIFO. A response reports the last two as NORMAL and FIFO, and sets `mixed`.
    */
   'type': (string);
   'queues': (number);
@@ -93,7 +93,7 @@ export interface TopicSettings__Output {
    */
   'placement': (_flotilla_v1_TopicPlacement__Output | null);
   /**
-   * If true, the type is MIXED. Responses use this field because older clients fail on a type that they do not know.
+   * If true, the type is MIXED or MIXED_FIFO. Responses use this field because older clients fail on a type that they do not know.
    */
   'mixed': (boolean);
   /**

@@ -1,5 +1,6 @@
 import { done, refused, type Outcome } from '../../../../errors/outcome.ts';
 import { dataFormats } from '../../../../model/data-formats.ts';
+import { isOrdered } from '../../../../model/topics.ts';
 import type { ReceiveRequest } from '../../../api.ts';
 import type { TopicState } from '../../../topics/topics.ts';
 import type { SessionContext } from '../../context.ts';
@@ -39,7 +40,7 @@ export function selectorProblem(
       'UNSUPPORTED',
       `selectors need data format ${dataFormats.selectors}; run flotilla cluster finalize-upgrade --group ${groupName}`,
     );
-  if (config.type !== 'FIFO') return undefined;
+  if (!isOrdered(config.type)) return undefined;
   return refused(
     'UNSUPPORTED',
     `a queue consumer cannot use a selector on FIFO topic ${config.name}, because skipping messages would break their order; remove the selector or use a NORMAL topic`,
