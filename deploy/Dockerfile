@@ -16,4 +16,6 @@ COPY --from=build /app/node_modules /app/node_modules
 COPY --from=build --chown=65532:65532 /data /var/lib/flotilla
 ENV NODE_ENV=production
 VOLUME /var/lib/flotilla
+# The client ports of a NameServer and a broker. rocketmq-dashboard connects to the broker's client port minus 2.
+EXPOSE 9876 10909 10911
 ENTRYPOINT ["/nodejs/bin/node", "--max-semi-space-size=4", "/app/node_modules/flotilla/dist/src/cli/main.js"]

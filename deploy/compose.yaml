@@ -34,6 +34,8 @@ x-broker-environment: &broker-environment
     broker-0=127.0.0.1:10912,127.0.0.1:10911
     broker-1=127.0.0.1:10922,127.0.0.1:10921
     broker-2=127.0.0.1:10932,127.0.0.1:10931
+  # rocketmq-dashboard connects to each client port minus 2: 10909, 10919 and 10929.
+  FLOTILLA_CLASSIC__VIP_PORT: 'true'
   # Cannot be changed after the data directory is created.
   FLOTILLA_COMMIT_LOG__SEGMENT_BYTES: 64MiB
   # Uncomment this after the first start, so that brokers that lose their disks wait instead of bootstrapping a new group.

@@ -59,6 +59,7 @@ import { Migrator } from './migrator.ts';
 import { ownAddresses, startDiscovery, watchNameServers } from './discovery.ts';
 import { peerAddresses, Replica, type ReplicaPlatform } from './replica/replica.ts';
 import { Startup } from './startup.ts';
+import { serveVipPort } from './vip-port.ts';
 import { fronts as allFronts, type OpenFront } from '../fronts/fronts.ts';
 import { memoryBudget } from '../net/memory/budget.ts';
 
@@ -263,7 +264,7 @@ export class Broker {
       brokerGroup: config.group,
       classic: config.classic,
       statistics: stack.use(brokerStatistics(config, replica, clock)),
-      hasTls: tls !== undefined,
+      hasTls: tls.files !== undefined,
       addresses: {
         listen: () => config.listen,
         servers: () => [...config$.value.namesrv, ...config.members.map((member) => member.clientAddress)],
@@ -275,7 +276,6 @@ export class Broker {
     };
     const clientPort = await ClientPort.listen({
       address: config.listen,
-      hasVipPort: config.classic?.vipPort,
       tls,
       gateway,
       fronts: fronts.map((open) => open(gateway, host)),
@@ -289,6 +289,7 @@ export class Broker {
       store: replica.store,
     });
     stack.use(optionalFronts);
+    await serveVipPort(config, { clientPort, directory, logger, stack });
     startDiscovery(config$, { logger, replica, watch, security, stack });
     const otherQueues = (): QueueDepths => leaderQueues(replica);
     observeGateway(metrics, { refusals, sendTimes, rpcTimes, router, gateway, otherQueues });

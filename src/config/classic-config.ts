@@ -8,14 +8,15 @@ export interface ClassicSettings {
   readonly aliases: boolean;
   /** The entries of `classic.address`, each `HOST:PORT` or `GROUP=HOST:PORT`. */
   readonly address: readonly string[];
-  readonly vipPort: boolean;
+  /** If undefined, the broker serves the port while nothing else needs it. */
+  readonly vipPort: boolean | undefined;
 }
 
 export const defaultClassicSettings: ClassicSettings = {
   autoCreateTopics: true,
   aliases: true,
   address: [],
-  vipPort: false,
+  vipPort: undefined,
 };
 
 const groupAddresses = z.string().transform((text, context) => {
@@ -53,11 +54,10 @@ export const classicRouteKeys = {
 
 export const classicBrokerKeys = {
   ...classicRouteKeys,
-  'classic.vipPort': key(flag, {
+  'classic.vipPort': key(flag.optional(), {
     type: 'true|false',
     about:
-      'Whether the broker also listens on its client port minus 2, to which Java clients up to 4.5.0 connect by default.',
-    fallback: 'false',
+      'Whether the broker also listens on its client port minus 2, to which rocketmq-dashboard and Java clients up to 4.5.0 connect. If true, the broker does not start without that port. Default: it listens if the port is free, and releases it to any Flotilla process that is configured to use it.',
   }),
 };
 
@@ -65,7 +65,7 @@ interface ClassicValues {
   readonly 'classic.autoCreateTopics': boolean;
   readonly 'classic.aliases': boolean;
   readonly 'classic.address': readonly string[] | undefined;
-  readonly 'classic.vipPort'?: boolean;
+  readonly 'classic.vipPort'?: boolean | undefined;
 }
 
 export function readClassic(values: ClassicValues): ClassicSettings {
@@ -73,7 +73,7 @@ export function readClassic(values: ClassicValues): ClassicSettings {
     autoCreateTopics: values['classic.autoCreateTopics'],
     aliases: values['classic.aliases'],
     address: values['classic.address'] ?? [],
-    vipPort: values['classic.vipPort'] ?? false,
+    vipPort: values['classic.vipPort'],
   };
 }
 

@@ -37,13 +37,13 @@ export const securityKeys = {
     show: formatDuration,
   }),
   'tls.certFile': file(
-    'Certificate chain (PEM) for the client port. It is reloaded when the file changes. Default: no TLS.',
+    'Certificate chain (PEM) for the client port. It is reloaded when the file changes. Default: a generated certificate, which clients cannot verify.',
   ),
   'tls.keyFile': secretFile('Private key (PEM) for tls.certFile.'),
   'tls.required': key(flag, {
     type: 'true|false',
     about:
-      'Whether the client port refuses plaintext connections. If false, it accepts both TLS and plaintext.',
+      'Whether the client port refuses plaintext connections. If false, it accepts both TLS and plaintext. Requires tls.certFile.',
     fallback: 'false',
   }),
   'tls.caFile': file(

@@ -1,6 +1,5 @@
 import type { Socket } from 'node:net';
 import type { Gateway } from '../gateway/api.ts';
-import { joinAddress, splitAddress } from '../net/address.ts';
 import type { PortTls } from '../net/sniffing-port.ts';
 import { TcpPort } from '../net/tcp-port.ts';
 import { openFiles } from '../runtime/open-files.ts';
@@ -22,8 +21,6 @@ export interface ClientPortOptions {
   readonly gateway?: Pick<Gateway, 'drain' | 'connected' | 'disconnected'> | undefined;
   /** The TLS settings of the port. @default plaintext only */
   readonly tls?: PortTls | undefined;
-  /** Whether to listen on the port minus 2 as well, to which old classic Java clients connect. @default false */
-  readonly hasVipPort?: boolean | undefined;
 }
 
 /** How long a new connection may take to send the first bytes, which identify its protocol. */
@@ -50,21 +47,26 @@ export class ClientPort implements AsyncDisposable {
    */
   static async listen(options: ClientPortOptions): Promise<ClientPort> {
     const port = new ClientPort(options);
-    const admit = (socket: Socket): boolean => openFiles.admit(socket, 'client');
-    const open = async (address: string): Promise<void> => {
-      port.#listeners.push(
-        await TcpPort.listen(address, (socket) => port.#dispatch(socket), { tls: options.tls, admit }),
-      );
-    };
     try {
-      await open(options.address);
-      if (options.hasVipPort === true)
-        await open(joinAddress({ ...splitAddress(options.address), port: port.port - 2 }));
+      await port.addListener(options.address);
       return port;
     } catch (error) {
       await port.close({ graceMs: 0 });
       throw error;
     }
+  }
+
+  /**
+   * Serves the same fronts on one more address, until this port or the returned listener is closed.
+   * @throws FlotillaError PORT_IN_USE
+   */
+  async addListener(address: string): Promise<TcpPort> {
+    const listener = await TcpPort.listen(address, (socket) => this.#dispatch(socket), {
+      tls: this.#options.tls,
+      admit: (socket) => openFiles.admit(socket, 'client'),
+    });
+    this.#listeners.push(listener);
+    return listener;
   }
 
   get port(): number {

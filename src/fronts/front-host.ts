@@ -44,6 +44,7 @@ export interface FrontHost {
   readonly classic?: ClassicSettings | undefined;
   /** Undefined on a NameServer. */
   readonly statistics?: BrokerStatistics;
+  /** Whether a certificate is configured. Clients that verify certificates cannot use TLS without one. */
   readonly hasTls: boolean;
   /** If undefined, all clients get the brokers' own addresses in their routes. */
   readonly addresses?: OwnAddresses;

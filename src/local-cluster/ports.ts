@@ -1,7 +1,7 @@
-import { createSocket, type Socket } from 'node:dgram';
-import { connect, createServer, isIPv6, type Server } from 'node:net';
+import { connect, createServer, type Server } from 'node:net';
 import { FlotillaError } from '../errors/flotilla-error.ts';
 import type { HostPort } from '../net/address.ts';
+import { lockPort } from '../net/port-lock.ts';
 
 // The lowest port that a local cluster chooses at random. The range lies below the operating system's ephemeral ports. Otherwise,
 // an outgoing connection could take a broker's port while the broker restarts.
@@ -38,27 +38,20 @@ async function unbind(server: Server, place: HostPort): Promise<void> {
 }
 
 /**
- * Locks a TCP port number by binding the UDP port with the same number, which brokers do not use. Other local clusters skip a
- * locked number, so they cannot take the TCP port while a broker restarts.
+ * Locks a TCP port number. Other local clusters and the VIP ports of brokers skip a locked number, so they cannot take the TCP
+ * port while a broker restarts.
  */
-function tryReserve({ host, port }: HostPort): Promise<Socket | undefined> {
-  return new Promise((resolve, reject) => {
-    const socket = createSocket(isIPv6(host) ? 'udp6' : 'udp4');
-    socket.once('error', (error: NodeJS.ErrnoException) => {
-      socket.close();
-      if (error.code !== 'EADDRNOTAVAIL' && error.code !== 'EAFNOSUPPORT') return resolve(undefined);
-      reject(new FlotillaError('USAGE', `${host} is not an address of this machine`, { cause: error }));
-    });
-    socket.bind({ address: host, port, exclusive: true }, () => {
-      resolve(socket.unref());
-    });
+function tryReserve(place: HostPort): Promise<Disposable | undefined> {
+  return lockPort(place).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'EADDRNOTAVAIL' && error.code !== 'EAFNOSUPPORT') return undefined;
+    throw new FlotillaError('USAGE', `${place.host} is not an address of this machine`, { cause: error });
   });
 }
 
 /** Reserves TCP ports on one IP address, so that no other local cluster on this machine takes them. */
 export class HeldPorts implements AsyncDisposable {
   readonly #servers = new Map<number, Server>();
-  readonly #reservations: Socket[] = [];
+  readonly #reservations: Disposable[] = [];
   readonly #host: string;
 
   /** @param host the local IP address on which to reserve ports */
@@ -78,7 +71,7 @@ export class HeldPorts implements AsyncDisposable {
       if (reservation === undefined) continue;
       const server = await tryBind({ host: this.#host, port });
       if (server === undefined) {
-        reservation.close();
+        reservation[Symbol.dispose]();
         continue;
       }
       this.#reservations.push(reservation);
@@ -102,6 +95,6 @@ export class HeldPorts implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.release([...this.#servers.keys()]);
-    for (const reservation of this.#reservations.splice(0)) reservation.close();
+    for (const reservation of this.#reservations.splice(0)) reservation[Symbol.dispose]();
   }
 }

@@ -8,6 +8,7 @@ import {
 import type { Socket } from 'node:net';
 import { assert, FlotillaError, toError } from '../errors/flotilla-error.ts';
 import { joinAddress, splitAddress } from '../net/address.ts';
+import { bindServer } from '../net/listener.ts';
 import { runChecks, type Check, type CheckResult, type HealthChecks } from './health.ts';
 import type { Metrics } from './metrics.ts';
 
@@ -158,14 +159,10 @@ async function respond(
   response.end(request.method === 'HEAD' ? '' : result.body);
 }
 
-function listen(server: Server, address: string): Promise<void> {
-  return new Promise((resolve, reject) => {
-    // Keep this listener after startup, because an unhandled `error` event would crash the process.
-    server.on('error', (error: NodeJS.ErrnoException) => {
-      const code = error.code === 'EADDRINUSE' ? 'PORT_IN_USE' : 'INTERNAL';
-      reject(new FlotillaError(code, `cannot listen on ${address}`, { cause: error }));
-    });
-    server.listen(splitAddress(address), resolve);
+async function listen(server: Server, address: string): Promise<void> {
+  await bindServer(server, splitAddress(address)).catch((error: NodeJS.ErrnoException) => {
+    const code = error.code === 'EADDRINUSE' ? 'PORT_IN_USE' : 'INTERNAL';
+    throw new FlotillaError(code, `cannot listen on ${address}`, { cause: error });
   });
 }
 

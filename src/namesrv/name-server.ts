@@ -122,7 +122,7 @@ export class NameServer implements AsyncDisposable {
     const listening = (): string => joinAddress({ ...splitAddress(listen), port: clientPort?.port ?? 0 });
     const host = {
       classic: config.classic,
-      hasTls: tls !== undefined,
+      hasTls: tls.files !== undefined,
       addresses: { listen: listening, servers: () => [], configured: config.internalAddresses },
       dialer: security.dialerOf(undefined),
       isReady: () => !service.closed,

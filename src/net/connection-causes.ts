@@ -5,7 +5,7 @@ const handshakeCauses: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: 'the certificate has expired',
   CERT_NOT_YET_VALID: 'the certificate is not yet valid; check the clocks',
   CERT_SIGNATURE_FAILURE: untrusted,
-  DEPTH_ZERO_SELF_SIGNED_CERT: untrusted,
+  DEPTH_ZERO_SELF_SIGNED_CERT: `${untrusted}, and that the other side has a certificate configured`,
   SELF_SIGNED_CERT_IN_CHAIN: untrusted,
   UNABLE_TO_GET_ISSUER_CERT_LOCALLY: untrusted,
   UNABLE_TO_VERIFY_LEAF_SIGNATURE: untrusted,

@@ -1,6 +1,7 @@
 import { lookup } from 'node:dns/promises';
 import { createServer, type Server, type Socket } from 'node:net';
-import { splitAddress } from './address.ts';
+import { splitAddress, type HostPort } from './address.ts';
+import { requestPort } from './port-lock.ts';
 
 /** The error codes that mean that this machine does not have the address to listen on. An example is ::1 when IPv6 is disabled. */
 const notHere = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT']);
@@ -31,10 +32,10 @@ export class Listener {
     for (const one of hosts) {
       const server = createServer(accept);
       try {
-        port = await listen(server, one, port);
+        port = await bindServer(server, { host: one, port });
         servers.push(server);
       } catch (error) {
-        if (isMissing(error)) {
+        if (notHere.has(fieldOf(error, 'code'))) {
           missing = error;
           continue;
         }
@@ -52,11 +53,25 @@ export class Listener {
   }
 }
 
-function isMissing(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && notHere.has(String(error.code));
+/**
+ * Makes a server listen, and returns its port. If the port is in use, it may be a broker's optional VIP port, so this function
+ * requests the port and tries once more.
+ */
+export async function bindServer(server: Server, address: HostPort): Promise<number> {
+  try {
+    return await listen(server, address);
+  } catch (error) {
+    const resolved = { host: fieldOf(error, 'address'), port: address.port };
+    if (fieldOf(error, 'code') !== 'EADDRINUSE' || !(await requestPort(resolved))) throw error;
+    return listen(server, address);
+  }
 }
 
-function listen(server: Server, host: string, port: number): Promise<number> {
+function fieldOf(error: unknown, name: 'code' | 'address'): string {
+  return error instanceof Error ? String(Reflect.get(error, name)) : '';
+}
+
+function listen(server: Server, { host, port }: HostPort): Promise<number> {
   return new Promise((resolve, reject) => {
     // Keep this error handler even after listening has started, so that an error in accepting a connection cannot crash the
     // process.

@@ -1,10 +1,18 @@
 import { Socket } from 'node:net';
-import { createServer as createTlsServer, type Server as TlsServer, type TLSSocket } from 'node:tls';
+import {
+  createServer as createTlsServer,
+  type SecureContextOptions,
+  type Server as TlsServer,
+  type TLSSocket,
+} from 'node:tls';
+import { toError } from '../errors/flotilla-error.ts';
 import { handshakeCause } from './connection-causes.ts';
+import { generatedCertificate } from './generated-certificate.ts';
 import type { TlsFiles } from './tls-files.ts';
 
 export interface PortTls {
-  readonly files: TlsFiles;
+  /** The configured certificate. If undefined, the port uses a generated one. */
+  readonly files: TlsFiles | undefined;
   /** Whether plaintext connections are rejected. */
   readonly required: boolean;
   /** Whether clients must present a certificate issued by an authority in the CA file. */
@@ -16,6 +24,7 @@ export interface PortTls {
 const handshakeMs = 10_000;
 /** The first byte of every TLS connection. Plaintext HTTP starts with a letter, so this byte distinguishes the two. */
 const tlsHandshake = 0x16;
+const generatedAdvice = '; if the client verifies certificates, set tls.certFile and tls.keyFile';
 
 /**
  * Accepts both TLS and plaintext on one port, and distinguishes them by the first byte of a connection. This class terminates TLS
@@ -23,13 +32,15 @@ const tlsHandshake = 0x16;
  */
 export class SniffingPort {
   readonly #tls: PortTls;
-  readonly #tlsServer: TlsServer;
+  readonly #protocols: readonly string[];
   readonly #accept: (socket: Socket) => void;
-  /** The connections that have not sent their first byte yet, and so may still turn out to be TLS or plaintext. */
+  /** The connections that have not sent their first byte yet, or that wait for the certificate to be generated. */
   readonly #undecided = new Set<Socket>();
   /** Remembers each socket's remote address, which is no longer available after the socket closes. */
   readonly #hosts = new WeakMap<Socket, string | undefined>();
-  readonly #stopFollowing: () => void;
+  readonly #stopFollowing: (() => void) | undefined;
+  /** Created for the first TLS connection. */
+  #tlsServer: TlsServer | undefined;
 
   /**
    * @param accept receives each connection after decryption
@@ -38,23 +49,14 @@ export class SniffingPort {
   constructor(tls: PortTls, accept: (socket: Socket) => void, protocols: readonly string[] = ['h2']) {
     this.#tls = tls;
     this.#accept = accept;
-    this.#tlsServer = createTlsServer({
-      ...tls.files.material.options,
-      ALPNProtocols: [...protocols],
-      requestCert: tls.clientCertificates,
-      rejectUnauthorized: tls.clientCertificates,
-      handshakeTimeout: handshakeMs,
-    });
-    this.#tlsServer.on('secureConnection', (socket: TLSSocket) => this.#accept(socket));
-    this.#tlsServer.on('tlsClientError', (error, socket) => this.#onHandshakeError(error, socket));
-    this.#stopFollowing = tls.files.onMaterial(() =>
-      this.#tlsServer.setSecureContext(tls.files.material.options),
-    );
+    this.#protocols = protocols;
+    const { files } = tls;
+    this.#stopFollowing = files?.onMaterial(() => this.#tlsServer?.setSecureContext(files.material.options));
   }
 
   /** Closes the connections that have not sent their first byte. Accepted connections stay open. */
   close(): void {
-    this.#stopFollowing();
+    this.#stopFollowing?.();
     for (const socket of this.#undecided) socket.destroy();
   }
 
@@ -77,16 +79,38 @@ export class SniffingPort {
         socket.destroy();
         return;
       }
-      decided();
       socket.unshift(first);
-      if (first[0] === tlsHandshake) this.#tlsServer.emit('connection', socket);
-      else if (this.#tls.required)
-        this.#reject(socket, 'the port requires TLS, but the connection is plaintext');
+      if (first[0] === tlsHandshake) return void this.#startHandshake(socket).then(decided);
+      decided();
+      if (this.#tls.required) this.#reject(socket, 'the port requires TLS, but the connection is plaintext');
       else {
         socket.removeListener('error', ignore);
         this.#accept(socket);
       }
     });
+  }
+
+  async #startHandshake(socket: Socket): Promise<void> {
+    try {
+      const certificate = this.#tls.files?.material.options ?? (await generatedCertificate());
+      this.#tlsServer ??= this.#createServer(certificate);
+      if (!socket.destroyed) this.#tlsServer.emit('connection', socket);
+    } catch (error) {
+      this.#reject(socket, `cannot start TLS: ${toError(error).message}`);
+    }
+  }
+
+  #createServer(certificate: SecureContextOptions): TlsServer {
+    const { clientCertificates } = this.#tls;
+    return createTlsServer({
+      ...certificate,
+      ALPNProtocols: [...this.#protocols],
+      requestCert: clientCertificates,
+      rejectUnauthorized: clientCertificates,
+      handshakeTimeout: handshakeMs,
+    })
+      .on('secureConnection', (socket: TLSSocket) => this.#accept(socket))
+      .on('tlsClientError', (error, socket) => this.#onHandshakeError(error, socket));
   }
 
   /**
@@ -96,11 +120,10 @@ export class SniffingPort {
   #onHandshakeError(error: Error, socket: TLSSocket): void {
     const plain: unknown = Reflect.get(socket, '_parent');
     const certificateFault: unknown = socket.authorizationError;
+    const cause = handshakeCause(typeof certificateFault === 'string' ? certificateFault : error);
+    const advice = this.#tls.files === undefined ? generatedAdvice : '';
     socket.destroy();
-    this.#reject(
-      plain instanceof Socket ? plain : socket,
-      handshakeCause(typeof certificateFault === 'string' ? certificateFault : error),
-    );
+    this.#reject(plain instanceof Socket ? plain : socket, cause + advice);
   }
 
   #reject(socket: Socket, cause: string): void {

@@ -42,7 +42,7 @@ const undecodableRequest: BodyStatus = {
 
 /**
  * Serves `apache.rocketmq.v2.MessagingService` for the official RocketMQ 5 clients. Unsupported RPCs fail with gRPC UNIMPLEMENTED.
- * @param hasTls whether clients may use TLS, which affects the addresses in routes
+ * @param hasTls whether a certificate is configured, which affects the addresses in routes
  * @param addresses the addresses by which internal clients are recognized. If undefined, all clients count as internal
  */
 export function createMessagingService(

@@ -25,7 +25,7 @@ interface Authentication {
 
 interface Parts {
   readonly authentication: Authentication | undefined;
-  readonly clientPort: PortTls | undefined;
+  readonly clientPort: PortTls;
   readonly peerPort: PortTls | undefined;
   readonly peerPorts: Dialer;
   readonly files: readonly TlsFiles[];
@@ -78,7 +78,7 @@ export class Security {
     });
     const security = new Security({
       authentication,
-      clientPort: client && {
+      clientPort: {
         files: client,
         required: tls?.required === true,
         clientCertificates: false,
@@ -120,17 +120,17 @@ export class Security {
     };
   }
 
-  get clientPort(): PortTls | undefined {
+  get clientPort(): PortTls {
     return this.#parts.clientPort;
   }
 
   /**
-   * A factory for the TLS layer of the HTTP admin port, or undefined if the client port has no TLS. The admin port uses the
+   * A factory for the TLS layer of the HTTP admin port, or undefined if no certificate is configured. The admin port uses the
    * client port's certificate, but still accepts plaintext for health probes and metrics scrapes.
    */
   get adminFront(): ((accept: (socket: Socket) => void) => SniffingPort) | undefined {
     const { clientPort } = this.#parts;
-    const tls = clientPort && { ...clientPort, required: false };
+    const tls = clientPort.files && { ...clientPort, required: false };
     return tls && ((accept) => new SniffingPort(tls, accept, ['http/1.1']));
   }
 

@@ -42,7 +42,6 @@ var cases = []struct {
 
 // main takes the endpoints, a name and, optionally, the cases to run.
 func main() {
-	rmq.EnableSsl = false
 	os.Setenv("rocketmq.client.logRoot", os.TempDir())
 	rmq.ResetLogger()
 

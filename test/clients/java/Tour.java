@@ -38,7 +38,7 @@ public final class Tour {
     private final String name;
 
     private Tour(String endpoints, String name) {
-        this.configuration = ClientConfiguration.newBuilder().setEndpoints(endpoints).enableSsl(false).build();
+        this.configuration = ClientConfiguration.newBuilder().setEndpoints(endpoints).build();
         this.name = name;
     }
 

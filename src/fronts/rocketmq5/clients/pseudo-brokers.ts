@@ -8,7 +8,7 @@ import type { BrokerInfo } from '../../../model/cluster.ts';
 type Scheme = 'IPv4' | 'IPv6' | 'DOMAIN_NAME';
 
 interface Client extends Pick<Quirks, 'spareAddresses'> {
-  /** Whether clients may connect to brokers with TLS. */
+  /** Whether clients that verify certificates may connect to brokers with TLS. */
   readonly hasTls: boolean;
 }
 

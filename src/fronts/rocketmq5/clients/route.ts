@@ -22,7 +22,7 @@ import type { BrokerInfo, ClusterView } from '../../../model/cluster.ts';
 import type { ClientCall } from '../client-call.ts';
 
 interface Routing {
-  /** Whether clients may use TLS. */
+  /** Whether clients that verify certificates may use TLS. */
   readonly hasTls: boolean;
   readonly accessPoints: AccessPoints | undefined;
 }
