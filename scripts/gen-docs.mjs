@@ -88,7 +88,8 @@ function configPage() {
     '- An unknown key is an error, and the message suggests the closest valid key. A `FLOTILLA_…` variable that does not resemble any ' +
       'key is ignored with a warning, because Kubernetes creates such variables for a Service named `flotilla`.\n' +
       '- An empty environment variable is treated as unset. An empty value in the file or in a flag selects the default.\n' +
-      '- Durations and sizes require a unit: `250ms`, `1s`, `16MiB`, `1GiB`.\n' +
+      '- Durations and sizes require a unit. Durations use `ms`, `s`, `m`, `h`, `d` and `w` or their English names, largest first: `250ms`, `1h30m`, `2 weeks`.\n' +
+      '- As in Kubernetes, `16MiB` and `150Gi` are powers of 1024, whereas `40GB` and `40G` are powers of 1000. The ambiguous `512m` and `1Gb` are errors.\n' +
       '- The file must be encoded as UTF-8, or as UTF-16 with a byte order mark.',
     '## Broker',
     keyTable(brokerKeys),

@@ -1,17 +1,8 @@
 import { formatDuration, parseDuration } from './units.ts';
 import { FlotillaError } from '../errors/flotilla-error.ts';
+import type { RetryPolicy } from '../model/groups.ts';
 
-/** The shape of the model's `RetryPolicy`, which this layer may not import. */
-type RetryPolicy =
-  | { readonly kind: 'list'; readonly delaysMs: readonly number[] }
-  | {
-      readonly kind: 'exponential';
-      readonly initialMs: number;
-      readonly maxMs: number;
-      readonly multiplier: number;
-    };
-
-const exponential = /^([^.,*]+)\.\.([^.,*]+)\*(\d+(?:\.\d+)?)$/;
+const exponential = /^([^,*]+)\.\.([^,*]+)\*\s*(\d+(?:\.\d+)?)$/;
 
 /**
  * Parses a list such as `1s,5s,10s`, or a backoff such as `5s..2h*2`, which starts at 5 s and doubles up to 2 h.
@@ -24,7 +15,8 @@ export function parseRetryPolicy(text: string): RetryPolicy {
       kind: 'exponential',
       initialMs: duration(initial),
       maxMs: duration(max),
-      multiplier: Number(multiplier),
+      // The brokers store two decimal places.
+      multiplier: Math.round(Number(multiplier) * 100) / 100,
     };
   return { kind: 'list', delaysMs: text.split(',').map(duration) };
 }

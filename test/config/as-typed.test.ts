@@ -124,10 +124,10 @@ test('a commented-out section changes nothing; if a key appears in both forms, t
 
 test('errors say what to write instead', (t) => {
   const refused: [string, RegExp][] = [
-    ['commitLog: { retention: { maxBytes: 100GB } }', /for example 100GiB or unlimited/],
+    ['commitLog: { retention: { maxBytes: 100Gb } }', /for example 100GiB or unlimited/],
     ['commitLog: { retention: { maxBytes: 107374182400 } }', /for example 100GiB or unlimited/],
     ['commitLog: { retention: { maxBytes: 1KiB } }', /out of range/],
-    ['commitLog: { segmentBytes: 1G }', /for example 1GiB/],
+    ['commitLog: { segmentBytes: 512m }', /for example 1GiB/],
     ['commitLog: { disk: { softLimit: 90 } }', /for example 90%/],
     ['raft: { join: yes }', /expected true or false/],
   ];

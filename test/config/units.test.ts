@@ -1,5 +1,6 @@
 import test from 'ava';
 import { assert, nat, property } from 'fast-check';
+import { durationMs } from '../../src/client/admin/retry-list.ts';
 import { formatBytes, formatDuration, parseBytes, parseDuration } from '../../src/config/units.ts';
 
 test('durations and sizes have a unit', (t) => {
@@ -24,6 +25,10 @@ test('the units of Kubernetes, Go and plain English are accepted', (t) => {
   for (const [text, value] of Object.entries(durations)) t.is(parseDuration(text), value, text);
   const sizes = { '150Gi': 150 * 2 ** 30, '40GB': 40e9, '1.5G': 1.5e9, '16 mib': 2 ** 24, '500kb': 500_000 };
   for (const [text, value] of Object.entries(sizes)) t.is(parseBytes(text), value, text);
+});
+
+test('the SDK accepts the same durations', (t) => {
+  t.deepEqual(['1h30m', '1.5ms', '30', '0s'].map(durationMs), [5_400_000, 2, undefined, undefined]);
 });
 
 test('other durations and sizes are malformed', (t) => {

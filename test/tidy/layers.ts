@@ -21,7 +21,7 @@ export const layers: ReadonlyMap<string, readonly string[]> = new Map([
   ['src/bytes', ['src/errors']],
   ['src/model', ['src/errors', 'src/bytes']],
   ['src/net', ['src/errors', 'src/bytes', 'src/model']],
-  ['src/config', ['src/errors', 'src/net']],
+  ['src/config', ['src/errors', 'src/model', 'src/net']],
   ['src/metrics', ['src/errors', 'src/net', 'src/runtime']],
   ['src/lifecycle', ['src/errors']],
   ['src/runtime', ['src/errors']],

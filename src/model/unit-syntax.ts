@@ -1,0 +1,70 @@
+// The syntax of durations and sizes, which the configuration, the CLI and the SDK share.
+
+/** Maps each spelling in a space-separated list to the unit's value. */
+function spellings(units: Readonly<Record<string, number>>): ReadonlyMap<string, number> {
+  return new Map(
+    Object.entries(units).flatMap(([names, value]) => names.split(' ').map((name) => [name, value] as const)),
+  );
+}
+
+/** Months and years are absent because their length varies, and `M` because it could mean minutes or months. */
+const durationUnits = spellings({
+  'ms millisecond milliseconds': 1,
+  's sec secs second seconds': 1000,
+  'm min mins minute minutes': 60_000,
+  'h hr hrs hour hours': 3_600_000,
+  'd day days': 86_400_000,
+  'w week weeks': 604_800_000,
+});
+
+/**
+ * As in Kubernetes, a unit is binary only if it contains an `i`. Ambiguous units are absent: `Gb` may mean gigabits, and `m` is a
+ * mebibyte in Docker but a thousandth in Kubernetes.
+ */
+const byteUnits = spellings({
+  'B byte bytes': 1,
+  'kB KB kb k K': 1e3,
+  'MB mb M': 1e6,
+  'GB gb G': 1e9,
+  'TB tb T': 1e12,
+  'KiB kib Ki': 2 ** 10,
+  'MiB mib Mi': 2 ** 20,
+  'GiB gib Gi': 2 ** 30,
+  'TiB tib Ti': 2 ** 40,
+});
+
+function termPattern(units: ReadonlyMap<string, number>): string {
+  return String.raw`\d+(\.\d+)?\s*(${[...units.keys()].join('|')})`;
+}
+
+/** The syntax of a duration, as an unanchored regular expression that is also valid in JSON Schema and in Go. */
+export const durationPattern: string = String.raw`(${termPattern(durationUnits)}\s*)+`;
+/** The syntax of a size, in the same form as `durationPattern`. */
+export const bytesPattern: string = termPattern(byteUnits);
+
+function parse(text: string, pattern: string, units: ReadonlyMap<string, number>): number | undefined {
+  if (!new RegExp(`^${pattern}$`).test(text.trim())) return undefined;
+  let total = 0;
+  let previous = Infinity;
+  for (const [, amount, unit = ''] of text.matchAll(/([\d.]+)\s*([a-zA-Z]+)/g)) {
+    const factor = units.get(unit);
+    // Units must decrease, so that a list without commas, such as `1s 5s 1m`, is not read as a sum.
+    if (factor === undefined || factor >= previous) return undefined;
+    // Round the result, because multiplying a value such as 1.1h causes a floating-point error. A value in the smallest unit
+    // (factor 1) is not rounded, so that the integer check below rejects an input such as 1.5ms.
+    total += factor === 1 ? Number(amount) : Math.round(Number(amount) * factor);
+    previous = factor;
+  }
+  return Number.isSafeInteger(total) ? total : undefined;
+}
+
+/** Parses `250ms`, `1.5s`, `1h30m`, `3 days` or `1w` into milliseconds. Returns undefined if the text is malformed or has no unit. */
+export function parseDuration(text: string): number | undefined {
+  return parse(text, durationPattern, durationUnits);
+}
+
+/** Parses `512B`, `64KiB`, `150Gi` or `40GB` into bytes. Returns undefined if the text is malformed or has no unit. */
+export function parseBytes(text: string): number | undefined {
+  return parse(text, bytesPattern, byteUnits);
+}
+
