@@ -42,4 +42,12 @@ export const settingsSyncMutants: readonly Mutant[] = [
     old: "{ ...change, kind: 'unset' }",
     new: '{ ...change }',
   },
+  {
+    bug: '-',
+    name: 'apply removes a deny rule before the allow rule that it overrides',
+    rule: 'operations/apply.md',
+    file: 'src/cli/apply/rule-changes.ts',
+    old: "phase('deny', before, both)",
+    new: "phase('deny', before, after)",
+  },
 ];

@@ -1,4 +1,5 @@
 import { addAccessCommands } from './access/commands.ts';
+import { addApplyCommands } from './apply/commands.ts';
 import { addAuditCommand } from './audit/commands.ts';
 import { addBenchCommands } from './bench/commands.ts';
 import { addBackupCommands } from './backup/commands.ts';
@@ -51,6 +52,7 @@ export function buildProgram(): CliCommand {
   addDeadLetterCommands(program);
   addMqttCommands(program);
   addAccessCommands(program);
+  addApplyCommands(program);
   addAuditCommand(program);
   addBrokerCommands(program);
   addNamesrvCommands(program);

@@ -95,6 +95,20 @@ export function isResource(text: string): text is ResourceKind {
 export const userCharsMax = 64;
 export const userPattern = new RegExp(`^[a-zA-Z0-9._-]{1,${userCharsMax}}$`);
 
+/** Returns why a user name is invalid, or undefined if it is valid. */
+export function userNameFault(name: string): string | undefined {
+  return userPattern.test(name)
+    ? undefined
+    : 'a user name must consist of 1 to 64 letters, digits, ".", "_" or "-"';
+}
+
+/** Returns why a secret key is invalid, or undefined if it is valid. */
+export function secretFault(secretKey: string): string | undefined {
+  return /^\S{16,256}$/.test(secretKey)
+    ? undefined
+    : 'a secret key must have 16 to 256 characters and no spaces';
+}
+
 export interface Accounts {
   readonly users: readonly UserInfo[];
   /** The access key in the server's `auth.adminFile`, or '' if the server's release does not report it. */

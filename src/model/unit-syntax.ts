@@ -67,4 +67,3 @@ export function parseDuration(text: string): number | undefined {
 export function parseBytes(text: string): number | undefined {
   return parse(text, bytesPattern, byteUnits);
 }
-

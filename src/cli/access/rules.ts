@@ -35,7 +35,7 @@ export async function listRules(
 }
 
 /** Parses `topic:NAME`, `group:NAME` or `mqtt:NAME`. A trailing `*` makes NAME a prefix. */
-function parseResource(text: string): Omit<RuleKey, 'effect'> {
+export function parseResource(text: string): Omit<RuleKey, 'effect'> {
   const colon = text.indexOf(':');
   const [resource, pattern] = [text.slice(0, colon), text.slice(colon + 1)];
   if (colon === -1 || !isResource(resource) || pattern === '')
@@ -46,7 +46,7 @@ function parseResource(text: string): Omit<RuleKey, 'effect'> {
   return { resource, ...parsePattern(pattern) };
 }
 
-function parseActions(texts: readonly string[]): readonly Action[] {
+export function parseActions(texts: readonly string[]): readonly Action[] {
   return texts
     .flatMap((text) => text.split(','))
     .map((word) => {

@@ -95,7 +95,7 @@ export function clusterConnection(options: ClusterOptions): ConnectOptions {
   };
 }
 
-function keysOf(options: SecurityOptions): KeyPair | undefined {
+export function keysOf(options: SecurityOptions): KeyPair | undefined {
   const file = selectedFile('credentials', 'FLOTILLA_CREDENTIALS_FILE', options);
   return file && parseKeyPair(decodeText(file.bytes, file.path), file.path);
 }

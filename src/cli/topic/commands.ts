@@ -7,7 +7,7 @@ import { backlogPolicies, topicIndexes, topicTypes, type TopicConfig } from '../
 
 const permissions = ['READ_WRITE', 'READ', 'WRITE', 'NONE'];
 
-function byteQuota(text: string): number {
+export function byteQuota(text: string): number {
   const bytes = /^\d+$/.test(text) ? Number(text) : parseBytes(text);
   if (bytes !== undefined && Number.isSafeInteger(bytes)) return bytes;
   throw new InvalidArgumentError('expected a size such as 500KiB, 16MiB or 10GB, or 0 for no limit');
@@ -97,17 +97,18 @@ function withSettings(command: CliCommand, defaults: Partial<TopicConfig>): CliC
     );
 }
 
+export const topicDefaults = {
+  queues: 8,
+  permission: 'READ_WRITE',
+  unconsumed: 'keep',
+  maxSendRate: 0,
+  maxSendBytes: 0,
+  index: 'on',
+} as const;
+
 export function addTopicCommands(program: CliCommand): void {
   const topic = program.command('topic').description('manage topics');
-  const defaults = {
-    queues: 8,
-    permission: 'READ_WRITE',
-    unconsumed: 'keep',
-    maxSendRate: 0,
-    maxSendBytes: 0,
-    index: 'on',
-  } as const;
-  withSettings(withCluster(topic.command('create <name>')), defaults)
+  withSettings(withCluster(topic.command('create <name>')), topicDefaults)
     .description('create a topic; succeeds if an identical one exists (modifies state)')
     .addOption(
       upperCaseOption(

@@ -26,21 +26,22 @@ export function retentionChange(options: RetentionOptions): TopicRetentionChange
   return { retentionMs: retention, maxBacklogBytes: maxBacklog, maxBacklogMessages, backlogPolicy };
 }
 
+/** Describes the stored messages that the update may delete. Returns undefined if there are none. */
+export async function expiryOf(update: TopicChange, options: ClusterOptions): Promise<string | undefined> {
+  const { retentionMs, maxBacklogBytes, maxBacklogMessages, backlogPolicy } = update;
+  if ((retentionMs ?? maxBacklogBytes ?? maxBacklogMessages ?? backlogPolicy) === undefined) return undefined;
+  const limits = { timeoutMs: options.timeout };
+  await using flotilla = await connect(clusterConnection(options));
+  const { config: before } = await flotilla.admin.topic(update.name, limits);
+  return await retentionEffect(flotilla.admin, { before, after: changedTopic(before, update) }, limits);
+}
+
 /** Shows which stored messages the update may delete, and asks for confirmation if there are any. */
 export async function confirmExpiry(
   update: TopicChange,
   options: ClusterOptions & { readonly yes: boolean; readonly dryRun: boolean },
 ): Promise<void> {
-  const { retentionMs, maxBacklogBytes, maxBacklogMessages, backlogPolicy } = update;
-  if ((retentionMs ?? maxBacklogBytes ?? maxBacklogMessages ?? backlogPolicy) === undefined) return;
-  const limits = { timeoutMs: options.timeout };
-  await using flotilla = await connect(clusterConnection(options));
-  const { config: before } = await flotilla.admin.topic(update.name, limits);
-  const effect = await retentionEffect(
-    flotilla.admin,
-    { before, after: changedTopic(before, update) },
-    limits,
-  );
+  const effect = await expiryOf(update, options);
   if (effect === undefined) return;
   note(`with these settings, ${effect}`);
   if (!options.yes && !options.dryRun) await confirm('apply the settings', update.name);

@@ -5,6 +5,7 @@ import { FlotillaError } from '../../errors/flotilla-error.ts';
 import { readyForSettings, readyToGrow } from '../../gateway/admin/wanted-groups.ts';
 import type { ClusterView } from '../../model/cluster.ts';
 import { cooldownRefusal } from '../../store/leader/refusals.ts';
+import { indexProblem } from '../../store/leader/topic-updates.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
 import { confirm } from '../shared/confirm.ts';
 import type { ClusterOptions } from '../shared/options.ts';
@@ -129,9 +130,9 @@ export async function updateTopic(name: string, options: UpdateOptions): Promise
 }
 
 /** Computes the updated settings for `--dry-run`. @throws FlotillaError the error that the cluster would return */
-function previewUpdate(config: TopicConfig, update: TopicUpdate, view: ClusterView): TopicConfig {
+export function previewUpdate(config: TopicConfig, update: TopicUpdate, view: ClusterView): TopicConfig {
   const { queues = config.queues } = update;
-  checkType(config, update, view);
+  checkSettings(config, update, view);
   if (queues < config.queues)
     throw new FlotillaError(
       'INVALID_ARGUMENT',
@@ -145,9 +146,9 @@ function previewUpdate(config: TopicConfig, update: TopicUpdate, view: ClusterVi
   return changedTopic(config, update);
 }
 
-function checkType(config: TopicConfig, update: TopicUpdate, view: ClusterView): void {
+function checkSettings(config: TopicConfig, update: TopicUpdate, view: ClusterView): void {
   const { type } = update;
-  const ready = readyForSettings(update, view);
+  const ready = indexProblem(config, update) ?? readyForSettings(update, view);
   if (ready.kind === 'refused') throw new FlotillaError(ready.code, ready.message);
   if (type !== undefined && !canBecome(config.type, type))
     throw new FlotillaError(
@@ -193,7 +194,7 @@ export async function listTopics(options: ClusterOptions & OutputOptions): Promi
 
 type QueueRange = TopicStatus['queues'][number];
 
-function messagesOf(status: TopicStatus): number {
+export function messagesOf(status: TopicStatus): number {
   return status.queues.reduce((sum, queue) => sum + queue.maxOffset - queue.minOffset, 0);
 }
 
@@ -262,7 +263,7 @@ export async function describeTopic(name: string, options: ClusterOptions & Outp
 }
 
 /** Describes a topic's MQTT sessions and retained messages. It omits those that the server or the user cannot list. */
-async function mqttExtent(mqtt: MqttAdmin, topic: string): Promise<string> {
+export async function mqttExtent(mqtt: MqttAdmin, topic: string): Promise<string> {
   const page = { topic, limit: 1 };
   const lists = await Promise.allSettled([mqtt.sessions(page), mqtt.retained(page)]);
   const [sessions = 0, retained = 0] = lists.map((list) =>

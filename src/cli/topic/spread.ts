@@ -69,7 +69,11 @@ function percent(placement: Placement | undefined, part: number): string {
  * Waits until every broker group of the topic has applied the new placement. If the wait times out, the cluster still completes
  * the change.
  */
-async function waitForPlacement(admin: AdminClient, config: TopicConfig, deadlineMs: number): Promise<void> {
+export async function waitForPlacement(
+  admin: AdminClient,
+  config: TopicConfig,
+  deadlineMs: number,
+): Promise<void> {
   const { name, placement } = config;
   for (;;) {
     const { groups } = await admin.clusterStatus();

@@ -136,7 +136,7 @@ export class AdminClient implements Disposable {
 
   /** Changes the given settings of a consumer group, and returns all settings. A new consumer group starts from the defaults. */
   async updateGroup(group: string, change: GroupSettingsChange): Promise<GroupSettings> {
-    const settings = changedSettings(await this.#settingsOf(group), change);
+    const settings = changedSettings(await this.groupSettings(group), change);
     await this.setGroup(group, change.paused === false ? { ...settings, paused: false } : settings);
     return settings;
   }
@@ -361,7 +361,7 @@ export class AdminClient implements Disposable {
     return response;
   }
 
-  async #settingsOf(group: string): Promise<GroupSettings> {
+  async groupSettings(group: string): Promise<GroupSettings> {
     const request = { group, settingsOnly: true };
     try {
       return settingsFrom((await this.call('DescribeGroup', request)).settings);

@@ -1,4 +1,4 @@
-import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto';
+import { createCipheriv, createDecipheriv, createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { FlotillaError } from '../../errors/flotilla-error.ts';
 
 const version = 1;
@@ -46,6 +46,12 @@ export class SecretBox {
     const cipher = createCipheriv('aes-256-gcm', first.key, nonce).setAAD(Buffer.from(user));
     const sealed = Buffer.concat([cipher.update(secret), cipher.final()]);
     return Buffer.concat([Buffer.from([version]), first.id, nonce, cipher.getAuthTag(), sealed]);
+  }
+
+  /** Whether `sealed` holds this secret and is encrypted with the first key, so that sealing it again would achieve nothing. */
+  isCurrent(user: string, sealed: Buffer, secret: Buffer): boolean {
+    const stored = new SecretBox(this.#keys.slice(0, 1)).open(user, sealed);
+    return stored?.length === secret.length && timingSafeEqual(stored, secret);
   }
 
   /** Decrypts a secret. Returns undefined if the secret was encrypted with an unknown key or for another user, or is damaged. */

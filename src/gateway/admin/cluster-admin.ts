@@ -1,5 +1,5 @@
 import { done, mapDone, refused, unknown, type Outcome } from '../../errors/outcome.ts';
-import type { UserInfo } from '../../model/access.ts';
+import { secretFault, type UserInfo } from '../../model/access.ts';
 import type { AuditPage, AuditQuery } from '../../model/audit.ts';
 import type { BrokerStatus } from '../../model/brokers.ts';
 import { dataFormats } from '../../model/data-formats.ts';
@@ -31,7 +31,6 @@ interface UserChange extends Pick<SetUser, 'administrator' | 'enabled'> {
   readonly secretKey: string;
 }
 
-const secretPattern = /^\S{16,256}$/;
 const authDisabled = refused(
   'INVALID_ARGUMENT',
   'authentication is disabled on this server; set auth.enabled to manage users',
@@ -40,7 +39,7 @@ const authDisabled = refused(
 /** The methods that only read. `Caller.change` provides the others, so that every change is audited. */
 export interface ClusterQueries extends Pick<
   ClusterAdmin,
-  'listUsers' | 'auditRecords' | 'remains' | 'diagnostics' | 'brokerStatus' | 'replicaOf'
+  'listUsers' | 'compareSecrets' | 'auditRecords' | 'remains' | 'diagnostics' | 'brokerStatus' | 'replicaOf'
 > {
   membersOf(group: string): Outcome<Pick<MemberService, 'members'>>;
 }
@@ -63,14 +62,31 @@ export class ClusterAdmin {
     );
   }
 
+  /** Returns the names of the users who have the given secret keys. */
+  async compareSecrets(
+    candidates: readonly Pick<UserChange, 'name' | 'secretKey'>[],
+    limits: CallLimits,
+  ): Promise<Outcome<readonly string[]>> {
+    const { secrets } = this.#state.local;
+    if (secrets === undefined) return authDisabled;
+    // The map keeps one candidate per user, so that a request cannot test a list of guesses.
+    const given = new Map(candidates.map(({ name, secretKey }) => [name, Buffer.from(secretKey)]));
+    return mapDone(await this.#state.backend.call(readAccess, '', limits), ({ users = [] }) =>
+      users.flatMap(({ name, sealedSecret }) => {
+        const secret = given.get(name);
+        return secret !== undefined && secrets.isCurrent(name, sealedSecret, secret) ? name : [];
+      }),
+    );
+  }
+
   async setUser(
     { name: user, secretKey, administrator, enabled }: UserChange,
     limits: CallLimits,
   ): Promise<Outcome<unknown>> {
     const { secrets } = this.#state.local;
     if (secrets === undefined) return authDisabled;
-    if (secretKey !== '' && !secretPattern.test(secretKey))
-      return refused('INVALID_ARGUMENT', 'a secret key must have 16 to 256 characters and no spaces');
+    const fault = secretKey === '' ? undefined : secretFault(secretKey);
+    if (fault !== undefined) return refused('INVALID_ARGUMENT', fault);
     const sealedSecret = secretKey === '' ? undefined : secrets.seal(user, Buffer.from(secretKey));
     const outcome = await this.changeAccess(
       { kind: 'setUser', user, sealedSecret, administrator, enabled },

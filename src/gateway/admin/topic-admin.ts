@@ -174,6 +174,6 @@ function isGone(deletion: Outcome<null> | undefined): boolean {
 }
 
 /** The trace topic of classic clients is the only reserved topic that a user may create. */
-function newTopicKey(name: string): string {
+export function newTopicKey(name: string): string {
   return name === traceTopic ? name : topicKey(writtenName(name), '');
 }

@@ -46,6 +46,7 @@ export const adminMethods = {
   FinalizeUpgrade: ['FinalizeUpgradeRequest', 'GroupMembersResponse'],
   RecoverGroup: ['RecoverGroupRequest', 'RecoverGroupResponse'],
   ListUsers: ['ListUsersRequest', 'ListUsersResponse'],
+  CompareSecrets: ['CompareSecretsRequest', 'CompareSecretsResponse'],
   SetUser: ['SetUserRequest', 'SetUserResponse'],
   DeleteUser: ['DeleteUserRequest', 'DeleteUserResponse'],
   EvictUser: ['EvictUserRequest', 'EvictUserResponse'],
@@ -78,6 +79,16 @@ export const adminMessages = {
   ListUsersResponse: [
     { name: 'users', number: 1, type: 'User', label: 'repeated' },
     { name: 'fileAdministrator', number: 2, type: 'string', label: 'single' },
+  ],
+  UserSecret: [
+    { name: 'name', number: 1, type: 'string', label: 'single' },
+    { name: 'secretKey', number: 2, type: 'string', label: 'single' },
+  ],
+  CompareSecretsRequest: [
+    { name: 'users', number: 1, type: 'UserSecret', label: 'repeated' },
+  ],
+  CompareSecretsResponse: [
+    { name: 'matching', number: 1, type: 'string', label: 'repeated' },
   ],
   SetUserRequest: [
     { name: 'name', number: 1, type: 'string', label: 'single' },

@@ -1,5 +1,5 @@
 import { done, refused, type Outcome } from '../../errors/outcome.ts';
-import { userPattern } from '../../model/access.ts';
+import { userNameFault } from '../../model/access.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { sortedUsers } from '../settings/access.ts';
 import { changesMqttRule, type AccessChange } from '../settings/access-codec.ts';
@@ -91,11 +91,8 @@ export class AccessProcessor {
   #problem(change: NewChange): Outcome<never> | undefined {
     const { state, limits } = this.#context;
     const { users } = state.access;
-    if (!userPattern.test(change.user))
-      return refused(
-        'INVALID_ARGUMENT',
-        'a user name must consist of 1 to 64 letters, digits, ".", "_" or "-"',
-      );
+    const fault = userNameFault(change.user);
+    if (fault !== undefined) return refused('INVALID_ARGUMENT', fault);
     const gap = changesMqttRule(change) ? this.#mqttGap() : undefined;
     if (gap !== undefined) return gap;
     const known = users.get(change.user);

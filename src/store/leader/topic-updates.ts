@@ -38,7 +38,7 @@ export class TopicUpdateProcessor {
     if (topic === undefined) return this.#context.reads.read(reply, () => noTopic(update.name));
     const problem =
       typeProblem(topic, update) ??
-      indexProblem(topic, update) ??
+      indexProblem(topic.config, update) ??
       topicProblem({ ...topic.config, ...onlyGiven(update), ...retentionOf(update) }) ??
       formatProblem(this.#context, update);
     if (problem !== undefined) return reply(problem);
@@ -58,7 +58,7 @@ function onlyGiven({ type, queues, maxSendRate, maxSendBytes }: TopicUpdate): Pa
 }
 
 /** Reads rely on the levels of all of a topic's messages being indexed, and a change does not reindex old messages. */
-function indexProblem({ config }: TopicState, { name, index }: TopicUpdate): Outcome<never> | undefined {
+export function indexProblem(config: TopicConfig, { name, index }: TopicUpdate): Outcome<never> | undefined {
   if (index !== 'levels' || config.index === 'levels') return undefined;
   const text = `the index of topic ${name} cannot be changed to levels; choose it when you create a topic`;
   return refused('INVALID_ARGUMENT', text);

@@ -50,7 +50,7 @@ const adminReads = words(`
   DescribeTopic ListTopics TopicTotals TopicSizes DescribeGroup ListGroups ListDeadLetters
   SearchMessages TraceMessage ReadQueue DescribeLog ReadLog
   ClusterStatus BrokerGroupRemains BrokerStatus BrokerConfig ListClients NameServerStatus GroupMembers
-  ListUsers ListAuditRecords History ReadDeadLetters ScanMessages ListDelayedMessages
+  ListUsers CompareSecrets ListAuditRecords History ReadDeadLetters ScanMessages ListDelayedMessages
   ListSessions DescribeSession ListRetained
 `);
 

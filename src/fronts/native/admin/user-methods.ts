@@ -5,6 +5,7 @@ import { splitRules, userPattern } from '../../../model/access.ts';
 import type { AuditAction } from '../../../model/audit.ts';
 import { administratorMethod, empty, unaryMethod } from '../unary-method.ts';
 import { ruleFrom, ruleMessage } from '../../../proto/admin-wire.ts';
+import type { CompareSecretsRequest__Output } from '../../../proto/gen/flotilla/v1/CompareSecretsRequest.ts';
 import type { DeleteRuleRequest__Output } from '../../../proto/gen/flotilla/v1/DeleteRuleRequest.ts';
 import type { SetRuleRequest__Output } from '../../../proto/gen/flotilla/v1/SetRuleRequest.ts';
 import type { SetUserRequest__Output } from '../../../proto/gen/flotilla/v1/SetUserRequest.ts';
@@ -28,6 +29,11 @@ export function userMethods(gateway: Gateway): UntypedServiceImplementation {
         }),
         fileAdministrator,
       })),
+    ),
+    CompareSecrets: administratorMethod(
+      gateway,
+      async (admin, { users }: CompareSecretsRequest__Output, limits) =>
+        mapDone(await admin.compareSecrets(users, limits), (matching) => ({ matching })),
     ),
     SetUser: unaryMethod(gateway, ({ change }, request: SetUserRequest__Output, limits) => {
       const { name, administrator, enabled, secretKey } = request;

@@ -11,6 +11,8 @@ import type { BrokerStatusRequest as _flotilla_v1_BrokerStatusRequest, BrokerSta
 import type { BrokerStatusResponse as _flotilla_v1_BrokerStatusResponse, BrokerStatusResponse__Output as _flotilla_v1_BrokerStatusResponse__Output } from '../../flotilla/v1/BrokerStatusResponse.ts';
 import type { ClusterStatusRequest as _flotilla_v1_ClusterStatusRequest, ClusterStatusRequest__Output as _flotilla_v1_ClusterStatusRequest__Output } from '../../flotilla/v1/ClusterStatusRequest.ts';
 import type { ClusterStatusResponse as _flotilla_v1_ClusterStatusResponse, ClusterStatusResponse__Output as _flotilla_v1_ClusterStatusResponse__Output } from '../../flotilla/v1/ClusterStatusResponse.ts';
+import type { CompareSecretsRequest as _flotilla_v1_CompareSecretsRequest, CompareSecretsRequest__Output as _flotilla_v1_CompareSecretsRequest__Output } from '../../flotilla/v1/CompareSecretsRequest.ts';
+import type { CompareSecretsResponse as _flotilla_v1_CompareSecretsResponse, CompareSecretsResponse__Output as _flotilla_v1_CompareSecretsResponse__Output } from '../../flotilla/v1/CompareSecretsResponse.ts';
 import type { CreateTopicRequest as _flotilla_v1_CreateTopicRequest, CreateTopicRequest__Output as _flotilla_v1_CreateTopicRequest__Output } from '../../flotilla/v1/CreateTopicRequest.ts';
 import type { CreateTopicResponse as _flotilla_v1_CreateTopicResponse, CreateTopicResponse__Output as _flotilla_v1_CreateTopicResponse__Output } from '../../flotilla/v1/CreateTopicResponse.ts';
 import type { DeleteGroupOffsetsRequest as _flotilla_v1_DeleteGroupOffsetsRequest, DeleteGroupOffsetsRequest__Output as _flotilla_v1_DeleteGroupOffsetsRequest__Output } from '../../flotilla/v1/DeleteGroupOffsetsRequest.ts';
@@ -184,6 +186,21 @@ export interface AdminClient extends grpc.Client {
   clusterStatus(argument: _flotilla_v1_ClusterStatusRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_ClusterStatusResponse__Output>): grpc.ClientUnaryCall;
   clusterStatus(argument: _flotilla_v1_ClusterStatusRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_ClusterStatusResponse__Output>): grpc.ClientUnaryCall;
   clusterStatus(argument: _flotilla_v1_ClusterStatusRequest, callback: grpc.requestCallback<_flotilla_v1_ClusterStatusResponse__Output>): grpc.ClientUnaryCall;
+  
+  /**
+   * Reports which users already have the given secret keys, so that `flotilla apply` sets only those that differ.
+   */
+  CompareSecrets(argument: _flotilla_v1_CompareSecretsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_CompareSecretsResponse__Output>): grpc.ClientUnaryCall;
+  CompareSecrets(argument: _flotilla_v1_CompareSecretsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_CompareSecretsResponse__Output>): grpc.ClientUnaryCall;
+  CompareSecrets(argument: _flotilla_v1_CompareSecretsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_CompareSecretsResponse__Output>): grpc.ClientUnaryCall;
+  CompareSecrets(argument: _flotilla_v1_CompareSecretsRequest, callback: grpc.requestCallback<_flotilla_v1_CompareSecretsResponse__Output>): grpc.ClientUnaryCall;
+  /**
+   * Reports which users already have the given secret keys, so that `flotilla apply` sets only those that differ.
+   */
+  compareSecrets(argument: _flotilla_v1_CompareSecretsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_CompareSecretsResponse__Output>): grpc.ClientUnaryCall;
+  compareSecrets(argument: _flotilla_v1_CompareSecretsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_CompareSecretsResponse__Output>): grpc.ClientUnaryCall;
+  compareSecrets(argument: _flotilla_v1_CompareSecretsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_CompareSecretsResponse__Output>): grpc.ClientUnaryCall;
+  compareSecrets(argument: _flotilla_v1_CompareSecretsRequest, callback: grpc.requestCallback<_flotilla_v1_CompareSecretsResponse__Output>): grpc.ClientUnaryCall;
   
   /**
    * Also succeeds if the topic already exists with the same settings.
@@ -954,6 +971,11 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   ClusterStatus: grpc.handleUnaryCall<_flotilla_v1_ClusterStatusRequest__Output, _flotilla_v1_ClusterStatusResponse>;
   
   /**
+   * Reports which users already have the given secret keys, so that `flotilla apply` sets only those that differ.
+   */
+  CompareSecrets: grpc.handleUnaryCall<_flotilla_v1_CompareSecretsRequest__Output, _flotilla_v1_CompareSecretsResponse>;
+  
+  /**
    * Also succeeds if the topic already exists with the same settings.
    */
   CreateTopic: grpc.handleUnaryCall<_flotilla_v1_CreateTopicRequest__Output, _flotilla_v1_CreateTopicResponse>;
@@ -1201,6 +1223,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   BrokerGroupRemains: MethodDefinition<_flotilla_v1_BrokerGroupRemainsRequest, _flotilla_v1_BrokerGroupRemainsResponse, _flotilla_v1_BrokerGroupRemainsRequest__Output, _flotilla_v1_BrokerGroupRemainsResponse__Output>
   BrokerStatus: MethodDefinition<_flotilla_v1_BrokerStatusRequest, _flotilla_v1_BrokerStatusResponse, _flotilla_v1_BrokerStatusRequest__Output, _flotilla_v1_BrokerStatusResponse__Output>
   ClusterStatus: MethodDefinition<_flotilla_v1_ClusterStatusRequest, _flotilla_v1_ClusterStatusResponse, _flotilla_v1_ClusterStatusRequest__Output, _flotilla_v1_ClusterStatusResponse__Output>
+  CompareSecrets: MethodDefinition<_flotilla_v1_CompareSecretsRequest, _flotilla_v1_CompareSecretsResponse, _flotilla_v1_CompareSecretsRequest__Output, _flotilla_v1_CompareSecretsResponse__Output>
   CreateTopic: MethodDefinition<_flotilla_v1_CreateTopicRequest, _flotilla_v1_CreateTopicResponse, _flotilla_v1_CreateTopicRequest__Output, _flotilla_v1_CreateTopicResponse__Output>
   DeleteGroup: MethodDefinition<_flotilla_v1_DeleteGroupRequest, _flotilla_v1_DeleteGroupResponse, _flotilla_v1_DeleteGroupRequest__Output, _flotilla_v1_DeleteGroupResponse__Output>
   DeleteGroupOffsets: MethodDefinition<_flotilla_v1_DeleteGroupOffsetsRequest, _flotilla_v1_DeleteGroupOffsetsResponse, _flotilla_v1_DeleteGroupOffsetsRequest__Output, _flotilla_v1_DeleteGroupOffsetsResponse__Output>

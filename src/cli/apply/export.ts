@@ -1,0 +1,60 @@
+import type { AdminClient } from '../../client/admin/admin-client.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import { effects, patternOf, type UserInfo } from '../../model/access.ts';
+import { withAdmin } from '../shared/cluster-client.ts';
+import { note, printObject, type OutputOptions } from '../shared/format.ts';
+import type { ClusterOptions } from '../shared/options.ts';
+import { applicationGroups, groupSettings } from './consumer-groups.ts';
+import { isGeneratedTopic, topicSettings } from './topics.ts';
+
+type Entry = readonly [name: string, value: unknown];
+
+/** Prints a resource file. It includes default values, so that applying it also reverts later changes. */
+export async function exportResources(options: ClusterOptions & OutputOptions): Promise<void> {
+  const resources = await withAdmin(options, async (admin) => {
+    const topics = await admin.listTopics();
+    const groups: Entry[] = [];
+    for (const { group } of await applicationGroups(admin, topics)) {
+      const { paused, ...settings } = groupSettings(await admin.groupSettings(group));
+      // With `paused: false`, every deployment would resume a consumer group that an operator has paused.
+      groups.push([group, { ...settings, ...(paused === true && { paused }) }]);
+    }
+    return {
+      topics: sorted(
+        topics
+          .filter(({ name }) => !isGeneratedTopic(name))
+          .map((topic) => [topic.name, topicSettings(topic)]),
+      ),
+      consumerGroups: sorted(groups),
+      users: await exportUsers(admin),
+    };
+  });
+  printObject(options, resources, '');
+}
+
+async function exportUsers(admin: AdminClient): Promise<object | undefined> {
+  try {
+    const { users, fileAdministrator } = await admin.accounts();
+    return sorted(users.filter(({ name }) => name !== fileAdministrator).map(userEntry));
+  } catch (error) {
+    // INVALID_ARGUMENT means that authentication is disabled.
+    if (FlotillaError.is(error, 'INVALID_ARGUMENT')) return undefined;
+    if (!FlotillaError.is(error, 'FORBIDDEN')) throw error;
+    note(
+      'warning: you are not an administrator, so the export omits the users and whatever you have no rights on',
+    );
+    return undefined;
+  }
+}
+
+function userEntry({ name, administrator, enabled, rules }: UserInfo): Entry {
+  const [allow, deny] = effects.map((effect) =>
+    sorted(rules.filter((rule) => rule.effect === effect).map((rule) => [patternOf(rule), rule.actions])),
+  );
+  // As with a pause, an exported file must not enable a user whom an operator disables later.
+  return [name, { admin: administrator, ...(!enabled && { enabled }), allow, deny }];
+}
+
+function sorted(entries: readonly Entry[]): object {
+  return Object.fromEntries(entries.toSorted(([a], [b]) => (a < b ? -1 : 1)));
+}

@@ -1,0 +1,97 @@
+import type { AdminClient } from '../../client/admin/admin-client.ts';
+import { FlotillaError } from '../../errors/flotilla-error.ts';
+import type { Outcome } from '../../errors/outcome.ts';
+import type { ClusterView } from '../../model/cluster.ts';
+import type { TopicConfig } from '../../model/topics.ts';
+import type { ClusterOptions } from '../shared/options.ts';
+import type { Declaration, Declarations } from './resource-file.ts';
+
+/** An object's settings in the syntax of a resource file. Equal settings have equal values, however the user spelled them. */
+export type Settings = Readonly<Record<string, string | number | boolean | undefined>>;
+
+export interface SettingChange {
+  readonly setting: string;
+  readonly before: Settings[string];
+  readonly after: Settings[string];
+}
+
+/** What `flotilla apply` does to one object. */
+export interface Step {
+  readonly kind: 'topic' | 'consumer group' | 'user';
+  readonly name: string;
+  readonly action: 'create' | 'update' | 'delete' | 'unchanged';
+  readonly changes: readonly SettingChange[];
+  /** The data that the step deletes. Such a step requires confirmation. */
+  readonly loss?: string | undefined;
+  readonly run: () => Promise<unknown>;
+}
+
+/** The input and the findings of planning, which only reads from the cluster. */
+export interface Planning {
+  readonly admin: AdminClient;
+  readonly options: ClusterOptions;
+  readonly view: ClusterView;
+  readonly topics: readonly TopicConfig[];
+  /** The reasons why the file cannot be applied. */
+  readonly problems: string[];
+  readonly warnings: string[];
+}
+
+export function changesBetween(before: Settings, after: Settings): SettingChange[] {
+  return Object.keys({ ...before, ...after })
+    .filter((setting) => before[setting] !== after[setting])
+    .map((setting) => ({ setting, before: before[setting], after: after[setting] }));
+}
+
+export function actionFor(exists: boolean, changes: readonly SettingChange[]): Step['action'] {
+  if (!exists) return 'create';
+  return changes.length > 0 ? 'update' : 'unchanged';
+}
+
+/** Warns about the settings that the file omits and that are not at their defaults, because deleting a line does not reset one. */
+export function warnOfOmitted(
+  { warnings }: Planning,
+  { location, spec }: Declaration<object>,
+  defaults: Settings,
+  current: Settings,
+): void {
+  const kept = changesBetween(defaults, current)
+    .filter(({ setting }) => !(setting in spec))
+    .map(({ setting, after }) => `${setting} ${String(after)}`);
+  if (kept.length > 0) warnings.push(`${location} keeps settings that the file omits: ${kept.join(', ')}`);
+}
+
+const fileErrors = new Set([
+  'USAGE',
+  'CONFIG_INVALID',
+  'INVALID_ARGUMENT',
+  'LIMIT_EXCEEDED',
+  'CHANGE_REFUSED',
+]);
+
+/** Calls `plan` for each declaration, and records the invalid ones, so that one run reports all of them. */
+export async function planEach<Spec, Result>(
+  { problems }: Planning,
+  declarations: Declarations<Spec>,
+  plan: (declaration: Declaration<Spec>) => Result | Promise<Result>,
+): Promise<Result[]> {
+  const results: Result[] = [];
+  for (const declaration of declarations.values()) {
+    try {
+      results.push(await plan(declaration));
+    } catch (error) {
+      if (!(error instanceof FlotillaError && fileErrors.has(error.code))) throw error;
+      problems.push(`${declaration.location}: ${error.message}`);
+    }
+  }
+  return results;
+}
+
+/** Throws the result of one of the broker's own checks if it is a refusal. */
+export function throwIfRefused(outcome: Outcome<unknown> | undefined): void {
+  if (outcome?.kind === 'refused') throw new FlotillaError(outcome.code, outcome.message);
+}
+
+export function invalid(message: string): FlotillaError {
+  return new FlotillaError('INVALID_ARGUMENT', message);
+}

@@ -1,0 +1,102 @@
+/** The settings that a resource file may contain. Their names and values are those of the equivalent command-line flags. */
+import { z } from 'zod';
+import { parseRetryPolicy } from '../../config/retry-policy.ts';
+import { toError } from '../../errors/flotilla-error.ts';
+import { didYouMean } from '../../errors/nearest.ts';
+import { consumeStarts, groupLimits } from '../../model/groups.ts';
+import {
+  backlogPolicies,
+  permissions,
+  topicIndexes,
+  topicQueuesMax,
+  topicTypes,
+} from '../../model/topics.ts';
+import { parseActions } from '../access/rules.ts';
+import { wholeNumber } from '../shared/options.ts';
+import { period } from '../shared/period.ts';
+import { byteQuota } from '../topic/commands.ts';
+
+/** Helm writes large numbers in scientific notation, such as 1e+06. */
+const scalar = z
+  .string('expected a single value')
+  .transform((text) => (/^\d(\.\d+)?e\+?\d+$/.test(text) ? String(Number(text)) : text));
+
+const list = z
+  .union([z.string().transform((text) => text.split(',')), z.array(z.string())], 'expected a list')
+  .transform((items) => items.map((item) => item.trim()));
+
+/** Adapts a flag's parser, which throws if the value is invalid. */
+function parsed<In, Out>(input: z.ZodType<In>, parse: (value: In) => Out): z.ZodType<Out> {
+  return input.transform((value, context) => {
+    try {
+      return parse(value);
+    } catch (error) {
+      context.addIssue(toError(error).message);
+      return z.NEVER;
+    }
+  });
+}
+
+function choice<T extends string>(choices: readonly T[]): z.ZodType<T> {
+  return scalar.transform((text, context) => {
+    const chosen = choices.find((one) => normalized(one) === normalized(text));
+    if (chosen === undefined) context.addIssue(`expected one of ${choices.join(', ')}`);
+    return chosen ?? z.NEVER;
+  });
+}
+
+/** YAML 1.1 tools such as Helm treat `on`, `yes` and `true` as the same value, and rewrite one as another. */
+function normalized(text: string): string {
+  return text
+    .toLowerCase()
+    .replace(/^(on|yes)$/, 'true')
+    .replace(/^(off|no)$/, 'false');
+}
+
+const flag = choice(['true', 'false']).transform((text) => text === 'true');
+const quota = parsed(scalar, wholeNumber(0, Number.MAX_SAFE_INTEGER));
+const rules = z.record(
+  z.string(),
+  parsed(list, parseActions),
+  'expected a mapping such as "topic:orders": [pub, sub]',
+);
+
+export function unknownKeyText(key: string, known: readonly string[]): string {
+  return `unknown key "${key}"${didYouMean(key, known) || `, expected one of ${known.join(', ')}`}`;
+}
+
+export const topicSchema = z
+  .strictObject({
+    type: choice(topicTypes),
+    queues: parsed(scalar, wholeNumber(1, topicQueuesMax)),
+    groups: list,
+    permission: choice(permissions),
+    unconsumed: choice(['keep', 'drop']),
+    retention: parsed(scalar, period('forever')),
+    maxBacklog: parsed(scalar, byteQuota),
+    maxBacklogMessages: quota,
+    backlogPolicy: choice(backlogPolicies),
+    maxSendRate: quota,
+    maxSendBytes: parsed(scalar, byteQuota),
+    index: choice(topicIndexes),
+  })
+  .partial();
+
+export const groupSchema = z
+  .strictObject({
+    maxAttempts: parsed(scalar, wholeNumber(1, groupLimits.attempts)),
+    retry: parsed(list, (delays) => parseRetryPolicy(delays.join())),
+    consumeFrom: choice(consumeStarts),
+    deadLetterRetention: parsed(scalar, period('forever')),
+    idleExpiry: parsed(scalar, period('never')),
+    paused: flag,
+  })
+  .partial();
+
+export const userSchema = z
+  .strictObject({ secretFile: scalar, admin: flag, enabled: flag, allow: rules, deny: rules })
+  .partial();
+
+export type TopicSpec = z.output<typeof topicSchema>;
+export type GroupSpec = z.output<typeof groupSchema>;
+export type UserSpec = z.output<typeof userSchema>;
