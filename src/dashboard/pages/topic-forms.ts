@@ -1,7 +1,6 @@
 import { formatPeriod } from '../../config/units.ts';
 import { count, several } from '../../model/figures.ts';
 import {
-  accepts,
   backlogPolicies,
   canBecome,
   permissions,

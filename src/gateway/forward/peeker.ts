@@ -131,7 +131,7 @@ export class Peeker {
     const nowMs = this.#clock.monotonicMs();
     const led = groups.filter((group) => this.#calls.hasLeader(group));
     const begun = this.#begunOf(request, incarnation);
-    const peeksAll = isOrdered(type) || type === 'PRIORITY';
+    const peeksAll = (type !== undefined && isOrdered(type)) || type === 'PRIORITY';
     const asked =
       nowMs < recoverUntilMs ? groups : led.filter((group, at) => peeksAll || at === 0 || !begun.has(group));
     const waitMs = asked.every((group) => begun.has(group)) ? turnMs : responseMs;

@@ -11,6 +11,7 @@ import { noTopic, overloaded, sendElsewhere, sliceMoved, writeQueueFull } from '
 import { endedId } from './send-checks.ts';
 import { queueOf, type Tail } from './tail.ts';
 import { messageRecord, messageView } from '../../../model/message/message-record.ts';
+import { groupOfDeadLetters, isExpiredTopic } from '../../../model/resource-key.ts';
 import type { RedirectedSends } from './redirected-sends.ts';
 import {
   findOriginal,
@@ -231,9 +232,12 @@ export class SendWork implements Work {
 
   /** Marks the record as a delayed or uncommitted message. Returns false if the message must enter a queue now. */
   #holdBack(at: number, { nowMs, storeMs }: DraftBuilder): boolean {
-    const { records } = this.#request;
+    const { records, topic } = this.#request;
     const type = pendingTypeOf(records, at);
     if (type === undefined) return false;
+    // A dead letter or an expired transaction keeps the type of its original, whose wait is over.
+    if (this.#kind === 'carried' && (groupOfDeadLetters(topic) !== undefined || isExpiredTopic(topic)))
+      return false;
     const half = type === 'TRANSACTION';
     const { firstCheckMs } = this.#processor.context.limits;
     const dueMs = half ? nowMs + (recoveryMs(records, at) ?? firstCheckMs) : deliveryMs(records, at);
