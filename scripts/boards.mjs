@@ -104,6 +104,7 @@ const boards = {
         ['draining', 'orange'],
         ['leaving', 'orange'],
         ['retired', 'blue'],
+        ['read-only', 'orange'],
       ]),
       lines('Remaining in drained broker groups', 'short', [
         [`sum(flotilla_drain_left_topics${at})`, 'topics'],
@@ -218,6 +219,7 @@ const boards = {
       lines('In-flight messages', 'short', [
         ['topk(10, sum by (topic, group) (flotilla_consumer_inflight_messages))', '{{group}} on {{topic}}'],
       ]),
+      lines('Paused consumer groups', 'short', [['max by (group) (flotilla_consumer_paused)', '{{group}}']]),
       lines('Redeliveries', 'cps', [
         [
           'topk(10, sum by (topic, group) (rate(flotilla_messages_redelivered_total[$__rate_interval])))',

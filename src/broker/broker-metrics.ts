@@ -110,6 +110,7 @@ function observeTraffic(metrics: Metrics, { replica, clock, maxSeries }: BrokerP
   metrics.observe('flotilla_messages_dead_lettered_total', () => consumers.samples('deadLettered'));
   metrics.observe('flotilla_consumer_lag_messages', () => lag.messages());
   metrics.observe('flotilla_consumer_lag_seconds', () => lag.seconds());
+  metrics.observe('flotilla_consumer_paused', () => lag.paused());
   metrics.observe('flotilla_consumer_inflight_messages', () => lag.inFlight());
   metrics.observe('flotilla_metrics_left_out', () => [
     [{ of: 'topics' }, topics.leftOut],

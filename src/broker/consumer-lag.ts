@@ -21,6 +21,7 @@ export class ConsumerLag {
   readonly #ownMax: number;
   #own: readonly Lag[] = [];
   #rest: readonly Lag[] = [];
+  #paused: readonly string[] = [];
 
   constructor({ clock, ownMax }: { readonly clock: Clock; readonly ownMax: number }) {
     this.#clock = clock;
@@ -41,6 +42,9 @@ export class ConsumerLag {
       lags.sort((a, b) => (b.seconds ?? 0) - (a.seconds ?? 0) || b.messages - a.messages);
     this.#own = lags.slice(0, this.#ownMax);
     this.#rest = lags.slice(this.#ownMax);
+    const groups = store?.state.groups;
+    this.#paused =
+      groups === undefined ? [] : [...groups.configured.keys()].filter((group) => groups.isPaused(group));
   }
 
   #seconds({ messages, oldestMs }: ConsumerBacklog): number | undefined {
@@ -71,6 +75,11 @@ export class ConsumerLag {
         { topic: others, group: others },
         this.#rest.reduce((most, { seconds = 0 }) => Math.max(most, seconds), 0),
       ];
+  }
+
+  *paused(): Generator<Sample> {
+    for (const group of this.#paused.slice(0, this.#ownMax)) yield [{ group }, 1];
+    if (this.#paused.length > this.#ownMax) yield [{ group: others }, this.#paused.length - this.#ownMax];
   }
 
   *#sum(field: 'messages' | 'inFlight'): Generator<Sample> {

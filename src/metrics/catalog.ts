@@ -230,6 +230,11 @@ export const messageMetrics = {
     help: 'Age of the oldest message that the consumer group has not acknowledged, or 0 if there is none.',
     labels: consumer,
   },
+  flotilla_consumer_paused: {
+    kind: 'gauge',
+    help: '1 for each paused consumer group. Groups beyond the series limit are counted as "(others)".',
+    labels: ['group'],
+  },
   flotilla_consumer_inflight_messages: {
     kind: 'gauge',
     help: 'Messages that consumers of the group have received but not yet acknowledged.',
@@ -271,7 +276,7 @@ export const messageMetrics = {
   },
   flotilla_group_mode: {
     kind: 'gauge',
-    help: 'Mode of the broker group: 0 = open, 1 = draining, 2 = leaving, 3 = retired.',
+    help: 'Mode of the broker group: 0 = open, 1 = draining, 2 = leaving, 3 = retired, 4 = read-only.',
   },
   flotilla_drain_left_topics: {
     kind: 'gauge',

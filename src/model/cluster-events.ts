@@ -69,6 +69,7 @@ export class ClusterEvents implements Disposable {
 const modeChanges: Readonly<Record<BrokerGroupMode, string>> = {
   open: 'was undrained',
   draining: 'was drained',
+  'read-only': 'was made read-only',
   leaving: 'is being decommissioned',
   retired: 'was decommissioned',
 };

@@ -1,3 +1,4 @@
+import { dataFormats } from './data-formats.ts';
 import type { TopicConfig } from './topics.ts';
 
 /** A broker as clients and gateways see it. Addresses are `host:port`. */
@@ -18,8 +19,9 @@ export interface BrokerInfo {
  * - `draining`: topics and new messages go to other broker groups. Stored messages are still delivered.
  * - `leaving`: like `draining`, and the broker group is decommissioned once it is empty.
  * - `retired`: the broker group is decommissioned and takes no part in the cluster.
+ * - `read-only`: like `draining`, but also allowed for the last open broker group. Sends are then refused.
  */
-export const brokerGroupModes = ['open', 'draining', 'leaving', 'retired'] as const;
+export const brokerGroupModes = ['open', 'draining', 'leaving', 'retired', 'read-only'] as const;
 export type BrokerGroupMode = (typeof brokerGroupModes)[number];
 
 export interface BrokerGroupInfo {
@@ -71,6 +73,16 @@ export function modeOf({ mode = 'open' }: Pick<BrokerGroupInfo, 'mode'>): Broker
 /** Whether the broker group should receive new messages and topics. */
 export function isOpen(group: Pick<BrokerGroupInfo, 'mode'>): boolean {
   return modeOf(group) === 'open';
+}
+
+/** Whether the cluster refuses all sends, because an operator has made its last open broker group read-only. */
+export function isReadOnly(groups: readonly Pick<BrokerGroupInfo, 'mode'>[]): boolean {
+  return !groups.some(isOpen) && groups.some(({ mode }) => mode === 'read-only');
+}
+
+/** Returns the data format that a broker group needs in order to store the mode. */
+export function formatForMode(mode: BrokerGroupMode): number {
+  return mode === 'read-only' ? dataFormats.retention : dataFormats.moves;
 }
 
 /** Whether a broker group other than `without` is open for new messages. */

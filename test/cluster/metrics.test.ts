@@ -33,6 +33,7 @@ test.serial('processes expose the metrics in the catalog and count their traffic
   await flotilla.send('audit', 'd');
   await using consumer = flotilla.consumer('orders', { group: 'billing' });
   await (await consumer.receive({ max: 1 }))[0]?.ack();
+  for (const group of ['billing', 'shipping']) await flotilla.admin.updateGroup({ group, paused: true });
 
   const text = await scrape(broker?.adminAddress);
   const own = { ...gatewayMetrics, ...raftMetrics, ...storageMetrics, ...messageMetrics };
@@ -43,6 +44,8 @@ test.serial('processes expose the metrics in the catalog and count their traffic
   t.regex(text, /^flotilla_messages_out_total\{topic="orders",group="billing"\} [1-3]$/m);
   t.regex(text, /^flotilla_consumer_lag_messages\{topic="orders",group="billing"\} 2$/m);
   t.regex(text, /^flotilla_consumer_lag_seconds\{topic="orders",group="billing"\} [\d.e-]+$/m);
+  t.regex(text, /^flotilla_consumer_paused\{group="billing"\} 1$/m);
+  t.regex(text, /^flotilla_consumer_paused\{group="\(others\)"\} 1$/m);
   t.regex(text, /^flotilla_send_duration_seconds_count\{result="done"\} 4$/m);
   t.regex(text, /^flotilla_rpc_server_duration_seconds_count\{method="Admin\/CreateTopic",code="OK"\} 2$/m);
   const count = (name: string): number => Number(new RegExp(`^${name} (\\d+)$`, 'm').exec(text)?.[1]);

@@ -81,6 +81,29 @@ test("an older client's change keeps a consumer group's periods, and --defaults 
   t.deepEqual((await admin.group('billing')).settings, defaultGroupSettings);
 });
 
+test('a pause applies in all broker groups, and other changes keep it', async (t) => {
+  const group = 'held';
+  await admin.createTopic({ name: 'held', brokerGroups: 'all' });
+  t.regex((await run('group pause held')).stderr, /does not exist.*--create/s);
+  t.deepEqual(JSON.parse((await run('group pause held --create --json')).stdout), { group, paused: true });
+  using older = new AdminClient({ addresses: cluster.namesrvAddresses });
+  await older.setGroup(group, { ...defaultGroupSettings, idleExpiryMs: Infinity });
+  t.like(
+    (await admin.groups()).find((one) => one.group === group),
+    { paused: true },
+  );
+  for (let at = 0; at < 16; at += 1) await client.send('held', `m${at}`);
+  await using consumer = client.consumer('held', { group });
+  t.deepEqual(await consumer.receive({ waitMs: 300 }), []);
+  t.like(await run('group resume held'), { code: 0 });
+  let received = 0;
+  await within(
+    30_000,
+    async () => (received += (await consumer.receive({ waitMs: 100 })).length) === 16,
+    'the backlog arrives',
+  );
+});
+
 test('a consumer group gives up a multi-group topic while it consumes another', async (t) => {
   const group = 'queue-jobs';
   await admin.updateGroup({ group, idleExpiryMs: Infinity });

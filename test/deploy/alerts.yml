@@ -53,6 +53,25 @@ tests:
               summary: consumer group billing is 11m 0s behind on orders
               runbook: docs/runbooks/consumer-behind.md
 
+  - name: a paused consumer group
+    interval: 1m
+    input_series:
+      - series: 'flotilla_consumer_lag_seconds{job="flotilla",instance="a",topic="orders",group="billing"}'
+        values: '0+60x70'
+      - series: 'flotilla_consumer_paused{job="flotilla",instance="a",group="billing"}'
+        values: '1x70'
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: FlotillaConsumerBehind
+        exp_alerts: []
+      - eval_time: 61m
+        alertname: FlotillaConsumerPaused
+        exp_alerts:
+          - exp_labels: { severity: warning, job: flotilla, group: billing }
+            exp_annotations:
+              summary: consumer group billing has been paused for over an hour
+              runbook: docs/runbooks/consumer-behind.md
+
   - name: a certificate near its expiry, a short-lived one and an expired one
     interval: 1m
     input_series:

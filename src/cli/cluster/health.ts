@@ -129,6 +129,8 @@ function noteReminders(view: ClusterView, without: string | undefined): void {
   for (const { name } of [...brokers, ...groups])
     if (name !== without)
       note(`"${name}" is drained; run \`flotilla cluster undrain ${name}\` to return it to service`);
+  for (const { name } of view.groups.filter((group) => modeOf(group) === 'read-only'))
+    note(`"${name}" is read-only; run \`flotilla cluster undrain ${name}\` to let it accept messages again`);
   const idle = without === undefined ? idleGroups(view) : [];
   const next = 'see `flotilla cluster balance --dry-run`';
   if (idle.length > 0)

@@ -14,7 +14,7 @@ import type { BrokerStatus, SeedingStatus } from '../../model/brokers.ts';
  */
 interface BrokerRow {
   readonly group: string;
-  /** The mode of the broker's broker group: open, draining, leaving or retired. */
+  /** The mode of the broker's broker group: open, draining, read-only, leaving or retired. */
   readonly groupMode: BrokerGroupMode;
   readonly name: string;
   /** The address that clients connect to. Empty if the broker is not registered with a NameServer. */

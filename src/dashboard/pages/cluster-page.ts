@@ -93,6 +93,7 @@ export function verdict({
 const modes = {
   open: undefined,
   draining: 'drained: new messages go to other broker groups',
+  'read-only': 'read-only: new messages go to open broker groups, or are refused',
   leaving: 'decommissioning: messages move to other broker groups',
   retired: 'decommissioned: its brokers can be stopped',
 } as const;

@@ -5,7 +5,13 @@ import { markup, type Markup } from './markup.ts';
 import { table, type Column } from './table.ts';
 import { factList } from './words.ts';
 
-const modes = { open: 'open', draining: 'drained', leaving: 'leaving', retired: 'retired' } as const;
+const modes = {
+  open: 'open',
+  draining: 'drained',
+  'read-only': 'read-only',
+  leaving: 'leaving',
+  retired: 'retired',
+} as const;
 
 /** Shows each broker group's share of a topic's new messages. */
 export function placementSection(placement: PlacementPicture, type: TopicType): Markup {

@@ -26,6 +26,7 @@ import {
   getTopicList,
   getTopicStats,
 } from './admin/topics.ts';
+import { addWritePermission, wipeWritePermission } from './admin/write-permission.ts';
 import type { Call, Handler } from './call.ts';
 import { lockQueues, unlockQueues } from './consume/locks.ts';
 import { checkClientConfig, getConsumerList, heartbeat, unregisterClient } from './consume/membership.ts';
@@ -52,6 +53,8 @@ export const nameServerHandlers: ReadonlyMap<number, Handler<Call>> = new Map<nu
   [requestCodes.getTopicsByCluster, getTopicList],
   [requestCodes.getSystemTopicListFromNameServer, getSystemTopics],
   [requestCodes.deleteTopicInNameServer, confirmTopicDeleted],
+  [requestCodes.wipeWritePermOfBroker, wipeWritePermission],
+  [requestCodes.addWritePermOfBroker, addWritePermission],
   [requestCodes.putKvConfig, putKvConfig],
   [requestCodes.getKvConfig, getKvConfig],
   [requestCodes.deleteKvConfig, deleteKvConfig],

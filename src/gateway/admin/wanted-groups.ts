@@ -1,6 +1,7 @@
 import { done, refused, type Outcome } from '../../errors/outcome.ts';
 import {
   brokerGroupModes,
+  formatForMode,
   isComplete,
   isOpen,
   type BrokerGroupInfo,
@@ -166,9 +167,10 @@ export function wantedMode(
 ): Outcome<BrokerGroupRecord> {
   const known = view.groups.map((group) => group.name);
   const mode = brokerGroupModes.find((other) => other === word && other !== 'retired');
-  if (mode === undefined) return refused('INVALID_ARGUMENT', 'mode must be open, draining or leaving');
+  if (mode === undefined)
+    return refused('INVALID_ARGUMENT', 'mode must be open, draining, read-only or leaving');
   if (!known.includes(name)) return noGroup(name, known);
-  const gap = formatGap(view, known, dataFormats.moves);
+  const gap = formatGap(view, known, formatForMode(mode));
   if (gap !== undefined) return refused('CHANGE_PENDING', gap);
   return done({ name, deleted: false, mode, stamp: unversioned });
 }
@@ -192,7 +194,10 @@ function chosenGroups(
   const slices = slicesOf(topic);
   const known = groups.map(({ name }) => name);
   const open = groups.filter(isOpen).map(({ name }) => name);
-  if (wanted.length === 1 && word === 'all') return done(inOrderFor(topic.name, open).slice(0, slices));
+  if (wanted.length === 1 && word === 'all')
+    return open.length === 0
+      ? refused('CHANGE_REFUSED', 'no broker group is open; reopen one with flotilla cluster undrain')
+      : done(inOrderFor(topic.name, open).slice(0, slices));
   if (isCount(wanted)) {
     const count = Number(word);
     const most = Math.min(open.length, slices);

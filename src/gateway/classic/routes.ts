@@ -1,5 +1,12 @@
 import { done, refused, type Outcome } from '../../errors/outcome.ts';
-import { isComplete, isOpen, modeOf, type BrokerGroupInfo, type ClusterView } from '../../model/cluster.ts';
+import {
+  isComplete,
+  isOpen,
+  isReadOnly,
+  modeOf,
+  type BrokerGroupInfo,
+  type ClusterView,
+} from '../../model/cluster.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import { ownersOf } from '../../model/placement.ts';
 import { groupOfRetries } from '../../model/resource-key.ts';
@@ -107,16 +114,22 @@ function partsInView({ groups }: ClusterView, topic: string): readonly RoutePart
   );
   return newest === undefined
     ? []
-    : holders.filter((group) => modeOf(group) !== 'retired').map((group) => partOf(group, newest));
+    : holders
+        .filter((group) => modeOf(group) !== 'retired')
+        .map((group) => partOf(group, newest, isReadOnly(groups)));
 }
 
-function partOf(group: BrokerGroupInfo, { name, placement, ...newest }: TopicConfig): RoutePart {
+function partOf(
+  group: BrokerGroupInfo,
+  { name, placement, ...newest }: TopicConfig,
+  refusesSends: boolean,
+): RoutePart {
   const { queues, permission } = group.topics.get(name) ?? newest;
   const ownsSlices = placement === undefined || ownersOf(placement).includes(group.name);
   return {
     group,
     queues,
     isReadable: permission.startsWith('READ'),
-    isWritable: ownsSlices && permission.endsWith('WRITE'),
+    isWritable: ownsSlices && !refusesSends && permission.endsWith('WRITE'),
   };
 }

@@ -1,5 +1,5 @@
 import { done, mapDone, refused } from '../../errors/outcome.ts';
-import { dataFormats } from '../../model/data-formats.ts';
+import { formatForMode } from '../../model/cluster.ts';
 import type { BrokerGroupRecord, BrokerGroupTable } from '../settings/broker-groups.ts';
 import { compareVersions, unversioned } from '../settings/version.ts';
 import type { Reply } from '../api.ts';
@@ -60,12 +60,12 @@ export class BrokerGroupProcessor {
     if (stamp.ms > unversioned.ms)
       return this.adopt(record, (outcome) => reply(mapDone(outcome, () => record)));
     return settingsSync.whenCompared(() => {
-      if (format() < dataFormats.moves) return reply(noFormat(groupName, dataFormats.moves));
+      if (format() < formatForMode(mode)) return reply(noFormat(groupName, formatForMode(mode)));
       const known = state.brokerGroups.records.get(name);
       if (known?.deleted === false && known.mode === mode) return reads.read(reply, () => done(known));
       if (known?.mode === 'retired')
         return reply(refused('CHANGE_REFUSED', `broker group "${name}" has left the cluster`));
-      if (mode !== 'open' && !this.#hasOpen(name)) return reply(lastOpen(name));
+      if (mode !== 'open' && mode !== 'read-only' && !this.#hasOpen(name)) return reply(lastOpen(name));
       if (mode !== 'open') this.#closing.add(name);
       return this.#decide({ name, deleted: false, mode }, (outcome) => {
         this.#closing.delete(name);
@@ -85,13 +85,14 @@ export class BrokerGroupProcessor {
   /**
    * Reopens one broker group if no broker group is in the mode `open`. That can happen when two broker groups close concurrently,
    * each assuming that the other stays open. Every leader reverts the most recent mode change, so all leaders reopen the same
-   * broker group.
+   * broker group. A cluster that an operator has made read-only stays closed.
    */
   keepOneOpen(reply: Reply<null>): void {
-    const { names, records } = this.#context.state.brokerGroups;
+    const { names, records, isReadOnly } = this.#context.state.brokerGroups;
     const known = names.flatMap((name) => records.get(name) ?? []);
     const last = known.toSorted((a, b) => compareVersions(b.stamp, a.stamp))[0];
-    if (last === undefined || known.some(({ mode }) => mode === 'open')) return reply(done(null));
+    if (last === undefined || isReadOnly || known.some(({ mode }) => mode === 'open'))
+      return reply(done(null));
     return this.#decide({ name: last.name, deleted: false, mode: 'open' }, reply);
   }
 

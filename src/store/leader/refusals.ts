@@ -98,3 +98,10 @@ export function unreadable(topic: string, error: unknown): Outcome<never> {
   const code = error instanceof FlotillaError ? error.code : 'INTERNAL';
   return refused(code, `cannot read topic ${topic}: ${toError(error).message}`);
 }
+
+export function readOnly(name: string): Outcome<never> {
+  return refused(
+    'TOPIC_FORBIDDEN',
+    `the cluster is read-only, because no broker group is open; to accept messages again, run flotilla cluster undrain ${name}`,
+  );
+}

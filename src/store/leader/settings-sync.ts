@@ -22,7 +22,7 @@ export interface RecordQuery extends RecordSumsOfGroup {
   readonly part: number;
   /** Whether the requester's broker group can store `mqtt` rules. @default false */
   readonly hasMqttRules?: boolean;
-  /** Whether the requester's broker group can store a dead-letter retention, an idle expiry and a pause. @default false */
+  /** Whether the requester's broker group can store the settings and modes of data format 7. @default false */
   readonly hasPeriods?: boolean;
 }
 /** The response to a comparison of settings between two broker groups. It holds the records that the requester may lack. */
@@ -177,7 +177,7 @@ export class SettingsSync {
           bytes += settingsBytes;
         }
         for (const group of brokerGroups.records.differing(part, request.brokerGroups)) {
-          others.push(group);
+          if (request.hasPeriods === true || group.mode !== 'read-only') others.push(group);
           bytes += settingsBytes;
         }
       }

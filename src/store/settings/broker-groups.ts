@@ -1,4 +1,4 @@
-import type { BrokerGroupMode } from '../../model/cluster.ts';
+import { isReadOnly, type BrokerGroupMode } from '../../model/cluster.ts';
 import { pick, Reader, Writer } from '../../bytes/bytes.ts';
 import { SyncedRecords, type SyncedRecord, type RecordForm } from './synced-records.ts';
 import { later, readVersion, writeVersion } from './version.ts';
@@ -17,12 +17,18 @@ const form: RecordForm<BrokerGroupRecord> = {
  * The states of a broker group. A state is encoded as its index in this array. Data formats before 4 support only 'open' and
  * 'deleted'.
  */
-const states = ['open', 'deleted', 'draining', 'leaving', 'retired'] as const;
+const states = ['open', 'deleted', 'draining', 'leaving', 'retired', 'read-only'] as const;
 
 /** The table of the cluster's broker groups, including those that are down. The table is part of the replicated state. */
 export class BrokerGroupTable {
   readonly records = new SyncedRecords<BrokerGroupRecord>(form);
   #names: readonly string[] = [];
+  #isReadOnly = false;
+
+  /** Whether the cluster refuses all sends. The value is cached, because every send reads it. */
+  get isReadOnly(): boolean {
+    return this.#isReadOnly;
+  }
 
   /** The sorted names of the broker groups that are expected to run. The same array is returned until the table changes. */
   get names(): readonly string[] {
@@ -59,10 +65,9 @@ export class BrokerGroupTable {
   }
 
   #updateView(): void {
-    this.#names = this.records
-      .sorted()
-      .filter(({ deleted, mode }) => !deleted && mode !== 'retired')
-      .map(({ name }) => name);
+    const groups = this.records.sorted().filter(({ deleted, mode }) => !deleted && mode !== 'retired');
+    this.#names = groups.map(({ name }) => name);
+    this.#isReadOnly = isReadOnly(groups);
   }
 }
 

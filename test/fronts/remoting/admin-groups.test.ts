@@ -58,6 +58,23 @@ test("an update with mqadmin's defaults sets the retry limit and keeps the other
   );
 });
 
+for (const messageModel of ['CLUSTERING', 'BROADCASTING'])
+  test(`consumeEnable pauses and resumes a ${messageModel} consumer`, async (t) => {
+    const groupName = `paused-${messageModel}`;
+    const consumer = broker.peer();
+    const pull = () =>
+      consumer.call(pullMessages(groupName, { topic: groupName, queueId: 0 }, { offset: 0 }));
+    await fill(peer, groupName);
+    await consumer.call(join(groupName, groupName, { messageModel }));
+    await peer.call(groupRequest({ groupName, consumeEnable: false }));
+    t.like(await peer.call(json(codes.getSubscriptionGroupConfig, { group: groupName })), {
+      consumeEnable: false,
+    });
+    t.is((await pull()).messages.length, 0);
+    await peer.call(groupRequest({ groupName, consumeEnable: true }));
+    t.is((await pull()).messages.length, 3);
+  });
+
 test('a list of consumer groups sets their retry policies', async (t) => {
   const policies = {
     custom: { type: 'CUSTOMIZED', customizedRetryPolicy: { next: [10, 20] } },

@@ -109,11 +109,19 @@ groups:
           runbook: docs/runbooks/log-damaged.md
 
       - alert: FlotillaConsumerBehind
-        expr: flotilla_consumer_lag_seconds > 300
+        expr: flotilla_consumer_lag_seconds > 300 unless ignoring (topic) flotilla_consumer_paused
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: 'consumer group {{ $labels.group }} is {{ $value | humanizeDuration }} behind on {{ $labels.topic }}'
+          runbook: docs/runbooks/consumer-behind.md
+
+      - alert: FlotillaConsumerPaused
+        expr: max by (job, group) (flotilla_consumer_paused) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: 'consumer group {{ $labels.group }} has been paused for over an hour'
           runbook: docs/runbooks/consumer-behind.md
 
       - alert: FlotillaDeadLetters

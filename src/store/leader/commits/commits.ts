@@ -11,7 +11,7 @@ import { runsOf } from '../leases/ack-runs.ts';
 import { deadHandle, isLive } from '../leases/acks.ts';
 import { noTopic } from '../refusals.ts';
 import { pendingTypeOf } from '../send/dedup.ts';
-import { checkMessages, tooLarge } from '../send/send-checks.ts';
+import { tooLarge } from '../send/send-checks.ts';
 import { transact } from './transact.ts';
 import type { Transaction, TransactionDeps } from './transaction.ts';
 
@@ -112,7 +112,7 @@ export class CommitProcessor {
     const problem =
       sharedProblem(topic) ??
       this.#placementProblem(topic, hasLeases) ??
-      checkMessages(send, topic) ??
+      sends.check(send, topic) ??
       (hasHalfMessage(send) ? halfMessage : sends.quotaRefusal(topic));
     if (problem !== undefined) return problem;
     const stored = transaction.store(send, topic);

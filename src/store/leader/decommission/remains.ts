@@ -48,7 +48,7 @@ export class RemainsProcessor {
   get toLeave(): ToLeave {
     const { state, groupName } = this.#context;
     const mode = state.brokerGroups.modeOf(groupName);
-    const [isDrained, isLeaving] = [mode === 'draining' || mode === 'leaving', mode === 'leaving'];
+    const [isDrained, isLeaving] = [mode !== 'open' && mode !== 'retired', mode === 'leaving'];
     const topics = isDrained ? [...this.#topics()] : [];
     const backlogs = isLeaving ? topics.flatMap((topic) => this.#backlogsOf(topic)) : [];
     return {

@@ -10,7 +10,15 @@ import type { SessionContext } from '../context.ts';
 import { checkMessages, tooLarge } from './send-checks.ts';
 import { hasQuota, SendQuota } from './send-quota.ts';
 import { SlowedSends, type SlowedSend } from './slowed-sends.ts';
-import { diskFull, noTopic, notLeader, overloaded, tooManyPending, writeQueueFull } from '../refusals.ts';
+import {
+  diskFull,
+  noTopic,
+  notLeader,
+  overloaded,
+  tooManyPending,
+  writeQueueFull,
+  readOnly,
+} from '../refusals.ts';
 import { tailOf, type Tail } from './tail.ts';
 import { dataFormats } from '../../../model/data-formats.ts';
 import type { TopicConfig } from '../../../model/topics.ts';
@@ -73,6 +81,13 @@ export class SendProcessor implements SendHost {
     return this.context.format() >= dataFormats.packs && this.topic(topic)?.config.type !== 'MIXED_FIFO';
   }
 
+  /** Returns a refusal if the cluster is read-only, the messages are malformed, or the topic does not accept them. */
+  check(request: SendRequest, topic: TopicState): Outcome<never> | undefined {
+    return this.context.state.brokerGroups.isReadOnly
+      ? readOnly(this.context.groupName)
+      : checkMessages(request, topic);
+  }
+
   /**
    * Tries to admit a send. Returns true if the send was refused or queued for the log, and false if it must wait for its topic's
    * quota or for disk space.
@@ -83,7 +98,7 @@ export class SendProcessor implements SendHost {
       this.context.reads.read(reply, () => noTopic(request.topic));
       return true;
     }
-    const outcome = this.refusal() ?? this.#tooLarge(request) ?? checkMessages(request, topic);
+    const outcome = this.refusal() ?? this.#tooLarge(request) ?? this.check(request, topic);
     if (outcome !== undefined) {
       if (outcome === diskFull) this.context.refusals.count('disk');
       reply(outcome);

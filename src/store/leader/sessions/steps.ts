@@ -9,7 +9,6 @@ import type {
 import type { Reply } from '../../api.ts';
 import { copyRoomBytes } from '../../limits.ts';
 import { noTopic } from '../refusals.ts';
-import { checkMessages } from '../send/send-checks.ts';
 import { disconnect, endBytes } from './lifecycle.ts';
 import { pendingTopicProblem } from './topic-check.ts';
 import { transact } from '../commits/transact.ts';
@@ -75,7 +74,7 @@ export class StepProcessor {
       const topic = sends.topic(send.topic);
       const problem = topic
         ? (pendingTopicProblem(topic.config, sends.tail(topic)) ??
-          checkMessages(send, topic) ??
+          sends.check(send, topic) ??
           sends.quotaRefusal(topic))
         : noTopic(send.topic);
       if (problem !== undefined && problem.kind !== 'done') return problem;

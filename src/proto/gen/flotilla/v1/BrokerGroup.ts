@@ -22,7 +22,7 @@ export interface BrokerGroup {
    */
   'hasUnknownTopics'?: (boolean);
   /**
-   * open (the default), draining, leaving or retired.
+   * open (the default), draining, read-only, leaving or retired.
    */
   'mode'?: (string);
   /**
@@ -49,7 +49,7 @@ export interface BrokerGroup__Output {
    */
   'hasUnknownTopics': (boolean);
   /**
-   * open (the default), draining, leaving or retired.
+   * open (the default), draining, read-only, leaving or retired.
    */
   'mode': (string);
   /**

@@ -6,7 +6,7 @@ import type { Long } from '@grpc/proto-loader';
 
 export interface BrokerGroupRemainsResponse {
   /**
-   * open, draining, leaving or retired.
+   * open, draining, read-only, leaving or retired.
    */
   'mode'?: (string);
   /**
@@ -53,7 +53,7 @@ export interface BrokerGroupRemainsResponse {
 
 export interface BrokerGroupRemainsResponse__Output {
   /**
-   * open, draining, leaving or retired.
+   * open, draining, read-only, leaving or retired.
    */
   'mode': (string);
   /**

@@ -46,7 +46,7 @@ export interface ReplicaState {
    */
   'drained'?: (boolean);
   /**
-   * The broker group's mode: open (the default), draining, leaving or retired.
+   * The broker group's mode: open (the default), draining, read-only, leaving or retired.
    */
   'mode'?: (string);
   /**
@@ -78,7 +78,7 @@ export interface ReplicaState__Output {
    */
   'drained': (boolean);
   /**
-   * The broker group's mode: open (the default), draining, leaving or retired.
+   * The broker group's mode: open (the default), draining, read-only, leaving or retired.
    */
   'mode': (string);
   /**

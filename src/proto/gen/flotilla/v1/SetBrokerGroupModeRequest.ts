@@ -4,7 +4,7 @@
 export interface SetBrokerGroupModeRequest {
   'name'?: (string);
   /**
-   * open, draining or leaving.
+   * open, draining, read-only or leaving.
    */
   'mode'?: (string);
 }
@@ -12,7 +12,7 @@ export interface SetBrokerGroupModeRequest {
 export interface SetBrokerGroupModeRequest__Output {
   'name': (string);
   /**
-   * open, draining or leaving.
+   * open, draining, read-only or leaving.
    */
   'mode': (string);
 }
