@@ -30,7 +30,6 @@ import type { Declaration, Declarations } from './resource-file.ts';
 import type { TopicSpec } from './schema.ts';
 
 export function topicSettings(config: TopicConfig): Settings & Record<keyof TopicSpec, unknown> {
-  const size = (bytes = 0): string | number => (bytes === 0 ? 0 : formatBytes(bytes));
   return {
     type: config.type,
     queues: config.queues,
@@ -45,6 +44,15 @@ export function topicSettings(config: TopicConfig): Settings & Record<keyof Topi
     maxSendBytes: size(config.maxSendBytes),
     index: config.index ?? 'on',
   };
+}
+
+/** Formats a limit in a decimal unit if that needs fewer digits, so that 40GB is not exported as 39062500KiB. */
+function size(bytes = 0): string | number {
+  if (bytes === 0) return 0;
+  return Object.entries({ kB: 1e3, MB: 1e6, GB: 1e9, TB: 1e12 })
+    .filter(([, factor]) => bytes % factor === 0)
+    .map(([unit, factor]) => `${bytes / factor}${unit}`)
+    .reduce((best, text) => (text.length < best.length - 1 ? text : best), formatBytes(bytes));
 }
 
 function brokerGroupsOf({ placement }: TopicConfig): string | undefined {

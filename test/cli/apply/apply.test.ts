@@ -53,6 +53,7 @@ users:
 
   const { stdout: exported } = await run(['export']);
   t.false((first.stdout + exported).includes(secretKey));
+  t.regex(exported, /maxBacklog: 40GB/);
   const users = await admin.users.list();
   await admin.updateTopic({ name: 'orders', maxSendRate: 5 });
   await admin.users.setRule('alice', {
