@@ -2,6 +2,7 @@ import test, { type ExecutionContext } from 'ava';
 import { assert } from '../../src/errors/flotilla-error.ts';
 import type { Outcome } from '../../src/errors/outcome.ts';
 import { Gateway } from '../../src/gateway/gateway.ts';
+import { receive } from '../../src/gateway/operations/receive.ts';
 import type { BrowsePage } from '../../src/gateway/receive/browse.ts';
 import type { Feed, FeedOptions } from '../../src/gateway/receive/feed.ts';
 import type { Subscription } from '../../src/gateway/receive/subscription.ts';
@@ -24,6 +25,7 @@ interface Queue {
   readonly groups: BrokerGroups;
   /** The last broker group, which stores all messages. Its clock stands still, so no long poll times out. */
   readonly world: World;
+  readonly gateway: Gateway;
   readonly subscription: Subscription;
 }
 
@@ -37,7 +39,7 @@ async function open(t: ExecutionContext, names: readonly string[]): Promise<Queu
   const caller = valueOf(gateway.authenticate(undefined, { protocol: 'test', address: '127.0.0.1:1' }));
   const subscription = valueOf(caller.subscribe({ name: keys.topic }, { name: keys.group }, ''));
   valueOf(await groups.complete(subscription.lookUpTopic(callLimits())));
-  return { groups, world: groups.world(names.at(-1) ?? ''), subscription };
+  return { groups, world: groups.world(names.at(-1) ?? ''), gateway, subscription };
 }
 
 const callLimits = () => ({ deadlineMs: performance.now() + 60_000, signal: new AbortController().signal });
@@ -193,4 +195,24 @@ for (const isUntouched of [false, true])
     send(queue, 'b');
     while (!feed.isIdle) await groups.settle();
     t.deepEqual(got, [isUntouched ? 'a:1' : 'a:2', 'b:1']);
+  });
+
+for (const names of [['g0'], ['g0', 'g1']])
+  test(`a stopping gateway gives back the messages of a response that it missed (${names.join()})`, async (t) => {
+    t.timeout(30_000);
+    const queue = await open(t, names);
+    const { groups, world, gateway, subscription } = queue;
+    send(queue, 'a');
+    await groups.settle();
+    const lost = groups.loseResponse(receive);
+    const options = { clientId: 'c', filter: all, batchSize: 1, invisibleMs: 60_000, pollMs: 10_000 };
+    const { deadlineMs, signal: cancellation } = callLimits();
+    const polling = subscription.poll(options, { deadlineMs, cancellation, connection: 'c', authority: '' });
+    await groups.complete(lost);
+    await gateway.drain();
+    t.deepEqual(valueOf(await groups.complete(polling)).deliveries, []);
+
+    const request = { ...keys, ...options, autoRenew: false, attemptId: 'next', pollMs: 0 };
+    const next = await world.value<readonly Delivery[]>((reply) => world.session.receives.receive(request, reply));
+    t.deepEqual(next.map(({ record, attempt }) => [bodyOf(record), attempt]), [['a', 1]]);
   });

@@ -135,7 +135,7 @@ export class Clients {
   /** Ends all long polls and Telemetry streams, and stops relaying transaction checks. */
   close(): void {
     this.#checks[Symbol.dispose]();
-    this.polls.endAll();
+    this.polls.close();
     this.sessions.closeStreams('the server is stopping');
   }
 }

@@ -21,6 +21,7 @@ export class PollLimits {
   readonly #max: number;
   readonly #maxPerClient: number;
   #count = 0;
+  #isClosed = false;
 
   constructor(limits: { max: number; maxPerClient: number }) {
     this.#max = limits.max;
@@ -29,6 +30,10 @@ export class PollLimits {
 
   get size(): number {
     return this.#count;
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
   }
 
   /** Admits a long poll. If a limit is reached, returns a string that explains the refusal. */
@@ -51,6 +56,7 @@ export class PollLimits {
     this.#byClient.set(clientId, polls);
     this.#byConnection.set(connection, share);
     this.#count += 1;
+    if (this.#isClosed) poll.end();
     return poll;
   }
 
@@ -59,7 +65,9 @@ export class PollLimits {
     for (const poll of this.#byClient.get(clientId) ?? []) if (poll.connection !== spared) poll.end();
   }
 
-  endAll(): void {
+  /** Ends all current and future long polls, because the server is stopping. */
+  close(): void {
+    this.#isClosed = true;
     for (const polls of this.#byClient.values()) for (const poll of polls) poll.end();
   }
 }

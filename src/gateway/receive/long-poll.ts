@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
-import { done, type Outcome, type Refusal } from '../../errors/outcome.ts';
+import { done, type Failure, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import { isUnavailable } from '../../errors/retry-policy.ts';
 import type { RefusalReason } from '../../metrics/refusals.ts';
 import type { Delivery, ReceiveRequest } from '../../store/api.ts';
 import type { Unwatch } from '../access/rights-watcher.ts';
-import type { Cancellation, ClientDeadline } from '../call-limits.ts';
+import { detachedLimits, type Cancellation, type ClientDeadline } from '../call-limits.ts';
 import type { GatewayState } from '../gateway-state.ts';
 import { giveBackAll } from '../operations/give-back-run.ts';
 import { receive } from '../operations/receive.ts';
@@ -49,6 +49,8 @@ interface PollRight {
  * immediately after an error, so they would otherwise spin.
  */
 const leaderlessPauseMs = 1000;
+/** How long a stopping server looks for the leases of a poll that it has ended. It must fit into the client port's grace period. */
+const recoveryMs = 1000;
 const unreadText =
   'the client has not read earlier responses on this connection; read them before receiving more messages';
 const nothing = done<Polled>({ deliveries: [], release: () => undefined, giveBack: () => undefined });
@@ -83,7 +85,7 @@ export async function longPoll(
     if (outcome.kind === 'done') backend.giveBack(receive, request, outcome.value);
     return refusal;
   }
-  if (outcome.kind !== 'done') return poll.ended ? nothing : outcome;
+  if (outcome.kind !== 'done') return poll.ended ? endEarly(state, request, outcome) : outcome;
   const deliveries = outcome.value;
   if (deliveries.length === 0) return nothing;
   const giveBack = (): void => backend.giveBack(receive, request, deliveries);
@@ -95,9 +97,28 @@ export async function longPoll(
 }
 
 /**
+ * Responds to a poll that the server has ended. The leader may just have leased messages to it, and a client does not retry after an
+ * empty response. A running gateway gives such messages back when the leader's response arrives. A stopping one would not see that
+ * response, so it first fetches the messages by their attempt id.
+ */
+async function endEarly(
+  { backend, clients }: GatewayState,
+  request: ReceiveRequest,
+  failure: Failure,
+): Promise<Outcome<Polled>> {
+  if (failure.kind === 'refused' || !clients.polls.isClosed) return nothing;
+  const limits = { recoverUntilMs: performance.now() + recoveryMs / 2, ...detachedLimits(recoveryMs) };
+  const leased = await backend.call(receive, { ...request, pollMs: 0, isDrain: true }, limits);
+  // After an error, the SDK retries with the same attempt id at another server.
+  if (leased.kind !== 'done') return failure;
+  await giveBackAll(backend, request, leased.value);
+  return nothing;
+}
+
+/**
  * Adds an attempt id (an idempotency key) to a receive request that has none. If the response is lost in a failover, the
- * gateway's retry then gets the same leased messages. Without the id, the lost messages would block their FIFO message groups
- * until the leases expire.
+ * gateway's retry then gets the same leased messages. Without the id, the lost messages would stay invisible, and block their
+ * FIFO message groups, until the leases expire.
  */
 export function withAttemptId(request: ReceiveRequest): ReceiveRequest {
   return request.attemptId === '' ? { ...request, attemptId: randomUUID() } : request;

@@ -3,7 +3,7 @@ import { mapDone, refused, done, type Outcome, type Refusal, type Checked } from
 import { clientKey } from '../../model/client-key.ts';
 import { dataFormats } from '../../model/data-formats.ts';
 import type { FilterExpression } from '../../model/filter/message-filter.ts';
-import { isOrdered, type TopicConfig } from '../../model/topics.ts';
+import type { TopicConfig } from '../../model/topics.ts';
 import type {
   AckEntry,
   AckResult,
@@ -124,7 +124,7 @@ export class Subscription {
     this.watchLeases(options.clientId, request.value.invisibleMs);
     return longPoll(
       this.#state,
-      isOrdered(topic.value.type) ? withAttemptId(request.value) : request.value,
+      withAttemptId(request.value),
       call,
       this,
     );

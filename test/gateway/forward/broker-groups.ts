@@ -13,6 +13,7 @@ export class BrokerGroups {
   readonly worlds: ReadonlyMap<string, World>;
   readonly #leaderless = new Set<string>();
   readonly #listeners = new Set<() => void>();
+  readonly #losses = new Map<object, () => void>();
 
   private constructor(worlds: ReadonlyMap<string, World>) {
     this.worlds = worlds;
@@ -40,6 +41,11 @@ export class BrokerGroups {
     for (const listener of this.#listeners) listener();
   }
 
+  /** Drops the response to the next request for the operation, and resolves then. */
+  loseResponse(operation: object): Promise<void> {
+    return new Promise((resolve) => this.#losses.set(operation, () => resolve()));
+  }
+
   world(name: string): World {
     const world = this.worlds.get(name);
     if (world === undefined) throw new Error(`no broker group ${name}`);
@@ -62,7 +68,9 @@ export class BrokerGroups {
     for (const [name, world] of this.worlds)
       leaders.set(name, {
         run: (what, request, reply) => {
-          const run = (): void => void world.session.run(what, request, reply);
+          const respond = this.#losses.get(what) ?? reply;
+          this.#losses.delete(what);
+          const run = (): void => void world.session.run(what, request, respond);
           if (name === held) inFlight.push(run);
           else run();
           return undefined;
