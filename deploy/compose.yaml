@@ -12,8 +12,8 @@ x-process: &process
   pull_policy: never
   network_mode: host
   restart: unless-stopped
-  # Must be longer than stopTimeout.
-  stop_grace_period: 30s
+  # Must be longer than drainTimeout plus stopTimeout.
+  stop_grace_period: 60s
   read_only: true
   cap_drop: [ALL]
   security_opt: ['no-new-privileges:true']

@@ -58,6 +58,7 @@ import { PlacementReconciler } from './placement-reconciler.ts';
 import { Migrator } from './migrator.ts';
 import { ownAddresses, startDiscovery, watchNameServers } from './discovery.ts';
 import { peerAddresses, Replica, type ReplicaPlatform } from './replica/replica.ts';
+import { ShutdownDrain } from './shutdown-drain.ts';
 import { Startup } from './startup.ts';
 import { serveVipPort } from './vip-port.ts';
 import { fronts as allFronts, type OpenFront } from '../fronts/fronts.ts';
@@ -87,6 +88,7 @@ interface Parts {
   readonly clientPort: ClientPort;
   readonly optionalFronts: AsyncDisposable;
   readonly readiness: Readiness;
+  readonly drain: ShutdownDrain;
   readonly stack: ResourceStack;
 }
 
@@ -274,11 +276,13 @@ export class Broker {
       isReady,
       rpcTimes,
     };
+    const opened = fronts.map((open) => open(gateway, host));
+    const drain = new ShutdownDrain(config, { replica, fronts: opened, watch, logger });
     const clientPort = await ClientPort.listen({
       address: config.listen,
       tls,
       gateway,
-      fronts: fronts.map((open) => open(gateway, host)),
+      fronts: opened,
     });
     stack.defer(async () => clientPort.close({ graceMs: drainMs }));
     const optionalFronts = await serveOptionalFronts(config, {
@@ -290,7 +294,7 @@ export class Broker {
     });
     stack.use(optionalFronts);
     await serveVipPort(config, { clientPort, directory, logger, stack });
-    startDiscovery(config$, { logger, replica, watch, security, stack });
+    startDiscovery(config$, { logger, replica, watch, security, stack, drain });
     const otherQueues = (): QueueDepths => leaderQueues(replica);
     observeGateway(metrics, { refusals, sendTimes, rpcTimes, router, gateway, otherQueues });
     const clients = (): GatewayStats => gateway.stats();
@@ -320,7 +324,13 @@ export class Broker {
     });
     startup.finish(readiness, () => mode() !== 'open');
     if (replica.membership === 'none') logger.info(notMember.none);
-    return new Broker(failed, { replica, clientPort, optionalFronts, readiness, stack: stack.move() });
+    return new Broker(failed, { replica, clientPort, optionalFronts, readiness, drain, stack: stack.move() });
+  }
+
+  /** Gives clients up to `timeoutMs` to move to other brokers. Call `close` afterwards. */
+  drain(timeoutMs: number): Promise<void> {
+    this.#parts.readiness.stop();
+    return this.#parts.drain.run(timeoutMs);
   }
 
   /** Transfers leadership, finishes the requests in flight, flushes the log and closes the broker. */

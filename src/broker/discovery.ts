@@ -7,6 +7,7 @@ import type { ResourceStack } from '../lifecycle/resource-stack.ts';
 import type { GrpcTransport } from '../raft/driver/transport/grpc-transport.ts';
 import { Registrar } from './registration/registrar.ts';
 import type { Replica } from './replica/replica.ts';
+import type { ShutdownDrain } from './shutdown-drain.ts';
 
 /** The maximum time for which a starting broker delays opening its client port while it waits for a NameServer to respond. */
 const firstResponseMs = 1000;
@@ -42,6 +43,7 @@ export function startDiscovery(
     watch: WatchClient;
     security: Security;
     stack: ResourceStack;
+    drain: Pick<ShutdownDrain, 'hasStarted'>;
   },
 ): void {
   const { replica, watch, security, stack, logger } = parts;
@@ -73,7 +75,7 @@ export function startDiscovery(
         topicsVersion: store.topicsVersion,
         format: node.format,
         brokerGroups: store.state.brokerGroups.names,
-        drained: replica.mode !== 'open',
+        drained: replica.mode !== 'open' || parts.drain.hasStarted,
         mode: store.state.brokerGroups.modeOf(config.group),
       }),
       logger,

@@ -10,7 +10,7 @@ import { readMqtt } from './mqtt-config.ts';
 import { readSecurity } from './security-config.ts';
 import { securityWarnings } from './security-warnings.ts';
 import { readSabotage } from './sabotage.ts';
-import type { BrokerConfig, ProcessSettings } from './types.ts';
+import type { BrokerConfig, BrokerProcessSettings } from './types.ts';
 import { readQuotas } from './quota-keys.ts';
 
 type BrokerValues = Values<typeof brokerKeys>;
@@ -101,7 +101,7 @@ function checkDiskLimits(values: BrokerValues): void {
 }
 
 /** Resolves and validates a broker's configuration. @throws FlotillaError CONFIG_INVALID */
-export function resolveBrokerConfig(sources: Sources): BrokerConfig & ProcessSettings {
+export function resolveBrokerConfig(sources: Sources): BrokerConfig & BrokerProcessSettings {
   const resolved = resolve(brokerKeys, sources);
   const { values } = resolved;
   checkMembers(values);
@@ -172,6 +172,7 @@ export function resolveBrokerConfig(sources: Sources): BrokerConfig & ProcessSet
     maxSeries: values['metrics.maxSeries'],
     sabotage: readSabotage(sources.env),
     logLevel: values['log.level'],
+    drainTimeoutMs: values.drainTimeout,
     stopTimeoutMs: values.stopTimeout,
   };
 }

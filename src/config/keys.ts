@@ -109,6 +109,13 @@ const stopTimeout = key(duration('1s', '1h', '15s'), {
   fallback: '15s',
   show: formatDuration,
 });
+const drainTimeout = key(duration('0s', '1h', '28s'), {
+  type: 'duration',
+  about:
+    'How long a broker keeps serving its classic clients after SIGTERM, so that they can move to other brokers. `stopTimeout` starts afterwards. 0s disables the wait.',
+  fallback: '28s',
+  show: formatDuration,
+});
 const logLevel = key(LEVEL, {
   type: 'fatal|error|warn|info|debug|trace|silent',
   about: 'Minimum level of the log lines written to stdout. Audit records are written at every level.',
@@ -323,6 +330,7 @@ export const brokerKeys = {
       'Maximum number of topics, and of topic and consumer group pairs, that get their own metric series. The busiest ones and those with the most lag are chosen, and the rest are aggregated.',
     fallback: '200',
   }),
+  drainTimeout,
   stopTimeout,
   'log.level': logLevel,
 } as const;

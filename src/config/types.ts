@@ -277,3 +277,8 @@ export interface ProcessSettings {
   /** Timeout for a graceful shutdown. @default 15 s */
   readonly stopTimeoutMs: number;
 }
+
+export interface BrokerProcessSettings extends ProcessSettings {
+  /** How long classic clients may take to move away after SIGTERM. @default 28 s */
+  readonly drainTimeoutMs: number;
+}

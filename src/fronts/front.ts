@@ -9,6 +9,8 @@ export interface Front {
   recognizes(head: Buffer): boolean;
   /** Starts serving a connection. The socket is already decrypted and paused, and its first bytes are still unread. */
   accept(socket: Socket): void;
+  /** Whether some clients would fail until their next route refresh if this broker stopped now. @default false */
+  hasPinnedClients?(): boolean;
   /** Lets requests in flight finish for up to `graceMs`, then closes all connections. */
   close(graceMs: number): Promise<void>;
 }

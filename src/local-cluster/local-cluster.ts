@@ -44,6 +44,8 @@ const READY_POLL_MS = 40;
  * that the child normally exits by itself.
  */
 const STOP_DEADLINE_MS = 20_000;
+/** A broker that is stopped on its own may first wait for `drainTimeout`. */
+const KILL_DEADLINE_MS = STOP_DEADLINE_MS + 40_000;
 const STATUS_TIMEOUT_MS = 1000;
 const LEADER_DEADLINE_MS = 60_000;
 const FIRST_GROUP = 'g0';
@@ -122,7 +124,7 @@ export class LocalCluster implements AsyncDisposable {
 
   /** Sends a signal to the named process and resolves when it has exited. For SIGSTOP and SIGCONT, resolves immediately. */
   async kill(name: string, signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
-    await this.#process(name).signal(signal, STOP_DEADLINE_MS);
+    await this.#process(name).signal(signal, KILL_DEADLINE_MS);
   }
 
   /**

@@ -159,6 +159,7 @@ test('every key reaches the configuration that the broker gets', (t) => {
     ],
     transactions: { firstCheckMs: 2000, checkIntervalMs: 3000, maxTransactionAgeMs: 3_600_000 },
     logLevel: 'warn',
+    drainTimeoutMs: 28_000,
     stopTimeoutMs: 15_000,
   });
 });
@@ -332,7 +333,8 @@ test('every key has a variable of its own', (t) => {
   t.is(envName('raft.electionTimeout'), 'FLOTILLA_RAFT__ELECTION_TIMEOUT');
 });
 
-test('a shutdown may take 15 s unless stopTimeout is set', (t) => {
+test('a shutdown may take 15 s unless stopTimeout is set, and its drain can be disabled', (t) => {
+  t.is(resolve(brokerKeys, { env: {}, flags, sets: ['drainTimeout=0s'] }).values.drainTimeout, 0);
   for (const keys of [brokerKeys, namesrvKeys]) {
     const sources = { env: {}, flags: keys === brokerKeys ? flags : { cluster: 'demo' } };
     t.is(resolve(keys, sources).values.stopTimeout, 15_000);

@@ -213,6 +213,11 @@ for (const names of [['g0'], ['g0', 'g1']])
     t.deepEqual(valueOf(await groups.complete(polling)).deliveries, []);
 
     const request = { ...keys, ...options, autoRenew: false, attemptId: 'next', pollMs: 0 };
-    const next = await world.value<readonly Delivery[]>((reply) => world.session.receives.receive(request, reply));
-    t.deepEqual(next.map(({ record, attempt }) => [bodyOf(record), attempt]), [['a', 1]]);
+    const next = await world.value<readonly Delivery[]>((reply) =>
+      world.session.receives.receive(request, reply),
+    );
+    t.deepEqual(
+      next.map(({ record, attempt }) => [bodyOf(record), attempt]),
+      [['a', 1]],
+    );
   });

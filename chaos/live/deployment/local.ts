@@ -110,7 +110,11 @@ export class LocalDeployment implements Deployment {
         amqp: options.amqp,
         stomp: options.stomp,
         durability,
-        env: sabotage === '' ? {} : { FLOTILLA_TEST_SABOTAGE: sabotage },
+        // The default drain would outlast a fault.
+        env: {
+          FLOTILLA_DRAIN_TIMEOUT: '500ms',
+          ...(sabotage !== '' && { FLOTILLA_TEST_SABOTAGE: sabotage }),
+        },
         place: (name) => ({ ...places(name), env: envOf(name) }),
         // Start with the other build, because both builds can open data that the older one created.
         program: otherProgram,

@@ -42,7 +42,11 @@ export async function startBroker(options: Record<string, unknown>): Promise<voi
         stompListen,
       };
       logger.info({ ...ports, dataDir, pid: process.pid }, 'broker started');
-      return broker;
+      return {
+        failed: broker.failed,
+        drain: () => broker.drain(config.drainTimeoutMs),
+        close: () => broker.close(),
+      };
     },
   });
 }

@@ -11,6 +11,8 @@ import { watchOpenFiles } from './open-files.ts';
 
 /** A running broker or NameServer. */
 export interface Service {
+  /** Moves clients to other servers. It runs only after SIGTERM, because Ctrl-C asks for a prompt stop. */
+  drain?(): Promise<void>;
   close(): Promise<void>;
   /** Resolves with an error when the server cannot continue, because a disk write or sync failed or an invariant was violated. */
   readonly failed?: Promise<Error>;
@@ -118,5 +120,6 @@ export async function serve(options: Serve): Promise<void> {
   void service.failed?.then((error) => fatal(logger, `${what} failed`, error));
   const reason = await stop;
   logger.info({ reason }, `${what} stopping`);
+  if (reason === 'SIGTERM') await service.drain?.();
   return stopService(service, options);
 }

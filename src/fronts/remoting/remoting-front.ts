@@ -22,6 +22,8 @@ import { Session } from './session.ts';
 
 const idleCheckMs = 10_000;
 const closeCheckMs = 10;
+/** How long a client counts as using this broker after a send or the start of a pull. Pulls wait for up to 20 s by default. */
+const pinnedMs = 30_000;
 /** The requests whose latency is not recorded, because they wait for messages. */
 const untimed: ReadonlySet<number> = new Set([requestCodes.pullMessage, requestCodes.litePullMessage]);
 const codeNames: ReadonlyMap<number, string> = new Map(
@@ -72,6 +74,13 @@ export class RemotingFront implements Front {
     this.#idleTimer ??= systemClock.every(idleCheckMs, () => {
       for (const one of this.#sessions) one.connection.closeIfSilent(performance.now());
     });
+  }
+
+  hasPinnedClients(): boolean {
+    // Behind a load balancer, a client reaches another broker as soon as it reconnects.
+    if (!this.#state.addresses.listsBrokers(this.#host.brokerGroup ?? '')) return false;
+    const sinceMs = performance.now() - pinnedMs;
+    return [...this.#sessions].some(({ usedMs }) => usedMs > sinceMs);
   }
 
   async close(graceMs: number): Promise<void> {

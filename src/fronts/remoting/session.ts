@@ -28,6 +28,8 @@ export class Session implements Origin {
   /** The client's end of the connection, as host:port. */
   readonly address: string;
   readonly openedMs = performance.now();
+  /** When the client last sent or pulled messages on this connection. */
+  usedMs = -Infinity;
   /** The client as of its last heartbeat, or undefined if it has sent none on this connection. */
   membership: Membership | undefined;
   /** The end of the connection's chain of lock requests. A late unlock must not overtake a later lock of the same queue. */
@@ -50,6 +52,11 @@ export class Session implements Origin {
   /** The name under which `flotilla cluster drain` reports this client. */
   get clientId(): string {
     return this.membership?.client.clientId ?? this.address;
+  }
+
+  markBusy({ clients }: Caller): void {
+    this.usedMs = performance.now();
+    clients.markBusy(this.clientId);
   }
 
   consumer(group: string): ClassicConsumer | undefined {

@@ -122,12 +122,7 @@ export class Subscription {
     if (topic.kind !== 'done') return topic;
     if (!isReadable(topic.value)) return notReadable();
     this.watchLeases(options.clientId, request.value.invisibleMs);
-    return longPoll(
-      this.#state,
-      withAttemptId(request.value),
-      call,
-      this,
-    );
+    return longPoll(this.#state, withAttemptId(request.value), call, this);
   }
 
   /**

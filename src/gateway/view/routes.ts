@@ -108,8 +108,10 @@ export function settleView(previous: ClusterView, groups: Iterable<BrokerGroupIn
 export function mergeGroups(preferred: BrokerGroupInfo, other: BrokerGroupInfo): BrokerGroupInfo {
   const brokers = new Map(other.brokers.map((broker) => [broker.name, broker]));
   for (const broker of preferred.brokers) {
+    const reported = brokers.get(broker.name);
     // Prefer the report in which the broker is live, because the address in that report is known to work.
-    if (broker.live || brokers.get(broker.name)?.live !== true) brokers.set(broker.name, broker);
+    if (reported?.live !== true) brokers.set(broker.name, broker);
+    else if (broker.live) brokers.set(broker.name, withDrain(broker, reported));
   }
   const knowsBetter =
     other.leader !== undefined && (preferred.leader === undefined || other.term > preferred.term);
@@ -126,6 +128,11 @@ export function mergeGroups(preferred: BrokerGroupInfo, other: BrokerGroupInfo):
     hasUnknownTopics,
     mode: modeOf(knowsBetter ? other : preferred),
   };
+}
+
+/** A stopping broker reports its drain only to the NameServers, so the other members do not find it in their Raft configuration. */
+function withDrain(broker: BrokerInfo, { drained }: BrokerInfo): BrokerInfo {
+  return drained === true ? { ...broker, drained } : broker;
 }
 
 function mergedLeader(preferred: BrokerGroupInfo, other: BrokerGroupInfo): string | undefined {

@@ -36,7 +36,7 @@ export async function pull(call: BrokerCall): Promise<Response> {
   const commitOffset = optionalLong(command.fields, 'commitOffset') ?? -1;
   if (hasFlag(call, pullFlags.commitOffset) && request.group !== '' && commitOffset >= 0)
     classic.consumer.commitLater({ ...queue, offset: commitOffset });
-  caller.clients.markBusy(session.clientId);
+  session.markBusy(caller);
   session.tracked(call)?.consumes(queue.topic, queue.group);
   const { signal } = session;
   // If the server is stopping, only the pulls that were parked before get an empty result. New ones would make the client spin.

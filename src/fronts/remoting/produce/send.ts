@@ -30,7 +30,7 @@ export async function send(call: BrokerCall): Promise<Response> {
     const messages = Array.isArray(read) ? read : await read;
     const group = groupOfRetries(topic);
     if (group !== undefined) return await sendRetry(call, header, group, messages);
-    caller.clients.markBusy(session.clientId);
+    session.markBusy(caller);
     session.tracked(call)?.produces(topic);
     const createWith = front.settings.autoCreateTopics
       ? Math.min(Math.max(1, header.defaultQueues), templateQueues)
