@@ -23,7 +23,9 @@ export {
   classicGroupKey,
   classicTopicKey,
   classicTopicName,
-  toolsGroup,
+  isToolGroup,
+  queriedGroupKey,
+  routedTopicKey,
   traceTopic,
 } from './classic/names.ts';
 export type { ClassicSend } from './classic/prepare.ts';

@@ -31,6 +31,8 @@ export interface CallLimits {
   readonly onMissing?: ((brokerGroups: readonly string[]) => void) | undefined;
   /** If true, the call does not wait for an election: it treats a broker group without a leader as unavailable at once. */
   readonly failsFast?: boolean;
+  /** How long after its start the call stops waiting for a leader. A leader that has the request may still take until the deadline. */
+  readonly leaderWaitMs?: number;
 }
 
 /** How long a client waits for its response. */

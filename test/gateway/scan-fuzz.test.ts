@@ -132,7 +132,7 @@ function checkRecord(record: Buffer, message: Buffer): void {
     tag,
     body: md5(decoded.body ?? Buffer.alloc(0)),
     idHash: md5(key, '\0', id),
-    tagHash: typeof tag === 'string' ? md5(tag).slice(0, 16) : '0'.repeat(16),
+    tagHash: typeof tag === 'string' ? md5(tag.trim()).slice(0, 16) : '0'.repeat(16),
   };
   if (JSON.stringify(found) !== JSON.stringify(wanted))
     throw new Error(`record ${JSON.stringify(found)} but decoded ${JSON.stringify(wanted)}`);

@@ -49,6 +49,14 @@ export function callLimits(): CallLimits {
   return detachedLimits(holdMs);
 }
 
+/** How long a leader may work on a tool's request. The default timeouts of RocketMQ's tools are shorter. */
+const adminMs = 30_000;
+
+/** Returns the limits for a tool's request, which may be slow but waits no longer for an election than any other. */
+export function adminLimits(): CallLimits {
+  return { ...detachedLimits(adminMs), leaderWaitMs: holdMs };
+}
+
 /** The maximum size of a JSON body. It leaves room for a heartbeat with thousands of subscriptions. */
 export const jsonBytesMax = 1024 * 1024;
 /** The maximum number of keys and values in a JSON body. A subscription has about 16. */

@@ -46,9 +46,12 @@ export class Deliveries {
     this.#storeHost = addresses.storeHost(view, brokerGroup);
   }
 
-  /** Also accepts the record of a delayed or uncommitted message, which gets offset 0. */
-  message({ record, physicalOffset }: LocatedRecord): ClassicMessage {
-    const content = classicContent(record);
+  /**
+   * Also accepts the record of a delayed or uncommitted message, which gets offset 0.
+   * @param trimsTag true if the client may filter by tag. It compares tags exactly, and would drop a tag with surrounding whitespace.
+   */
+  message({ record, physicalOffset }: LocatedRecord, trimsTag = false): ClassicMessage {
+    const content = trimsTag ? withTrimmedTag(classicContent(record)) : classicContent(record);
     const isQueued = messageView.isMessage(record, 0);
     const queueId = messageView.queueId(record, 0);
     const { body, sysFlag, problem } = this.#body(content, record);
@@ -111,6 +114,14 @@ export class Deliveries {
       (fits ? 'the bytes 0x01 and 0x02 in properties were replaced' : 'properties were cut or omitted');
     return fitted(properties, added + pair(alteredProperty, replaced(reason)));
   }
+}
+
+function withTrimmedTag(content: ClassicContent): ClassicContent {
+  const tag = content.properties.get(systemNames.tag) ?? '';
+  const trimmed = tag.trim();
+  return trimmed === tag || trimmed === ''
+    ? content
+    : { ...content, properties: new Map(content.properties).set(systemNames.tag, trimmed) };
 }
 
 function pair(name: string, value: string): string {

@@ -15,10 +15,11 @@ import { Addresses } from './addresses.ts';
 import type { FrontState } from './call.ts';
 import { Connection } from './connection.ts';
 import { FailedQueries } from './consume/failed-queries.ts';
-import { brokerHandlers, nameServerHandlers } from './handlers.ts';
+import { brokerHandlers, isToolRequest, nameServerHandlers } from './handlers.ts';
 import { Decompressor } from './produce/decompressor.ts';
 import { failureResponse, isTransient, ResponseError, type Response } from './response.ts';
 import { Session } from './session.ts';
+import { unsupportedRequest } from './unsupported.ts';
 
 const idleCheckMs = 10_000;
 const closeCheckMs = 10;
@@ -130,10 +131,12 @@ export class RemotingFront implements Front {
     if (authenticated.kind !== 'done') return refuseLogin(command, session, authenticated);
     const [caller, front] = [authenticated.value, this.#state];
     session.bind(caller);
+    session.isTool ||= isToolRequest(command.code);
     const ofBroker = brokerHandlers.get(command.code);
     if (ofBroker === undefined)
       return (
-        nameServerHandlers.get(command.code)?.({ command, caller, session, front }) ?? unsupported(command)
+        nameServerHandlers.get(command.code)?.({ command, caller, session, front }) ??
+        unsupportedRequest(command)
       );
     if (brokerName === undefined || brokerGroup === undefined)
       return {
@@ -190,11 +193,4 @@ function misrouted({ fields }: Command, { groups }: ClusterView, own: string): R
   if (named === undefined || named === own || groups.every(({ name }) => name !== named)) return undefined;
   const remark = `INVALID_ARGUMENT: the request is for broker group ${named}, but this broker is in ${own}; check classic.address`;
   return { code: responseCodes.serviceNotAvailable, remark };
-}
-
-function unsupported({ code }: Command): Response {
-  return {
-    code: responseCodes.requestCodeNotSupported,
-    remark: `UNSUPPORTED: Flotilla does not support request code ${code}; docs/compatibility.md lists the supported requests`,
-  };
 }

@@ -1,4 +1,4 @@
-import { classicTopicKey, validated, type RoutePart } from '../../gateway/api.ts';
+import { routedTopicKey, validated, type RoutePart } from '../../gateway/api.ts';
 import { isOpen, type BrokerGroupInfo } from '../../model/cluster.ts';
 import { isPerBrokerGroup, splitKey } from '../../model/resource-key.ts';
 import { permissions, responseCodes } from '../../proto/remoting/codes.ts';
@@ -42,20 +42,28 @@ export async function getRoute(call: Call): Promise<Response> {
         .map((group) => wholeGroup(group, 1)),
       'topic',
     );
-  const key = validated(() => classicTopicKey(name));
+  const key = validated(() => routedTopicKey(name));
   const route = key.kind === 'done' ? await caller.classic.route(key.value, limits) : key;
-  if (route.kind === 'done')
-    return routeResponse(call, route.value, isPerBrokerGroup(unwrap(key)) ? 'plain' : 'topic');
+  if (route.kind === 'done') return routeResponse(call, route.value, kindOf(unwrap(key), route.value));
   // Tools find the brokers of a cluster or a broker group by asking for the route of its name.
   const named = groups.filter((group) => name === clusterName || name === group.name);
-  if (named.length > 0)
+  if (named.length > 0) {
+    call.session.isTool = true;
     return routeResponse(
       call,
       named.map((group) => wholeGroup(group, 1)),
       'plain',
     );
+  }
   if (key.kind !== 'done') return { code: responseCodes.topicNotExist, remark: key.message };
   return unwrap<never>(route);
+}
+
+/** The producers of a FIFO topic select their queues and never retry at another one, so aliases would not help them. */
+function kindOf(topic: string, parts: readonly RoutePart[]): 'topic' | 'plain' {
+  return isPerBrokerGroup(topic) || parts.some(({ group }) => group.topics.get(topic)?.type === 'FIFO')
+    ? 'plain'
+    : 'topic';
 }
 
 function wholeGroup(group: BrokerGroupInfo, queues: number): RoutePart {
@@ -75,7 +83,8 @@ async function routeResponse(
   const parts = all
     .map((part) => ({ ...part, group: call.front.addresses.withLastBrokers(part.group) }))
     .filter(({ group }) => group.brokers.length > 0 || !call.front.addresses.listsBrokers(group.name));
-  const isAlone = kind !== 'plain' && parts.filter(({ isWritable }) => isWritable).length === 1;
+  const needsAliases =
+    kind !== 'plain' && !call.session.isTool && parts.filter(({ isWritable }) => isWritable).length === 1;
   const entries = await Promise.all(
     parts.map(async ({ group, queues, isReadable, isWritable }) => {
       const broker = await brokerData(call, group);
@@ -89,7 +98,7 @@ async function routeResponse(
           queues,
         ),
       };
-      if (!isAlone || !isWritable || !hasAliases(call, group)) return [own];
+      if (!needsAliases || !isWritable || !hasAliases(call, group)) return [own];
       // A producer derives the number of queues of a new topic from the template's read queues.
       const readQueues = kind === 'template' ? queues : 0;
       const aliases = aliasesOf(broker).map((alias) => ({
@@ -133,8 +142,8 @@ function hasAliases({ front }: Call, { name, brokers, members = [] }: BrokerGrou
 }
 
 /**
- * Whether routes list this broker only as an alias of its broker group. Tools send some requests to every name in a route, and
- * such a broker must respond with an empty result, or the tool would count the broker group three times.
+ * Whether routes list this broker only as an alias of its broker group. A tool that has only asked for routes gets aliases too,
+ * and sends some requests to every name. An alias must return an empty result, or the tool would count the broker group three times.
  */
 export function isAliasOnly(call: BrokerCall): boolean {
   const group = call.caller.view.groups.find(({ name }) => name === call.brokerGroup);
@@ -146,23 +155,15 @@ async function brokerData({ caller, front }: Call, group: BrokerGroupInfo): Prom
   return { brokerAddrs, brokerName: group.name, cluster: caller.view.clusterName };
 }
 
-/**
- * Serves GET_BROKER_CLUSTER_INFO. Aliases are in the broker table, because the RocketMQ dashboard looks up every name of a route
- * there. They are not members of the cluster, so tools neither list them nor send changes to them.
- */
+/** Serves GET_BROKER_CLUSTER_INFO. It lists no aliases, and neither do later routes on the same connection. */
 export async function getClusterInfo(call: Call): Promise<Response> {
   const { view } = call.caller;
   const groups = unwrap(await call.caller.classic.listBrokerGroups(callLimits())).filter(
     ({ brokers }) => brokers.length > 0,
   );
-  const brokers = await Promise.all(
-    groups.map(async (group) => {
-      const broker = await brokerData(call, group);
-      return hasAliases(call, group) ? [broker, ...aliasesOf(broker)] : [broker];
-    }),
-  );
+  const brokers = await Promise.all(groups.map((group) => brokerData(call, group)));
   return jsonResponse({
-    brokerAddrTable: Object.fromEntries(brokers.flat().map((broker) => [broker.brokerName, broker])),
+    brokerAddrTable: Object.fromEntries(brokers.map((broker) => [broker.brokerName, broker])),
     clusterAddrTable: { [view.clusterName]: groups.map(({ name }) => name) },
   });
 }

@@ -130,6 +130,12 @@ export class Call {
     return this.#limits.failsFast === true;
   }
 
+  /** Whether the call has passed its deadline, or has no leader to serve it after `CallLimits.leaderWaitMs`. */
+  isOverdue(nowMs: number): boolean {
+    const { leaderWaitMs = Infinity } = this.#limits;
+    return nowMs >= this.deadlineMs || (this.#target === undefined && nowMs >= this.startedMs + leaderWaitMs);
+  }
+
   /** Whether the next attempt should start now: the call is unfinished, has no attempt in flight, and its backoff has elapsed. */
   due(nowMs: number): boolean {
     return !this.#settled && this.#target === undefined && nowMs >= this.#retryAtMs;

@@ -240,7 +240,7 @@ export class LeaderCalls implements Disposable {
     const now = this.#host.nowMs();
     let waiting = false;
     for (const call of this.#calls) {
-      if (now >= call.deadlineMs || (call.failsFast && !this.hasLeader(call.group))) call.expire();
+      if (call.isOverdue(now) || (call.failsFast && !this.hasLeader(call.group))) call.expire();
       else if (call.aborted) call.cancel();
       else if (call.hasFallback) call.passOn();
       else if (call.due(now)) this.#advance(call);

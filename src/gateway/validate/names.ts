@@ -31,6 +31,11 @@ const systemGroups: ReadonlySet<string> = new Set([
   'CLIENT_INNER_PRODUCER',
 ]);
 
+/** Whether RocketMQ reserves the consumer group name for itself and its tools. */
+export function isSystemGroup(name: string): boolean {
+  return systemGroups.has(name) || name.startsWith('CID_RMQ_SYS_') || name.startsWith('CID_ONSAPI_');
+}
+
 /** A topic or consumer group name with an optional namespace, in the shape of RocketMQ's `Resource` message. */
 export interface ResourceName {
   readonly resourceNamespace?: string;
@@ -99,9 +104,7 @@ export function groupKey(resource: ResourceName | null | undefined, namespace: s
     (topicFolder(deadLetterKey(group)).length > fileNameBytesMax
       ? 'is too long to form its dead-letter topic name, which includes the namespace (each % or | counts as three characters)'
       : undefined) ??
-    (systemGroups.has(name) || name.startsWith('CID_RMQ_SYS_') || name.startsWith('CID_ONSAPI_')
-      ? 'is reserved for the system'
-      : undefined);
+    (isSystemGroup(name) ? 'is reserved for the system' : undefined);
   if (fault !== undefined) throw new Rejected('groupName', `consumer group name ${fault}: ${shorten(name)}`);
   return group;
 }

@@ -8,7 +8,7 @@ import { MessageScan } from './scan.ts';
 import { Rejected } from './rejected.ts';
 import { malformed, WireReader } from './wire-reader.ts';
 import { wireType } from '../../bytes/protobuf.ts';
-import { messageRecord } from '../../model/message/message-record.ts';
+import { messageRecord, trimmedTagMd5 } from '../../model/message/message-record.ts';
 import { fieldLimits } from '../../bytes/request-reader.ts';
 
 /**
@@ -216,7 +216,7 @@ class RecordBuilder {
     into.writeUInt16LE(tagged ? scan.tagStart - scan.systemStart : noTag, at + messageRecord.tagStart);
     into.writeUInt16LE(scan.tagEnd - scan.tagStart, at + messageRecord.tagBytes);
     into.writeUInt16LE(scan.flags, at + messageRecord.flags);
-    if (tagged) put(md5(source, scan.tagStart, scan.tagEnd), 8, into, at + messageRecord.tagHash);
+    if (tagged) put(trimmedTagMd5(source, scan.tagStart, scan.tagEnd), 8, into, at + messageRecord.tagHash);
     put(md5(source, scan.bodyStart, scan.bodyEnd), 16, into, at + messageRecord.bodyMd5);
     put(this.#hashIdentity(source), 16, into, at + messageRecord.idHash);
   }

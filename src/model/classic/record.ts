@@ -1,7 +1,7 @@
 import { Writer } from '../../bytes/bytes.ts';
 import { md5 } from '../../bytes/md5.ts';
 import { bodyEncoding, messageTag, messageType, systemTag, type MessageType } from '../message/fields.ts';
-import { messageKind, messageRecord, recordFlag } from '../message/message-record.ts';
+import { messageKind, messageRecord, recordFlag, trimmedTagMd5 } from '../message/message-record.ts';
 import { reservedProperties } from '../message/reserved-properties.ts';
 import { encodeTime } from '../message/time.ts';
 import { writeProperty } from '../message/user-property.ts';
@@ -55,7 +55,7 @@ export function classicRecord(content: ClassicContent, handling: Handling, key: 
   record.writeUInt16LE(tagBytes, messageRecord.tagBytes);
   record.writeUInt16LE(recordFlag.encoding | recordFlag.bornTimestamp, messageRecord.flags);
   if (tagBytes > 0)
-    record.set(md5(system.bytes, tagEnd - tagBytes, tagEnd).subarray(0, 8), messageRecord.tagHash);
+    record.set(trimmedTagMd5(system.bytes, tagEnd - tagBytes, tagEnd).subarray(0, 8), messageRecord.tagHash);
   record.set(key, messageRecord.idHash);
   record.set(md5(body, 0, body.length), messageRecord.bodyMd5);
   return record;

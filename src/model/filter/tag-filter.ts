@@ -4,7 +4,7 @@ import { FilterSyntaxError } from './syntax-error.ts';
 import { TagHashes } from './tag-hashes.ts';
 import { messageView } from '../message/message-record.ts';
 
-/** Matches messages that have one of the given tags. The comparison is exact and case-sensitive. */
+/** Matches messages that have one of the given tags. The comparison is case-sensitive, and ignores surrounding whitespace. */
 export class TagFilter implements MessageFilter {
   readonly #tags: ReadonlySet<string>;
   readonly #hashes: TagHashes;
@@ -20,7 +20,7 @@ export class TagFilter implements MessageFilter {
 
   matches(record: Buffer): boolean {
     const tag = messageView.tag(record, 0);
-    return tag !== undefined && this.#tags.has(tag);
+    return tag !== undefined && this.#tags.has(tag.trim());
   }
 }
 

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { assert } from '../../errors/flotilla-error.ts';
 import { readU64, writeU64 } from '../../bytes/u64.ts';
+import { md5 } from '../../bytes/md5.ts';
 
 /** The value of the `kind` byte in the CommitLog record of a message that is in a queue. */
 export const messageKind = 1;
@@ -24,7 +25,7 @@ export const messageRecord = {
   systemPropertiesStart: 12,
   /** u64: the message's offset in its queue, which the leader assigns. */ queueOffset: 16,
   /** u64: the time at which the leader stored the message, in ms since 1970. */ storeTimestamp: 24,
-  /** 8 bytes: the first 8 bytes of the MD5 of the message's tag, or zeros if the message has no tag. */ tagHash: 32,
+  /** 8 bytes: the first 8 bytes of the MD5 of the trimmed tag, or zeros if the message has no tag. */ tagHash: 32,
   /** 16 bytes: the deduplication key. It is the MD5 of `topic + '\0' + messageId`, where `topic` includes the namespace. */
   idHash: 40,
   /** 16 bytes: the MD5 of the message body as the client sent it, which may be compressed. */ bodyMd5: 56,
@@ -92,6 +93,20 @@ export const messageView = {
     writeU64(data, at + M.storeTimestamp, place.storeTimestampMs);
   },
 } as const;
+
+/**
+ * Returns the MD5 of the tag in `data`, without surrounding whitespace, which a tag filter cannot express. The next MD5
+ * computation overwrites the returned bytes.
+ */
+export function trimmedTagMd5(data: Buffer, start: number, end: number): Uint8Array {
+  if (isVisibleAscii(data[start]) && isVisibleAscii(data[end - 1])) return md5(data, start, end);
+  const trimmed = Buffer.from(data.toString('utf8', start, end).trim());
+  return md5(trimmed, 0, trimmed.length);
+}
+
+function isVisibleAscii(byte = 0): boolean {
+  return byte > 0x20 && byte < 0x7f;
+}
 
 /** Returns a tag's hash as it is stored in ConsumeQueue entries. */
 export function tagHash(tag: string): Buffer {

@@ -43,6 +43,7 @@ async function routesOf(
   views: readonly (readonly BrokerGroupInfo[])[],
   topic = 'orders',
   sets: readonly string[] = [],
+  before?: (client: ClassicClient, address: string) => Promise<unknown>,
 ): Promise<string[][]> {
   const view: ClusterView = { clusterName: 'test', groups: [] };
   const unused = (): never => {
@@ -67,6 +68,7 @@ async function routesOf(
   const routes: string[][] = [];
   for (const groups of views) {
     backend.view = { ...view, groups };
+    await before?.(client, `127.0.0.1:${port.port}`);
     const route = await client.call(`127.0.0.1:${port.port}`, getRoute(topic));
     const ports = (at: number): string =>
       [...(route?.brokerDatas[at]?.brokerAddrs.values() ?? [])].join().replaceAll('127.0.0.1:', '');
@@ -91,6 +93,19 @@ test('the leader has id 0, host names are resolved, and the followers are aliase
     'g1 6 1002,1001,1003',
   ]);
   t.deepEqual(await routeOf([group('g1', { ...orders, permission: 'READ' })]), ['g1 4 1002,1001,1003']);
+});
+
+test('the cluster list, the routes of tools and the routes of FIFO topics have no aliases', async (t) => {
+  const [views, plain] = [[[group('g1', orders)]], ['g1 6 1002,1001,1003']];
+  const afterClusterList = await routesOf(views, 'orders', [], async (client, address) => {
+    t.deepEqual([...(await client.call(address, getClusterInfo())).brokerAddrTable.keys()], ['g1']);
+  });
+  t.deepEqual(afterClusterList, [plain]);
+  t.deepEqual(
+    await routesOf(views, 'orders', [], (client, address) => client.call(address, getRoute('test'))),
+    [plain],
+  );
+  t.deepEqual(await routeOf([group('g1', { ...orders, type: 'FIFO' })]), plain);
 });
 
 test('a route keeps its names when brokers are dead or drained, so that selectors keep their queues', async (t) => {

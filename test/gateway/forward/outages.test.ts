@@ -37,12 +37,13 @@ function world(...led: readonly string[]) {
   const call = async <Req, Res>(
     operation: Operation<Req, Res>,
     request: Req,
-    { passMs = 0, isPartial = true, failsFast = false } = {},
+    { passMs = 0, isPartial = true, failsFast = false, leaderWaitMs = Infinity } = {},
   ): Promise<Outcome<Res>> => {
     const pending = router.call(operation, request, {
       deadlineMs: clock.monotonicMs() + 9000,
       signal: new AbortController().signal,
       failsFast,
+      leaderWaitMs,
       onMissing: isPartial ? (names) => void missing.push(...names) : undefined,
     });
     await turn();
@@ -87,6 +88,19 @@ test('a fail-fast request does not wait for an election', async (t) => {
   view.set({ ...info('g0'), topics }, { ...info('g1'), topics });
   t.like(await call(describeTopic, 'both', options), { kind: 'done' });
   t.deepEqual(missing, ['g1', 'g1']);
+});
+
+test('the limit on waiting for a leader does not end a request that a leader is serving', async (t) => {
+  const options = { passMs: 3000, isPartial: false, leaderWaitMs: 2500 };
+  await using leaderless = world('g0');
+  t.like(await leaderless.call(listTopics, null, options), { code: 'NO_LEADER' });
+  await using slow = world('g0', 'g1');
+  for (const leader of slow.leaders.values()) leader.held = true;
+  const listing = slow.call(listTopics, null, options);
+  await turn();
+  t.is(slow.clock.monotonicMs(), 3000);
+  for (const leader of slow.leaders.values()) leader.release();
+  t.like(await listing, { kind: 'done' });
 });
 
 test('a caller that does not accept partial results gets a full result or an error', async (t) => {

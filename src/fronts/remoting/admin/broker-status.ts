@@ -3,7 +3,7 @@
  * process started, so tools can add up the figures of all brokers and aliases.
  */
 import { done } from '../../../errors/outcome.ts';
-import { classicGroupKey, classicTopicKey } from '../../../gateway/api.ts';
+import { classicTopicKey, queriedGroupKey } from '../../../gateway/api.ts';
 import type { TrafficHistory, WindowName } from '../../../metrics/traffic-history.ts';
 import { responseCodes, versions } from '../../../proto/remoting/codes.ts';
 import { requiredText, toFields, type FieldValues } from '../../../proto/remoting/fields.ts';
@@ -182,7 +182,7 @@ function statisticOf(call: BrokerCall, name: string, key: string): Statistic {
   }
   if (ofGroup === undefined) return undefined;
   const [topicName = '', groupName = ''] = key.split('@');
-  const [topic, group] = [classicTopicKey(topicName), classicGroupKey(groupName)];
+  const [topic, group] = [classicTopicKey(topicName), queriedGroupKey(groupName)];
   unwrap(classic.lookups.authorize({ topic, group }) ?? done(null));
   return of(consumers.find(topic, group), ofGroup);
 }

@@ -13,7 +13,7 @@ import { isPerBrokerGroup } from '../../../model/resource-key.ts';
 import { topicTypes, type Permission, type TopicStatus, type TopicType } from '../../../model/topics.ts';
 import { permissions } from '../../../proto/remoting/codes.ts';
 import { optionalInt, requiredInt, requiredText } from '../../../proto/remoting/fields.ts';
-import { callLimits, jsonList, jsonTexts, parseBody, type BrokerCall, type Call } from '../call.ts';
+import { adminLimits, jsonList, jsonTexts, parseBody, type BrokerCall, type Call } from '../call.ts';
 import { failureResponse, success, unwrap, type Response } from '../response.ts';
 import { outcomeOf, unsupported, unwrapUnless } from './requests.ts';
 import { displayedType } from './topics.ts';
@@ -60,7 +60,7 @@ export async function updateTopics({ command, caller }: BrokerCall): Promise<Res
 async function apply(caller: Caller, config: z.infer<typeof topicConfig>): Promise<void> {
   const { topicName, readQueueNums, perm, attributes } = config;
   const name = classicTopicKey(topicName);
-  const limits = callLimits();
+  const limits = adminLimits();
   const found = await caller.topics.describe(name, false, limits);
   const action =
     found.kind === 'refused' && found.code === 'TOPIC_NOT_FOUND' ? 'topic.create' : 'topic.update';
@@ -91,10 +91,12 @@ async function createOrUpdate(
   // Guides tell users to give a dead-letter topic perm 6 before they read it. It is always readable here, so nothing changes.
   if (isPerBrokerGroup(name) && (perm & readWrite) === readWrite) return undefined;
   if (isPerBrokerGroup(name))
-    throw unsupported(`the server manages topic ${topicName}, so its perm must remain 6`);
+    throw unsupported(
+      `the server manages topic ${topicName}, so its perm must remain 6; restrict access with flotilla acl deny`,
+    );
   if (queues !== writeQueueNums)
     throw unsupported(
-      `topic ${topicName} must have as many read queues (${queues}) as write queues (${writeQueueNums}); set both to the same number`,
+      `topic ${topicName} must have as many read queues (${queues}) as write queues (${writeQueueNums}); set both to the same number, or use flotilla topic update --queues`,
     );
   const wanted = wantedType(attributes);
   const settings = { name, queues, permission: permissionOf(perm) };
@@ -130,7 +132,9 @@ function wantedType(attributes: Readonly<Record<string, string>>): TopicType | u
     const named = name === 'message.type' ? topicTypes.find((one) => one === value) : undefined;
     const isDefault = name === 'message.type' ? value === 'UNSPECIFIED' : fixedAttributes.get(name) === value;
     if (named === undefined && !isDefault && !key.startsWith('-'))
-      throw unsupported(`Flotilla does not support the topic attribute ${name}=${value}; remove it`);
+      throw unsupported(
+        `Flotilla does not support the topic attribute ${name}=${value}; remove it, and see flotilla topic update --help for retention and other settings`,
+      );
     type = named ?? type;
   }
   return type;
@@ -147,7 +151,7 @@ function classicType(wanted: TopicType | undefined): TopicType {
  */
 export async function deleteTopic({ command, caller, brokerGroup }: BrokerCall): Promise<Response> {
   const name = classicTopicKey(requiredText(command.fields, 'topic'));
-  const limits = callLimits();
+  const limits = adminLimits();
   const outcome = await caller.change.topic({ action: 'topic.delete', name }, limits, (topics) =>
     topics.delete(name, limits, brokerGroup),
   );
@@ -166,9 +170,9 @@ export async function confirmTopicDeleted({ command, caller }: Call): Promise<Re
   if (refusal !== undefined) return failureResponse(refusal);
   // The RocketMQ dashboard sends this request after each broker group, while other broker groups still have their own topic.
   if (isPerBrokerGroup(name)) return success;
-  if (unwrapUnless(await caller.topics.describe(name, false, callLimits()), 'TOPIC_NOT_FOUND') === undefined)
+  if (unwrapUnless(await caller.topics.describe(name, false, adminLimits()), 'TOPIC_NOT_FOUND') === undefined)
     return success;
   throw unsupported(
-    `topic ${topicName} still exists, and its route cannot be deleted separately; delete the topic at a broker`,
+    `topic ${topicName} still exists, and its route cannot be deleted separately; delete the topic at a broker, or with flotilla topic delete`,
   );
 }

@@ -1,5 +1,5 @@
 /** Lists classic clients, and passes requests from tools on to them. */
-import { classicGroupKey, classicTopicName, detachedLimits } from '../../../gateway/api.ts';
+import { classicGroupKey, classicTopicName, detachedLimits, queriedGroupKey } from '../../../gateway/api.ts';
 import {
   clientLimits,
   type ClassicClient,
@@ -11,7 +11,7 @@ import { decodeCommand, noBody } from '../../../proto/remoting/command.ts';
 import { optionalBool, requiredText, toFields, type FieldValues } from '../../../proto/remoting/fields.ts';
 import { decodeOffsetMessageId } from '../../../proto/remoting/message-id.ts';
 import { encodeMessages } from '../../../proto/remoting/message.ts';
-import { callLimits, holdMs, type BrokerCall } from '../call.ts';
+import { adminLimits, holdMs, type BrokerCall } from '../call.ts';
 import { asFrame } from '../peer.ts';
 import { jsonResponse, unwrap, type Response } from '../response.ts';
 import { messageAt } from './messages.ts';
@@ -36,7 +36,7 @@ async function membersOf(
   { caller, brokerGroup: own }: BrokerCall,
   query: ClientQuery,
 ): Promise<readonly Members[]> {
-  const limits = callLimits();
+  const limits = adminLimits();
   const others = caller.view.groups.filter(({ name, leader }) => name !== own && leader !== undefined);
   const members = await Promise.all(
     [own, ...others.map(({ name }) => name)].map(async (brokerGroup) => ({
@@ -62,7 +62,7 @@ function connectionOf({ address, clientId, language, version }: ClassicClient): 
 
 /** Serves GET_CONSUMER_CONNECTION_LIST. */
 export async function getConsumerConnections(call: BrokerCall): Promise<Response> {
-  const group = classicGroupKey(requiredText(call.command.fields, 'consumerGroup'));
+  const group = queriedGroupKey(requiredText(call.command.fields, 'consumerGroup'));
   const clients = await clientsOf(call, { role: 'consumer', group });
   const consumers = clients.flatMap((client) => client.consumers.filter((one) => one.group === group));
   const [first] = consumers;
@@ -106,7 +106,7 @@ export async function getProducerConnections(call: BrokerCall): Promise<Response
 
 /** Serves GET_ALL_PRODUCER_INFO. Leaders do not record the times of heartbeats, so `lastUpdateTimestamp` is omitted. */
 export async function getAllProducers({ classic }: BrokerCall): Promise<Response> {
-  const clients = unwrap(await classic.members.list({ role: 'producer', group: '' }, callLimits()));
+  const clients = unwrap(await classic.members.list({ role: 'producer', group: '' }, adminLimits()));
   const groups = new Map<string, object[]>();
   for (const { clientId, address, language, version, producerGroups } of clients)
     for (const group of producerGroups) {
@@ -139,7 +139,7 @@ export async function consumeDirectly(call: BrokerCall): Promise<Response> {
   return unwrap(
     await call.caller.change.group<Response>(
       { action: 'group.consume-directly', name, details, result: ({ code, remark }) => ({ code, remark }) },
-      callLimits(),
+      adminLimits(),
       () => outcomeOf(deliver()),
     ),
   );

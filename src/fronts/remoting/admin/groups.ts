@@ -1,6 +1,12 @@
 /** Reads and changes the settings of consumer groups. A change applies to all broker groups, and tools repeat it at each one. */
 import { z } from 'zod';
-import { classicGroupKey, type Caller, type CallLimits, type GroupAdmin } from '../../../gateway/api.ts';
+import {
+  classicGroupKey,
+  queriedGroupKey,
+  type Caller,
+  type CallLimits,
+  type GroupAdmin,
+} from '../../../gateway/api.ts';
 import {
   changedSettings,
   defaultGroupSettings,
@@ -9,7 +15,7 @@ import {
   type RetryPolicy,
 } from '../../../model/groups.ts';
 import { requiredText } from '../../../proto/remoting/fields.ts';
-import { callLimits, jsonList, jsonTexts, parseBody, type BrokerCall } from '../call.ts';
+import { adminLimits, jsonList, jsonTexts, parseBody, type BrokerCall } from '../call.ts';
 import { jsonResponse, success, unwrap, type Response } from '../response.ts';
 import { dataVersion, mapBounded, outcomeOf, unsupported } from './requests.ts';
 
@@ -60,7 +66,7 @@ async function apply({ change }: Caller, config: z.infer<typeof groupConfig>): P
     retry: groupRetryPolicy && retryOf(groupRetryPolicy),
     paused: pausedOf(config),
   };
-  const limits = callLimits();
+  const limits = adminLimits();
   unwrap(
     await change.group({ action: 'group.set', name: classicGroupKey(groupName), details }, limits, (groups) =>
       outcomeOf(setSettings(groups, config, limits)),
@@ -83,11 +89,13 @@ async function setSettings(
   for (const [name, value] of Object.entries(fixedSettings))
     if ((config[name] ?? value) !== value)
       throw unsupported(
-        `Flotilla supports only ${name}=${value}; consumer group ${groupName} was not changed`,
+        `Flotilla supports only ${name}=${value}; consumer group ${groupName} was not changed; flotilla group set --help lists its settings`,
       );
   const attribute = Object.keys(attributes ?? {}).find((name) => !name.startsWith('-'));
   if (attribute !== undefined)
-    throw unsupported(`Flotilla does not support the consumer group attribute ${attribute}; remove it`);
+    throw unsupported(
+      `Flotilla does not support the consumer group attribute ${attribute}; remove it, and see flotilla group set --help`,
+    );
   const settings = changedSettings(unwrap(await groups.settings(group, limits)), {
     maxAttempts: retryMaxTimes === undefined ? undefined : retryMaxTimes + 1,
     retry: groupRetryPolicy ? retryOf(groupRetryPolicy) : undefined,
@@ -120,7 +128,7 @@ function retryOf({
 /** Serves DELETE_SUBSCRIPTIONGROUP. It always deletes the offsets too, because they would keep retention from deleting messages. */
 export async function deleteGroup({ command, caller }: BrokerCall): Promise<Response> {
   const name = classicGroupKey(requiredText(command.fields, 'groupName'));
-  const limits = callLimits();
+  const limits = adminLimits();
   unwrap(
     await caller.change.group({ action: 'group.delete', name }, limits, (groups) =>
       groups.delete(name, limits),
@@ -131,16 +139,16 @@ export async function deleteGroup({ command, caller }: BrokerCall): Promise<Resp
 
 /** Serves GET_SUBSCRIPTIONGROUP_CONFIG. A consumer group that does not exist yet has the default settings. */
 export async function getGroupConfig({ command, caller }: BrokerCall): Promise<Response> {
-  const group = classicGroupKey(requiredText(command.fields, 'group'));
-  return jsonResponse(classicConfig(group, unwrap(await caller.groups.settings(group, callLimits()))));
+  const group = queriedGroupKey(requiredText(command.fields, 'group'));
+  return jsonResponse(classicConfig(group, unwrap(await caller.groups.settings(group, adminLimits()))));
 }
 
 /** Serves GET_ALL_SUBSCRIPTIONGROUP_CONFIG. */
 export async function getGroupConfigs({ caller }: BrokerCall): Promise<Response> {
-  const groups = unwrap(await caller.groups.list(true, callLimits())).value;
+  const groups = unwrap(await caller.groups.list(true, adminLimits())).value;
   const entries = await mapBounded(groups, async ({ group, configured }) => {
     const settings = configured
-      ? unwrap(await caller.groups.settings(group, callLimits()))
+      ? unwrap(await caller.groups.settings(group, adminLimits()))
       : defaultGroupSettings;
     return [group, classicConfig(group, settings)] as const;
   });

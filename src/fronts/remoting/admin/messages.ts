@@ -11,7 +11,7 @@ import {
   toFields,
 } from '../../../proto/remoting/fields.ts';
 import { encodeMessages, type ClassicMessage } from '../../../proto/remoting/message.ts';
-import { callLimits, type BrokerCall } from '../call.ts';
+import { adminLimits, type BrokerCall } from '../call.ts';
 import { Deliveries } from '../delivery.ts';
 import { ResponseError, unwrap, type Response } from '../response.ts';
 import { isAliasOnly } from '../routes.ts';
@@ -22,7 +22,7 @@ export async function queryMessages(call: BrokerCall): Promise<Response> {
   const { command, caller, front, classic, brokerGroup } = call;
   const wanted = searchOf(command.fields);
   const nowMs = Date.now();
-  const found = isAliasOnly(call) ? [] : unwrap(await classic.lookups.search(wanted, callLimits()));
+  const found = isAliasOnly(call) ? [] : unwrap(await classic.lookups.search(wanted, adminLimits()));
   // A search covers every message that was stored before it started. The index has no physical offset to report.
   const fields = toFields({ indexLastUpdateTimestamp: nowMs, indexLastUpdatePhyoffset: 0 });
   if (found.length === 0)
@@ -66,7 +66,7 @@ export async function messageAt(
   { caller, front, classic, brokerGroup }: BrokerCall,
   offset: number,
 ): Promise<ClassicMessage> {
-  const found = unwrap(await classic.lookups.messageAt(offset, callLimits()));
+  const found = unwrap(await classic.lookups.messageAt(offset, adminLimits()));
   if (found === undefined) {
     const reason = `broker group ${brokerGroup} has no message at physical offset ${offset}`;
     throw new ResponseError(responseCodes.systemError, reason, refused('MESSAGE_NOT_FOUND', reason));

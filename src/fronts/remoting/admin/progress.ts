@@ -6,6 +6,7 @@ import {
   classicTopicName,
   detachedLimits,
   offsetDetails,
+  queriedGroupKey,
   type GroupAdmin,
 } from '../../../gateway/api.ts';
 import type { QueueFacts } from '../../../model/classic/queues.ts';
@@ -20,7 +21,7 @@ import {
   requiredLong,
   requiredText,
 } from '../../../proto/remoting/fields.ts';
-import { callLimits, type BrokerCall } from '../call.ts';
+import { adminLimits, type BrokerCall } from '../call.ts';
 import { jsonResponse, unwrap, type Response } from '../response.ts';
 import { isAliasOnly } from '../routes.ts';
 import { mapBounded, messageQueue, outcomeOf, unsupported, unwrapUnless } from './requests.ts';
@@ -43,7 +44,7 @@ interface ConsumeStats {
 /** Serves GET_CONSUME_STATS. The table is empty if the consumer group has no offsets. */
 export async function getConsumeStats(call: BrokerCall): Promise<Response> {
   const { fields } = call.command;
-  const group = classicGroupKey(requiredText(fields, 'consumerGroup'));
+  const group = queriedGroupKey(requiredText(fields, 'consumerGroup'));
   const names = (optionalText(fields, 'topicList') ?? optionalText(fields, 'topic'))?.split(';');
   return jsonResponse(
     await statsOf(
@@ -58,7 +59,7 @@ export async function getConsumeStats(call: BrokerCall): Promise<Response> {
 export async function getBrokerConsumeStats(call: BrokerCall): Promise<Response> {
   const consumeStatsList: object[] = [];
   let totalDiff = 0;
-  for (const { group } of unwrap(await call.caller.groups.list(true, callLimits())).value) {
+  for (const { group } of unwrap(await call.caller.groups.list(true, adminLimits())).value) {
     const stats = await statsOf(call, group);
     consumeStatsList.push({ [group]: [stats] });
     for (const [, { brokerOffset, consumerOffset }] of stats.offsetTable.entries)
@@ -70,7 +71,7 @@ export async function getBrokerConsumeStats(call: BrokerCall): Promise<Response>
 /** Returns a consumer group's progress in this broker group, on the wanted topics that the caller may see. */
 async function statsOf(call: BrokerCall, group: string, wanted?: readonly string[]): Promise<ConsumeStats> {
   const status = unwrapUnless(
-    await call.caller.groups.describe(group, true, callLimits()),
+    await call.caller.groups.describe(group, true, adminLimits()),
     'GROUP_NOT_FOUND',
   );
   const consumed = status?.value.queues ?? [];
@@ -81,7 +82,7 @@ async function statsOf(call: BrokerCall, group: string, wanted?: readonly string
   const history = call.front.statistics?.history;
   let consumeTps = 0;
   const rows = await mapBounded(topics, async (topic) => {
-    const found = await call.classic.lookups.queues({ topic, group, hasTimes: true }, callLimits());
+    const found = await call.classic.lookups.queues({ topic, group, hasTimes: true }, adminLimits());
     const queues = unwrapUnless(found, 'TOPIC_NOT_FOUND', 'FORBIDDEN') ?? [];
     const counts = queues.length > 0 ? history?.traffic.consumers.find(topic, group) : undefined;
     consumeTps += (counts && history?.growth(counts, 'messages', 'minute').perSecond) ?? 0;
@@ -111,13 +112,13 @@ async function statsOf(call: BrokerCall, group: string, wanted?: readonly string
 /** Serves QUERY_TOPIC_CONSUME_BY_WHO. */
 export async function getGroupsOfTopic({ command, classic }: BrokerCall): Promise<Response> {
   const topic = classicTopicKey(requiredText(command.fields, 'topic'));
-  return jsonResponse({ groupList: unwrap(await classic.lookups.groupsOf(topic, callLimits())) });
+  return jsonResponse({ groupList: unwrap(await classic.lookups.groupsOf(topic, adminLimits())) });
 }
 
 /** Serves QUERY_TOPICS_BY_CONSUMER. */
 export async function getTopicsOfGroup({ command, caller, classic }: BrokerCall): Promise<Response> {
-  const group = classicGroupKey(requiredText(command.fields, 'group'));
-  const status = unwrapUnless(await caller.groups.describe(group, true, callLimits()), 'GROUP_NOT_FOUND');
+  const group = queriedGroupKey(requiredText(command.fields, 'group'));
+  const status = unwrapUnless(await caller.groups.describe(group, true, adminLimits()), 'GROUP_NOT_FOUND');
   const topics = [...new Set(status?.value.queues.map(({ topic }) => topic))];
   const visible = topics.filter((topic) => classic.lookups.authorize({ topic }) === undefined);
   return jsonResponse({ topicList: visible.map((topic) => classicTopicName(topic)) });
@@ -171,7 +172,7 @@ async function resetQueues(
   { topic, group, queue, atMs, offsetOf }: ResetTarget & { readonly topic: string; readonly group: string },
 ): Promise<QueueResets> {
   await checkResettable(call, group);
-  const queues = unwrap(await call.classic.lookups.queues({ topic, group, queue, atMs }, callLimits()));
+  const queues = unwrap(await call.classic.lookups.queues({ topic, group, queue, atMs }, adminLimits()));
   const positions = queues.map((facts) => ({ queueId: facts.queueId, queueOffset: offsetOf(facts) }));
   const reset = { group, topic, positions, dryRun: false };
   return { queues, moved: unwrap(await groups.reset(reset, detachedLimits(resetMs), call.brokerGroup)) };
@@ -205,8 +206,8 @@ function targetOf(fields: Fields): ResetTarget {
 /** @throws ResponseError if the reset cannot have the effect that the user expects */
 async function checkResettable({ caller, classic }: BrokerCall, group: string): Promise<void> {
   // A mistyped name must not create a consumer group, because retention would keep messages for it.
-  unwrap(await caller.groups.describe(group, true, callLimits()));
-  const clients = unwrap(await classic.members.list({ role: 'consumer', group }, callLimits()));
+  unwrap(await caller.groups.describe(group, true, adminLimits()));
+  const clients = unwrap(await classic.members.list({ role: 'consumer', group }, adminLimits()));
   if (clients.some(({ consumers }) => consumers.some((one) => one.group === group && one.isBroadcasting)))
     throw unsupported(
       `consumer group ${group} is broadcasting, so its clients store their own offsets; stop them and edit their offset files`,

@@ -1,6 +1,12 @@
 import { z } from 'zod';
 import type { Refusal } from '../../../errors/outcome.ts';
-import { classicGroupKey, classicTopicKey, toolsGroup, validated } from '../../../gateway/api.ts';
+import {
+  classicGroupKey,
+  classicTopicKey,
+  isToolGroup,
+  queriedGroupKey,
+  validated,
+} from '../../../gateway/api.ts';
 import type { ClassicClient, ClassicConsumer, ClassicStart } from '../../../model/classic/clients.ts';
 import type { FilterExpression } from '../../../model/filter/message-filter.ts';
 import { responseCodes } from '../../../proto/remoting/codes.ts';
@@ -51,7 +57,7 @@ export async function heartbeat(call: BrokerCall): Promise<Response> {
   const { clientID, consumerDataSet, producerDataSet } = parseBody(command, heartbeatBody);
   // One consumer with an invalid name must not stop the other consumers and producers of the same client.
   const consumers = (consumerDataSet ?? [])
-    .filter(({ groupName }) => groupName !== toolsGroup)
+    .filter(({ groupName }) => !isToolGroup(groupName))
     .map((data) => validated(() => consumerOf(data)));
   const refusal = await register(call, {
     clientId: clientID,
@@ -148,8 +154,14 @@ export function checkClientConfig({ command, caller }: BrokerCall): Response {
 }
 
 /** Serves GET_CONSUMER_LIST_BY_GROUP. After an error, Java and C++ clients keep their queues. Go keeps them only after a timeout. */
-export async function getConsumerList({ command, classic }: BrokerCall): Promise<Response | undefined> {
-  const group = classicGroupKey(requiredText(command.fields, 'consumerGroup'));
+export async function getConsumerList({
+  command,
+  classic,
+  session,
+}: BrokerCall): Promise<Response | undefined> {
+  const group = queriedGroupKey(requiredText(command.fields, 'consumerGroup'));
+  // Each tool reads on its own, so it is the only member that it sees.
+  if (isToolGroup(group)) return jsonResponse({ consumerIdList: [session.clientId] });
   const clients = await classic.members.list({ role: 'consumer', group }, callLimits());
   const isKnown = clients.kind === 'done' && clients.value.length > 0;
   if (!isKnown && command.language === 'GO' && (clients.kind === 'done' || isTransient(clients)))

@@ -1,9 +1,9 @@
-import { classicGroupKey, classicTopicKey, detachedLimits, toolsGroup } from '../../../gateway/api.ts';
+import { classicGroupKey, classicTopicKey, detachedLimits, isToolGroup } from '../../../gateway/api.ts';
 import type { GroupQueue, QueueFacts, QueueQuery } from '../../../model/classic/queues.ts';
 import { responseCodes } from '../../../proto/remoting/codes.ts';
 import type { Fields } from '../../../proto/remoting/command.ts';
 import { requiredInt, requiredLong, requiredText, toFields } from '../../../proto/remoting/fields.ts';
-import { callLimits, holdMs, type BrokerCall } from '../call.ts';
+import { adminLimits, callLimits, holdMs, type BrokerCall } from '../call.ts';
 import { failureResponse, isTransient, ResponseError, success, unwrap, type Response } from '../response.ts';
 
 /** How long an offset query waits for a leader, unless it comes from the Go client. The other clients time out after 5 s. */
@@ -13,11 +13,11 @@ const notFound: Response = {
   remark: 'the consumer group has no offset on this queue',
 };
 
-/** Returns the queue that a request names. The group is '' for the tools' group, which stores no offsets. */
+/** Returns the queue that a request names. The group is '' for a tool's group, which stores no offsets. */
 export function readGroupQueue(fields: Fields): GroupQueue {
   const group = requiredText(fields, 'consumerGroup');
   return {
-    group: group === toolsGroup ? '' : classicGroupKey(group),
+    group: isToolGroup(group) ? '' : classicGroupKey(group),
     topic: classicTopicKey(requiredText(fields, 'topic')),
     queue: requiredInt(fields, 'queueId'),
   };
@@ -85,13 +85,15 @@ function refuseAfterFailedQuery({ command, session, caller, front }: BrokerCall)
 
 async function factsOf(
   { command: { fields }, classic }: BrokerCall,
-  wanted: Partial<QueueQuery> = {},
+  wanted?: Partial<QueueQuery>,
 ): Promise<QueueFacts> {
   const queue = {
     topic: classicTopicKey(requiredText(fields, 'topic')),
     queue: requiredInt(fields, 'queueId'),
   };
-  const [facts] = unwrap(await classic.lookups.queues({ ...queue, ...wanted }, callLimits()));
+  // A query for times reads messages, possibly from a slow disk.
+  const limits = wanted === undefined ? callLimits() : adminLimits();
+  const [facts] = unwrap(await classic.lookups.queues({ ...queue, ...wanted }, limits));
   if (facts === undefined)
     throw new ResponseError(responseCodes.systemError, `topic ${queue.topic} has no queue ${queue.queue}`);
   return facts;

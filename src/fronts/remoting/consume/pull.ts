@@ -118,10 +118,11 @@ async function filterFromLeader(call: BrokerCall, { group, topic }: GroupQueue):
   );
 }
 
-function pullResponse(call: BrokerCall, { queue }: PullRequest, result: PullResult): Response {
+function pullResponse(call: BrokerCall, { queue, filter }: PullRequest, result: PullResult): Response {
   const { status, records, minOffset, maxOffset } = result;
   const deliveries = new Deliveries(call.caller.view, call.front.addresses, call.brokerGroup);
   const messages: ClassicMessage[] = [];
+  const trimsTag = mayFilterByTag(filter);
   let { next } = result;
   for (const located of records) {
     // Compressed bodies can expand far beyond the size that the store counted.
@@ -130,7 +131,7 @@ function pullResponse(call: BrokerCall, { queue }: PullRequest, result: PullResu
       next = (messages.at(-1)?.queueOffset ?? next - 1) + 1;
       break;
     }
-    messages.push(deliveries.message(located));
+    messages.push(deliveries.message(located, trimsTag));
   }
   const parts = messages.length === 0 ? undefined : encodeMessageParts(messages);
   const isBehind =
@@ -142,6 +143,13 @@ function pullResponse(call: BrokerCall, { queue }: PullRequest, result: PullResu
     suggestWhichBrokerId: String(isBehind ? followerFor(call, queue) : 0),
   };
   return parts === undefined ? { code: statusCodes[status], fields } : { fields, parts };
+}
+
+/** Whether the client compares tags itself. The filter `everything` stands in for a subscription that is not known yet. */
+function mayFilterByTag(filter: FilterExpression): boolean {
+  return (
+    filter === everything || (filter.kind === 'tag' && filter.expression !== '*' && filter.expression !== '')
+  );
 }
 
 /** Returns the classic id of the follower that serves a queue's backlog, or 0 if routes list no follower. */
