@@ -1,3 +1,4 @@
+import { lagMetrics } from './lag-catalog.ts';
 import { memoryCatalog } from './memory-catalog.ts';
 import { usageMetrics } from './usage-catalog.ts';
 
@@ -220,26 +221,7 @@ export const messageMetrics = {
     help: 'Messages moved to the dead-letter topic of their consumer group.',
     labels: consumer,
   },
-  flotilla_consumer_lag_messages: {
-    kind: 'gauge',
-    help: 'Messages that the consumer group has not acknowledged.',
-    labels: consumer,
-  },
-  flotilla_consumer_lag_seconds: {
-    kind: 'gauge',
-    help: 'Age of the oldest message that the consumer group has not acknowledged, or 0 if there is none.',
-    labels: consumer,
-  },
-  flotilla_consumer_paused: {
-    kind: 'gauge',
-    help: '1 for each paused consumer group. Groups beyond the series limit are counted as "(others)".',
-    labels: ['group'],
-  },
-  flotilla_consumer_inflight_messages: {
-    kind: 'gauge',
-    help: 'Messages that consumers of the group have received but not yet acknowledged.',
-    labels: consumer,
-  },
+  ...lagMetrics,
   flotilla_metrics_left_out: {
     kind: 'gauge',
     help: 'Number of topics (of=topics) or topic and consumer group pairs (of=consumers, of=lag) that exceed the series limit and are aggregated as "(others)".',

@@ -63,6 +63,8 @@ const classicChanges = new Map<keyof typeof requestCodes, AuditAction>([
   ['consumeMessageDirectly', 'group.consume-directly'],
   ['deleteSubscriptionGroup', 'group.delete'],
   ['deleteTopicInBroker', 'topic.delete'],
+  ['wipeWritePermOfBroker', 'cluster.set-group-mode'],
+  ['addWritePermOfBroker', 'cluster.set-group-mode'],
 ]);
 /** Reads, the work of producers and consumers, and requests that Flotilla accepts without changing anything. */
 const classicOthers = words(`
@@ -148,6 +150,7 @@ test.serial('each classic change is recorded with its action', async (t) => {
     groupName: 'billing',
     consumerGroup: 'billing',
     clientId: 'c',
+    brokerName: 'g0',
   };
   const fields = { ...names, ...queues, timestamp: 0, msgId: '7F00000100002A9F0000000000000001' };
   const body = {
