@@ -29,7 +29,13 @@ export type {
   Members,
   Finding,
 } from './admin/types/cluster.ts';
-export type { GroupUpdate, ResetGroup, RetryList } from './admin/types/consumer-groups.ts';
+export type {
+  GroupUpdate,
+  PurgeGroup,
+  ResetGroup,
+  TopicBacklog,
+  RetryList,
+} from './admin/types/consumer-groups.ts';
 export type {
   Redrive,
   Redriven,

@@ -164,6 +164,10 @@ export interface ConsumerGroupPicture extends Pick<GroupTraffic, 'group' | 'outR
   readonly lagGrowth: number | undefined;
   /** The number of pending dead letters. They do not count as lag. */
   readonly deadLetters: number | undefined;
+  readonly topicNames: readonly string[];
+  readonly isPaused: boolean;
+  /** Whether a consumer is connected. It is read only for the rows that are shown. */
+  readonly hasConsumers?: boolean | undefined;
 }
 
 export interface ConsumerGroupList {

@@ -5,6 +5,7 @@ import { mqtt } from './mqtt-section.ts';
 import { clusterPage } from './pages/cluster-page.ts';
 import { deadLetterWarning } from './pages/dead-letters-page.ts';
 import type { Download } from './download.ts';
+import { lagWarning } from './pages/groups-page.ts';
 import { clusterCharts, diskChart, topicCharts } from './pages/history.ts';
 import type { Page } from './pages/layout.ts';
 import { nodePage } from './pages/node-page.ts';
@@ -14,6 +15,7 @@ import { takeCpuProfile } from './read/cpu-profile.ts';
 import { readCluster } from './read/cluster.ts';
 import { countDeadLetters } from './read/dead-letter-counts.ts';
 import { readHistory } from './read/history.ts';
+import { readLaggingGroups } from './read/lagging-groups.ts';
 import { listQuery } from './read/listing.ts';
 import { readNode } from './read/node.ts';
 import { changeTopic, createTopic, deleteTopic, planNewTopic, planTopic } from './read/topic-changes.ts';
@@ -30,12 +32,17 @@ const cluster: Section = {
     if (path.join('/') === 'disk') return diskPage(await readDisks(visit.view.groups, visit.link.ask));
     if (path[0] === 'config') return showConfig(visit);
     if (path.length > 0) return undefined;
-    const [picture, history, deadLetters] = await Promise.all([
+    const pendingHistory = readHistory(sources);
+    const [picture, history, deadLetters, lagging] = await Promise.all([
       readCluster({ ...sources, ...visitor }),
-      readHistory(sources),
+      pendingHistory,
       countDeadLetters(visit.link),
+      readLaggingGroups(visit, pendingHistory),
     ]);
-    return clusterPage(picture, clusterCharts(history), deadLetterWarning(deadLetters));
+    return clusterPage(picture, clusterCharts(history), [
+      lagWarning(lagging),
+      deadLetterWarning(deadLetters),
+    ]);
   },
 };
 
@@ -44,7 +51,7 @@ async function showTopics({ query, link, visitor: { mayChange } }: Visit): Promi
   const created = query.get('create')?.trim() ?? '';
   if (created !== '' && mayChange) return createPage(await planNewTopic(link, created, query));
   const list = await readTopics(link);
-  const wanted = listQuery(query, 'name');
+  const wanted = listQuery(query, 'name', ['internal']);
   return query.get('as') === 'csv' ? topicsFile(list, wanted) : topicsPage(list, wanted, mayChange);
 }
 

@@ -1,6 +1,13 @@
 import { asFlotillaError } from '../errors/flotilla-error.ts';
 import type { Page } from './pages/layout.ts';
-import { confirmationPage, secretPage, userPage, userPath, type RejectedForm } from './pages/user-page.ts';
+import {
+  confirmationPage,
+  evictedPage,
+  secretPage,
+  userPage,
+  userPath,
+  type RejectedForm,
+} from './pages/user-page.ts';
 import { usersFile, usersPage, usersUnavailablePage } from './pages/users-page.ts';
 import { listQuery } from './read/listing.ts';
 import { changeUser, createUser, readUser, replaceSecret } from './read/user-changes.ts';
@@ -17,7 +24,7 @@ async function showUser(
 ): Promise<Page> {
   const user = await readUser(link, textOf(query, 'user'));
   const action = query.get('action');
-  return mayChange && (action === 'delete' || action === 'newSecret')
+  return mayChange && (action === 'delete' || action === 'newSecret' || action === 'evict')
     ? confirmationPage(user, action, rejected)
     : userPage(user, mayChange, rejected);
 }
@@ -29,6 +36,7 @@ async function submit(visit: Visit, form: URLSearchParams): Promise<string | Pag
   const action = form.get('action');
   if (action === 'newSecret') return secretPage(name, await replaceSecret(visit.link, name));
   if (!(await changeUser(visit, name, form))) return undefined;
+  if (action === 'evict') return evictedPage(name);
   return action === 'delete' ? '/users' : userPath(name);
 }
 

@@ -7,6 +7,7 @@ export const auditActions = [
   'group.set',
   'group.delete',
   'group.reset',
+  'group.purge',
   'group.redrive',
   'group.consume-directly',
   'session.delete',

@@ -4,6 +4,11 @@ import { groupOfDeadLetters, resourceKey, splitKey } from './resource-key.ts';
 
 export const queuePrefix = 'queue-';
 
+/** Returns the name by which clients address a topic. */
+export function destinationName(topic: string): string {
+  return topic.replaceAll('|', '.');
+}
+
 /** Returns the consumer group of a queue. On a dead-letter topic, it is the group whose progress records the handled dead letters. */
 export function queueGroup(topic: string): string {
   const { namespace, name } = splitKey(topic);

@@ -51,6 +51,14 @@ test.serial('a terminal gets no control characters from messages, and a pipe get
   t.is((await run([...get, '-o', 'body'])).stdout, `${hostile}\n`);
 });
 
+test.serial('cluster status omits the Raft columns only in a table on a terminal', async (t) => {
+  const status = async (flags: readonly string[], more = {}) =>
+    (await run(['cluster', 'status', ...flags], more)).stdout;
+  t.regex(await status([], asTerminal), /MODE +LOG +READY/);
+  const wide = [status([]), status(['--wide'], asTerminal), status(['-o', 'csv'], asTerminal)];
+  for (const text of await Promise.all(wide)) t.regex(text, /mode\W+term.*durability\W+log/i);
+});
+
 test.serial('a line break in a client id does not start a row in a pipe', async (t) => {
   const client = new ClassicClient({ timeoutMs: 60_000 });
   t.teardown(() => client.close());

@@ -112,7 +112,7 @@ test('a shared topic is one row with the total, shown as a lower bound if a grou
     await read('/topics'),
     /Broker group clicks NORMAL 4 unknown unknown 1,000 unknown 34 billing g0, g1 1 topic /,
   );
-  t.regex(await read('/groups'), /Topics billing 34 0 2 h 14 min unknown unknown 1 1 consumer group /);
+  t.regex(await read('/groups'), /Topics billing 34 0 2 h 14 min no consumers unknown 1 1 consumer group /);
   t.regex(await read('/topics/clicks'), /Broker groups g0, g1 .* Stored 1,000 .* g1 0 0 0 0 none g0 1024 0 /);
   backend.silent.add('g1');
   t.regex(await read('/topics'), /clicks NORMAL 4 unknown unknown ≥ 500 unknown ≥ 30 billing g0, g1 /);

@@ -18,8 +18,9 @@ function withConfirmation(command: CliCommand): CliCommand {
     .option('--force', 'proceed even if the broker group could no longer tolerate a broker failure', false);
 }
 
+const wideHelp = 'also show the Raft term, log indexes and durability; piped output always has them';
 const statusColumns = `
-Columns that show log indexes:
+Columns that show log indexes (--wide):
   FLOOR    the last entry that retention has deleted
   LAST     the newest entry
   DURABLE  the last entry synced to the broker's disk
@@ -47,7 +48,8 @@ the other values. A dash is an unknown value. CSV output has every sample, and J
 
 function addReading(cluster: CliCommand): void {
   withOutput(withCluster(cluster.command('status')))
-    .description('show role, term and log progress of every broker (read-only)')
+    .description('show the role and readiness of every broker (read-only)')
+    .option('--wide', wideHelp, false)
     .addHelpText('after', statusColumns)
     .examples('flotilla cluster status', 'flotilla cluster status --namesrv 10.0.0.5:9876 --json')
     .runs(async () => (await import('./status.ts')).clusterStatus);
@@ -64,6 +66,7 @@ function addReading(cluster: CliCommand): void {
   withCluster(cluster.command('watch'))
     .description("show the cluster's status and problems continuously, until Ctrl-C (read-only)")
     .addOption(durationOption('--interval <duration>', 'refresh interval', '2s'))
+    .option('--wide', wideHelp, false)
     .examples('flotilla cluster watch', 'flotilla cluster watch --interval 10s | tee outage.txt')
     .runs(async () => (await import('./watch.ts')).watchCluster);
   withOutput(withCluster(cluster.command('history')))

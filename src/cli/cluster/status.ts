@@ -2,9 +2,9 @@ import { absentMembers, modeOf, type BrokerGroupMode } from '../../model/cluster
 import { factsOf } from '../../client/admin/facts.ts';
 import { isForbidden, type BrokerGroupFacts } from '../../client/admin/findings.ts';
 import { withAdmin } from '../shared/cluster-client.ts';
-import { note, printList, type OutputOptions } from '../shared/format.ts';
+import { formatOf, note, printList, type OutputOptions } from '../shared/format.ts';
 import type { ClusterOptions } from '../shared/options.ts';
-import { count } from '../shared/table.ts';
+import { count, type Column } from '../shared/table.ts';
 import { askerOf } from './ask-broker.ts';
 import type { BrokerStatus, SeedingStatus } from '../../model/brokers.ts';
 
@@ -132,8 +132,20 @@ function readiness({ ready, seeding, error }: BrokerRow): string {
   return `seeding ${percent}% from ${seeding.fromBroker}`;
 }
 
+const raftColumns: readonly Column<BrokerRow>[] = [
+  { header: 'term', cell: (broker) => orDash(broker.term), align: 'right' },
+  { header: 'floor', cell: (broker) => orDash(broker.floorIndex), align: 'right' },
+  { header: 'last', cell: (broker) => orDash(broker.lastIndex), align: 'right' },
+  { header: 'durable', cell: (broker) => orDash(broker.durableIndex), align: 'right' },
+  { header: 'commit', cell: (broker) => orDash(broker.commitIndex), align: 'right' },
+  { header: 'applied', cell: (broker) => orDash(broker.appliedIndex), align: 'right' },
+  { header: 'durability', cell: (broker) => orDash(broker.durability) },
+];
+
 /** Prints the status of every broker. A broker that does not respond is listed as unreachable, and the command still succeeds. */
-export async function clusterStatus(options: ClusterOptions & OutputOptions): Promise<void> {
+export async function clusterStatus(
+  options: ClusterOptions & OutputOptions & { readonly wide: boolean },
+): Promise<void> {
   const view = await withAdmin(options, (admin) => admin.clusterStatus());
   const facts = await Promise.all(view.groups.map((group) => factsOf(group, askerOf(options))));
   const rows = facts.flatMap(rowsOf);
@@ -141,6 +153,8 @@ export async function clusterStatus(options: ClusterOptions & OutputOptions): Pr
     if (brokers.length === 0)
       note(`broker group "${name}" has no running brokers: see \`flotilla cluster health\``);
   if (facts.some(isForbidden)) note('not permitted: only administrators can read the status of brokers');
+  // Scripts select columns by position, so only a table on a terminal omits any.
+  const isWide = options.wide || !process.stdout.isTTY || formatOf(options) !== 'table';
   printList(options, {
     rows,
     columns: [
@@ -153,13 +167,7 @@ export async function clusterStatus(options: ClusterOptions & OutputOptions): Pr
       },
       { header: 'member', cell: (broker) => orDash(broker.membership) },
       { header: 'mode', cell: (broker) => orDash(broker.mode) },
-      { header: 'term', cell: (broker) => orDash(broker.term), align: 'right' },
-      { header: 'floor', cell: (broker) => orDash(broker.floorIndex), align: 'right' },
-      { header: 'last', cell: (broker) => orDash(broker.lastIndex), align: 'right' },
-      { header: 'durable', cell: (broker) => orDash(broker.durableIndex), align: 'right' },
-      { header: 'commit', cell: (broker) => orDash(broker.commitIndex), align: 'right' },
-      { header: 'applied', cell: (broker) => orDash(broker.appliedIndex), align: 'right' },
-      { header: 'durability', cell: (broker) => orDash(broker.durability) },
+      ...(isWide ? raftColumns : []),
       { header: 'log', cell: (broker) => orDash(broker.log) },
       { header: 'ready', cell: readiness },
       { header: 'version', cell: (broker) => orDash(broker.version) },

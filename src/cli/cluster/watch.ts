@@ -13,7 +13,9 @@ const clearScreen = '\u001B[2J\u001B[H';
  * Prints the cluster's status and problems periodically, until Ctrl-C. If the cluster does not respond, prints the error and
  * keeps polling.
  */
-export async function watchCluster(options: ClusterOptions & { readonly interval: number }): Promise<void> {
+export async function watchCluster(
+  options: ClusterOptions & { readonly interval: number; readonly wide: boolean },
+): Promise<void> {
   const signal = interruption();
   const shown = { ...options, output: 'table' };
   while (!signal.aborted) {

@@ -43,4 +43,10 @@ export function addDeadLetterCommands(program: CliCommand): void {
       'flotilla dlq redrive billing --position g0:0:17',
     )
     .runs(async () => (await import('./run.ts')).redrive);
+  withOutput(withCluster(dlq.command('discard <group>')))
+    .description("discard a consumer group's pending dead letters without resending them (modifies state)")
+    .option('--yes', 'do not ask for confirmation', false)
+    .option('--dry-run', 'only count the messages', false)
+    .examples('flotilla dlq discard billing --dry-run', 'flotilla dlq discard billing --yes')
+    .runs(async () => (await import('./discard.ts')).discard);
 }

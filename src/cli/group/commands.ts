@@ -91,6 +91,13 @@ export function addGroupCommands(program: CliCommand): void {
       'flotilla group reset audit --topic orders --to latest --create --yes',
     )
     .runs(async () => (await import('./reset.ts')).resetGroup);
+  withOutput(withCluster(group.command('purge <name>')))
+    .description("skip a consumer group's backlog, even while its consumers are connected (modifies state)")
+    .option('--topic <topic>', 'purge only this topic (default: all topics of the group)')
+    .option('--yes', 'do not ask for confirmation', false)
+    .option('--dry-run', 'only count the messages', false)
+    .examples('flotilla group purge billing --dry-run', 'flotilla group purge billing --topic orders --yes')
+    .runs(async () => (await import('./purge.ts')).purgeBacklog);
   withCluster(group.command('delete <name>'))
     .description(
       "delete a consumer group's settings and progress; its consumers must be stopped (modifies state)",

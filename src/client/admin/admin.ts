@@ -11,7 +11,7 @@ import type { TopicConfig, TopicStatus, TopicUpdate } from '../../model/topics.t
 import type { CallOptions, PartialOptions } from '../arguments/options.ts';
 import type { Finding, BrokerGroups, HealthOptions, Members } from './types/cluster.ts';
 import type { AuditFilter } from './types/audit.ts';
-import type { GroupUpdate, ResetGroup } from './types/consumer-groups.ts';
+import type { GroupUpdate, PurgeGroup, ResetGroup, TopicBacklog } from './types/consumer-groups.ts';
 import type { DeadLetters, ReadDeadLetters, Redrive, RedriveOne, Redriven } from './types/dead-letters.ts';
 import type { Inventory } from './types/inventory.ts';
 import type {
@@ -72,6 +72,11 @@ export interface Admin extends Inventory {
    * @throws FlotillaError GROUP_NOT_FOUND if the consumer group does not exist and `create` is not set
    */
   resetGroup(reset: ResetGroup, options?: CallOptions): Promise<readonly ResetQueue[]>;
+  /**
+   * Makes a consumer group skip its backlog, and returns the size of that backlog. Consumers may stay connected.
+   * @throws FlotillaError GROUP_NOT_FOUND if the consumer group does not exist or does not consume the topic
+   */
+  purgeGroup(purge: PurgeGroup, options?: CallOptions): Promise<readonly TopicBacklog[]>;
 
   /**
    * Lists the dead-letter queues and their sizes.
@@ -96,6 +101,8 @@ export interface Admin extends Inventory {
    * signal stops the redrive early. `timeoutMs` limits the wait for each response, not the whole redrive.
    */
   redrive(request: Redrive, options?: CallOptions): Promise<Redriven>;
+  /** Discards a consumer group's pending dead letters without a redrive, and returns their number. */
+  discardDeadLetters(group: string, options?: CallOptions): Promise<number>;
 
   /**
    * Finds a message by id, in any topic. If several messages have the id, such as a message and its dead letter, returns the one

@@ -32,7 +32,7 @@ import {
   type TopicUpdate,
 } from '../../model/topics.ts';
 import type { DryRunOptions, HealthOptions, MemberOptions } from './types/cluster.ts';
-import type { ResetGroup } from './types/consumer-groups.ts';
+import type { PurgeGroup, ResetGroup } from './types/consumer-groups.ts';
 import type { Redrive, ReadDeadLetters, RedriveOne } from './types/dead-letters.ts';
 import type { InTopic, FindMessages, ListDelayed } from './types/messages.ts';
 import type { NewTopic, SpreadTopic } from './types/topics.ts';
@@ -131,6 +131,12 @@ const changeByGroup = options<GroupSettingsChange & { readonly group: string }>(
 export const groupUpdate: Rule = (value) =>
   (isObject(value) && 'group' in value ? changeByGroup : changeByName)(value);
 
+export const groupPurge = options<PurgeGroup>('purgeGroup', {
+  group: named('a consumer group'),
+  topic: optional(named('a topic')),
+  dryRun: optional(flag),
+});
+
 export const groupReset = options<ResetGroup>('resetGroup', {
   group: named('a consumer group'),
   topic: named('a topic'),
@@ -225,3 +231,8 @@ const keyRules = {
 };
 export const ruleKey = shape<RuleKey>(keyRules);
 export const accessRule = shape<AccessRule>({ ...keyRules, actions: listOf(oneOf(...actions)) });
+
+/** Converts the `brokerGroups` option to the list that requests carry: broker group names, `['all']`, or a count such as `['2']`. */
+export function groupsOf(brokerGroups: SpreadTopic['brokerGroups']): readonly string[] {
+  return typeof brokerGroups === 'object' ? brokerGroups : [String(brokerGroups)];
+}

@@ -45,6 +45,7 @@ import { clusterHistory } from './history.ts';
 import { findMessages, firstWithId, listDelayed, type MessageSource } from './message-search.ts';
 import { membersOf } from './members.ts';
 import { mqttOf } from './mqtt.ts';
+import { purgesOf } from './purge-methods.ts';
 import { redriveAll, type RedriveCounts } from './redrive.ts';
 import { inventoryOf } from './inventory.ts';
 import { usersOf } from './users.ts';
@@ -65,7 +66,7 @@ export class ClusterAdmin implements Admin, Disposable {
     const { type = 'NORMAL', queues = 8, permission = 'READ_WRITE' } = topic;
     const { unconsumed = 'keep', maxSendRate = 0, maxSendBytes = 0, index = 'on' } = topic;
     const config = { type, queues, permission, unconsumed, maxSendRate, maxSendBytes, index };
-    const groups = groupsOf(topic.brokerGroups ?? []);
+    const groups = rules.groupsOf(topic.brokerGroups ?? []);
     return this.#call(options, (client) =>
       client.createTopic({ ...config, ...retentionOf(topic), name: this.key(topic.name) }, groups),
     );
@@ -80,7 +81,7 @@ export class ClusterAdmin implements Admin, Disposable {
     expect('spread', spread, rules.topicSpread);
     const { name, brokerGroups, dryRun = false } = spread;
     return this.#call(options, (client) =>
-      client.spreadTopic(this.key(name), groupsOf(brokerGroups), dryRun),
+      client.spreadTopic(this.key(name), rules.groupsOf(brokerGroups), dryRun),
     );
   }
 
@@ -153,6 +154,10 @@ export class ClusterAdmin implements Admin, Disposable {
     const reset = { group: this.key(group), topic: source.topic, positions, dryRun };
     return await this.#call(options, (client) => client.resetGroup(reset));
   }
+
+  readonly #purges = purgesOf(this, (options, use) => this.#call(options, use));
+  readonly purgeGroup: Admin['purgeGroup'] = this.#purges.purgeGroup;
+  readonly discardDeadLetters: Admin['discardDeadLetters'] = this.#purges.discardDeadLetters;
 
   async deadLetters(group?: string, options?: PartialOptions): Promise<readonly DeadLetterQueue[]> {
     expect('group', group, optional(named('a consumer group')));
@@ -390,9 +395,4 @@ export class ClusterAdmin implements Admin, Disposable {
     const advice = `set the option brokerGroup to one of: ${names.join(', ')}`;
     throw new FlotillaError('INVALID_ARGUMENT', `the cluster has several broker groups; ${advice}`);
   }
-}
-
-/** Converts the `brokerGroups` option to the list that requests carry: broker group names, `['all']`, or a count such as `['2']`. */
-function groupsOf(brokerGroups: SpreadTopic['brokerGroups']): readonly string[] {
-  return typeof brokerGroups === 'object' ? brokerGroups : [String(brokerGroups)];
 }

@@ -11,9 +11,10 @@ import type { Download } from '../download.ts';
 import type { Page } from './layout.ts';
 import { markup, type Content } from './markup.ts';
 import { missingServers } from './missing-parts.ts';
+import { clientName, groupLink } from './names.ts';
 import { command } from './shell.ts';
 import { exported, listTable, type Column } from './table.ts';
-import { groupLink, topicLink } from './topics-page.ts';
+import { topicLink } from './topics-page.ts';
 import { moment } from './words.ts';
 
 /** The number of topics or connections in one cell. The CSV export has all of them. */
@@ -58,14 +59,17 @@ function columnsOf(
 ): readonly Column<ConnectedClient>[] {
   const hasUsers = clients.some(({ user }) => user !== '');
   return [
-    { header: 'Client', sort: 'name', value: ({ id }) => id, wraps: true },
+    { header: 'Client', sort: 'name', value: ({ id }) => id, cell: ({ id }) => clientName(id) },
     { header: 'Protocol', sort: 'protocol', value: ({ protocol }) => protocol },
-    { header: 'Library', sort: 'library', value: libraryOf },
-    ...(hasUsers ? [{ header: 'User', sort: 'user', value: ({ user }: ConnectedClient) => user }] : []),
+    { header: 'Library', sort: 'library', value: libraryOf, wraps: true },
+    ...(hasUsers
+      ? [{ header: 'User', sort: 'user', value: ({ user }: ConnectedClient) => user, wraps: true as const }]
+      : []),
     {
       header: 'Produces',
       value: ({ produces }) => produces.join(', '),
       cell: ({ produces, producesMore }) => lines(produces, topicLink, producesMore),
+      wraps: true,
     },
     {
       header: 'Consumes',
@@ -74,9 +78,10 @@ function columnsOf(
         lines(
           consumes,
           ({ topic, group }) =>
-            markup`${topicLink(topic)}${group !== '' && markup` <small>as ${groupLink(group)}</small>`}`,
+            markup`${topicLink(topic)}${group !== '' && markup` <small>as ${groupLink(group, [topic])}</small>`}`,
           consumesMore,
         ),
+      wraps: true,
     },
     {
       header: 'Connections',
@@ -128,14 +133,14 @@ export function clientsPage(
     main: markup`<h1>Clients</h1>
 ${(topic ?? group) !== undefined && markup`<p>Only clients${scope} are listed. <a href="/clients">Show all clients</a></p>`}
 ${missingServers(missing, 'Clients may be missing')}
-${listTable(paged(sorted(clients, query, { keys, name: searchText }), query.page), {
-  columns: columnsOf(clients, mayClose),
-  id: ({ id, protocol, user }) => encodeURIComponent(`${protocol} ${user} ${id}`),
-  query,
-  noun: 'client',
-  searched: 'Any column',
-  isPartial: missing.length > 0,
-})}`,
+<div id="clients">${listTable(paged(sorted(clients, query, { keys, name: searchText }), query.page), {
+      columns: columnsOf(clients, mayClose),
+      id: ({ id, protocol, user }) => encodeURIComponent(`${protocol} ${user} ${id}`),
+      query,
+      noun: 'client',
+      searched: 'Any column',
+      isPartial: missing.length > 0,
+    })}</div>`,
   };
 }
 

@@ -11,7 +11,7 @@ import { topicLink } from './topics-page.ts';
 import { known, prose } from './words.ts';
 
 /** Renders the cluster page, which shows the cluster's health and problems, each broker group with its brokers, and its history. */
-export function clusterPage(picture: ClusterPicture, history: HistorySection, deadLetters?: Content): Page {
+export function clusterPage(picture: ClusterPicture, history: HistorySection, warnings?: Content): Page {
   const { groups, isWhole } = picture;
   return {
     title: 'Cluster',
@@ -24,7 +24,7 @@ export function clusterPage(picture: ClusterPicture, history: HistorySection, de
     isLive: true,
     main: markup`<h1 class="visually-hidden">Cluster</h1>
 ${healthOf(picture)}
-${deadLetters}
+${warnings}
 ${picture.moves.total > 0 && movesSection(picture.moves)}
 ${groups.map((group) => groupSection(group, isWhole))}
 ${isWhole && groups.length > 0 && markup`<p><a href="/cluster/disk">See what uses the disks</a> · <a href="/cluster/config">Compare the brokers’ configuration</a></p>`}

@@ -77,7 +77,7 @@ function listOf({ group, order, after }: DeadLetterQuery, found: DeadLetters, ma
   const other = order === 'newest' ? 'oldest' : 'newest';
   const redrivePath = `/groups/${encodeURIComponent(group)}/redrive`;
   return markup`${warning}<p class="figure"><strong>${atLeast(count(total), missing.length > 0)}</strong> pending ${total === 1 ? 'dead letter' : 'dead letters'}</p>
-${mayChange && markup`<p class="line"><a href="${redrivePath}">Redrive all</a> <span class="next">To test a fix, redrive one dead letter first.</span></p>`}
+${mayChange && markup`<p class="line"><a href="${redrivePath}">Redrive all</a> <a href="/groups/${encodeURIComponent(group)}/discard">Discard all</a> <span class="next">To test a fix, redrive one dead letter first.</span></p>`}
 ${letters.length > 1 && errorSummary(letters)}
 <section><h2>Messages <small>${order} first</small></h2>
 ${letters.length > 0 && table(letters, { id: ({ position }) => position, columns: columnsOf(mayChange && redrivePath) })}

@@ -23,15 +23,9 @@ interface Context {
 
 /** Renders the reasons why a consumer group is behind or has dead letters, each with its remedy. */
 export function diagnosisOf(diagnosis: Diagnosis, context: Context): Content {
-  const { causes, omitted, deadLetters, hasRates } = diagnosis;
+  const { causes, omitted, deadLetters } = diagnosis;
   const hasDeadLetters = deadLetters !== undefined && deadLetters > 0;
-  if (causes.length === 0 && !hasDeadLetters) {
-    if (deadLetters === undefined) return box('unknown', 'The number of dead letters is unknown.');
-    if (!context.isWhole) return undefined;
-    return hasRates
-      ? box('good', 'Keeping up, with no dead letters.')
-      : box('unknown', 'No failures are reported. The consumption rate is not known yet.');
-  }
+  if (causes.length === 0 && !hasDeadLetters) return withoutProblems(diagnosis, context);
   const kinds = new Set(causes.map(({ kind }) => headings[kind].toLowerCase()));
   const behind = kinds.size > 0 ? `Behind: ${[...kinds].join(', ')}.` : undefined;
   const failed = hasDeadLetters ? `${several(deadLetters, 'message')} could not be processed.` : undefined;
@@ -41,6 +35,19 @@ export function diagnosisOf(diagnosis: Diagnosis, context: Context): Content {
     hasDeadLetters && deadLetterItem(diagnosis, context),
   ];
   return box('warning', behind ?? failed, markup`<ul>${items}</ul>`);
+}
+
+function withoutProblems(
+  { deadLetters, hasRates, hasConsumers, isPaused }: Diagnosis,
+  { isWhole }: Context,
+): Content {
+  if (isPaused) return box('warning', 'Paused: consumers receive no messages until the group is resumed.');
+  if (deadLetters === undefined) return box('unknown', 'The number of dead letters is unknown.');
+  if (!isWhole) return undefined;
+  if (!hasConsumers) return box('unknown', 'No consumers, no backlog and no dead letters.');
+  return hasRates
+    ? box('good', 'Keeping up, with no dead letters.')
+    : box('unknown', 'No failures are reported. The consumption rate is not known yet.');
 }
 
 function box(level: 'good' | 'warning' | 'unknown', sentence: Content, details?: Markup): Markup {
@@ -58,18 +65,19 @@ function causeItem(cause: ShownCause, context: Context): Markup {
   const links = [
     message && messageLink({ id: message.id, topic }, 'Show the message'),
     ' ',
-    remedyLink(kind, context),
+    remedyLink(cause, context),
   ];
   return markup`<li><p><strong>${headings[kind]}.</strong> ${what}</p>${facts}<p class="next">Next: ${next}. ${links}</p></li>`;
 }
 
-function remedyLink(kind: ShownCause['kind'], { group, mayChange }: Context): Content {
+function remedyLink({ kind, topic }: ShownCause, { group, mayChange }: Context): Content {
   const name = encodeURIComponent(group);
   if (kind === 'slow' || kind === 'overdue')
     return markup`<a href="/clients?group=${name}">Show the consumers</a>`;
-  if (!mayChange || kind === 'paused') return undefined;
+  if (!mayChange) return undefined;
+  if (kind === 'paused') return markup`<a href="/groups/${name}/resume">Resume</a>`;
   return kind === 'noConsumer'
-    ? markup`<a href="#reset">Reset offsets</a>`
+    ? markup`<a href="#reset">Reset offsets</a> <a href="/groups/${name}/purge?topic=${encodeURIComponent(topic)}">Purge messages</a>`
     : markup`<a href="/groups/${name}/change">Change the retry settings</a>`;
 }
 
@@ -78,6 +86,7 @@ function deadLetterItem({ deadLetters = 0, isCountComplete, newest }: Diagnosis,
   return markup`<li><p><strong>Dead letters: ${atLeast(count(deadLetters), !isCountComplete)}.</strong> They are not delivered again unless you redrive them.</p>
 ${newest && markup`<p>Newest, from ${moment(newest.storedAt.getTime())}: <code>${errorOf(newest)}</code></p>`}
 <p class="next">Next: fix the cause, and then redrive them. <a href="${deadLettersPath(group)}">List the dead letters</a> ${
-    mayChange && markup`<a href="/groups/${encodeURIComponent(group)}/redrive">Redrive all</a>`
+    mayChange &&
+    markup`<a href="/groups/${encodeURIComponent(group)}/redrive">Redrive all</a> <a href="/groups/${encodeURIComponent(group)}/discard">Discard all</a>`
   }</p></li>`;
 }

@@ -13,6 +13,7 @@ import { diagnosisOf } from './diagnosis.ts';
 import type { HistorySection } from './history.ts';
 import type { Page } from './layout.ts';
 import { markup, type Content, type Markup } from './markup.ts';
+import { clientName, groupPath, ownNameOf } from './names.ts';
 import { resetForm } from './reset-page.ts';
 import { command } from './shell.ts';
 import { table, type Column } from './table.ts';
@@ -44,7 +45,7 @@ export function groupPage(details: DiagnosedGroup, mayChange: boolean, history: 
   const topics = topicsOf(queues);
   const topic = topics[0] ?? 'TOPIC';
   return {
-    title: group,
+    title: ownNameOf(group, topics)?.name ?? group,
     commands: [
       command`flotilla group describe ${group}`,
       command`flotilla group reset ${group} --topic ${topic} --to 1h --dry-run`,
@@ -52,13 +53,26 @@ export function groupPage(details: DiagnosedGroup, mayChange: boolean, history: 
     ],
     isLive: true,
     isMiss: status === undefined,
-    main: markup`<p class="path"><a href="/groups">Consumer groups</a></p><h1>${group}</h1>
+    main: markup`<p class="path"><a href="/groups">Consumer groups</a></p>${headingOf(group, topics)}
 ${status === undefined ? silence(details) : statusOf(details, status, mayChange, history.charts)}
 ${status !== undefined && markup`<p><a href="/clients?group=${encodeURIComponent(group)}">Connected consumers</a></p>`}
 ${earlier && earlierSection(earlier)}
 ${status === undefined && history.charts}
 ${mayChange && queues.length > 0 && resetSection(group, topics)}`,
   };
+}
+
+function headingOf(group: string, topics: readonly string[]): Markup {
+  const own = ownNameOf(group, topics);
+  return own === undefined
+    ? markup`<h1>${group}</h1>`
+    : markup`<h1>${own.name}</h1><p class="next">${own.kind}. Commands and access rules use its consumer group, <code>${group}</code>.</p>`;
+}
+
+function actionsOf(group: string, { paused = false }: GroupSettings): Markup {
+  const link = (action: string, text: string): Markup =>
+    markup`<a href="${groupPath(group)}/${action}">${text}</a>`;
+  return markup`<p class="actions">${paused ? link('resume', 'Resume') : link('pause', 'Pause')} ${link('purge', 'Purge messages')} ${link('delete', 'Delete the group')}</p>`;
 }
 
 /**
@@ -91,6 +105,7 @@ function statusOf(
   const notice = classicNotice(subscriptions);
   return markup`${missingPart(silent, 'consumption in that part of the cluster is not shown')}
 ${figureOf({ silent, queues })}
+${mayChange && actionsOf(group, settings)}
 ${diagnosis && diagnosisOf(diagnosis, { group, mayChange, isWhole: silent.length === 0 })}
 ${charts}
 <section id="settings"><h2>Settings</h2>${settingsOf(settings)}${change}</section>
@@ -115,7 +130,7 @@ function clientsOf(subscriptions: readonly Subscription[], silent: readonly stri
     columns: [
       { header: 'Topic', value: ({ topic }) => topic, cell: ({ topic }) => topicLink(topic) },
       { header: 'Filter', value: ({ filter }) => filter, wraps: true },
-      { header: 'Client', value: ({ clientId }) => clientId, wraps: true },
+      { header: 'Client', value: ({ clientId }) => clientId, cell: ({ clientId }) => clientName(clientId) },
     ],
   });
   return markup`${filters}<p class="next">One client is shown for each filter. A client that stopped without closing is shown for up to a minute.</p>`;

@@ -9,7 +9,8 @@ import { messagesHref } from './message-links.ts';
 import { bodyBlock } from './message-table.ts';
 import { command } from './shell.ts';
 import { table } from './table.ts';
-import { groupLink, topicLink } from './topics-page.ts';
+import { groupLink } from './names.ts';
+import { topicLink } from './topics-page.ts';
 import { factList, known, moment } from './words.ts';
 
 export function messagePage({ message, trace }: MessageDetails, mayChange: boolean): Page {
@@ -103,7 +104,11 @@ function consumptionTable(consumption: readonly Consumption[]): Markup {
   return table(consumption, {
     id: ({ group, topic, queueOffset }) => `${group} ${topic} ${queueOffset}`,
     columns: [
-      { header: 'Consumer group', value: ({ group }) => group, cell: ({ group }) => groupLink(group) },
+      {
+        header: 'Consumer group',
+        value: ({ group }) => group,
+        cell: ({ group, topic }) => groupLink(group, [topic]),
+      },
       { header: 'Topic', value: ({ topic }) => topic, cell: ({ topic }) => topicLink(topic) },
       { header: 'Current state', value: ({ state }) => stateTexts[state] },
       { header: 'Deliveries', value: ({ attempts, state }) => (state === 'done' ? '' : attempts) },

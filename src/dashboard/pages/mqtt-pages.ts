@@ -11,6 +11,7 @@ import {
 } from '../../model/mqtt/inspection.ts';
 import type { Page } from './layout.ts';
 import { markup, type Content, type Markup } from './markup.ts';
+import { clientName } from './names.ts';
 import { problemBox } from './problem-page.ts';
 import { command, flags } from './shell.ts';
 import { table, type Column } from './table.ts';
@@ -88,7 +89,8 @@ function sessionList(view: View, { sessions, next, total, connected }: MqttSessi
     {
       header: 'Client id',
       value: ({ clientId }) => clientId,
-      cell: ({ clientId }) => markup`<a href="${mqttPath('/mqtt', view.topic, clientId)}">${clientId}</a>`,
+      cell: ({ clientId }) =>
+        markup`<a href="${mqttPath('/mqtt', view.topic, clientId)}">${clientName(clientId)}</a>`,
     },
     { header: 'State', value: stateOf },
     { header: 'User', value: ({ user }) => user || '–' },

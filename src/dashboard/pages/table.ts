@@ -83,7 +83,7 @@ function heading<T>({ header, sort }: Column<T>, query: ListQuery | undefined): 
  * Returns a link to the current list, in which the query parameters in `change` override the current parameters. The link leads
  * to the first page, unless `change` sets `page`.
  */
-function hrefOf(
+export function hrefOf(
   { find, sort, isDescending, kept }: ListQuery,
   change: Readonly<Record<string, string>>,
 ): string {

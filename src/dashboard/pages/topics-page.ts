@@ -1,6 +1,9 @@
 import { formatPeriod } from '../../config/units.ts';
 import type { TopicRetention } from '../../model/topics.ts';
 import { bytes, count, several } from '../../model/figures.ts';
+import { destinationName, isJmsGroup } from '../../model/jms.ts';
+import { isPerBrokerGroup } from '../../model/resource-key.ts';
+import { claimsTopic } from '../../model/sessions/claims.ts';
 import type { QueuePicture, TopicDetails, TopicList, TopicPicture } from '../model.ts';
 import { paged, sorted, type ListQuery, type SortKeys } from '../read/listing.ts';
 import { isMoving } from '../read/placements.ts';
@@ -10,15 +13,26 @@ import type { HistorySection } from './history.ts';
 import type { Page } from './layout.ts';
 import { markup, type Content, type Markup } from './markup.ts';
 import { messageLinks } from './message-links.ts';
+import { groupLink } from './names.ts';
 import { placementSection } from './placement.ts';
 import { command } from './shell.ts';
 import { changeForm, createForm } from './topic-forms.ts';
-import { exported, listTable, table, type Column } from './table.ts';
+import { exported, hrefOf, listTable, table, type Column } from './table.ts';
 import { atLeast, factList, known, missingPart, moment, rate } from './words.ts';
 
 const nameOf = ({ config }: TopicPicture): string => config.name;
 const isLeast = ({ silent }: TopicPicture): boolean => silent.length > 0;
 const placeOf = ({ brokerGroups }: TopicPicture): string => brokerGroups.join(', ');
+
+/** Whether the topic is one that the brokers create for their own use. */
+function isInternal({ config: { name } }: TopicPicture): boolean {
+  return isPerBrokerGroup(name) || name === claimsTopic || name.startsWith('RMQ_SYS_');
+}
+
+/** Returns the name that JMS clients use if the topic has a queue or subscription, and otherwise the topic's name. */
+function shownName({ config: { name }, traffic }: TopicPicture): string {
+  return traffic?.groups.some(({ group }) => isJmsGroup(name, group)) === true ? destinationName(name) : name;
+}
 
 /** Returns the consumption rate summed over all consumer groups of the topic. */
 function outRateOf({ traffic }: TopicPicture): number | undefined {
@@ -51,8 +65,8 @@ const columns: readonly Column<TopicPicture>[] = [
     header: 'Topic',
     sort: 'name',
     value: nameOf,
-    cell: ({ config }) =>
-      markup`${topicLink(config.name)}${isMoving(config.placement) && markup` <span class="badge">moving</span>`}`,
+    cell: (topic) =>
+      markup`<a href="/topics/${encodeURIComponent(nameOf(topic))}">${shownName(topic)}</a>${isMoving(topic.config.placement) && markup` <span class="badge">moving</span>`}`,
     wraps: true,
   },
   { header: 'Type', sort: 'type', value: ({ config }) => config.type },
@@ -83,7 +97,7 @@ const columns: readonly Column<TopicPicture>[] = [
     header: 'Largest lag',
     sort: 'lag',
     value: largestLagOf,
-    cell: ({ traffic }) => worstGroup(traffic?.groups[0]),
+    cell: worstGroup,
     isLeast,
   },
   { header: 'Broker group', sort: 'place', value: placeOf },
@@ -93,17 +107,28 @@ export function topicLink(name: string): Markup {
   return markup`<a href="/topics/${encodeURIComponent(name)}">${name}</a>`;
 }
 
-export function groupLink(name: string): Markup {
-  return markup`<a href="/groups/${encodeURIComponent(name)}">${name}</a>`;
+function worstGroup({ config, traffic }: TopicPicture): Content {
+  const worst = traffic?.groups[0];
+  if (worst === undefined) return markup`<span class="unknown">no consumer group</span>`;
+  return markup`${count(worst.lag)} <small>${groupLink(worst.group, [config.name])}</small>`;
 }
 
-function worstGroup(worst: { readonly group: string; readonly lag: number } | undefined): Content {
-  if (worst === undefined) return markup`<span class="unknown">no consumer group</span>`;
-  return markup`${count(worst.lag)} <small>${groupLink(worst.group)}</small>`;
+/** Filters and sorts the topics. Internal topics are listed only on request or in search results. */
+function listed(topics: readonly TopicPicture[], query: ListQuery): readonly TopicPicture[] {
+  const showsAll = query.find !== '' || query.kept?.['internal'] === 'show';
+  const name = (topic: TopicPicture): string => `${nameOf(topic)}\n${destinationName(nameOf(topic))}`;
+  return sorted(showsAll ? topics : topics.filter((topic) => !isInternal(topic)), query, { keys, name });
+}
+
+function internalSwitch(topics: readonly TopicPicture[], query: ListQuery): Content {
+  const internal = topics.filter(isInternal).length;
+  if (internal === 0 || query.find !== '') return undefined;
+  const verb = query.kept?.['internal'] === 'show' ? 'Hide' : 'Show';
+  return markup`<p class="line"><a href="${hrefOf(query, { internal: verb.toLowerCase() })}">${verb} ${several(internal, 'internal topic')}</a></p>`;
 }
 
 export function topicsPage({ topics, silent }: TopicList, query: ListQuery, mayChange: boolean): Page {
-  const rows = sorted(topics, query, { keys, name: nameOf });
+  const rows = listed(topics, query);
   return {
     title: 'Topics',
     commands: ['flotilla topic ls', 'flotilla topic sizes'],
@@ -116,12 +141,12 @@ ${listTable(paged(rows, query.page), {
   query,
   noun: 'topic',
   isPartial: silent.length > 0,
-})}${mayChange && createForm()}`,
+})}${internalSwitch(topics, query)}${mayChange && createForm()}`,
   };
 }
 
 export function topicsFile({ topics }: TopicList, query: ListQuery): Download {
-  return exported(sorted(topics, query, { keys, name: nameOf }), columns, 'topics');
+  return exported(listed(topics, query), columns, 'topics');
 }
 
 export function topicPage(topic: TopicDetails, mayChange: boolean, history: HistorySection): Page {
@@ -159,7 +184,7 @@ export function topicPage(topic: TopicDetails, mayChange: boolean, history: Hist
       history.command,
     ],
     isLive: true,
-    main: markup`<p class="path"><a href="/topics">Topics</a></p><h1>${name}</h1>
+    main: markup`<p class="path"><a href="/topics">Topics</a></p>${headingOf(topic)}
 ${messageLinks(name, mayChange)}
 ${missingPart(silent, 'the figures for this topic are incomplete')}
 ${factList(facts)}
@@ -177,7 +202,7 @@ ${placement && placementSection(placement, type)}
                 {
                   header: 'Consumer group',
                   value: ({ group }) => group,
-                  cell: ({ group }) => groupLink(group),
+                  cell: ({ group }) => groupLink(group, [name]),
                 },
                 { header: 'Lag', value: ({ lag }) => lag, isLeast: () => isLeast(topic) },
                 {
@@ -211,6 +236,11 @@ ${placement && placementSection(placement, type)}
       }),
     )}</section>${mayChange && changeForm(topic)}`,
   };
+}
+
+function headingOf(topic: TopicPicture): Markup {
+  const [name, shown] = [nameOf(topic), shownName(topic)];
+  return markup`<h1>${shown}</h1>${shown !== name && markup`<p class="next">JMS destination. Commands and access rules use its topic, <code>${name}</code>.</p>`}`;
 }
 
 function quota(perSecond: number, bytesPerSecond: number): string {

@@ -116,31 +116,37 @@ function accountForm({ name, administrator, enabled }: UserInfo): Markup {
   return markup`<section><h2>Account</h2><form method="post" action="${path}" class="line">
 ${checkbox('enabled', 'Enabled', enabled)}${checkbox('administrator', 'Administrator', administrator)}
 <button name="action" value="update">Save the account</button></form>
-<p class="line"><a href="${path}&amp;action=newSecret">Replace the secret key</a> <a href="${path}&amp;action=delete">Delete this user</a></p>
-<form method="post" action="${path}" class="line"><button name="action" value="evict">Evict old connections</button> <small>Closes the connections that authenticated with a replaced secret key.</small></form></section>`;
+<p class="line"><a href="${path}&amp;action=newSecret">Replace the secret key</a> <a href="${path}&amp;action=evict">Evict old connections</a> <a href="${path}&amp;action=delete">Delete this user</a></p></section>`;
 }
 
 /** Asks for confirmation before a change that cannot be undone. */
 export function confirmationPage(
   { name, rules }: UserInfo,
-  action: 'delete' | 'newSecret',
+  action: 'delete' | 'newSecret' | 'evict',
   rejected: RejectedForm | undefined,
 ): Page {
-  const { title, line, effect, controls } =
-    action === 'delete'
-      ? {
-          title: `Delete ${name}`,
-          line: command`flotilla user delete ${name}`,
-          effect: `This permanently deletes the user and its ${several(rules.length, 'rule')}, deletes its MQTT sessions, and closes its connections.`,
-          controls: markup`<label>Type the user name to confirm <input name="name" required autocomplete="off" spellcheck="false"></label> <button class="danger">Delete permanently</button>`,
-        }
-      : {
-          title: `Replace the secret key of ${name}`,
-          line: command`flotilla user set ${name} --new-secret`,
-          effect:
-            'The current secret key stops working for new requests and dashboard sessions. Open connections stay open until you evict them on the user’s page.',
-          controls: markup`<button class="danger">Replace the secret key</button>`,
-        };
+  const { title, line, effect, controls } = {
+    delete: {
+      title: `Delete ${name}`,
+      line: command`flotilla user delete ${name}`,
+      effect: `This permanently deletes the user and its ${several(rules.length, 'rule')}, deletes its MQTT sessions, and closes its connections.`,
+      controls: markup`<label>Type the user name to confirm <input name="name" required autocomplete="off" spellcheck="false"></label> <button class="danger">Delete permanently</button>`,
+    },
+    newSecret: {
+      title: `Replace the secret key of ${name}`,
+      line: command`flotilla user set ${name} --new-secret`,
+      effect:
+        'The current secret key stops working for new requests and dashboard sessions. Open connections stay open until you evict them on the user’s page.',
+      controls: markup`<button class="danger">Replace the secret key</button>`,
+    },
+    evict: {
+      title: `Evict old connections of ${name}`,
+      line: command`flotilla user evict ${name}`,
+      effect:
+        'This closes the connections that authenticated with a replaced secret key. The current secret key stays valid.',
+      controls: markup`<button class="danger">Evict old connections</button>`,
+    },
+  }[action];
   return {
     title,
     commands: [line],
@@ -148,6 +154,17 @@ export function confirmationPage(
     main: markup`<p class="path"><a href="${userPath(name)}">${name}</a></p><h1>${title}</h1>${rejection(rejected)}
 <p class="effect">${effect}</p>
 <form method="post" class="line"><input type="hidden" name="action" value="${action}">${controls} <a href="${userPath(name)}">Cancel</a></form>`,
+  };
+}
+
+export function evictedPage(name: string): Page {
+  return {
+    title: `Evict old connections of ${name}`,
+    commands: [command`flotilla user evict ${name}`],
+    isLive: false,
+    main: markup`<p class="path"><a href="${userPath(name)}">${name}</a></p><h1>Evict old connections of ${name}</h1>
+<p class="effect" role="status">The servers are closing the connections that ${name} opened with a replaced secret key.</p>
+<p class="line"><a href="/clients?find=${encodeURIComponent(name)}">Show the remaining connections</a></p>`,
   };
 }
 

@@ -24,6 +24,8 @@ export interface Diagnosis {
   readonly omitted: number;
   /** Whether the rates of all topics with a backlog are known, so that slow consumers would have been detected. */
   readonly hasRates: boolean;
+  readonly hasConsumers: boolean;
+  readonly isPaused: boolean;
   /** The number of pending dead letters. Undefined if it is unknown. */
   readonly deadLetters: number | undefined;
   readonly isCountComplete: boolean;
@@ -35,6 +37,13 @@ interface Sources {
   readonly link: ClusterLink;
   readonly groups: readonly BrokerGroupInfo[];
   readonly counts: DeadLetterCounts;
+}
+
+/** A consumer that holds leases counts too, because it may not have contacted a new leader yet. */
+export function hasConsumers({ group, subscriptions, queues }: GroupStatus): boolean {
+  return (
+    subscriptions.length > 0 || queues.some(({ topic, leased }) => leased > 0 && countsAsLag(topic, group))
+  );
 }
 
 export async function diagnose({ link, groups, counts }: Sources, status: GroupStatus): Promise<Diagnosis> {
@@ -64,6 +73,8 @@ export async function diagnose({ link, groups, counts }: Sources, status: GroupS
     causes: await Promise.all(causes.slice(0, causesMax).map(withMessage)),
     omitted: Math.max(0, causes.length - causesMax),
     hasRates: behind.every(({ topic }) => ratesOf(topic) !== undefined),
+    hasConsumers: hasConsumers(status),
+    isPaused: status.settings.paused === true,
     deadLetters: deadLettersOf(counts, group),
     isCountComplete: counts.isComplete,
     newest: letters?.letters[0],

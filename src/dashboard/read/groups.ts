@@ -1,11 +1,18 @@
+import { groupBy } from '../../model/group-by.ts';
+import { deadLetterKey } from '../../model/resource-key.ts';
 import type { ConsumerGroupList, ConsumerGroupPicture } from '../model.ts';
 import type { Visit } from '../visit.ts';
+import type { ClusterLink } from './cluster-link.ts';
 import { countDeadLetters, deadLettersOf } from './dead-letter-counts.ts';
+import { hasConsumers } from './diagnosis.ts';
 import { requireBrokers } from './topics.ts';
 import { sumOf, type TrafficByTopic } from './traffic.ts';
 
-type Figures = Omit<ConsumerGroupPicture, 'deadLetters'>;
+type Figures = Omit<ConsumerGroupPicture, 'deadLetters' | 'topicNames' | 'isPaused'>;
 type GroupListSources = Pick<Visit, 'link' | 'view' | 'memory' | 'visitor'>;
+
+/** The number of consumer groups that `withConsumers` describes at once. */
+const describedMax = 50;
 
 /**
  * Lists all consumer groups. Each consumer group's lag and rates are summed over the broker groups whose leader responds. If a
@@ -25,18 +32,51 @@ export async function readGroups(sources: GroupListSources): Promise<ConsumerGro
   if (silent.length === 0) {
     const lags = new Map(Array.from(sums, ([group, { lag = 0 }]) => [group, lag]));
     memory.lags.note(user, lags, performance.now());
-    for (const { group, topics: consumed } of summaries)
+    // A deleted consumer group keeps its progress on its dead-letter topic, so the brokers still list it.
+    const existing = summaries.filter(
+      ({ group, configured }) => configured || counts.byGroup.has(group) || !topics.has(deadLetterKey(group)),
+    );
+    for (const { group, topics: consumed } of existing)
       if (consumed === 0 && !sums.has(group)) sums.set(group, withoutTopics(group));
   }
   const before = silent.length === 0 ? [] : [...(memory.lags.of(user)?.value.keys() ?? [])];
   for (const group of [...before, ...counts.byGroup.keys()])
     if (!sums.has(group)) sums.set(group, withUnknownFigures(group));
   const known = { ...counts, isComplete: counts.isComplete && silent.length === 0 };
+  const topicNames = topicsByGroup(topics);
+  const paused = new Set(summaries.filter((one) => one.paused === true).map(({ group }) => group));
   const groups = Array.from(sums, ([group, figures]) => ({
     ...figures,
     deadLetters: deadLettersOf(known, group),
+    topicNames: topicNames.get(group) ?? [],
+    isPaused: paused.has(group),
   }));
   return { groups, silent };
+}
+
+/** Adds `hasConsumers`, which takes one request for each row. It stays unknown if a leader does not respond. */
+export async function withConsumers(
+  link: ClusterLink,
+  rows: readonly ConsumerGroupPicture[],
+  silent: readonly string[],
+): Promise<readonly ConsumerGroupPicture[]> {
+  if (silent.length > 0) return rows;
+  const found: (boolean | undefined)[] = [];
+  while (found.length < rows.length) {
+    const batch = rows.slice(found.length, found.length + describedMax);
+    const results = await Promise.all(
+      batch.map(({ group }) => link.cluster.describeGroup(group).then(hasConsumers, () => undefined)),
+    );
+    if (results.every((result) => result === undefined)) break;
+    found.push(...results);
+  }
+  return rows.map((row, at) => ({ ...row, hasConsumers: found[at] }));
+}
+
+export function topicsByGroup(topics: TrafficByTopic): ReadonlyMap<string, readonly string[]> {
+  const pairs = [...topics].flatMap(([topic, { groups }]) => groups.map(({ group }) => ({ group, topic })));
+  const byGroup = groupBy(pairs, ({ group }) => group);
+  return new Map(Array.from(byGroup, ([group, own]) => [group, own.map(({ topic }) => topic)]));
 }
 
 function sumByGroup(

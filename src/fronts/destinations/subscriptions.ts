@@ -2,12 +2,12 @@ import { randomBytes } from 'node:crypto';
 import { done, mapDone, refused, type Checked, type Outcome, type Refusal } from '../../errors/outcome.ts';
 import { groupKey, shorten, validated, writtenName } from '../../gateway/api.ts';
 import { subscriptionGroup } from '../../model/generated-groups.ts';
+import { destinationName } from '../../model/jms.ts';
 import type { StoredSubscription } from '../../model/sessions/claims.ts';
 import type { HeldClaim } from './claims.ts';
 import type { ConsumerOptions, NamedSubscription, SubscriptionName } from './contracts.ts';
 import { destinationLimits } from './limits.ts';
 import type { ClientScope } from './scope.ts';
-import { destinationName } from './targets.ts';
 
 /** Joins a durable or shared subscription. Creates it if it is missing, and replaces it if it is unused and its definition differs. */
 export async function joinSubscription(

@@ -26,11 +26,6 @@ export interface Target {
 
 const neededPermission = { pub: 'WRITE', sub: 'READ' } as const;
 
-/** Returns the name by which clients address a topic. */
-export function destinationName(topic: string): string {
-  return topic.replaceAll('|', '.');
-}
-
 export function noTemporary(name: string): Refusal {
   return refused(
     'TOPIC_NOT_FOUND',

@@ -15,6 +15,7 @@ export const adminMethods = {
   DeleteGroup: ['DeleteGroupRequest', 'DeleteGroupResponse'],
   DeleteGroupOffsets: ['DeleteGroupOffsetsRequest', 'DeleteGroupOffsetsResponse'],
   ResetGroup: ['ResetGroupRequest', 'ResetGroupResponse'],
+  PurgeGroup: ['PurgeGroupRequest', 'PurgeGroupResponse'],
   ListDeadLetters: ['ListDeadLettersRequest', 'ListDeadLettersResponse'],
   ReadDeadLetters: ['ReadDeadLettersRequest', 'ReadDeadLettersResponse'],
   Redrive: ['RedriveRequest', 'RedriveResponse'],
@@ -332,6 +333,13 @@ export const adminMessages = {
     { name: 'topic', number: 2, type: 'string', label: 'single' },
   ],
   DeleteGroupOffsetsResponse: [],
+  PurgeGroupRequest: [
+    { name: 'group', number: 1, type: 'string', label: 'single' },
+    { name: 'topic', number: 2, type: 'string', label: 'single' },
+    { name: 'positions', number: 3, type: 'QueuePosition', label: 'repeated' },
+    { name: 'brokerGroup', number: 4, type: 'string', label: 'single' },
+  ],
+  PurgeGroupResponse: [],
   ResetGroupRequest: [
     { name: 'group', number: 1, type: 'string', label: 'single' },
     { name: 'topic', number: 2, type: 'string', label: 'single' },

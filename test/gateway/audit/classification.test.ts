@@ -25,6 +25,7 @@ const adminChanges = new Map<AdminMethodName, AuditAction>([
   ['DeleteGroup', 'group.delete'],
   ['DeleteGroupOffsets', 'group.delete'],
   ['ResetGroup', 'group.reset'],
+  ['PurgeGroup', 'group.purge'],
   ['Redrive', 'group.redrive'],
   ['RedriveOne', 'group.redrive'],
   ['ImportMessages', 'migrate.begin-queue'],

@@ -160,11 +160,15 @@ test.serial(
     await expect(`/groups/g/redrive?${position.toString()}`, {}, 'group.redrive group:g');
     await expect('/groups/g/reset', { topic: 'forms', positions: '0:0 1:0' }, 'group.reset group:g');
     await expect('/groups/g/redrive', {}, 'group.redrive group:g');
+    await expect('/groups/g/purge', { name: 'g' }, 'group.purge group:g');
+    await expect('/groups/g/pause', {}, 'group.set group:g');
     await expect('/topics/forms/delete', { name: 'forms' }, 'topic.delete topic:forms');
     await expect('/users', { name: 'bob' }, 'user.set user:bob');
     await expect('/users?user=bob', { action: 'setRule', ...rule }, 'acl.set user:bob');
     await expect('/users?user=bob', { action: 'newSecret' }, 'user.set user:bob');
     await expect('/users?user=bob', { action: 'evict' }, 'user.evict user:bob');
+    const evicted = await post('/users?user=bob', { action: 'evict' }, session);
+    t.regex(await evicted.text(), /are closing the connections that bob opened/);
     await expect('/clients/disconnect?server=a&address=gone:1', {}, 'cluster.disconnect connection:gone:1');
     await expect('/users?user=bob', { action: 'deleteRule', ...rule }, 'acl.delete user:bob');
     await expect('/users?user=bob', { action: 'update' }, 'user.set user:bob');

@@ -20,6 +20,20 @@ export interface ResetGroup {
   readonly dryRun?: boolean | undefined;
 }
 
+export interface PurgeGroup {
+  readonly group: string;
+  /** Purges only this topic. @default all topics that the consumer group consumes */
+  readonly topic?: string | undefined;
+  /** Counts the backlog without purging it. @default false */
+  readonly dryRun?: boolean | undefined;
+}
+
+/** The number of a topic's messages that a consumer group has not acknowledged. */
+export interface TopicBacklog {
+  readonly topic: string;
+  readonly messages: number;
+}
+
 /**
  * The delay before each retry, in milliseconds or as a string such as `500ms`, `30s`, `5m` or `2h`. The last delay applies to all
  * further retries.

@@ -1,6 +1,7 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import { mapDone, type Outcome } from '../../../errors/outcome.ts';
 import {
+  offsetDetails,
   redriveChange,
   redriveOneChange,
   resetChange,
@@ -14,6 +15,7 @@ import { empty, unaryMethod } from '../unary-method.ts';
 import { settingsFrom, settingsMessage } from '../../../proto/admin-wire.ts';
 import type { DescribeGroupRequest__Output } from '../../../proto/gen/flotilla/v1/DescribeGroupRequest.ts';
 import type { DescribeGroupResponse } from '../../../proto/gen/flotilla/v1/DescribeGroupResponse.ts';
+import type { PurgeGroupRequest__Output } from '../../../proto/gen/flotilla/v1/PurgeGroupRequest.ts';
 import type { ReadDeadLettersRequest__Output } from '../../../proto/gen/flotilla/v1/ReadDeadLettersRequest.ts';
 import type { RedriveOneRequest__Output } from '../../../proto/gen/flotilla/v1/RedriveOneRequest.ts';
 import type { RedriveRequest__Output } from '../../../proto/gen/flotilla/v1/RedriveRequest.ts';
@@ -83,6 +85,21 @@ export function groupMethods(gateway: Gateway): UntypedServiceImplementation {
         (queues) => ({ queues }),
       ),
     ),
+    PurgeGroup: unaryMethod(gateway, ({ change }, request: PurgeGroupRequest__Output, limits) => {
+      const { group, topic, positions } = request;
+      const brokerGroup = request.brokerGroup || undefined;
+      const purge = {
+        action: 'group.purge',
+        name: group,
+        details: { topic, brokerGroup },
+        result: offsetDetails,
+      } as const;
+      return empty(
+        change.group(purge, limits, (groups) =>
+          groups.reset({ group, topic, positions, dryRun: false }, limits, brokerGroup),
+        ),
+      );
+    }),
     ListDeadLetters: unaryMethod(gateway, async ({ groups }, { partial }: { partial: boolean }, limits) =>
       mapDone(await groups.listDeadLetters(partial, limits), ({ value, missing }) => ({
         queues: value,

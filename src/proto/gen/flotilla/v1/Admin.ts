@@ -68,6 +68,8 @@ import type { MqttName as _flotilla_v1_MqttName, MqttName__Output as _flotilla_v
 import type { NameServerStatusRequest as _flotilla_v1_NameServerStatusRequest, NameServerStatusRequest__Output as _flotilla_v1_NameServerStatusRequest__Output } from '../../flotilla/v1/NameServerStatusRequest.ts';
 import type { NameServerStatusResponse as _flotilla_v1_NameServerStatusResponse, NameServerStatusResponse__Output as _flotilla_v1_NameServerStatusResponse__Output } from '../../flotilla/v1/NameServerStatusResponse.ts';
 import type { PromoteMemberRequest as _flotilla_v1_PromoteMemberRequest, PromoteMemberRequest__Output as _flotilla_v1_PromoteMemberRequest__Output } from '../../flotilla/v1/PromoteMemberRequest.ts';
+import type { PurgeGroupRequest as _flotilla_v1_PurgeGroupRequest, PurgeGroupRequest__Output as _flotilla_v1_PurgeGroupRequest__Output } from '../../flotilla/v1/PurgeGroupRequest.ts';
+import type { PurgeGroupResponse as _flotilla_v1_PurgeGroupResponse, PurgeGroupResponse__Output as _flotilla_v1_PurgeGroupResponse__Output } from '../../flotilla/v1/PurgeGroupResponse.ts';
 import type { ReadDeadLettersRequest as _flotilla_v1_ReadDeadLettersRequest, ReadDeadLettersRequest__Output as _flotilla_v1_ReadDeadLettersRequest__Output } from '../../flotilla/v1/ReadDeadLettersRequest.ts';
 import type { ReadDeadLettersResponse as _flotilla_v1_ReadDeadLettersResponse, ReadDeadLettersResponse__Output as _flotilla_v1_ReadDeadLettersResponse__Output } from '../../flotilla/v1/ReadDeadLettersResponse.ts';
 import type { ReadLogRequest as _flotilla_v1_ReadLogRequest, ReadLogRequest__Output as _flotilla_v1_ReadLogRequest__Output } from '../../flotilla/v1/ReadLogRequest.ts';
@@ -617,6 +619,21 @@ export interface AdminClient extends grpc.Client {
   promoteMember(argument: _flotilla_v1_PromoteMemberRequest, callback: grpc.requestCallback<_flotilla_v1_GroupMembersResponse__Output>): grpc.ClientUnaryCall;
   
   /**
+   * Like ResetGroup, but can also address the retry or dead-letter topic of one broker group, and is audited as a purge.
+   */
+  PurgeGroup(argument: _flotilla_v1_PurgeGroupRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_PurgeGroupResponse__Output>): grpc.ClientUnaryCall;
+  PurgeGroup(argument: _flotilla_v1_PurgeGroupRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_PurgeGroupResponse__Output>): grpc.ClientUnaryCall;
+  PurgeGroup(argument: _flotilla_v1_PurgeGroupRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_PurgeGroupResponse__Output>): grpc.ClientUnaryCall;
+  PurgeGroup(argument: _flotilla_v1_PurgeGroupRequest, callback: grpc.requestCallback<_flotilla_v1_PurgeGroupResponse__Output>): grpc.ClientUnaryCall;
+  /**
+   * Like ResetGroup, but can also address the retry or dead-letter topic of one broker group, and is audited as a purge.
+   */
+  purgeGroup(argument: _flotilla_v1_PurgeGroupRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_PurgeGroupResponse__Output>): grpc.ClientUnaryCall;
+  purgeGroup(argument: _flotilla_v1_PurgeGroupRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_flotilla_v1_PurgeGroupResponse__Output>): grpc.ClientUnaryCall;
+  purgeGroup(argument: _flotilla_v1_PurgeGroupRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_flotilla_v1_PurgeGroupResponse__Output>): grpc.ClientUnaryCall;
+  purgeGroup(argument: _flotilla_v1_PurgeGroupRequest, callback: grpc.requestCallback<_flotilla_v1_PurgeGroupResponse__Output>): grpc.ClientUnaryCall;
+  
+  /**
    * Returns the dead letters of one queue that were neither redriven nor acknowledged. It takes no leases, and requires the
    * right to consume the dead-letter topic.
    */
@@ -1108,6 +1125,11 @@ export interface AdminHandlers extends grpc.UntypedServiceImplementation {
   PromoteMember: grpc.handleUnaryCall<_flotilla_v1_PromoteMemberRequest__Output, _flotilla_v1_GroupMembersResponse>;
   
   /**
+   * Like ResetGroup, but can also address the retry or dead-letter topic of one broker group, and is audited as a purge.
+   */
+  PurgeGroup: grpc.handleUnaryCall<_flotilla_v1_PurgeGroupRequest__Output, _flotilla_v1_PurgeGroupResponse>;
+  
+  /**
    * Returns the dead letters of one queue that were neither redriven nor acknowledged. It takes no leases, and requires the
    * right to consume the dead-letter topic.
    */
@@ -1254,6 +1276,7 @@ export interface AdminDefinition extends grpc.ServiceDefinition {
   ListUsers: MethodDefinition<_flotilla_v1_ListUsersRequest, _flotilla_v1_ListUsersResponse, _flotilla_v1_ListUsersRequest__Output, _flotilla_v1_ListUsersResponse__Output>
   NameServerStatus: MethodDefinition<_flotilla_v1_NameServerStatusRequest, _flotilla_v1_NameServerStatusResponse, _flotilla_v1_NameServerStatusRequest__Output, _flotilla_v1_NameServerStatusResponse__Output>
   PromoteMember: MethodDefinition<_flotilla_v1_PromoteMemberRequest, _flotilla_v1_GroupMembersResponse, _flotilla_v1_PromoteMemberRequest__Output, _flotilla_v1_GroupMembersResponse__Output>
+  PurgeGroup: MethodDefinition<_flotilla_v1_PurgeGroupRequest, _flotilla_v1_PurgeGroupResponse, _flotilla_v1_PurgeGroupRequest__Output, _flotilla_v1_PurgeGroupResponse__Output>
   ReadDeadLetters: MethodDefinition<_flotilla_v1_ReadDeadLettersRequest, _flotilla_v1_ReadDeadLettersResponse, _flotilla_v1_ReadDeadLettersRequest__Output, _flotilla_v1_ReadDeadLettersResponse__Output>
   ReadLog: MethodDefinition<_flotilla_v1_ReadLogRequest, _flotilla_v1_ReadLogResponse, _flotilla_v1_ReadLogRequest__Output, _flotilla_v1_ReadLogResponse__Output>
   ReadQueue: MethodDefinition<_flotilla_v1_ReadQueueRequest, _flotilla_v1_ReadQueueResponse, _flotilla_v1_ReadQueueRequest__Output, _flotilla_v1_ReadQueueResponse__Output>
