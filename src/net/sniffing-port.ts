@@ -80,7 +80,10 @@ export class SniffingPort {
         return;
       }
       socket.unshift(first);
-      if (first[0] === tlsHandshake) return void this.#startHandshake(socket).then(decided);
+      if (first[0] === tlsHandshake) {
+        void this.#startHandshake(socket).then(decided);
+        return;
+      }
       decided();
       if (this.#tls.required) this.#reject(socket, 'the port requires TLS, but the connection is plaintext');
       else {
